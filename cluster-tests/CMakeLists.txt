@@ -181,6 +181,10 @@ set_tests_properties(cluster.write_losses PROPERTIES SKIP_RETURN_CODE 77)
 tidemark_add_ctest(cluster.table_kinds cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/table_kinds.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.table_kinds PROPERTIES SKIP_RETURN_CODE 77)
+# Read replicas. TIDEMARK_ROUNDS=full repeats their faults ten times.
+tidemark_add_ctest(cluster.read_replicas cluster ${SECONDS_MAX}
+    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/read_replicas.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.read_replicas PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
 # Conflicts and VACUUM.
 tidemark_add_ctest(cluster.sql.bank cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_bank.py" "${CMAKE_BINARY_DIR}/bin")

@@ -456,6 +456,18 @@ class EmptyNode(Console):
         page.find("#tree .name", "cpu")
 
 
+class ReadReplica(Console):
+    def test_a_lost_read_replica_leaves_the_cluster_healthy(self):
+        self.nodes = self.enterContext(SqlCluster(PROGRAMS, 2, replicas=1))
+        self.open("#cluster")
+        page.find("#nodes .badge", "read replica")
+        self.nodes.stop(2, signal.SIGKILL)
+        page.find("#health .good", "Read replicas that do not answer: n3")
+        page.find("#nodes .badge.warn", "unreachable")
+        self.assertEqual(page.texts("#nodes .bad"), [])
+        shoot("cluster-lost-replica")
+
+
 class Secured(Journey, Console):
     @classmethod
     def setUpClass(cls):

@@ -64,6 +64,7 @@ CALLS: dict[str, tuple[dict[str, Any], set[str], str | tuple[str, str]]] = {
     "ListTables": ({"database": "plant"}, PLANT, "OK"),
     "AddNode": ({}, ADMIN, "INVALID_ARGUMENT"),
     "PromoteNode": ({"name": "none"}, ADMIN, ("NOT_FOUND", "UNAVAILABLE")),
+    "PromoteReadReplica": ({"name": "none"}, ADMIN, ("NOT_FOUND", "UNAVAILABLE")),
     "RemoveNode": ({"name": "none"}, ADMIN, ("NOT_FOUND", "UNAVAILABLE")),
     "ReplaceNode": ({"name": "none"}, ADMIN, ("NOT_FOUND", "UNAVAILABLE")),
     "TransferLeadership": ({"name": "none"}, ADMIN, "NOT_FOUND"),

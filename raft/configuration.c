@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 
-enum { FORMAT_VERSION = 1 };
+enum { FORMAT_VERSION = 1, READ_REPLICA_ROLE = 0x80 | SERVER_STANDBY };
 
 _Static_assert(LIMIT_NODES_MAX <= UINT8_MAX, "the count is one byte");
 
@@ -29,7 +29,9 @@ void configuration_encode(const struct configuration *c, struct buf *out)
     for (size_t i = 0; i < c->count; i++) {
         CHECK(c->servers[i].id != 0);
         buf_put_u64(out, c->servers[i].id);
-        buf_put_u8(out, (uint8_t)c->servers[i].role);
+        bool is_marked = c->servers[i].is_read_replica;
+        CHECK(!is_marked || c->servers[i].role == SERVER_STANDBY);
+        buf_put_u8(out, is_marked ? (uint8_t)READ_REPLICA_ROLE : (uint8_t)c->servers[i].role);
         buf_put_str(out, c->servers[i].address);
     }
 }
@@ -48,10 +50,11 @@ static enum err_code decode_server(struct cursor *in, struct server *s, struct e
     if (s->id == 0) {
         return err_set(e, ERR_CORRUPT, "configuration: a server without id");
     }
-    if (role > SERVER_VOTER) {
+    s->is_read_replica = role == READ_REPLICA_ROLE;
+    if (role > SERVER_VOTER && !s->is_read_replica) {
         return err_set(e, ERR_CORRUPT, "configuration: role %u of server %016" PRIx64, role, s->id);
     }
-    s->role = (enum server_role)role;
+    s->role = s->is_read_replica ? SERVER_STANDBY : (enum server_role)role;
     return ERR_OK;
 }
 
@@ -121,11 +124,18 @@ bool configuration_is_voter(const struct configuration *c, uint64_t id)
     return server != NULL && server->role == SERVER_VOTER;
 }
 
+bool configuration_is_read_replica(const struct configuration *c, uint64_t id)
+{
+    const struct server *server = configuration_find(c, id);
+    return server != NULL && server->is_read_replica;
+}
+
 static bool server_equal(const struct server *a, const struct server *b)
 {
     CHECK(a != NULL);
     CHECK(b != NULL);
-    return a->id == b->id && a->role == b->role && strcmp(a->address, b->address) == 0;
+    return a->id == b->id && a->role == b->role && a->is_read_replica == b->is_read_replica &&
+           strcmp(a->address, b->address) == 0;
 }
 
 bool configuration_equal(const struct configuration *a, const struct configuration *b)
@@ -198,7 +208,11 @@ static enum err_code check_changed(const struct configuration *from, const struc
             return err_set(e, ERR_INVALID, "server %016" PRIx64 " changes its role by two steps",
                            a->id);
         }
-        changes += (moved ? 1U : 0U) + (steps != 0 ? 1U : 0U);
+        if ((a->is_read_replica && steps != 0) || (b->is_read_replica && steps < 0)) {
+            return err_set(e, ERR_INVALID, "read replica %016" PRIx64 " changes its role", a->id);
+        }
+        bool is_recast = steps != 0 || a->is_read_replica != b->is_read_replica;
+        changes += (moved ? 1U : 0U) + (is_recast ? 1U : 0U);
     }
     if (changes != 1) {
         return err_set(e, ERR_INVALID, "%zu changes instead of one", changes);
@@ -219,6 +233,11 @@ enum err_code configuration_check_step(const struct configuration *from,
     if (voters == 0 || voters > LIMIT_VOTERS_MAX) {
         return err_set(e, ERR_INVALID, "%zu voters, 1 to %d are possible", voters,
                        LIMIT_VOTERS_MAX);
+    }
+    for (size_t i = 0; i < to->count; i++) {
+        if (to->servers[i].is_read_replica && to->servers[i].role != SERVER_STANDBY) {
+            return err_set(e, ERR_INVALID, "only a standby can be a read replica");
+        }
     }
     if (to->count == from->count + 1) {
         return check_added(from, to, e);

@@ -346,12 +346,21 @@ static enum replica_role role_of(const struct replica *r)
     return REPLICA_FOLLOWER;
 }
 
+/* A voter forgets a silent leader when it campaigns. A read replica never campaigns, and would look
+ * healthy for ever. */
+static bool has_lost_leader(const struct replica *r)
+{
+    CHECK(r->now_ms >= r->leader_heard_ms);
+    return r->now_ms - r->leader_heard_ms > 2 * (uint64_t)r->options.election_ms &&
+           configuration_is_read_replica(raft_history_last(&r->history), r->options.id);
+}
+
 static void report_role(struct replica *r)
 {
     enum replica_role role = role_of(r);
     uint64_t term = raft_current_term(&r->core);
     uint64_t leader = role == REPLICA_LEADER ? r->options.id : 0;
-    if (role == REPLICA_FOLLOWER) {
+    if (role == REPLICA_FOLLOWER && !has_lost_leader(r)) {
         leader = r->leader_id;
     }
     if (role == r->role && term == r->role_term && leader == r->role_leader) {

@@ -35,7 +35,7 @@
  *     number does not. So with more than two voters, and whenever a lost slot
  *     can be a membership entry, a majority of others must answer.
  *     Of two voters, which have no such majority, the other one must, and every
- *     standby: one of them may have become the third.
+ *     standby but the read replicas: one of them may have become the third.
  *   - Two steps away: the first one was committed before the second was made,
  *     so one of that majority holds it. Where a lost slot of ours can be a
  *     membership entry (unknown, or damaged and of type change or unknown type),

@@ -53,7 +53,8 @@ static bool is_counted(const struct judge *j, uint32_t counted, uint64_t id)
 }
 
 /* Of two voters in the latest configuration that we know. The next one can have given a
- * standby the third vote: then any two of these were enough to commit. */
+ * standby the third vote: then any two of these were enough to commit. A read replica would first
+ * have lost its mark, in a step that both voters have stored (rule B6). */
 static bool have_all_others_answered(const struct judge *j, uint32_t counted,
                                      const struct configuration *c)
 {
@@ -61,7 +62,8 @@ static bool have_all_others_answered(const struct judge *j, uint32_t counted,
     CHECK(c->count <= LIMIT_NODES_MAX);
     for (size_t i = 0; i < c->count; i++) {
         const struct server *s = &c->servers[i];
-        if (s->role != SERVER_SPARE && s->id != j->id && !is_counted(j, counted, s->id)) {
+        bool may_vote = s->role != SERVER_SPARE && !s->is_read_replica;
+        if (may_vote && s->id != j->id && !is_counted(j, counted, s->id)) {
             return false;
         }
     }

@@ -25,12 +25,36 @@ from nodes import WAIT_SECONDS, Cluster, Failure
 
 
 class SqlCluster(Cluster):
-    """One standalone node, or a cluster of 'count'. The nodes are numbered from 0."""
+    """One standalone node, or a cluster of 'count'. The nodes are numbered from 0.
+
+    'replicas' more nodes follow them, which start_all() makes read replicas."""
 
     def __init__(self, programs: str, count: int = 1, flags: Sequence[str] = (),
-                 tls: bool = False, password: str | None = None) -> None:
+                 tls: bool = False, password: str | None = None, replicas: int = 0) -> None:
         folder = tempfile.mkdtemp(prefix="tidemark-sql-")
-        super().__init__(programs, folder, count, flags, tls, password)
+        super().__init__(programs, folder, count + replicas, flags, tls, password)
+        self.replica_count = replicas
+
+    @property
+    def voter_count(self) -> int:
+        return self.count - self.replica_count
+
+    def peer_flags(self, i: int) -> list[str]:
+        own = [self.peers[i]] if i >= self.voter_count else []
+        return [f"--peers={','.join(self.peers[:self.voter_count] + own)}"]
+
+    def start_all(self) -> None:
+        for i in range(self.voter_count):
+            self.start(i)
+        self.wait("a healthy cluster", self.healthy)
+        for i in range(self.voter_count, self.count):
+            self.start(i)
+            self.mark_replica(f"n{i + 1}")
+
+    def mark_replica(self, name: str) -> None:
+        self.wait(f"{name} to join", lambda: name in self.nodes())
+        self.run("node", "promote", name, "--read-replica")
+        self.wait(f"{name} to catch up", lambda: self.nodes().get(name, {}).get("healthy"))
 
     def __enter__(self) -> "SqlCluster":
         try:
@@ -50,7 +74,7 @@ class SqlCluster(Cluster):
 
     def followers(self) -> list[int]:
         leader = self.await_leader()
-        return [i for i in range(self.count) if i != leader]
+        return [i for i in range(self.voter_count) if i != leader]
 
     def dsn(self, node: int = 0, database: str = "defaultdb") -> str:
         tls = f"?sslmode=verify-full&sslrootcert={self.ca_file}" if self.ca_file else ""

@@ -10,7 +10,8 @@
 
 static enum cli_exit run_list(struct cli *cli)
 {
-    static const char *const columns[] = {"name", "id", "kind", "peer_address", "client_address"};
+    static const char *const columns[] = {"name",           "id",          "kind", "peer_address",
+                                          "client_address", "read_replica"};
     Tidemark__V1__ClusterStatusResponse *answer = NULL;
     struct err e = {0};
     if (cluster_view_ask(cli, &answer, &e) != ERR_OK) {
@@ -20,7 +21,7 @@ static enum cli_exit run_list(struct cli *cli)
         cli_note(cli, "only a spare node responded, and it does not know the other members: add a "
                       "voter to --endpoints");
     }
-    struct record_writer *w = cli_list(cli, "nodes", columns, 5);
+    struct record_writer *w = cli_list(cli, "nodes", columns, 6);
     for (size_t i = 0; i < answer->n_nodes; i++) {
         const Tidemark__V1__Member *m = answer->nodes[i]->self;
         if (m == NULL) {
@@ -33,6 +34,7 @@ static enum cli_exit run_list(struct cli *cli)
         record_str(w, m->kind);
         record_str(w, m->peer_address);
         record_str(w, m->client_address);
+        record_bool(w, m->read_replica != 0);
     }
     record_close(w);
     tidemark__v1__cluster_status_response__free_unpacked(answer, NULL);
@@ -69,6 +71,10 @@ static enum cli_exit change(struct cli *cli, const char *path, const ProtobufCMe
     }
     buf_deinit(&packed);
     buf_deinit(&reply);
+    if (code == ERR_UNSUPPORTED) {
+        (void)err_wrap(&e, "the node runs an older release; upgrade every node, then run `tidemark "
+                           "upgrade finalize`");
+    }
     if (code != ERR_OK && !echoed) {
         return cli_fail_change(cli, &e, ambiguous);
     }
@@ -110,7 +116,11 @@ static enum cli_exit run_promote(struct cli *cli)
     Tidemark__V1__PromoteNodeRequest request;
     tidemark__v1__promote_node_request__init(&request);
     request.name = (char *)(uintptr_t)cli_argument(cli, 0);
-    return change(cli, "/tidemark.v1.Admin/PromoteNode", &request.base, ERR_OK);
+    /* Not a field of the request, which an older node would ignore, and give the node a vote. */
+    const char *path = flag_switch(cli->flags, "read-replica")
+                           ? "/tidemark.v1.Admin/PromoteReadReplica"
+                           : "/tidemark.v1.Admin/PromoteNode";
+    return change(cli, path, &request.base, ERR_OK);
 }
 
 static enum cli_exit run_remove(struct cli *cli)
@@ -200,6 +210,12 @@ static const struct flag_definition add_flags[] = {
      .help = "peer address of the new node"},
 };
 
+static const struct flag_definition promote_flags[] = {
+    {.name = "read-replica",
+     .type = FLAG_SWITCH,
+     .help = "make it a read replica instead, which gets all data and never votes"},
+};
+
 static const struct flag_definition remove_flags[] = {
     {.name = "id",
      .type = FLAG_TEXT,
@@ -226,6 +242,8 @@ static const struct cli_command commands[] = {
      .arguments_min = 1,
      .arguments_max = 1,
      .summary = "make a node a voter once it has caught up",
+     .flags = promote_flags,
+     .flag_count = 1,
      .run = run_promote},
     {.path = "node remove",
      .arguments = "NAME",

@@ -186,7 +186,8 @@ static void put_node(struct record_writer *w, const Tidemark__V1__NodeStatusResp
     bool both = own[0] != '\0' && sums.waiting[0] != '\0' && strcmp(own, sums.waiting) != 0;
     (void)snprintf(message, sizeof message, "%s%s%s", own, both ? "; " : "",
                    own[0] == '\0' || both ? sums.waiting : "");
-    record_str(w, message);
+    bool is_replica = self != NULL && self->read_replica != 0;
+    record_str(w, message[0] == '\0' && is_replica ? "read replica" : message);
 }
 
 static void put_missing(struct record_writer *w, const struct missing_endpoint *m)
@@ -445,6 +446,7 @@ static void put_json_node(struct json_writer *j, const Tidemark__V1__NodeStatusR
     put_id(j, "id", self == NULL ? 0 : self->id);
     json_put_str(j, "role", role_name(n->role));
     json_put_str(j, "kind", self == NULL ? "" : self->kind);
+    json_put_bool(j, "read_replica", self != NULL && self->read_replica != 0);
     json_put_bool(j, "reachable", !is_unreachable(n));
     json_put_bool(j, "healthy", n->healthy != 0);
     json_put_str(j, "message", n->message);

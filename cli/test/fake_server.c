@@ -155,6 +155,7 @@ static const struct {
     {"/tidemark.v1.Admin/ClusterStatus", fake_cluster_status},
     {"/tidemark.v1.Admin/AddNode", fake_change},
     {"/tidemark.v1.Admin/PromoteNode", fake_change},
+    {"/tidemark.v1.Admin/PromoteReadReplica", fake_change},
     {"/tidemark.v1.Admin/RemoveNode", fake_change},
     {"/tidemark.v1.Admin/ReplaceNode", fake_change},
     {"/tidemark.v1.Admin/TransferLeadership", fake_transfer},

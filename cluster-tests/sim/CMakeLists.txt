@@ -15,3 +15,6 @@ tidemark_add_ctest(sim.tables sim 600 simulator --tables --share 0/5)
 tidemark_add_ctest(sim.rollups sim 600 simulator --rollups --share 0/40)
 # Cold parts; the same.
 tidemark_add_ctest(sim.tier sim 600 simulator --tier --seeds 12)
+# Read replicas, also with cold parts; the same.
+tidemark_add_ctest(sim.replicas sim 600 simulator --replicas 2 --seeds 9)
+tidemark_add_ctest(sim.replicas.tier sim 600 simulator --replicas 1 --tier --seeds 3)

@@ -5,7 +5,8 @@
  *     while the others are whole
  *   - the loss of a synced tail of one log at a time, whatever the other nodes are doing
  *   - a wiped or rolled-back directory, one at a time, while the others are up
- *   - anything on the network */
+ *   - anything on the network
+ * No such fault waits for a read replica to be well. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -126,7 +127,7 @@ static void step_clock(struct world *w)
 
 /* --- damage --- */
 
-/* Every node serves and has all that it ever held. */
+/* Every voter serves and has all that it ever held. So does 'except', which may be a replica. */
 static bool others_are_well(const struct world *w, const struct node *except)
 {
     if (w->node_count == 1) {
@@ -137,8 +138,12 @@ static bool others_are_well(const struct world *w, const struct node *except)
     }
     for (size_t i = 0; i < w->node_count; i++) {
         const struct node *n = &w->nodes[i];
+        if (n->is_read_replica && n != except) {
+            continue;
+        }
         if (!node_is_serving(n) || n->damaged || n->hurt || n->replaced ||
-            configuration_voters(member_configuration(n->member)) != w->node_count) {
+            configuration_voters(member_configuration(n->member)) !=
+                w->node_count - w->replica_count) {
             return false;
         }
     }
@@ -219,7 +224,8 @@ static void lose_tail(struct world *w)
     bool intact = w->node_count > 1 && n->up;
     for (size_t i = 0; i < w->node_count; i++) {
         const struct node *other = &w->nodes[i];
-        intact = intact && !other->damaged && !other->hurt && !other->replaced;
+        bool counts = !other->is_read_replica || other == n;
+        intact = intact && !(counts && (other->damaged || other->hurt || other->replaced));
     }
     if (!intact) {
         return;
@@ -356,7 +362,7 @@ static bool image_can_be_told(const struct world *w, const struct node *n)
     }
     for (size_t i = 0; i < w->node_count; i++) {
         const struct node *other = &w->nodes[i];
-        if (other == n) {
+        if (other == n || other->is_read_replica) {
             continue;
         }
         const struct hard_state_seen *seen =

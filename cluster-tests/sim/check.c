@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "node/member/member_invariants.h"
 #include "proto/wire.h"
+#include "sim/read_replicas.h"
 #include "sim/tier/tiering.h"
 #include "sim/world.h"
 #include "tsdb/tsdb_install.h"
@@ -106,6 +107,17 @@ static void check_checkpoint(struct node *n, uint64_t index)
     buf_deinit(&manifest);
 }
 
+/* Only a snapshot makes a log begin right behind the checkpoint, because a truncation keeps entries.
+ * A voter that installs one completes its majority, but a read replica does not. */
+static void note_snapshot(struct node *n, uint64_t cut_index)
+{
+    if (cut_index > n->snapshot_index &&
+        cut_index == storage_control(n->storage)->checkpoint_index) {
+        n->snapshot_index = cut_index;
+        n->world->counts.replica_snapshots++;
+    }
+}
+
 /* Nothing leaves a log before a majority holds it in a checkpoint (safety-rules.md E3). */
 static void check_cut(struct node *n, const struct member_status *s)
 {
@@ -115,17 +127,23 @@ static void check_cut(struct node *n, const struct member_status *s)
         check_checkpoint(n, s->checkpoint_index);
     }
     uint64_t held[WORLD_NODES_MAX];
-    for (size_t i = 0; i < w->node_count; i++) { /* rising */
+    const struct node *voters = &w->nodes[w->replica_count];
+    size_t voter_count = w->node_count - w->replica_count;
+    for (size_t i = 0; i < voter_count; i++) { /* rising */
         size_t k = i;
-        for (; k > 0 && held[k - 1] > w->nodes[i].checkpoint_index; k--) {
+        for (; k > 0 && held[k - 1] > voters[i].checkpoint_index; k--) {
             held[k] = held[k - 1];
         }
-        held[k] = w->nodes[i].checkpoint_index;
+        held[k] = voters[i].checkpoint_index;
     }
-    uint64_t majority = held[(w->node_count - 1) / 2];
+    uint64_t majority = held[(voter_count - 1) / 2];
     w->cut_max = majority > w->cut_max ? majority : w->cut_max;
     const struct wal *log = storage_wal(n->storage, STORAGE_RAFT);
-    if (log != NULL && wal_index_first(log) > w->cut_max + 1) {
+    if (log != NULL && n->is_read_replica) {
+        note_snapshot(n, wal_index_first(log) - 1);
+    }
+    if (log != NULL && wal_index_first(log) > w->cut_max + 1 &&
+        wal_index_first(log) > n->snapshot_index + 1) {
         world_fail(w, "%s has cut its log up to %" PRIu64 ", a majority holds checkpoint %" PRIu64,
                    n->name, wal_index_first(log) - 1, w->cut_max);
     }
@@ -157,11 +175,13 @@ static void note_repaired(struct node *n, const struct member_status *s)
         w->counts.hurts_repaired++;
     }
     const struct configuration *c = member_configuration(n->member);
-    bool seated = configuration_is_voter(c, s->directory_id) &&
-                  configuration_voters(c) == w->node_count && s->replica.leader != 0;
+    bool has_role = n->is_read_replica ? configuration_is_read_replica(c, s->directory_id)
+                                       : configuration_is_voter(c, s->directory_id);
+    bool seated = has_role && configuration_voters(c) == w->node_count - w->replica_count &&
+                  s->replica.leader != 0;
     if (n->replaced && seated) {
         n->replaced = false;
-        world_say(w, "%s is a voter again, as %016" PRIx64, n->name, s->directory_id);
+        world_say(w, "%s has its role again, as %016" PRIx64, n->name, s->directory_id);
     }
 }
 
@@ -178,6 +198,7 @@ void check_step(struct node *n)
     }
     check_applied(n);
     upgrader_check_step(n);
+    read_replicas_check_step(n);
     archivist_check_step(n);
     shop_check_step(n);
     downsampler_check_step(n);
@@ -189,13 +210,14 @@ void check_step(struct node *n)
 bool check_is_converged(struct world *w)
 {
     uint64_t index = 0;
-    for (size_t i = 0; i < w->node_count; i++) {
+    size_t first = w->nodes[0].is_away ? 1 : 0;
+    for (size_t i = first; i < w->node_count; i++) {
         struct node *n = &w->nodes[i];
         if (!node_is_serving(n) || n->working[LANE_APPLY].first != NULL || n->hurt) {
             return false;
         }
         struct member_status s = member_status(n->member);
-        index = i == 0 ? s.applied_index : index;
+        index = i == first ? s.applied_index : index;
         bool led = s.replica.leader != 0 || s.state == MEMBER_STANDALONE;
         if (!led || s.replica.commit_index != s.applied_index || s.applied_index != index) {
             return false;
@@ -318,7 +340,7 @@ static void say_state(struct world *w)
 
 void check_end(struct world *w)
 {
-    if (!check_is_converged(w)) {
+    if (!check_is_converged(w) || w->nodes[0].is_away) {
         w->verbose = true;
         say_state(w);
         return;

@@ -383,6 +383,7 @@ static void check_read(struct client *c)
     }
     c->seen[c->target] = value;
     w->counts.acked_reads++;
+    w->counts.replica_reads += c->node->is_read_replica ? 1 : 0;
 }
 
 /* --- writing --- */

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/wire.h"
+#include "sim/read_replicas.h"
 #include "sim/world.h"
 
 enum { PAUSE_MIN_MS = 20, PAUSE_MAX_MS = 4000, PAUSE_MAX_ALONE_MS = 500, LEVELS = 4 };
@@ -85,7 +86,7 @@ void leveler_run(struct world *w)
     unsigned level = (unsigned)random_below(&l->random, LEVELS);
     struct node *n = &w->nodes[random_below(&l->random, w->node_count)];
     l->next_us = w->now_us + pause_ms * WORLD_MS;
-    if (node_is_serving(n) && world_may_be_level(w, level)) {
+    if (node_is_serving(n) && world_may_be_level(w, level) && read_replicas_have_joined(w)) {
         leveler_set(w, n, level);
     }
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* simulator [--first N] [--seeds N] [--share I/N] [--nodes N] [--weaken RULE]
+/* simulator [--first N] [--seeds N] [--share I/N] [--nodes N] [--replicas N] [--weaken RULE]
  * [--tables | --rollups | --tier] [--verbose]: runs seeds one after the other (of N shares the I-th), ends with the
  * totals; the first violation ends the run. --nodes 1 plays a node alone. --weaken
  * takes a rule out (member_weaken.h): some seed should fail. In the environment,
  * TIDEMARK_SIM_SEEDS and TIDEMARK_SIM_FIRST stand for a missing --seeds and --first.
  * --tables runs the SQL clients of shop.c in place of the other transactions,
- * --rollups the materialized views of downsampler.c, and --tier the cold parts of tier/. */
+ * --rollups the materialized views of downsampler.c, and --tier the cold parts of tier/.
+ * --replicas adds read replicas to at least three voters. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -59,6 +60,11 @@ static void add(struct world_counts *total, const struct world_counts *one)
     total->vacuums += one->vacuums;
     total->locked_commits += one->locked_commits;
     total->fenced += one->fenced;
+    total->replica_kills += one->replica_kills;
+    total->replica_pauses += one->replica_pauses;
+    total->replica_wipes += one->replica_wipes;
+    total->replica_snapshots += one->replica_snapshots;
+    total->replica_reads += one->replica_reads;
 }
 
 static void print(const char *label, const struct world_counts *c)
@@ -81,6 +87,15 @@ static void print(const char *label, const struct world_counts *c)
                  c->removed_series, c->finalizations, c->crossing_snapshots, c->transactions,
                  c->transaction_reads, c->transfers, c->conflicts, c->vacuums, c->locked_commits,
                  c->fenced);
+}
+
+static void print_replicas(const struct world_counts *c)
+{
+    (void)printf("read replicas: reads %" PRIu64 " snapshots %" PRIu64
+                 "; beside the common faults, kills %" PRIu64 " pauses %" PRIu64 " wipes %" PRIu64
+                 "\n",
+                 c->replica_reads, c->replica_snapshots, c->replica_kills, c->replica_pauses,
+                 c->replica_wipes);
 }
 
 static void add_shop(struct shop_counts *total, const struct shop_counts *one)
@@ -200,6 +215,7 @@ struct arguments {
     uint64_t share;
     uint64_t shares;
     uint64_t nodes;
+    uint64_t replicas;
     unsigned weaken;
     unsigned weaken_state;
     unsigned weaken_sql;
@@ -237,6 +253,13 @@ static bool set_flag(struct arguments *a, const char *name)
     return is_verbose || is_tables || is_rollups || is_tier;
 }
 
+static bool has_possible_size(const struct arguments *a)
+{
+    uint64_t voters = a->nodes != 0 ? a->nodes : 3;
+    return voters <= LIMIT_VOTERS_MAX &&
+           (a->replicas == 0 || (voters >= 3 && a->replicas <= WORLD_NODES_MAX - voters));
+}
+
 static bool parse(int argc, char **argv, struct arguments *a)
 {
     const char *seeds = getenv("TIDEMARK_SIM_SEEDS");
@@ -256,6 +279,8 @@ static bool parse(int argc, char **argv, struct arguments *a)
             seeds = value;
         } else if (strcmp(argv[i], "--nodes") == 0) {
             a->nodes = number_of(value);
+        } else if (strcmp(argv[i], "--replicas") == 0) {
+            a->replicas = number_of(value);
         } else if (strcmp(argv[i], "--weaken") == 0) {
             if (!weaken(a, value)) {
                 return false;
@@ -271,7 +296,31 @@ static bool parse(int argc, char **argv, struct arguments *a)
     }
     a->first = first != NULL ? number_of(first) : 1;
     a->seeds = seeds != NULL ? number_of(seeds) : SEEDS_DEFAULT;
-    return a->shares > 0 && a->share < a->shares && a->nodes <= LIMIT_VOTERS_MAX;
+    return a->shares > 0 && a->share < a->shares && has_possible_size(a);
+}
+
+static struct world_options options_of(const struct arguments *a, uint64_t seed)
+{
+    bool is_general = !a->tables && !a->rollups && !a->tier;
+    bool upgrades = is_general && a->replicas == 0;
+    return (struct world_options){
+        .versions =
+            upgrades ? versions[seed % (sizeof versions / sizeof versions[0])] : WORLD_NEWEST,
+        .seed = seed,
+        .weaken = a->weaken,
+        .weaken_state = a->weaken_state,
+        .verbose = a->verbose,
+        .weaken_sql = a->weaken_sql,
+        .aging = is_general,
+        .transactions = is_general,
+        .locks = is_general,
+        .tables = a->tables,
+        .rollups = a->rollups,
+        .tier = a->tier,
+        .weaken_tier = a->weaken_tier,
+        .nodes = (size_t)a->nodes,
+        .replicas = (size_t)a->replicas,
+    };
 }
 
 int main(int argc, char **argv)
@@ -279,34 +328,18 @@ int main(int argc, char **argv)
     struct arguments a;
     if (!parse(argc, argv, &a)) {
         (void)fprintf(
-            stderr, "usage: simulator [--first N] [--seeds N] [--share I/N] [--nodes N] "
-                    "[--weaken RULE (debug builds)] [--tables | --rollups | --tier] [--verbose]\n");
+            stderr,
+            "usage: simulator [--first N] [--seeds N] [--share I/N] [--nodes N] [--replicas N] "
+            "[--weaken RULE (debug builds)] [--tables | --rollups | --tier] [--verbose]\n");
         return 2;
     }
     struct world_counts total = {0};
     struct shop_counts shop_total = {0};
     struct rollup_counts rollup_total = {0};
     struct tier_total tier_total = {0};
-    bool is_general = !a.tables && !a.rollups && !a.tier;
     uint64_t run = 0;
     for (uint64_t seed = a.first + a.share; seed < a.first + a.seeds; seed += a.shares) {
-        struct world_options options = {
-            .versions =
-                is_general ? versions[seed % (sizeof versions / sizeof versions[0])] : WORLD_NEWEST,
-            .seed = seed,
-            .weaken = a.weaken,
-            .weaken_state = a.weaken_state,
-            .verbose = a.verbose,
-            .weaken_sql = a.weaken_sql,
-            .aging = is_general,
-            .transactions = is_general,
-            .locks = is_general,
-            .tables = a.tables,
-            .rollups = a.rollups,
-            .tier = a.tier,
-            .weaken_tier = a.weaken_tier,
-            .nodes = (size_t)a.nodes,
-        };
+        struct world_options options = options_of(&a, seed);
         struct world *w = world_create(&options);
         world_run(w);
         add(&total, &w->counts);
@@ -319,6 +352,9 @@ int main(int argc, char **argv)
     char label[64];
     (void)snprintf(label, sizeof label, "%" PRIu64 " seeds from %" PRIu64, run, a.first);
     print(label, &total);
+    if (a.replicas > 0) {
+        print_replicas(&total);
+    }
     if (a.tables) {
         print_shop(&shop_total);
     }

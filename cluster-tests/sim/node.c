@@ -87,6 +87,7 @@ void node_open(struct world *w, size_t number)
     struct node *n = &w->nodes[number];
     n->world = w;
     n->number = number;
+    n->is_read_replica = number < w->replica_count;
     unsigned label = (unsigned)number + 1;
     (void)snprintf(n->name, sizeof n->name, "n%u", label);
     (void)snprintf(n->address, sizeof n->address, "node-%u:7071", label);
@@ -113,11 +114,14 @@ static void open_member(struct node *n)
     struct world *w = n->world;
     const char *peers[WORLD_NODES_MAX];
     size_t late = w->node_count > LIMIT_VOTERS_MAX ? w->node_count - LIMIT_VOTERS_MAX : 0;
+    late = w->replica_count > 0 ? w->replica_count : late;
     size_t peer_count = w->node_count - late;
     for (size_t i = 0; i < peer_count; i++) {
         peers[i] = w->nodes[late + i].address;
     }
-    if (n->number < late) {
+    if (n->number < w->replica_count) {
+        peers[peer_count++] = n->address;
+    } else if (n->number < late) {
         peers[peer_count - 1] = n->address;
     }
     struct member_host host = host_ops;

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
+#include "sim/read_replicas.h"
 #include "sim/tier/tier_script.h"
 #include "sql/session/sql_trial.h"
 
@@ -39,8 +40,12 @@ void world_fail(struct world *w, const char *format, ...)
     (void)vfprintf(stderr, format, args);
     va_end(args);
     const char *mode = w->tiering != NULL ? " --tier" : "";
-    (void)fprintf(stderr, "\nreplay: simulator --first %" PRIu64 " --seeds 1%s --verbose\n",
-                  w->seed, w->shop != NULL ? " --tables" : mode);
+    (void)fprintf(stderr, "\nreplay: simulator --first %" PRIu64 " --seeds 1%s", w->seed,
+                  w->shop != NULL ? " --tables" : mode);
+    if (w->replica_count > 0) {
+        (void)fprintf(stderr, " --replicas %zu", w->replica_count);
+    }
+    (void)fputs(" --verbose\n", stderr);
     abort();
 }
 
@@ -217,6 +222,7 @@ static void open_nodes(struct world *w, const struct world_options *options)
             fake_disk_destroy(w->nodes[i].disk);
             w->nodes[i].disk = options->disks[i];
             w->cut_max = options->parent->cut_max;
+            w->nodes[i].snapshot_index = options->parent->nodes[i].snapshot_index;
         }
     }
     for (size_t i = 0; i < w->node_count; i++) {
@@ -238,7 +244,9 @@ struct world *world_create(const struct world_options *options)
     w->cache_size = options->cache_size;
     w->grace_ms = w->calm || w->seed % 3 != 0 ? 10000 : 700;
     plan_times(w, options);
-    w->node_count = options->nodes != 0 ? options->nodes : 3;
+    w->replica_count = options->replicas;
+    w->node_count = (options->nodes != 0 ? options->nodes : 3) + w->replica_count;
+    CHECK(w->node_count <= WORLD_NODES_MAX);
     w->power_fails = w->node_count > 1 || w->seed % 2 == 0;
     w->log_keep = random_between(&w->random, 1, 200);
     w->part_size = random_chance(&w->random, 1, 2) ? random_between(&w->random, 100, 400) : 0;
@@ -252,6 +260,7 @@ struct world *world_create(const struct world_options *options)
     struct fake_net_options net = w->calm ? calm_network : draw_network(&w->random);
     w->net = fake_net_create(w->node_count, random_u64(&w->random), &net);
     upgrader_open(w);
+    read_replicas_open(w);
     tiering_open(w, options);
     open_nodes(w, options);
     clients_open(w);
@@ -275,6 +284,7 @@ void world_destroy(struct world *w)
     clients_close(w);
     leveler_close(w);
     upgrader_close(w);
+    read_replicas_close(w);
     aging_close(w);
     archivist_close(w);
     ledger_close(w);
@@ -316,6 +326,7 @@ static void run_due(struct world *w)
         more |= connections_run(w);
         more |= shop_run(w);
         more |= tiering_run(w);
+        more |= read_replicas_run(w);
     }
 }
 
@@ -343,6 +354,7 @@ static uint64_t next_us(struct world *w)
     at = earliest(at, connections_next_us(w));
     at = earliest(at, shop_next_us(w));
     at = earliest(at, tiering_next_us(w));
+    at = earliest(at, read_replicas_next_us(w));
     return at <= w->now_us ? w->now_us + 1 : at;
 }
 
@@ -393,7 +405,7 @@ static void check_all(struct world *w)
 
 static bool is_settled(const struct world *w)
 {
-    return clients_are_settled(w) && shop_is_settled(w);
+    return clients_are_settled(w) && shop_is_settled(w) && read_replicas_are_settled(w);
 }
 
 /* What all nodes hold must be on their disks, too: what only memory knew is gone now. */
@@ -426,7 +438,7 @@ static uint64_t convergence_limit_us(struct world *w)
     for (size_t i = 0; i < w->node_count && w->now_us >= w->end_us; i++) {
         const struct node *n = &w->nodes[i];
         uint64_t applied = n->up ? member_status(n->member).applied_index : 0;
-        lowest = applied < lowest ? applied : lowest;
+        lowest = applied < lowest && !n->is_away ? applied : lowest;
     }
     if (lowest != UINT64_MAX && lowest > w->lowest_applied) {
         w->lowest_applied = lowest;
@@ -435,6 +447,21 @@ static uint64_t convergence_limit_us(struct world *w)
     uint64_t from_us = w->moved_us > w->end_us ? w->moved_us : w->end_us;
     return earliest(from_us + EXTRA_SECONDS * WORLD_SECOND,
                     w->end_us + EXTRA_SECONDS_MAX * WORLD_SECOND);
+}
+
+static void run_timed(struct world *w, bool healed)
+{
+    archivist_run(w);
+    lockers_run(w);
+    if (!healed) {
+        chaos_run(w);
+        leveler_run(w);
+        upgrader_run(w);
+        aging_run(w);
+        ledger_run(w);
+        bank_run(w);
+        downsampler_run(w);
+    }
 }
 
 void world_run(struct world *w)
@@ -454,11 +481,16 @@ void world_run(struct world *w)
             healed = true;
             chaos_heal(w);
             upgrader_heal(w);
+            read_replicas_heal(w);
             tier_script_end_seed(w);
             continue;
         }
         if (healed && w->now_us >= w->end_us && is_settled(w) && check_is_converged(w)) {
-            break;
+            if (!read_replicas_return(w)) {
+                break;
+            }
+            w->lowest_applied = 0;
+            continue;
         }
         if (w->now_us >= limit_us) {
             check_end(w); /* says what has not converged */
@@ -470,17 +502,7 @@ void world_run(struct world *w)
             at = w->fault_end_us;
         }
         w->now_us = earliest(at, limit_us);
-        archivist_run(w);
-        lockers_run(w);
-        if (!healed) {
-            chaos_run(w);
-            leveler_run(w);
-            upgrader_run(w);
-            aging_run(w);
-            ledger_run(w);
-            bank_run(w);
-            downsampler_run(w);
-        }
+        run_timed(w, healed);
     }
     check_all(w);
     if (!w->calm) {

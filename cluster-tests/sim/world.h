@@ -12,6 +12,7 @@
  *   client.c  writers, deleters and readers, and the history of what they were told
  *   leveler.c changes of ts.wal.wal_level
  *   upgrader.c old and new programs, and the finalization of an upgrade
+ *   read_replicas.c the operator of read replicas, and their long absences
  *   aging.c   rows that expire, tags that change
  *   ledger.c  transactions over two tables
  *   bank.c    concurrent transfers, which conflict
@@ -36,6 +37,7 @@
 #include "node/disk/storage.h"
 #include "node/member/member.h"
 #include "sim/world_counts.h"
+#include "sim/world_weaken.h"
 #include "testkit/fake_disk.h"
 #include "testkit/fake_net.h"
 
@@ -77,6 +79,9 @@ struct node {
     char address[32];
     struct fake_disk *disk;
     struct log log;
+    bool is_read_replica;    /* it is to be one, also while it is a spare */
+    bool is_away;            /* such a node stays down, and the others must do without it */
+    uint64_t snapshot_index; /* the highest that such a node has installed */
 
     /* the process */
     bool old_program;         /* it supports only cluster version 1 */
@@ -121,18 +126,6 @@ struct node {
 
 struct client;
 
-/* Rules that the simulated machines and clients break, beside those of
- * node/member/member_weaken.h that the members break. */
-enum world_weaken {
-    WORLD_WEAKEN_CONFLICTS = 1U << 24,    /* a transaction does not name its snapshot */
-    WORLD_WEAKEN_TRANSACTIONS = 1U << 25, /* W2: each table of a transaction commits by itself */
-    WORLD_WEAKEN_CHANGES = 1U << 26,      /* W2: a large write is sent in two pieces */
-    WORLD_WEAKEN_ROLLBACKS = 1U << 27,    /* B2: nothing tells a directory from its image */
-    WORLD_WEAKEN_WIPES = 1U << 28,        /* B3: a wiped directory keeps its id */
-    WORLD_WEAKEN_REPAIR = 1U << 29,       /* C: a log is cut at its first hole, not repaired */
-    WORLD_WEAKEN_ANSWERS = 1U << 30,      /* W1: a repeated write does not say that it is one */
-};
-
 /* What happens to the cluster version. */
 enum world_versions {
     WORLD_SCENE,   /* it starts at 1; the test sets node.old_program, and may finalize */
@@ -160,6 +153,7 @@ struct world_options {
     bool archive;      /* archive_mode is turned on; needs WORLD_NEWEST */
     size_t nodes;      /* 0: three. One: it changes the way it commits too. Eight: the first one
                           founds no cluster with the others, it joins theirs */
+    size_t replicas;   /* read replicas, which come before those; needs WORLD_NEWEST */
     bool tier;         /* parts go cold, and only the clients of tier/ write; needs WORLD_NEWEST */
     /* With 'tier': a copy shares the time and the object store of its parent. */
     struct world *parent;
@@ -181,6 +175,7 @@ struct world {
     bool power_fails; /* crashes may lose what is not synced */
     const char *data_dir;
     size_t node_count;
+    size_t replica_count; /* the first nodes; the others vote */
     struct node nodes[WORLD_NODES_MAX];
     struct fake_net *net;
     uint64_t trace;    /* a hash of all that happened: the same for the same seed */
@@ -198,6 +193,7 @@ struct world {
     struct leveler *leveler;
     enum world_versions versions;
     struct upgrader *upgrader;
+    struct read_replicas *read_replicas;
     struct aging *aging;
     struct ledger *ledger;
     struct bank *bank;

@@ -4,8 +4,11 @@
 groups:
   - name: tidemark
     rules:
+      # A node that is down exports nothing, so its last report tells whether it is a read replica.
       - alert: TidemarkDown
-        expr: up{job="tidemark"} == 0
+        expr: >-
+          up{job="tidemark"} == 0
+          unless on (job, instance) last_over_time(tidemark_read_replica[7d]) == 1
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -13,7 +16,7 @@ groups:
           description: The node is down, or it is reading its logs at startup. Check its log.
 
       - alert: TidemarkNoLeader
-        expr: tidemark_has_leader == 0
+        expr: tidemark_has_leader == 0 unless tidemark_read_replica == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -40,12 +43,34 @@ groups:
             run "tidemark node acknowledge".
 
       - alert: TidemarkFollowerStalled
-        expr: tidemark_stalled == 1
+        expr: tidemark_stalled == 1 unless tidemark_read_replica == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} stores or applies no new log entries"
           description: The cluster has one replica less. Check the node's disk and its log.
+
+      - alert: TidemarkReadReplicaDown
+        expr: >-
+          up{job="tidemark"} == 0
+          and on (job, instance) last_over_time(tidemark_read_replica[7d]) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: The read replica {{ $labels.instance }} cannot be scraped
+          description: The voters do not wait for it. Start it, and it catches up by itself.
+
+      - alert: TidemarkReadReplicaBehind
+        expr: >-
+          (tidemark_has_leader == 0 or tidemark_stalled == 1 or tidemark_disk_full == 1)
+          and tidemark_read_replica == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The read replica {{ $labels.instance }} gets no new changes
+          description: >-
+            It has no leader, is stalled or has a full disk. The voters do not wait for it. Run
+            "tidemark status" to see the reason.
 
       - alert: TidemarkApplyLag
         expr: tidemark_commit_index - tidemark_applied_index > 10000
@@ -71,7 +96,7 @@ groups:
           description: The last log line before each exit gives the reason.
 
       - alert: TidemarkDiskFull
-        expr: tidemark_disk_full == 1
+        expr: tidemark_disk_full == 1 unless tidemark_read_replica == 1
         for: 1m
         labels: {severity: critical}
         annotations:

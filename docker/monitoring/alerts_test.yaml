@@ -16,6 +16,27 @@ tests:
         exp_samples:
           - {labels: '{alertname="TidemarkDown", instance="bad"}', value: 1}
 
+  # A read replica that is down or behind is only a warning. One that was promoted is a voter.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="tidemark", instance="bad"}', values: 1 0x30}
+      - {series: 'tidemark_read_replica{job="tidemark", instance="bad"}', values: 1 stale}
+      - {series: 'up{job="tidemark", instance="promoted"}', values: 1 1 0x29}
+      - {series: 'tidemark_read_replica{job="tidemark", instance="promoted"}', values: 1 0 stale}
+      - {series: 'tidemark_read_replica{instance="worse"}', values: 1x30}
+      - {series: 'tidemark_has_leader{instance="worse"}', values: 0x30}
+      - {series: 'tidemark_stalled{instance="worse"}', values: 1x30}
+      - {series: 'tidemark_disk_full{instance="worse"}', values: 1x30}
+      - {series: 'tidemark_read_replica{instance="good"}', values: 1x30}
+      - {series: 'tidemark_has_leader{instance="good"}', values: 1x30}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="TidemarkReadReplicaDown", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkReadReplicaBehind", instance="worse"}', value: 1}
+          - {labels: '{alertname="TidemarkDown", instance="promoted"}', value: 1}
+
   # A lasting loss of the leader, but not an election.
   - interval: 1m
     input_series:

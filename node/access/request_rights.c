@@ -49,6 +49,7 @@ static const struct request_rule rules[] = {
 
     {ADMIN("AddNode"), ADMIN_CHANGE("change the members")},
     {ADMIN("PromoteNode"), ADMIN_CHANGE("change the members")},
+    {ADMIN("PromoteReadReplica"), ADMIN_CHANGE("change the members")},
     {ADMIN("RemoveNode"), ADMIN_CHANGE("change the members")},
     {ADMIN("ReplaceNode"), ADMIN_CHANGE("change the members")},
     {ADMIN("TransferLeadership"), ADMIN_CHANGE("transfer leadership")},

@@ -184,11 +184,14 @@ static void begin_source(struct archive_copy *c, uint64_t peer_id)
 static void try_next_source(struct archive_copy *c)
 {
     struct member *m = c->member;
-    c->all_lack = c->all_lack && c->step == SOURCE_LACKS;
-    while (c->servers_tried < m->configuration.count) {
-        uint64_t id = m->configuration.servers[c->servers_tried++].id;
-        if (id != member_hard(m)->directory_id) {
-            begin_source(c, id);
+    /* Read replicas are tried in a second round, and one that fails is not waited for (rule B6). */
+    c->all_lack = c->all_lack && (c->step == SOURCE_LACKS || member_is_read_replica(m, c->peer_id));
+    size_t count = m->configuration.count;
+    while (c->servers_tried < 2 * count) {
+        bool is_second_round = c->servers_tried >= count;
+        const struct server *s = &m->configuration.servers[c->servers_tried++ % count];
+        if (s->id != member_hard(m)->directory_id && s->is_read_replica == is_second_round) {
+            begin_source(c, s->id);
             return;
         }
     }

@@ -147,7 +147,8 @@ static bool awaits_reports(const struct member *m)
     }
     for (size_t i = 0; i < m->configuration.count; i++) {
         const struct peer *p = connected_member(m, i);
-        if (p != NULL && p->archive_check_term < member_hard(m)->term) {
+        if (p != NULL && member_peer_is_awaited(m, p) &&
+            p->archive_check_term < member_hard(m)->term) {
             return true;
         }
     }

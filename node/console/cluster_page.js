@@ -6,7 +6,7 @@ import { MINUTE, SECOND, compareNames, count, counted, duration, size } from './
 import { Plot } from './plot.js';
 
 const RATE_SPAN_MIN = MINUTE / 2, RATE_SPAN_MAX = 5 * MINUTE;
-const ROLE_TONES = { leader: 'accent', standalone: 'accent', follower: '', spare: '', unreachable: 'bad' };
+const ROLE_TONES = { leader: 'accent', standalone: 'accent', follower: '', spare: '' };
 
 let plot = null;
 let counters = new Map(); // of a node's id: its last status
@@ -23,15 +23,17 @@ function leaderOf(nodes) {
 
 function health({ nodes, healthy }) {
   const leader = leaderOf(nodes);
-  const down = nodes.filter(node => !isUp(node)).map(node => node.self.name);
-  const missing = down.length > 0 && `Unreachable: ${down.join(', ')}. Check the process and its network.`;
+  const down = nodes.filter(node => !isUp(node)).map(node => node.self);
+  const names = isReplica => down.filter(self => Boolean(self.read_replica) === isReplica).map(self => self.name).join(', ');
+  const missing = names(false) !== '' && `Unreachable: ${names(false)}. Check the process and its network.`;
+  const replicas = names(true) !== '' && `Read replicas that do not answer: ${names(true)}. The voters do not wait for them.`;
   if (!leader) {
     return notice('bad', 'No leader', 'Writes wait until a majority of the voters has elected one.', missing);
   }
   const summary = leader.role === 'standalone' ? `${leader.self.name} is a standalone node.`
     : `${leader.self.name} leads, and ${nodes.length - down.length} of ${counted(nodes.length, 'node')} answer.`;
-  return healthy && !missing ? notice('good', 'Healthy', summary)
-    : notice('warn', 'Degraded', summary, missing || 'See the warnings and repairs below.');
+  return healthy && !missing ? notice('good', 'Healthy', summary, replicas)
+    : notice('warn', 'Degraded', summary, missing || 'See the warnings and repairs below.', replicas);
 }
 
 function warningsOf(node) {
@@ -53,8 +55,11 @@ function diskUsed({ storage, logs }) {
 }
 
 function nodeCard(node, committed, sharedWarnings) {
-  const { name, kind, client_address: address } = node.self;
-  const tone = node.role in ROLE_TONES ? ROLE_TONES[node.role] : 'warn';
+  const { name, client_address: address, read_replica: isReplica } = node.self;
+  const kind = isReplica ? 'read replica' : node.self.kind;
+  const downTone = isReplica ? 'warn' : 'bad';
+  const upTone = node.role in ROLE_TONES ? ROLE_TONES[node.role] : 'warn';
+  const tone = isUp(node) ? upTone : downTone;
   const facts = isUp(node) && [
     ['Lag', counted(Math.max(committed - node.applied_index, 0), 'entry', 'entries')],
     ['Disk used', size(diskUsed(node))],
@@ -68,7 +73,7 @@ function nodeCard(node, committed, sharedWarnings) {
     element('div.row.head', element('h2', name), element(`span.badge.${tone}`, node.role),
       kind && kind !== 'voter' && kind !== node.role && element('span.badge', kind), element('span.muted.end', address)),
     facts ? element('dl', facts.map(([term, value]) => element('div', element('dt', term), element('dd', value))))
-      : notice('bad', '', 'This node does not answer. Start it again, and it catches up by itself.'),
+      : notice(downTone, '', 'This node does not answer. Start it again, and it catches up by itself.'),
     facts && warningsOf(node).filter(warning => !sharedWarnings.includes(warning)).map(warning => notice('warn', '', warning)));
 }
 

@@ -236,7 +236,8 @@ uint64_t member_age_ms(const struct member *m);
 /* The requester no longer cares: done is never called (an open command may still take effect). */
 void member_cancel(struct member *m, struct member_request *r);
 
-enum member_change { MEMBER_ADD, MEMBER_PROMOTE, MEMBER_REMOVE, MEMBER_REPLACE };
+/* MEMBER_MARK makes a read replica. MEMBER_PROMOTE removes that mark first. */
+enum member_change { MEMBER_ADD, MEMBER_PROMOTE, MEMBER_REMOVE, MEMBER_REPLACE, MEMBER_MARK };
 
 struct member_change_request {
     enum member_change change;
@@ -338,6 +339,8 @@ bool member_has_read_logs(const struct member *m);
 /* It ends, or has ended, because something failed. */
 bool member_has_failed(const struct member *m);
 const struct configuration *member_configuration(const struct member *m);
+/* That member, which may be this node, has the mark in the configuration in force (rule B6). */
+bool member_is_read_replica(const struct member *m, uint64_t id);
 /* Where a member started last, as far as the cluster has heard, else where it was added. Borrowed
  * until the next event; "": not known. */
 struct member_addresses {

@@ -46,7 +46,18 @@ const struct peer *member_peer_find(const struct member *m, uint64_t id)
 uint64_t member_peer_time_ms(const struct member *m, uint64_t id, uint64_t token)
 {
     const struct peer *p = member_peer_find(m, id);
-    return token == 0 || p == NULL ? m->now_ms : p->clock_at_ms;
+    return token == 0 || p == NULL || member_is_read_replica(m, id) ? m->now_ms : p->clock_at_ms;
+}
+
+bool member_peer_is_awaited(const struct member *m, const struct peer *p)
+{
+    return p->connected && !member_is_read_replica(m, p->id);
+}
+
+bool member_peer_is_lively(const struct member *m, const struct peer *p)
+{
+    enum { SILENT_MS = 4 * MEMBER_PROGRESS_MS };
+    return p->connected && m->now_ms < p->clock_at_ms + SILENT_MS;
 }
 
 bool member_peer_connected(const struct member *m, uint64_t id)

@@ -96,6 +96,10 @@ struct member_peers {
 /* NULL: unknown. */
 struct peer *member_peer(struct member *m, uint64_t id);
 const struct peer *member_peer_find(const struct member *m, uint64_t id);
+/* It is connected, and is not a read replica (rule B6). */
+bool member_peer_is_awaited(const struct member *m, const struct peer *p);
+/* It is connected, and has reported its progress just now. */
+bool member_peer_is_lively(const struct member *m, const struct peer *p);
 /* Finds or adds the peer. NULL: the table is full. */
 struct peer *member_peer_add(struct member *m, uint64_t id);
 /* The id of the connected peer at an address; 0: none. A wiped node counts as
@@ -104,7 +108,7 @@ uint64_t member_peer_at(const struct member *m, const char *address);
 /* The clock for timeouts of a request to that peer: the arrival time of its
  * last progress report. Its messages arrive in order, so a slow link slows this
  * clock too. With 'token' 0 no request is in flight, and the result is the
- * current time. */
+ * current time. It is also the current time for a read replica, which nobody waits for. */
 uint64_t member_peer_time_ms(const struct member *m, uint64_t id, uint64_t token);
 
 void member_peer_tick(struct member *m);

@@ -29,6 +29,11 @@ const struct configuration *member_configuration(const struct member *m)
     return &m->configuration;
 }
 
+bool member_is_read_replica(const struct member *m, uint64_t id)
+{
+    return configuration_is_read_replica(&m->configuration, id);
+}
+
 struct member_addresses member_addresses_of(const struct member *m, uint64_t id)
 {
     const struct tsdb_node *n = nodes_find(&m->peers.nodes, id);

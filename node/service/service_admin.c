@@ -526,6 +526,8 @@ const struct service_method service_admin_methods[] = {
     {"/tidemark.v1.Admin/ListTables", .serve_variant = ask, .variant = TSDB_LIST_TABLES},
     {"/tidemark.v1.Admin/AddNode", .serve_variant = change_member, .variant = MEMBER_ADD},
     {"/tidemark.v1.Admin/PromoteNode", .serve_variant = change_member, .variant = MEMBER_PROMOTE},
+    {"/tidemark.v1.Admin/PromoteReadReplica", .serve_variant = change_member,
+     .variant = MEMBER_MARK},
     {"/tidemark.v1.Admin/RemoveNode", .serve_variant = change_member, .variant = MEMBER_REMOVE},
     {"/tidemark.v1.Admin/ReplaceNode", .serve_variant = change_member, .variant = MEMBER_REPLACE},
     {"/tidemark.v1.Admin/TransferLeadership", .serve = on_transfer},

@@ -196,8 +196,8 @@ void service_name_status(const struct member *m, uint64_t id,
                          Tidemark__V1__NodeStatusResponse *status, struct arena *a);
 
 /* Calls done() with the encoded tidemark.v1.ClusterStatusResponse, on a later turn of the loop. */
-void service_cluster_status(struct service *s, void (*done)(void *context, struct bytes status),
-                            void *context);
+void service_cluster_status(struct service *s, bool voters_only,
+                            void (*done)(void *context, struct bytes status), void *context);
 enum err_code service_sql_open(struct service *s, const struct service_options *options,
                                struct err *e);
 /* The client of a task, as its session shows it. */

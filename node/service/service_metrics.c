@@ -51,6 +51,7 @@ static void put_table(struct buf *out, const struct metric *table, size_t count,
 struct node_values {
     uint64_t rows_expired, tags_dropped;
     uint64_t healthy, has_leader, draining, stalled, contradiction;
+    uint64_t read_replica, voters_unreachable, read_replicas_unreachable;
     uint64_t disk_full, disk_free;
     uint64_t term, commit_index, applied_index, last_index;
     uint64_t checkpoint_index, checkpoint_time_us, checkpoint_us, checkpoint_size;
@@ -68,6 +69,12 @@ static const struct metric node_metrics[] = {
     {"tidemark_healthy", METRICS_GAUGE, "1: reads and changes can be served.", OF(healthy), false},
     {"tidemark_has_leader", METRICS_GAUGE,
      "1: a leader is known. A standalone node is its own leader.", OF(has_leader), false},
+    {"tidemark_read_replica", METRICS_GAUGE, "1: this node is a read replica.", OF(read_replica),
+     false},
+    {"tidemark_voters_unreachable", METRICS_GAUGE, "Voters to which this node has no connection.",
+     OF(voters_unreachable), false},
+    {"tidemark_read_replicas_unreachable", METRICS_GAUGE,
+     "Read replicas to which this node has no connection.", OF(read_replicas_unreachable), false},
     {"tidemark_draining", METRICS_GAUGE, "1: the node was told to stop.", OF(draining), false},
     {"tidemark_stalled", METRICS_GAUGE,
      "1: this follower stores nothing although its leader has committed more, or waits for the "
@@ -133,6 +140,18 @@ static const struct metric node_metrics[] = {
 
 #undef OF
 
+static void count_unreachable(const struct member *m, uint64_t own_id, struct node_values *v)
+{
+    const struct configuration *c = member_configuration(m);
+    for (size_t i = 0; i < c->count; i++) {
+        const struct server *s = &c->servers[i];
+        if (s->id != own_id && !member_peer_connected(m, s->id)) {
+            v->voters_unreachable += s->role == SERVER_VOTER ? 1 : 0;
+            v->read_replicas_unreachable += s->is_read_replica ? 1 : 0;
+        }
+    }
+}
+
 static void put_node(struct buf *out, const struct figures *f, const struct member_status *s)
 {
     bool draining = f->service->draining;
@@ -141,6 +160,7 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
         .healthy = readiness_is_healthy(s, draining) &&
                    service_certificate_expiry(f->service).state != CERTIFICATE_EXPIRED,
         .has_leader = alone || s->replica.leader != 0,
+        .read_replica = member_is_read_replica(f->service->member, s->directory_id),
         .draining = draining,
         .stalled = s->stalled,
         .contradiction = s->contradicted,
@@ -173,6 +193,7 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
         .recovery_left = s->recovery_view.bytes_left,
         .memory = mem_in_use(),
     };
+    count_unreachable(f->service->member, s->directory_id, &v);
     put_table(out, node_metrics, COUNT(node_metrics), &v);
 }
 

@@ -93,7 +93,12 @@ static Tidemark__V1__NodeStatusResponse *new_status(struct arena *a, uint64_t id
 Tidemark__V1__NodeStatusResponse *service_unreachable_status(const struct member *m, uint64_t id,
                                                              struct arena *a)
 {
-    return new_status(a, id, "", member_addresses_of(m, id), ROLE_UNREACHABLE);
+    Tidemark__V1__NodeStatusResponse *r =
+        new_status(a, id, "", member_addresses_of(m, id), ROLE_UNREACHABLE);
+    if (member_is_read_replica(m, id)) {
+        r->message = copy_text(a, "this is a read replica, and the voters do not wait for it");
+    }
+    return r;
 }
 
 void service_name_status(const struct member *m, uint64_t id,
@@ -108,6 +113,7 @@ void service_name_status(const struct member *m, uint64_t id,
         status->self->name = copy_text(a, name);
     }
     status->self->kind = copy_text(a, kind_of(member_configuration(m), id));
+    status->self->read_replica = member_is_read_replica(m, id);
 }
 
 /* --- nested messages --- */
@@ -363,6 +369,7 @@ Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, s
     Tidemark__V1__NodeStatusResponse *r =
         new_status(a, s.directory_id, s.name, own, service_role_of(m, &s));
     r->self->kind = copy_text(a, kind_of(member_configuration(m), s.directory_id));
+    r->self->read_replica = member_is_read_replica(m, s.directory_id);
     r->cluster_id = s.cluster_id;
     r->term = s.replica.term;
     r->leader_id = s.replica.leader;

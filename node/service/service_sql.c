@@ -8,10 +8,10 @@
 #include "rpc/net_address.h"
 #include "rpc/tls_session.h"
 
-static void cluster_status(void *service, void (*done)(void *context, struct bytes status),
-                           void *context)
+static void cluster_status(void *service, bool voters_only,
+                           void (*done)(void *context, struct bytes status), void *context)
 {
-    service_cluster_status(service, done, context);
+    service_cluster_status(service, voters_only, done, context);
 }
 
 /* A wildcard address is shown with the host that the node advertises to gRPC clients. */

@@ -47,6 +47,7 @@ struct node_call {
     struct call call; /* first */
     bool cluster;     /* ClusterStatus */
     bool verdict;     /* CheckNode */
+    bool voters_only; /* no other peer is asked or listed */
     size_t parts_out;
     size_t part_count;
     struct cluster_part parts[LIMIT_NODES_MAX];
@@ -231,7 +232,7 @@ static void ask_members(struct node_call *n)
     uint64_t own = member_status(m).directory_id;
     uint64_t now = io_monotonic_us(n->call.service->io) / 1000;
     for (size_t i = 0; i < c->count; i++) {
-        if (c->servers[i].id == own) {
+        if (c->servers[i].id == own || (n->voters_only && c->servers[i].role != SERVER_VOTER)) {
             continue;
         }
         struct cluster_part *p = &n->parts[n->part_count++];
@@ -257,12 +258,13 @@ static void begin_status(struct node_call *n, bool cluster)
     }
 }
 
-void service_cluster_status(struct service *s, void (*done)(void *context, struct bytes status),
-                            void *context)
+void service_cluster_status(struct service *s, bool voters_only,
+                            void (*done)(void *context, struct bytes status), void *context)
 {
     struct node_call *n = mem_zalloc(sizeof *n);
     call_init(&n->call, s->member, NULL, release_node_call); /* it neither fails nor is dropped */
     n->call.service = s;
+    n->voters_only = voters_only;
     n->done = done;
     n->context = context;
     begin_status(n, true);

@@ -249,7 +249,7 @@ static void ask(struct sql_channel *c)
         break;
     }
     case SQL_REQUEST_STATUS:
-        c->gateway->cluster_status(c->gateway->owner, done_status, c);
+        c->gateway->cluster_status(c->gateway->owner, r->voters_only, done_status, c);
         break;
     case SQL_REQUEST_SYNC:
         member_sync(m, &c->member_request);

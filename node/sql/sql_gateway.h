@@ -44,8 +44,8 @@ struct sql_channel {
 };
 
 /* Calls done() later, on the loop, with an encoded tidemark.v1.ClusterStatusResponse. */
-typedef void sql_status_source(void *owner, void (*done)(void *context, struct bytes status),
-                               void *context);
+typedef void sql_status_source(void *owner, bool voters_only,
+                               void (*done)(void *context, struct bytes status), void *context);
 
 struct sql_gateway {
     struct member *member;    /* NULL: not started yet */

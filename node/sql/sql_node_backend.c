@@ -558,7 +558,9 @@ static enum err_code await_apply(void *self, struct err *e)
     }
     while (b->index_awaited != 0 && code == ERR_OK) {
         buf_reset(&status);
-        code = cluster_status(b, &status, e);
+        struct sql_request r = {.kind = SQL_REQUEST_STATUS, .status = &status, .voters_only = true};
+        start_deadline(b);
+        code = repeat(b, &r, e);
         const char *interruption = b->interruption(b->owner);
         if (code != ERR_OK || voters_have_applied(buf_bytes(&status), b->index_awaited)) {
             break;

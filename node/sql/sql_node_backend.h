@@ -52,6 +52,7 @@ struct sql_request {
     enum setting_commit commit;
     struct buf encoded; /* of a large command; the node may take it in place of a copy */
     struct buf *status;
+    bool voters_only; /* the status waits for no other peer, and lists none */
     unsigned figures_kind;
     void *figures;
     uint32_t process_id, secret;

@@ -37,8 +37,8 @@ struct sql_server_options {
     uint64_t spill_size_max; /* of all statements; 0: they do not spill */
     bool is_always_parallel; /* for tests: small queries use several threads too */
     /* Calls done() later with an encoded tidemark.v1.ClusterStatusResponse. */
-    void (*cluster_status)(void *owner, void (*done)(void *context, struct bytes status),
-                           void *context);
+    void (*cluster_status)(void *owner, bool voters_only,
+                           void (*done)(void *context, struct bytes status), void *context);
     void *owner;
     struct login_throttle *throttle; /* borrowed, as is the gate */
     struct access_gate *gate;

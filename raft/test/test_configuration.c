@@ -234,3 +234,43 @@ TEST(configuration, grows_to_its_limit_and_no_further)
     to.count = 0;
     EXPECT_ERR(configuration_check_step(&c, &to, &e), ERR_INVALID);
 }
+
+TEST(configuration, keeps_the_mark_of_a_read_replica_in_its_role)
+{
+    struct configuration plain = make("vs");
+    struct configuration c = plain;
+    struct configuration back;
+    struct buf b = {0};
+    struct err e;
+    c.servers[1].is_read_replica = true;
+    configuration_encode(&c, &b);
+    EXPECT_UINT(b.data[22], 0x81);
+    REQUIRE_OK(configuration_decode(buf_bytes(&b), 1, &back, &e));
+    EXPECT(configuration_equal(&c, &back));
+    EXPECT(!configuration_equal(&plain, &back));
+    EXPECT_UINT(back.servers[1].role, SERVER_STANDBY);
+    EXPECT(configuration_is_read_replica(&back, 2));
+    EXPECT(!configuration_is_read_replica(&back, 1));
+    b.data[10] = 0x82; /* a voter with the mark */
+    expect_refused(&b, "role 130");
+    buf_deinit(&b);
+}
+
+TEST(configuration, b6_a_read_replica_loses_its_mark_before_it_changes_its_role)
+{
+    struct configuration spare = make("vvp");
+    struct configuration standby = make("vvs");
+    struct configuration voter = make("vvv");
+    struct configuration marked = standby;
+    struct err e;
+    marked.servers[2].is_read_replica = true;
+    EXPECT_OK(configuration_check_step(&spare, &marked, &e));
+    EXPECT_OK(configuration_check_step(&standby, &marked, &e));
+    EXPECT_OK(configuration_check_step(&marked, &standby, &e));
+    EXPECT_ERR(configuration_check_step(&marked, &voter, &e), ERR_INVALID);
+    EXPECT_ERR(configuration_check_step(&marked, &spare, &e), ERR_INVALID);
+    EXPECT_ERR(configuration_check_step(&voter, &marked, &e), ERR_INVALID);
+    voter.servers[2].is_read_replica = true;
+    EXPECT_ERR(configuration_check_step(&marked, &voter, &e), ERR_INVALID);
+    EXPECT_CONTAINS(e.text, "only a standby");
+}

@@ -139,6 +139,19 @@ TEST(repair_voters, all_others_where_a_standby_can_be_the_third_voter)
     slot_runs_deinit(&f.own);
 }
 
+/* It has no vote in the next configuration either (rule B6). */
+TEST(repair_voters, two_voters_do_not_wait_for_a_read_replica)
+{
+    struct fixture f;
+    open_fixture(&f, 3);
+    f.configurations[0].servers[2].role = SERVER_STANDBY;
+    EXPECT_UINT(enough_from(&f, 5), 2);
+    f.configurations[0].servers[2].is_read_replica = true;
+    EXPECT_UINT(enough_from(&f, 5), 1);
+    EXPECT(!voters_are_enough(&f.judge, 2, 5)); /* the answer of the replica alone */
+    slot_runs_deinit(&f.own);
+}
+
 /* The change is behind the one that we know and before our end: lost. */
 TEST(repair_voters, a_later_configuration_that_is_named_counts)
 {

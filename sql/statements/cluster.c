@@ -133,6 +133,7 @@ enum node_column {
     PEER_ADDRESS,
     VERSION,
     MESSAGE,
+    READ_REPLICA,
     NODE_COLUMN_COUNT
 };
 
@@ -141,14 +142,17 @@ static const struct sql_column node_columns[NODE_COLUMN_COUNT] = {
     {"kind", SQL_TEXT, -1},           {"healthy", SQL_BOOL, -1},
     {"term", SQL_INT8, -1},           {"applied_index", SQL_INT8, -1},
     {"client_address", SQL_TEXT, -1}, {"peer_address", SQL_TEXT, -1},
-    {"version", SQL_TEXT, -1},        {"message", SQL_TEXT, -1}};
+    {"version", SQL_TEXT, -1},        {"message", SQL_TEXT, -1},
+    {"read_replica", SQL_BOOL, -1}};
 
 /* The field of each column in Member, and in NodeStatusResponse. */
-static const uint32_t member_fields[NODE_COLUMN_COUNT] = {[NAME] = PB_MEMBER_NAME,
-                                                          [KIND] = PB_MEMBER_KIND,
-                                                          [CLIENT_ADDRESS] =
-                                                              PB_MEMBER_CLIENT_ADDRESS,
-                                                          [PEER_ADDRESS] = PB_MEMBER_PEER_ADDRESS};
+static const uint32_t member_fields[NODE_COLUMN_COUNT] = {
+    [NAME] = PB_MEMBER_NAME,
+    [KIND] = PB_MEMBER_KIND,
+    [CLIENT_ADDRESS] = PB_MEMBER_CLIENT_ADDRESS,
+    [PEER_ADDRESS] = PB_MEMBER_PEER_ADDRESS,
+    [READ_REPLICA] = PB_MEMBER_READ_REPLICA,
+};
 static const uint32_t status_fields[NODE_COLUMN_COUNT] = {
     [ROLE] = PB_NODE_STATUS_RESPONSE_ROLE,
     [HEALTHY] = PB_NODE_STATUS_RESPONSE_HEALTHY,
@@ -204,7 +208,7 @@ static void run_nodes(struct sql_execution *x)
     while (!sql_failed(x->context) && wire_next(&in, &f)) {
         struct sql_datum row[NODE_COLUMN_COUNT];
         for (size_t i = 0; i < NODE_COLUMN_COUNT; i++) {
-            row[i] = (struct sql_datum){.null = i != HEALTHY};
+            row[i] = (struct sql_datum){.null = node_columns[i].type != SQL_BOOL};
         }
         if (f.number == PB_CLUSTER_STATUS_RESPONSE_NODES) {
             read_node(x->arena, wire_bytes(&in, &f), status_fields, row);

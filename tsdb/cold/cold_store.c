@@ -58,6 +58,7 @@ struct cold_store {
     struct cold_cache *cache;
     struct object_store *handle; /* without fetch threads; NULL until it is needed */
     atomic_bool is_stopped;
+    atomic_bool is_unprotected;
     _Atomic uint64_t hit_count;
     pthread_mutex_t mutex; /* of the rest; never held during I/O */
     pthread_cond_t queued;
@@ -414,6 +415,12 @@ static enum err_code explain(struct cold_store *s, const struct cold_key *key, e
 #endif
     if (code == ERR_CORRUPT) {
         cold_store_report_damage(s, key);
+        if (atomic_load(&s->is_unprotected)) {
+            return err_set(e, ERR_UNAVAILABLE,
+                           "old rows are missing in the object store (%.300s); this read replica "
+                           "may lag behind their deletion, so retry, or use a voter",
+                           why->text);
+        }
         cold_wait_count_damage();
         return err_set(e, code,
                        "old rows are damaged in the object store (%.300s); " COLD_DAMAGE_ADVICE,
@@ -664,6 +671,11 @@ void cold_store_stop(struct cold_store *s)
 void cold_store_yield(struct cold_store *s, uint64_t free_size)
 {
     cold_cache_yield(s->cache, free_size);
+}
+
+void cold_store_set_unprotected(struct cold_store *s, bool is_unprotected)
+{
+    atomic_store(&s->is_unprotected, is_unprotected);
 }
 
 void cold_store_report_damage(struct cold_store *s, const struct cold_key *key)

@@ -54,6 +54,10 @@ void cold_store_stop(struct cold_store *s);
  * the option. It uses the disk but never the store. */
 void cold_store_yield(struct cold_store *s, uint64_t free_size);
 
+/* On a read replica, for which no deletion waits (rule O10). A missing or wrong object then fails
+ * a read with ERR_UNAVAILABLE. Its key is still reported, and the leader knows which it is. */
+void cold_store_set_unprotected(struct cold_store *s, bool is_unprotected);
+
 /* Takes a key under which a reader has found damage. False: there is none. A key is reported again
  * when another read fails. */
 bool cold_store_take_damaged(struct cold_store *s, struct cold_key *out);

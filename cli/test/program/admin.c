@@ -324,6 +324,7 @@ TEST(program_admin, nodes_are_listed_and_changed_at_the_leader)
     EXPECT_STR(RUN(follower, "node", "add", "n4", "--id", "0xBEEF", "--peer", "h:7071")->out,
                "node,index\nn4,7\n");
     EXPECT_INT(RUN(follower, "node", "promote", "n4")->code, 0);
+    EXPECT_INT(RUN(follower, "node", "promote", "n4", "--read-replica")->code, 0);
     EXPECT_INT(RUN(follower, "node", "replace", "n4")->code, 0);
     EXPECT_INT(RUN(follower, "node", "remove", "n4", "--id", "beef")->code, 0);
     EXPECT_STR(RUN(follower, "node", "transfer")->out, "leader,term\nn2,4\n");

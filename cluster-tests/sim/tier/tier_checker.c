@@ -331,7 +331,7 @@ static void check_unneeded(struct tier_checker *a, const struct cold_key *key)
         bool is_listed = key_list_has(&a->seen[i].keys, key);
         for (size_t k = 0; is_listed && k < w->node_count; k++) {
             char text[COLD_KEY_TEXT_SIZE];
-            if (keeps(a, &w->nodes[k], a->seen[i].index)) {
+            if (!w->nodes[k].is_read_replica && keeps(a, &w->nodes[k], a->seen[i].index)) {
                 cold_key_text(key, text);
                 world_fail(w, "an object is destroyed that checkpoint %" PRIu64 " of %s needs: %s",
                            a->seen[i].index, w->nodes[k].name, text);
@@ -348,13 +348,24 @@ void tier_checker_store(struct tier_checker *a)
     }
 }
 
+static bool lists_deleted(const struct tier_checker *a, const struct seen_checkpoint *c)
+{
+    for (size_t i = 0; i < c->keys.count; i++) {
+        if (tier_bucket_find(a->bucket, &c->keys.items[i]) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void tier_checker_kept(struct tier_checker *a)
 {
     struct world *w = a->world;
     for (size_t i = 0; i < a->seen_count; i++) {
         for (size_t k = 0; k < w->node_count && !lists_damage(a, &a->seen[i]); k++) {
             struct opened o;
-            if (keeps(a, &w->nodes[k], a->seen[i].index) && !w->nodes[k].hurt) {
+            bool is_outdated = w->nodes[k].is_read_replica && lists_deleted(a, &a->seen[i]);
+            if (keeps(a, &w->nodes[k], a->seen[i].index) && !w->nodes[k].hurt && !is_outdated) {
                 open_of_node(a, &w->nodes[k], a->seen[i].index, &o);
                 compare_checkpoint(a, &w->nodes[k], &o, a->seen[i].index);
                 close_checkpoint(a, &o);

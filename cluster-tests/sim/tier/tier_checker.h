@@ -2,7 +2,8 @@
 /* The checks of a tiered world that look at disks and at the store, past every cache.
  *
  *   - Each key that a checkpoint lists has intact objects.
- *   - No object is removed or replaced while a member keeps a checkpoint that lists it.
+ *   - No object is removed or replaced while a member keeps a checkpoint that lists it. Read
+ *     replicas do not count.
  *   - While a key is damaged, some member has the file of its part. A member that rebuilds its
  *     state on a full disk may drop the file, but must have made it again when the rebuild ends.
  *   - Checkpoints have the rows of the ledger.

@@ -251,6 +251,7 @@ static void take_rows(struct tier_clients *c, const struct connection_result *r)
     c->has_moment = c->is_in_transaction;
     tier_ledger_compare(c->world, c->ledger, c->moment, rows, "a query");
     c->world->tier_counts.queries++;
+    c->world->counts.replica_reads += c->of[TIER_READER].node->is_read_replica ? 1 : 0;
     mem_free(rows);
 }
 

@@ -94,7 +94,8 @@ static bool finish(struct tier_backup *b)
     struct err e;
     enum err_code code = backup_source_open(&options, &s, &e);
     code = code == ERR_OK ? copy_files(s, fake_disk_io(to), &e) : code;
-    if (code != ERR_OK && code != ERR_NOT_FOUND && !tiering_may_see_damage(n)) {
+    bool may_be_deleted = code == ERR_CORRUPT && n->is_read_replica; /* rule O10 */
+    if (code != ERR_OK && code != ERR_NOT_FOUND && !may_be_deleted && !tiering_may_see_damage(n)) {
         world_fail(w, "the backup of %s fails: %s", n->name, e.text);
     }
     backup_source_close(s);
@@ -272,7 +273,8 @@ static void play_single(struct world *w, struct fake_disk *disk, bool has_all_ro
 
 void tier_copies_start_clone(struct world *w)
 {
-    struct world_options options = {.nodes = w->node_count};
+    struct world_options options = {.nodes = w->node_count - w->replica_count,
+                                    .replicas = w->replica_count};
     for (size_t i = 0; i < w->node_count; i++) {
         options.disks[i] =
             world_copy_disk(w->nodes[i].disk, random_u64(&w->tiering->backup->random));

@@ -184,7 +184,7 @@ void tier_script_wait_for_deletion(struct world *w)
 static bool have_checkpointed(const struct world *w, uint64_t index)
 {
     size_t stalled_count = 0;
-    for (size_t i = 0; i < w->node_count; i++) {
+    for (size_t i = w->replica_count; i < w->node_count; i++) {
         const struct node *n = &w->nodes[i];
         if (n->checkpoint_index > index) {
             continue;
@@ -194,7 +194,7 @@ static bool have_checkpointed(const struct world *w, uint64_t index)
         }
         stalled_count++;
     }
-    return 2 * stalled_count < w->node_count;
+    return 2 * stalled_count < w->node_count - w->replica_count;
 }
 
 static void wait_for_checkpoints(struct world *w)

@@ -129,7 +129,7 @@ static void damage_an_object(struct world *w)
     }
     for (size_t i = 0; i < w->node_count; i++) {
         const struct node *n = &w->nodes[i];
-        bool is_fit = !n->up && !n->hurt && !n->damaged && !n->replaced;
+        bool is_fit = !n->up && !n->hurt && !n->damaged && !n->replaced && !n->is_read_replica;
         const struct cold_key *key = is_fit ? tier_checker_key_on_disk(t->checker, n) : NULL;
         if (key != NULL) {
             tier_bucket_damage(t->bucket, key);

@@ -167,12 +167,14 @@ static void done_finish(struct job *job)
     member_compaction_checkpointed(m);
 }
 
-/* It is what some peer asked for last, and has not got yet. */
+/* It is what some peer asked for last, and has not got yet. A read replica begins anew with a
+ * later checkpoint instead, and keeps the parts that it has fetched. */
 static bool is_fetched(const struct member *m, uint64_t index)
 {
     for (size_t i = 0; i < m->peers.count; i++) {
         const struct peer *p = &m->peers.items[i];
-        if (p->connected && p->fetch_index == index && p->checkpoint_index < index) {
+        if (member_peer_is_awaited(m, p) && p->fetch_index == index &&
+            p->checkpoint_index < index) {
             return true;
         }
     }

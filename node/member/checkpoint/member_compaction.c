@@ -203,7 +203,8 @@ static bool peers_have_space(const struct member *m)
 {
     bool have = true;
     for (size_t i = 0; i < m->peers.count; i++) {
-        have = have && !(m->peers.items[i].connected && m->peers.items[i].compaction_blocked);
+        const struct peer *p = &m->peers.items[i];
+        have = have && !(member_peer_is_awaited(m, p) && p->compaction_blocked);
     }
     return have;
 }

@@ -200,7 +200,8 @@ static bool is_refused(const struct install *t, uint64_t id)
 }
 
 /* A node that holds that checkpoint or a later one, which has most of its parts. Who
- * named it comes last: it leads, and has enough to do. 0: nobody is left. */
+ * named it comes after those: it leads, and has enough to do. A read replica, which may be slow,
+ * comes last. 0: nobody is left. */
 static uint64_t find_giver(const struct member *m, const struct install *t)
 {
     uint64_t last = 0;
@@ -211,6 +212,8 @@ static uint64_t find_giver(const struct member *m, const struct install *t)
         }
         if (p->id == t->peer) {
             last = p->id;
+        } else if (p->checkpoint_index >= t->index && member_is_read_replica(m, p->id)) {
+            last = last != 0 ? last : p->id;
         } else if (p->checkpoint_index >= t->index) {
             return p->id;
         }

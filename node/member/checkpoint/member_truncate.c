@@ -28,13 +28,15 @@ static uint64_t applied_by(const struct member *m, uint64_t id)
     return p != NULL ? p->applied_index : 0;
 }
 
-/* The server that gets the log and has applied least of it; NULL: there is none. */
+/* The server that gets the log and has applied least of it; NULL: there is none. No log is kept for
+ * a read replica (rule B6). */
 static const struct server *find_slowest(const struct member *m, uint64_t *applied)
 {
     const struct server *slowest = NULL;
     for (size_t i = 0; i < m->configuration.count; i++) {
         const struct server *s = &m->configuration.servers[i];
-        if (s->id == member_hard(m)->directory_id || s->role == SERVER_SPARE) {
+        if (s->id == member_hard(m)->directory_id || s->role == SERVER_SPARE ||
+            s->is_read_replica) {
             continue;
         }
         uint64_t index = applied_by(m, s->id);

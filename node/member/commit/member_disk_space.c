@@ -311,7 +311,7 @@ struct replica_room member_disk_space_for_appends(const struct member *m)
 bool member_disk_space_of_peer_is_low(const struct member *m)
 {
     for (size_t i = 0; i < m->peers.count; i++) {
-        if (m->peers.items[i].connected && m->peers.items[i].disk_full) {
+        if (member_peer_is_awaited(m, &m->peers.items[i]) && m->peers.items[i].disk_full) {
             return true;
         }
     }

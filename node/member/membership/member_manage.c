@@ -5,9 +5,12 @@
  *
  *   add      ─► spare
  *   promote  spare ─► standby ─(has caught up)─► voter
+ *            read replica ─(has caught up)─► standby ─► voter
+ *   mark     spare or standby ─► read replica (B6)
  *   remove   ─► removed
  *   replace  remove the old node of a name and promote its new one, in the order
- *            in which no majority grows (docs/decisions/0022)
+ *            in which no majority grows (docs/decisions/0022); or mark the new
+ *            node of a read replica's name, and remove the old one
  *
  * Catching up can take hours, but a goal lasts only a minute. A standby
  * therefore stays a standby, and whichever node leads when it has caught up
@@ -196,11 +199,39 @@ static bool step_promote(struct member *m, uint64_t id)
         if (s->role == SERVER_STANDBY && !has_caught_up(m, id)) {
             return false;
         }
-        s->role = s->role == SERVER_SPARE ? SERVER_STANDBY : SERVER_VOTER;
+        if (!s->is_read_replica) {
+            s->role = s->role == SERVER_SPARE ? SERVER_STANDBY : SERVER_VOTER;
+        } else if (member_manage_is_here(m, id)) {
+            s->is_read_replica = false; /* from now on the others wait for it */
+        } else {
+            return false;
+        }
         (void)propose(m, &next);
         return false;
     }
     member_manage_end(m, ERR_NOT_FOUND, "that node is no longer a member");
+    return false;
+}
+
+static bool step_mark(struct member *m, uint64_t id)
+{
+    const struct server *found = configuration_find(&m->committed, id);
+    if (found == NULL) {
+        member_manage_end(m, ERR_NOT_FOUND, "that node is no longer a member");
+        return false;
+    }
+    if (found->is_read_replica) {
+        return true;
+    }
+    if (found->role == SERVER_VOTER) { /* by a step that was under way already */
+        member_manage_end(m, ERR_STATE, "that node has become a voter meanwhile");
+        return false;
+    }
+    struct configuration next = m->committed;
+    struct server *s = &next.servers[found - m->committed.servers];
+    s->role = SERVER_STANDBY;
+    s->is_read_replica = true;
+    (void)propose(m, &next);
     return false;
 }
 
@@ -234,6 +265,9 @@ static bool step_replace(struct member *m, const struct manage *g)
         member_manage_end(m, ERR_STATE, "the old node is running again");
         return false;
     }
+    if (g->marks) {
+        return step_mark(m, g->id) && step_remove(m, g->old_id);
+    }
     bool waits = newest != NULL && newest->role == SERVER_STANDBY && has_caught_up(m, g->id);
     bool odd = configuration_voters(&m->committed) % 2 == 1;
     if (waits && odd && (member_manage_is_full(m) || !member_manage_is_here(m, g->old_id))) {
@@ -246,8 +280,23 @@ static bool step_replace(struct member *m, const struct manage *g)
     return step_promote(m, g->id) && m->membership.change == g && step_remove(m, g->old_id);
 }
 
+/* A new leader forms its own wishes before it has applied the last step of the one before it. That
+ * step may have been an operator's decision about the mark, which stands. */
+static bool is_overruled(const struct member *m, const struct manage *g)
+{
+    const struct server *s = configuration_find(&m->committed, g->id);
+    if (g->request != NULL || s == NULL || g->change == MEMBER_REMOVE) {
+        return false;
+    }
+    return s->role != SERVER_SPARE && s->is_read_replica != g->marks;
+}
+
 static bool step_goal(struct member *m, struct manage *g)
 {
+    if (is_overruled(m, g)) {
+        member_manage_end(m, ERR_CANCELLED, "");
+        return false;
+    }
     switch (g->change) {
     case MEMBER_ADD:
         return step_add(m, g);
@@ -257,6 +306,8 @@ static bool step_goal(struct member *m, struct manage *g)
         return step_remove(m, g->id);
     case MEMBER_REPLACE:
         return step_replace(m, g);
+    case MEMBER_MARK:
+        return step_mark(m, g->id);
     }
     return false;
 }
@@ -264,10 +315,8 @@ static bool step_goal(struct member *m, struct manage *g)
 static void reached(struct member *m, const struct manage *g)
 {
     static const char *const names[] = {
-        [MEMBER_ADD] = "add",
-        [MEMBER_PROMOTE] = "promote",
-        [MEMBER_REMOVE] = "remove",
-        [MEMBER_REPLACE] = "replace",
+        [MEMBER_ADD] = "add",         [MEMBER_PROMOTE] = "promote",   [MEMBER_REMOVE] = "remove",
+        [MEMBER_REPLACE] = "replace", [MEMBER_MARK] = "read-replica",
     };
     log_info(m->log, "node", "membership", "change=%s id=%016" PRIx64, names[g->change], g->id);
     member_manage_end(m, ERR_OK, "");
@@ -314,10 +363,23 @@ static bool is_to_vote(const struct member *m, const struct server *new_node)
         if (s->role == SERVER_VOTER) {
             return false;
         }
-        bool lost = s < new_node && s->role == SERVER_STANDBY && is_silent(m, s->id);
+        bool lost =
+            s < new_node && s->role == SERVER_STANDBY && !s->is_read_replica && is_silent(m, s->id);
         chosen = chosen || (lost && member_manage_replaces_automatically(m));
     }
     return chosen && !member_manage_is_full(m);
+}
+
+const struct server *member_manage_replica_before(const struct configuration *c,
+                                                  const struct server *new_node)
+{
+    const struct server *last = NULL;
+    for (const struct server *s = c->servers; s < new_node; s++) {
+        if (s->role != SERVER_SPARE && is_same_name(s->address, new_node->address)) {
+            last = s;
+        }
+    }
+    return last != NULL && last->is_read_replica ? last : NULL;
 }
 
 void member_manage_begin(struct member *m, const struct manage *goal)
@@ -333,21 +395,39 @@ void member_manage_begin(struct member *m, const struct manage *goal)
     }
 }
 
+static void begin_replacing(struct member *m, const struct server *old, const struct server *s)
+{
+    log_warn(m->log, "node", "replace", "old=%016" PRIx64 " new=%016" PRIx64 " address=%s", old->id,
+             s->id, s->address);
+    struct manage goal = {
+        .change = MEMBER_REPLACE, .id = s->id, .old_id = old->id, .marks = old->is_read_replica};
+    member_manage_begin(m, &goal);
+}
+
+static bool may_inherit_mark(const struct member *m, const struct server *old,
+                             const struct server *s)
+{
+    return member_manage_replaces_automatically(m) && is_silent(m, old->id) &&
+           !member_manage_ran_beside(m, s->id, old->id);
+}
+
 /* Whoever has not caught up yet holds up nothing: no join, no change of the level. */
 static void go_on_by_ourselves(struct member *m)
 {
     for (size_t i = m->committed.count; i-- > 0;) {
         const struct server *s = &m->committed.servers[i];
         bool behind = s->role == SERVER_STANDBY && !has_caught_up(m, s->id);
-        if (behind || !member_manage_is_here(m, s->id)) {
+        if (behind || s->is_read_replica || !member_manage_is_here(m, s->id)) {
             continue;
         }
-        const struct server *old = voter_to_replace(m, s);
+        const struct server *replica =
+            s->role == SERVER_SPARE ? member_manage_replica_before(&m->committed, s) : NULL;
+        if (replica != NULL && !may_inherit_mark(m, replica, s)) {
+            continue;
+        }
+        const struct server *old = replica != NULL ? replica : voter_to_replace(m, s);
         if (old != NULL) {
-            log_warn(m->log, "node", "replace", "old=%016" PRIx64 " new=%016" PRIx64 " address=%s",
-                     old->id, s->id, s->address);
-            struct manage goal = {.change = MEMBER_REPLACE, .id = s->id, .old_id = old->id};
-            member_manage_begin(m, &goal);
+            begin_replacing(m, old, s);
             return;
         }
         if (is_to_vote(m, s)) {
@@ -432,6 +512,20 @@ static void remove_left_behind(struct member *m)
     }
 }
 
+static const char *why_not_done(const struct member *m, const struct manage *g)
+{
+    if (g->problem[0] != '\0') {
+        return g->problem;
+    }
+    if (g->marks) {
+        return "a majority of the voters has not confirmed the change; check the status, then "
+               "retry";
+    }
+    return member_is_read_replica(m, g->id)
+               ? "the node is down or lags, and stays a read replica; retry when it has caught up"
+               : "the node has not caught up yet; it becomes a voter when it has";
+}
+
 void member_manage_tick(struct member *m)
 {
     /* Also while forming: a founder that lost its disk is replaced like any other. */
@@ -451,9 +545,7 @@ void member_manage_tick(struct member *m)
     if (m->now_ms >= g->give_up_ms) {
         char text[ERR_TEXT_SIZE];
         (void)snprintf(text, sizeof text, "not done in %u s: %.400s", CHANGE_LIMIT_MS / 1000,
-                       g->problem[0] != '\0'
-                           ? g->problem
-                           : "the node has not caught up yet; it becomes a voter when it has");
+                       why_not_done(m, g));
         member_manage_end(m, ERR_DEADLINE, text);
         return;
     }

@@ -16,8 +16,9 @@ struct manage {
     struct member_request *request; /* NULL: our own wish */
     struct request_list waiting;    /* holds the request, so that it can be cancelled */
     enum member_change change;
-    uint64_t id;                              /* ADD, PROMOTE, REMOVE; REPLACE: the new one */
+    uint64_t id;                              /* REPLACE: the new one */
     uint64_t old_id;                          /* REPLACE */
+    bool marks;                               /* 'id' is to be a read replica */
     char address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* ADD: "name@host:port" */
     uint64_t give_up_ms;
     uint64_t step_ms;
@@ -36,6 +37,10 @@ bool member_manage_is_here(const struct member *m, uint64_t id);
 bool member_manage_is_full(const struct member *m);
 /* Both nodes were running at the same time within the last hour. */
 bool member_manage_ran_beside(const struct member *m, uint64_t new_node, uint64_t old);
+/* The read replica whose place that member of 'c' would take: the last one of its name before it
+ * that gets the log. NULL: there is none, or that one has no mark. */
+const struct server *member_manage_replica_before(const struct configuration *c,
+                                                  const struct server *new_node);
 /* node.replace is auto. */
 bool member_manage_replaces_automatically(const struct member *m);
 

@@ -8,6 +8,7 @@
 #include "node/member/member_access.h"
 #include "node/member/member_internal.h"
 #include "node/member/membership/member_manage_goal.h"
+#include "proto/cluster_version.h"
 
 static bool has_name(const struct server *s, const char *name)
 {
@@ -27,6 +28,19 @@ const struct server *member_server_named(const struct member *m, const char *nam
         }
     }
     return found;
+}
+
+/* NULL: none. */
+static const struct server *find_newest(const struct member *m, const char *name)
+{
+    const struct server *named = NULL;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        if (has_name(s, name)) {
+            named = s;
+        }
+    }
+    return named;
 }
 
 /* Names have two members while one is replaced, for good if that ended half-way. */
@@ -92,6 +106,12 @@ static enum err_code goal_replace(const struct member *m, const struct member_ch
             newest = s; /* not one that was there before it */
         }
     }
+    const struct server *named = find_newest(m, c->name);
+    if (named != NULL && named->is_read_replica) {
+        return err_set(e, ERR_STATE,
+                       "'%s' is a read replica, and no newer node with that name has joined",
+                       c->name);
+    }
     if (old == NULL || newest == NULL) {
         return err_set(e, ERR_NOT_FOUND,
                        "'%s' can be replaced after a new node with that name has joined: %s",
@@ -109,13 +129,7 @@ static enum err_code goal_promote(const struct member *m, const struct member_ch
                                   struct manage *g, struct err *e)
 {
     /* The newest of that name. It may vote already: the wish of a person whose answer was lost. */
-    const struct server *named = NULL;
-    for (size_t i = 0; i < m->configuration.count; i++) {
-        const struct server *s = &m->configuration.servers[i];
-        if (has_name(s, c->name)) {
-            named = s;
-        }
-    }
+    const struct server *named = find_newest(m, c->name);
     if (named != NULL && named->role != SERVER_VOTER && member_manage_is_full(m)) {
         return err_set(e, ERR_STATE,
                        "the cluster has %d voters, which is the maximum; remove one first, or "
@@ -127,6 +141,43 @@ static enum err_code goal_promote(const struct member *m, const struct member_ch
     }
     g->id = named->id;
     return ERR_OK;
+}
+
+static enum err_code goal_mark(const struct member *m, const struct member_change_request *c,
+                               struct manage *g, struct err *e)
+{
+    if (m->upgrade.version < CLUSTER_VERSION_4) {
+        return cluster_version_refuse(e, ERR_STATE, CLUSTER_VERSION_4, "a read replica");
+    }
+    const struct server *named = find_newest(m, c->name);
+    if (named == NULL) {
+        return err_set(e, ERR_NOT_FOUND, "no member is named '%s'", c->name);
+    }
+    if (named->role == SERVER_VOTER) {
+        return err_set(e, ERR_STATE,
+                       "'%s' is a voter, which cannot become a read replica; remove it and restart "
+                       "it, so that it joins as a spare",
+                       c->name);
+    }
+    g->id = named->id;
+    g->marks = true;
+    return ERR_OK;
+}
+
+/* The newest of that name takes the place of a read replica. It may have the mark already. */
+static bool goal_replace_replica(const struct member *m, const char *name, struct manage *g)
+{
+    const struct server *newest = find_newest(m, name);
+    if (newest == NULL || (newest->role != SERVER_SPARE && !newest->is_read_replica)) {
+        return false;
+    }
+    const struct server *old = member_manage_replica_before(&m->configuration, newest);
+    if (old != NULL) {
+        g->id = newest->id;
+        g->old_id = old->id;
+        g->marks = true;
+    }
+    return old != NULL;
 }
 
 static enum err_code make_goal(const struct member *m, const struct member_change_request *c,
@@ -154,7 +205,9 @@ static enum err_code make_goal(const struct member *m, const struct member_chang
     case MEMBER_REMOVE:
         return goal_remove(m, c, g, e);
     case MEMBER_REPLACE:
-        return goal_replace(m, c, g, e);
+        return goal_replace_replica(m, c->name, g) ? ERR_OK : goal_replace(m, c, g, e);
+    case MEMBER_MARK:
+        return goal_mark(m, c, g, e);
     }
     return err_set(e, ERR_INVALID, "unknown change");
 }
@@ -167,6 +220,7 @@ void member_change(struct member *m, const struct member_change_request *change,
         [MEMBER_PROMOTE] = "promote node",
         [MEMBER_REMOVE] = "remove node",
         [MEMBER_REPLACE] = "replace node",
+        [MEMBER_MARK] = "promote read replica",
     };
     member_start_request(m, r);
     if (!member_admit_admin(m, actions[change->change], change->name, r)) {
@@ -236,7 +290,8 @@ static void refuse_join(struct member *m, uint64_t peer_id, const char *name, co
  * becomes of it. One that replaces its old self by itself needs nobody. */
 static void reply_to_member(struct member *m, const struct server *s, const char *name)
 {
-    const struct server *old = member_server_named(m, name, true);
+    const struct server *old = member_manage_replica_before(&m->configuration, s);
+    old = old != NULL ? old : member_server_named(m, name, true);
     bool alone = old != NULL && member_manage_replaces_automatically(m) &&
                  !member_manage_ran_beside(m, s->id, old->id);
     if (s->role != SERVER_SPARE || alone) {

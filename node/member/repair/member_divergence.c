@@ -234,7 +234,7 @@ static struct views collect(struct member *m)
         struct peer *p = self ? NULL : member_peer(m, s->id);
         if (p != NULL) { /* a standby wants to know, too */
             v.asked |= p->reading_index == a->index || p->read_index == a->index;
-            bool reads = p->connected && p->reading_index != 0;
+            bool reads = member_peer_is_awaited(m, p) && p->reading_index != 0;
             v.busy |= reads && p->reading_index != a->index;
             v.slower |= reads && p->reading_index == a->tried_index && a->reading_index == 0;
         }

@@ -13,7 +13,14 @@ size_t member_fetch_peers(const struct member *m, uint64_t ids[MEMBER_PEERS_MAX]
     size_t count = 0;
     for (size_t i = 0; i < m->peers.count; i++) {
         const struct peer *p = &m->peers.items[i];
-        if (p->connected && p->cluster_id == member_hard(m)->cluster_id) {
+        if (member_peer_is_awaited(m, p) && p->cluster_id == member_hard(m)->cluster_id) {
+            ids[count++] = p->id;
+        }
+    }
+    /* Read replicas come last (rule B6). */
+    for (size_t i = 0; i < m->peers.count; i++) {
+        const struct peer *p = &m->peers.items[i];
+        if (member_is_read_replica(m, p->id) && member_peer_is_lively(m, p)) {
             ids[count++] = p->id;
         }
     }

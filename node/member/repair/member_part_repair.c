@@ -75,10 +75,14 @@ struct part_job {
     struct err err;
 };
 
-/* A newcomer that waits for its seat gets no log: it has nothing to refill a part from. */
+/* A newcomer that waits for its seat gets no log: it has nothing to refill a part from.
+ * No checkpoint waits for a read replica that is away (rule B6). */
 static bool has_nothing(const struct member *m, const struct server *s)
 {
     const struct peer *p = member_peer_find(m, s->id);
+    if (s->is_read_replica) {
+        return p == NULL || !member_peer_is_lively(m, p);
+    }
     bool holds = p != NULL && (p->checkpoint_index != 0 || p->applied_index != 0);
     bool may_say = p != NULL && p->connected && p->clock_ms == 0;
     return s->role == SERVER_SPARE && !holds && !may_say;

@@ -41,6 +41,9 @@ static uint64_t find_release(const struct member *m, struct tier_blocker *b)
     bool is_weak = tier_is_weakened(m->options.weaken_tier, TIER_WEAKEN_RELEASE);
     for (size_t i = 0; i < t->member_count && !is_weak; i++) {
         const struct tier_member *who = &t->members[i];
+        if (who->is_read_replica) {
+            continue;
+        }
         if (who->report == NULL) {
             tier_member_block(who, b);
             return 0;

@@ -100,9 +100,13 @@ static void add_peer(struct member *m, const struct server *s)
         p->applied_index == 0) {
         return;
     }
+    if (s->is_read_replica && (p == NULL || !member_peer_is_lively(m, p))) {
+        return; /* what it has reported may be outdated */
+    }
     struct tier_member *who = &t->members[t->member_count++];
     *who = (struct tier_member){
         .votes = s->role == SERVER_VOTER,
+        .is_read_replica = s->is_read_replica,
         .is_connected = is_connected,
         .differs = p != NULL && p->differs,
         .checkpoint_index = p != NULL ? p->checkpoint_index : 0,
@@ -186,13 +190,16 @@ bool tier_mover_shares_store(const struct member *m, struct tier_blocker *b)
     const struct tier_mover *t = m->tier;
     for (size_t i = 0; i < t->member_count; i++) {
         const struct tier_member *who = &t->members[i];
-        if (who->last != NULL && who->last->store == 0) {
+        if (!who->is_read_replica && who->last != NULL && who->last->store == 0) {
             tier_block(b, TIER_NO_STORE, who->name, "%s " TIER_NO_STORE_TEXT, who->name);
             return false;
         }
     }
     for (size_t i = 0; i < t->member_count; i++) {
         const struct tier_member *who = &t->members[i];
+        if (who->is_read_replica) {
+            continue;
+        }
         if (who->last != NULL && who->last->store != t->report.store) {
             tier_block(b, TIER_OTHER_STORE, who->name,
                        "%s has another --object-store than the leader %s; give every node the "

@@ -316,6 +316,10 @@ void tier_mover_tick(struct member *m)
     if (takes_part && m->options.tier.url != NULL) {
         release_found_files(m);
     }
+    if (member_cold_store(m) != NULL) {
+        cold_store_set_unprotected(member_cold_store(m),
+                                   member_is_read_replica(m, member_hard(m)->directory_id));
+    }
     struct version *v = takes_part ? begin_tick(m) : NULL;
     if (t->term == 0 || !t->is_used) {
         tier_report_clear(&t->report);

@@ -33,6 +33,8 @@ struct tier_member {
     char name[LIMIT_NAME_SIZE_MAX + 1];
     bool is_self;
     bool votes;
+    bool
+        is_read_replica; /* it may report damage and supply a file, but blocks nothing (rule O10) */
     bool is_connected;
     bool differs; /* its checkpoint, from ours */
     uint64_t checkpoint_index;

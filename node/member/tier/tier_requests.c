@@ -149,7 +149,8 @@ static bool are_files_gone(const struct member *m, uint64_t index, struct tier_b
     bool are_gone = true;
     for (size_t i = 0; i < m->tier->member_count && index > 0; i++) {
         const struct tier_member *who = &m->tier->members[i];
-        if (who->is_connected && (who->report == NULL || who->report->files_index < index)) {
+        if (who->is_connected && !who->is_read_replica &&
+            (who->report == NULL || who->report->files_index < index)) {
             are_gone = false;
             block_for_files(who, index, b);
         }

@@ -25,8 +25,9 @@ static bool may_thaw(const struct member *m, const struct tier_thaw *thaw, struc
     struct tier_blocker first = {0};
     for (size_t i = 0; i < t->member_count; i++) {
         const struct tier_member *who = &t->members[i];
-        if (who->report != NULL &&
-            (tier_notes_facts(&who->report->notes, key) & TIER_FACT_FILE) != 0) {
+        if (who->is_read_replica ||
+            (who->report != NULL &&
+             (tier_notes_facts(&who->report->notes, key) & TIER_FACT_FILE) != 0)) {
             continue;
         }
         if (who->report != NULL && who->report->trouble.cause == TIER_NO_SPACE) {
