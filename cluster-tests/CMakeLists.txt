@@ -218,6 +218,10 @@ endforeach()
 tidemark_add_ctest(cluster.sql_users cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_users.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.sql_users PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
+# Defaults and limits of users, on all ports.
+tidemark_add_ctest(cluster.user_limits cluster ${SECONDS_MAX}
+    /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/user_limits.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.user_limits PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
 # The web console in Chromium, and SQL over HTTP. Chromium aborts its requests when a network
 # interface comes or goes, so no test creates a container network meanwhile.
 tidemark_add_ctest(cluster.console cluster ${SECONDS_MAX}

@@ -127,6 +127,13 @@ class Messages(Case):
         self.assertEqual(set(self.rejects(subscriber)),
                          {topic for t in "rho" for topic in (f"{t}/bad", f"lines/bad-{t}")})
 
+    def test_a_row_in_the_future_is_stored_and_reported(self):
+        subscriber = self.subscribed(self.config(
+            json={"topic": "f/{device}", "table": "f", "time": "ts"}))
+        self.broker.publish([("f/a", '{"ts": "2100-01-01T00:00:00Z", "v": 1}')])
+        subscriber.await_metrics(messages_stored=1, future_rows=1)
+        self.assertIn("mqtt-rows-in-the-future", subscriber.log())
+
     def test_a_backlog_without_times_keeps_every_message_in_order(self):
         subscriber = self.subscribed(self.config(
             json={"topic": "j/{device}", "table": "j"},

@@ -94,8 +94,8 @@ class Requests(unittest.TestCase):
         self.node.wait(f"{count} running requests",
                        lambda: self.value(f"SELECT count(*) {SLEEPERS}") == str(count))
 
-    def fill_threads(self):
-        sleepers = [self.send(SLEEP) for _ in range(THREADS)]
+    def fill_threads(self, login=None):
+        sleepers = [self.send(SLEEP, login) for _ in range(THREADS)]
         self.await_sleepers(THREADS)
         return sleepers
 
@@ -149,7 +149,7 @@ class Requests(unittest.TestCase):
         self.value("CREATE USER brief PASSWORD 'brief'")
         self.value("GRANT admin TO brief")
         self.assertEqual(self.node.http_sql("SELECT 1", login=("brief", "brief"))[0], 200)
-        sleepers = self.fill_threads()
+        sleepers = self.fill_threads(("brief", "brief"))
         connection = self.send("CREATE DATABASE late", ("brief", "brief"))
         self.value("DROP USER brief")
         sleepers.pop().close()

@@ -5,6 +5,7 @@ write_losses.py PROGRAMS
 """
 
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -24,6 +25,7 @@ except ImportError:
 
 PROGRAMS = sys.argv.pop(1)
 OLD = 1500000000  # seconds since 1970, long before the retention
+AHEAD = 4102444800  # the year 2100
 
 
 class Losses(unittest.TestCase):
@@ -181,6 +183,96 @@ class Losses(unittest.TestCase):
             errors = self.nodes.run("--quiet", "import", *target.split(), path).stderr
             self.assertIn("warning: 1 row is older than the table's retention", errors)
             self.assertIn("warning: 1 tag value was not stored", errors)
+
+    def create_ahead_tables(self):
+        """A plain table, and a hypertable whose rows pass SQL's writer."""
+        self.sql.execute("CREATE TABLE oven (ts timestamptz NOT NULL, heat float8, id text);"
+                         "SELECT create_hypertable('oven', 'ts')")
+        self.addCleanup(self.sql.execute, "DROP TABLE oven")
+        return "kiln", "oven"
+
+    def post_ahead(self, table):
+        """One good record and one in 2100, as lines and as JSON."""
+        lines = f"{table},id=a heat=1\n{table},id=b heat=2 {AHEAD}"
+        records = json.dumps([dict(id="a", heat=1, ts=time.strftime("%FT00:00:00Z")),
+                              dict(id="b", heat=2, ts="2100-01-01T00:00:00Z")])
+        for target, body in (("/write?db=defaultdb&precision=s", lines),
+                             (f"/api/v1/json?db=defaultdb&table={table}&time=ts", records)):
+            with contextlib.closing(self.nodes.http_post(target, body, self.node)) as connection:
+                response = connection.getresponse()
+                yield (response.status, response.getheader("X-Tidemark-Future-Rows"),
+                       response.read().decode())
+
+    def write_ahead(self):
+        grpc = self.enterContext(Grpc(self.nodes, self.node))
+        grpc.learn(None)
+        return grpc, dict(database="defaultdb", table="kiln", tag_names=["id"],
+                          series=[dict(values=[b"k1"])], columns=[dict(
+                              name="ts", int64_values=[int(time.time() * 1000), AHEAD * 1000])])
+
+    def import_ahead(self, table):
+        path = self.file("a.csv", f"ts,heat,id\n{time.strftime('%F')},1,c\n2100-01-01,1,d\n")
+        return self.nodes.run("--quiet", "import", "--table", f"defaultdb.{table}", path,
+                              check=False)
+
+    def test_every_writer_is_told_of_rows_in_the_future(self):
+        before = self.metric("tidemark_rows_in_future_total")
+        for table in self.create_ahead_tables():
+            [warning] = self.warnings(f"INSERT INTO {table} (ts, id) SELECT now() + g * interval "
+                                      "'10 hours', 'k1' FROM generate_series(1, 4) g")
+            self.assertRegex(warning, f'^WARNING: 2 rows are stored .* future .*table "{table}"')
+            self.notices.clear()
+            with self.sql.cursor().copy(f"COPY {table} (ts, id) FROM STDIN CSV") as copy:
+                copy.write("2100-01-01,k1\n")
+            self.assertIn("1 row is stored with a time far in the future", self.notices[0])
+            self.assertEqual([answer[:2] for answer in self.post_ahead(table)], [(204, "1")] * 2)
+            self.assertIn("warning: 1 row is stored with a time far in the future",
+                          self.import_ahead(table).stderr)
+            self.assertEqual(self.warnings(f"UPDATE {table} SET heat = 7"), [])
+        grpc, request = self.write_ahead()
+        self.assertEqual(grpc.call("Write", None, **request).future_rows, 1)
+        self.assertEqual(grpc.call("WriteLines", None, database="defaultdb", precision="s",
+                                   lines=f"kiln,id=k1 heat=1 {AHEAD}".encode()).future_rows, 1)
+        self.assertEqual(self.metric("tidemark_rows_in_future_total"), before + 14)
+        self.assertTrue(self.logged('rows-in-the-future table="defaultdb.kiln"'))
+        self.assertEqual(self.warnings("CREATE TABLE due (id int PRIMARY KEY, at timestamptz); "
+                                       "INSERT INTO due VALUES (1, '2100-01-01'); DROP TABLE due"),
+                         [])
+
+    def test_a_setting_refuses_rows_in_the_future(self):
+        self.sql.execute("SET CLUSTER SETTING ts.future_rows.refuse = on")
+        self.addCleanup(self.sql.execute, "RESET CLUSTER SETTING ts.future_rows.refuse")
+        refusal = "more than 1d in the future"
+        for table in self.create_ahead_tables():
+            for status, count, body in self.post_ahead(table):
+                self.assertEqual((status, count), (400, None))
+                self.assertIn(refusal, body)
+            for text in (f"INSERT INTO {table} (ts, id) VALUES (now(), 'e'), ('2100-01-01', 'e')",
+                         f"UPDATE {table} SET ts = ts + interval '2 days'"):
+                with self.assertRaisesRegex(psycopg.errors.InvalidParameterValue, refusal):
+                    self.sql.execute(text)
+            imported = self.import_ahead(table)
+            self.assertNotEqual(imported.returncode, 0)
+            self.assertIn(refusal, imported.stderr)
+            kept = self.sql.execute(f"SELECT DISTINCT id FROM {table} WHERE id NOT IN ('k1', 'c')")
+            self.assertEqual(kept.fetchall(), [("a",)])
+        grpc, request = self.write_ahead()
+        self.assertEqual(grpc.code("Write", None, **request), "INVALID_ARGUMENT")
+        self.sql.execute("SET CLUSTER SETTING ts.future_rows.after = 0")
+        self.addCleanup(self.sql.execute, "RESET CLUSTER SETTING ts.future_rows.after")
+        self.assertEqual(grpc.call("Write", None, **request).future_rows, 0)
+
+    def test_a_duration_without_a_unit_gets_a_warning(self):
+        self.addCleanup(self.sql.execute, "RESET CLUSTER SETTING checkpoint_timeout")
+        for name, value, words in (
+                ("ts.wal.checkpoint_interval", "300000", "counts milliseconds .* is now 5m;"),
+                ("checkpoint_timeout", "300", "counts seconds .* is now 5m;")):
+            [warning] = self.warnings(f"SET CLUSTER SETTING {name} = {value}")
+            self.assertRegex(warning, f"^WARNING: {value} has no unit, so it {words}")
+            self.assertRegex(self.nodes.run("--quiet", "settings", "set", name, value).stderr,
+                             f"warning: {value} has no unit, so it {words}")
+        self.assertEqual(self.warnings("SET CLUSTER SETTING checkpoint_timeout = '300s'"), [])
+        self.assertEqual(self.warnings("ALTER SYSTEM SET checkpoint_timeout = 300"), [])
 
     def test_every_writer_is_told_of_frozen_buckets(self):
         # The buckets that have lost their rows before a view is created are frozen.

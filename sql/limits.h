@@ -16,6 +16,7 @@ enum {
     SQL_LIMIT_GROUPING_SETS = 4096,
     SQL_LIMIT_NUMERIC_DIGITS = 1000,                /* before and after the point, each */
     SQL_LIMIT_VALUE_SIZE = 64 * 1024 * 1024,        /* bytes of one computed value */
+    SQL_LIMIT_ADMIN_MEMORY = 16 * 1024 * 1024,      /* for an admin, even if the node has none */
     SQL_LIMIT_STATEMENT_MEMORY = 512 * 1024 * 1024, /* the default for one statement */
     SQL_LIMIT_WORK_MEMORY = 256 * 1024 * 1024,      /* the default of work_mem */
     SQL_LIMIT_BATCH_ROWS = 1024,                    /* rows that operators exchange at once */

@@ -13,6 +13,7 @@
 #include "tsdb/changes/change_log.h"
 #include "tsdb/db.h"
 #include "tsdb/definitions.h"
+#include "tsdb/future_rows.h"
 #include "tsdb/leases.h"
 #include "tsdb/range_delete.h"
 #include "tsdb/rollup/rollup_apply.h"
@@ -82,6 +83,9 @@ static enum err_code apply_write(struct command_run *r, struct err *e)
     }
     code =
         code == ERR_OK ? table_need_plain(w->table, e) : admit_write(catalog, r->command, code, e);
+    if (code == ERR_OK && !db->batch.after_gaps) {
+        code = future_rows_check(db, w, e);
+    }
     if (code == ERR_OK) {
         code = find_series(db, w, e);
     }
@@ -96,6 +100,7 @@ static enum err_code apply_write(struct command_run *r, struct err *e)
     int64_t cutoff = rollup_admit_insert(db, w, r->result->index);
     row_insert_store_from(db, w, r->result->index, 0, w->row_count, cutoff);
     write_losses_count(&r->result->losses, w, rollup_expiry_time_us(db, w->table), cutoff);
+    future_rows_count(db, w, &r->result->losses);
     rollup_count_frozen(db, w, cutoff, &r->result->losses);
     rollup_count_followed_rows(db, w, cutoff, &r->result->losses);
     change_capture_insert(db, w, cutoff);

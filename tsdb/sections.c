@@ -56,6 +56,16 @@ static void decode_access(struct tsdb *db, struct cursor *in)
     db_put_access(db, access_decode(in));
 }
 
+static void encode_limits(const struct tsdb *db, struct buf *out)
+{
+    access_limits_encode(db->versions.current->access, out);
+}
+
+static void decode_limits(struct tsdb *db, struct cursor *in)
+{
+    db_put_access(db, access_limits_decode(db->versions.current->access, in));
+}
+
 static void encode_undo(const struct tsdb *db, struct buf *out)
 {
     undo_list_encode(db->versions.current->undo, out);
@@ -130,6 +140,7 @@ static const struct codec codecs[SECTION_END] = {
     [SECTION_LEASES] = {"leases", leases_encode, leases_decode},
     [SECTION_ROLLUPS] = {"rollups", encode_rollups, decode_rollups},
     [SECTION_TIER] = {"tier", encode_tier, decode_tier},
+    [SECTION_LIMITS] = {"limits", encode_limits, decode_limits},
 };
 
 void sections_update(struct tsdb *db)

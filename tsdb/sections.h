@@ -33,6 +33,7 @@ enum section {
     SECTION_LEASES,      /* leases.h; cluster version 3 */
     SECTION_ROLLUPS,     /* tsdb/rollup/rollup_state.h; the same, and treated like the undo */
     SECTION_TIER,        /* tsdb/tier/tier_state.h; cluster version 3 */
+    SECTION_LIMITS,      /* tsdb/access/access_state.h; cluster version 4 */
     SECTION_END
 };
 

@@ -119,6 +119,12 @@ void write_losses_describe(const struct write_losses *l, enum write_loss_kind ki
                    one ? "row is" : "rows are");
         put_example(loss, false, catalog, out);
         buf_printf(out, "; check the times, or extend the retention and write the rows again");
+    } else if (kind == WRITE_LOSS_FUTURE_ROWS) {
+        buf_printf(out, "%" PRIu64 " %s stored with a time far in the future", loss->count,
+                   one ? "row is" : "rows are");
+        put_example(loss, false, catalog, out);
+        buf_printf(out, "; check the writer's clock and the precision, or raise the cluster "
+                        "setting ts.future_rows.after");
     } else if (kind == WRITE_LOSS_FROZEN_ROWS) {
         buf_printf(out, "%" PRIu64 " %s stored but not counted in a materialized view", loss->count,
                    one ? "row is" : "rows are");

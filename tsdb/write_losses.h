@@ -8,6 +8,7 @@
  *   frozen deletes the times of a delete reach frozen buckets, which stay; one for each delete
  *   followed       a view follows a change of rows that are older than its start_offset
  *   stale buckets  a DELETE has frozen buckets that lack the last changes of their rows
+ *   future rows    the table keeps them, but their time is too far ahead (future_rows.h)
  *
  * Losses are no part of the replicated state. They are neither stored nor hashed. */
 #ifndef TIDEMARK_TSDB_WRITE_LOSSES_H
@@ -29,6 +30,7 @@ enum write_loss_kind {
     WRITE_LOSS_FROZEN_DELETES,
     WRITE_LOSS_FOLLOWED,
     WRITE_LOSS_STALE_BUCKETS,
+    WRITE_LOSS_FUTURE_ROWS,
     WRITE_LOSS_KIND_COUNT
 };
 

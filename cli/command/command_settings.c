@@ -98,6 +98,9 @@ static enum cli_exit finish_change(struct cli *cli, Tidemark__V1__SetSettingResp
     if (answer->note != NULL && answer->note[0] != '\0') {
         cli_note(cli, "%s", answer->note);
     }
+    if (answer->warning != NULL && answer->warning[0] != '\0') {
+        (void)fprintf(cli->err, "tidemark: warning: %s\n", answer->warning);
+    }
     tidemark__v1__set_setting_response__free_unpacked(answer, NULL);
     return cli_done(cli);
 }

@@ -127,6 +127,13 @@ void import_losses_warn(const struct import_report *r, FILE *err)
                       "the name, and import again into an empty table if it is wrong\n",
                       r->absent_tag);
     }
+    if (r->future_rows > 0) {
+        (void)fprintf(err,
+                      "tidemark: warning: %" PRIu64
+                      " %s stored with a time far in the future. Check the times and their unit, "
+                      "or raise the setting ts.future_rows.after\n",
+                      r->future_rows, r->future_rows == 1 ? "row is" : "rows are");
+    }
     if (r->frozen_rows > 0) {
         (void)fprintf(err,
                       "tidemark: warning: %" PRIu64

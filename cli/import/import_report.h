@@ -57,6 +57,7 @@ struct import_report {
     /* What the cluster has acknowledged and does not keep. */
     uint64_t expired_rows, dropped_tag_values;
     uint64_t frozen_rows; /* the table keeps them, and a materialized view does not */
+    uint64_t future_rows; /* the table keeps them, with a time that may be wrong */
     /* The first name in --tags that no record of a batch has had; "": none. */
     char absent_tag[IMPORT_TAG_SHOWN_SIZE];
 };

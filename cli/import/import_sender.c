@@ -140,6 +140,7 @@ static void note_write(const struct batch *b, const Tidemark__V1__WriteResponse 
     end->durability = (int)r->durability;
     end->start = r->start;
     import_report_lose(report, r->expired_rows, r->dropped_tag_values, r->frozen_rows);
+    report->future_rows += r->future_rows;
     report->rows_acknowledged += b->row_count;
     for (size_t i = 0; i < b->row_count; i++) {
         row_set_add(&report->distinct, b->row_hashes[i], ROW_SET_MAX);
@@ -170,6 +171,7 @@ static void note_lines(const struct batch *b, const Tidemark__V1__WriteLinesResp
     end->durability = (int)r->durability;
     end->start = r->start;
     import_report_lose(report, r->expired_rows, r->dropped_tag_values, r->frozen_rows);
+    report->future_rows += r->future_rows;
     if (b->row_count == 0) { /* the reader of lines does not count them */
         report->rows_read += r->lines;
     }

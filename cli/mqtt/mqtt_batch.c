@@ -372,6 +372,11 @@ static enum err_code take_answer(struct mqtt_batch *b, const struct mqtt_route *
     count_loss(b, route, MQTT_EXPIRED_ROWS, r->expired_rows, "expired_rows");
     count_loss(b, route, MQTT_DROPPED_TAG_VALUES, r->dropped_tag_values, "dropped_tag_values");
     count_loss(b, route, MQTT_FROZEN_ROWS, r->frozen_rows, "frozen_rows");
+    if (r->future_rows > 0 && b->options.metrics->values[MQTT_FUTURE_ROWS] == 0) {
+        log_warn(b->options.log, "mqtt", "mqtt-rows-in-the-future", "topic=\"%s\" rows=%" PRIu64,
+                 route->topic, r->future_rows);
+    }
+    count(b, MQTT_FUTURE_ROWS, r->future_rows);
     protobuf_c_message_free_unpacked(message, NULL);
     return code;
 }

@@ -23,6 +23,7 @@ static const struct {
     [MQTT_DROPPED_TAG_VALUES] = {"dropped_tag_values_total",
                                  "Values of non-primary tags that were not stored."},
     [MQTT_FROZEN_ROWS] = {"frozen_rows_total", "Rows that a frozen bucket of a view leaves out."},
+    [MQTT_FUTURE_ROWS] = {"future_rows_total", "Stored rows with a time far in the future."},
     [MQTT_REQUESTS] = {"requests_total", "Write requests that the cluster has answered."},
     [MQTT_CONNECTIONS] = {"connections_total", "Connections that the broker has accepted."},
     [MQTT_SESSIONS_LOST] = {"sessions_lost_total", "Reconnections that found no session."},

@@ -49,6 +49,11 @@ FIRST_SETUP = ["ALTER SYSTEM SET fsync = off", "ALTER SYSTEM SET wal_level = log
                "SELECT pg_create_logical_replication_slot('mirror', 'json')", "CHECKPOINT",
                'EXPORT INTO CSV "nodelocal://1/monday" FROM TABLE mixed',
                'EXPORT INTO CSV "nodelocal://1/all" FROM DATABASE plant']
+# No default of the cluster may stop the connection that repairs it.
+KEEPER = dict(default_transaction_read_only="off", statement_timeout=0, transaction_timeout=0,
+              idle_session_timeout=0, client_encoding="UTF8")
+DEFAULTS = ("SELECT lower(name) FROM pg_settings WHERE category = 'Session' "
+            "AND context <> 'internal' AND name NOT IN ('database', 'synchronous_commit')")
 SESSION = ("PREPARE p (int) AS SELECT * FROM t WHERE v > $1;"
            "DECLARE c CURSOR WITH HOLD FOR SELECT * FROM readings")
 
@@ -167,6 +172,8 @@ class Run(contextlib.ExitStack):
         self.session = self.keeper = None
         self.orders = {}  # the declared order of each table's columns
         self.settings = {}
+        self.defaults = set()  # the session settings that ALTER SYSTEM can change
+        self.altered = set()  # the words of such statements since the last repair
         self.damaged = {"database", *schema.TABLES}
         self.text = ""
         self.callback(self.disconnect)
@@ -191,12 +198,15 @@ class Run(contextlib.ExitStack):
         self.repair()
         self.keep(FIRST_SETUP)
         self.settings = self.read_settings()
+        self.defaults = {row[0] for row in self.keeper.query(DEFAULTS, True).rows}
 
     def repair(self):
         self.node.start_watch(timed=False)
         if self.session is not None and self.session.status != b"I":
             check_answer(self.session.query("ROLLBACK"))
-        self.keeper = self.keeper or self.node.connect()
+        self.keeper = self.keeper or self.node.connect(**KEEPER)
+        self.keep(f"ALTER SYSTEM RESET {name}" for name in sorted(self.altered & self.defaults))
+        self.altered.clear()
         if "settings" in self.damaged:
             self.keep(f"SET CLUSTER SETTING {name} = '{self.settings[name]}'"
                       for name, value in self.read_settings().items()
@@ -250,6 +260,7 @@ class Run(contextlib.ExitStack):
             self.damaged.update(schema.TABLES)
         elif tag in ("ALTER SYSTEM", "SET CLUSTER SETTING") or "cluster setting" in self.text:
             self.damaged.add("settings")
+            self.altered.update(re.findall(r"\w+", self.text.lower()))
         elif re.match(r"(DROP|ALTER|TRUNCATE) TABLE|DELETE [^0]|INSERT 0 \d{3}", tag) or (
                 re.search("create_hypertable|add_retention_policy|drop_chunks", self.text)):
             self.damaged.update(set(re.findall(r"\w+", self.text)) & set(schema.TABLES))

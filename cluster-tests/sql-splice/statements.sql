@@ -122,6 +122,8 @@ SHOW ALL
 RESET TimeZone
 SELECT set_config('TimeZone', 'Asia/Kolkata', true), current_setting('DateStyle'), now()::text
 ALTER SYSTEM SET checkpoint_timeout = '10min'
+ALTER SYSTEM SET lock_timeout = '2s'; SHOW lock_timeout; ALTER SYSTEM SET max_running_statements = 4
+SET CLUSTER SETTING ts.future_rows.refuse = on; SET CLUSTER SETTING ts.future_rows.after = 90000
 SET CLUSTER SETTING ts.scan.batch_size = 3
 SET CLUSTER SETTING ts.dedup.rule = 'merge'
 SET CLUSTER SETTING xact_logged_delete_rows = 1
@@ -144,6 +146,10 @@ GRANT SELECT, INSERT ON TABLE metrics, logs TO reader, n
 GRANT USAGE, SELECT ON SEQUENCE o_dev_seq TO reader
 REVOKE ALL PRIVILEGES ON DATABASE plant FROM reader
 CREATE TOKEN n FOR reader
+CREATE TOKEN m FOR reader VALID UNTIL '2031-05-06 07:08'; SHOW TOKENS; DROP TOKEN m FOR reader
+ALTER USER reader NOLOGIN CONNECTION LIMIT 3 VALID UNTIL '2031-05-06'; SELECT rolcanlogin, rolconnlimit, rolvaliduntil FROM pg_roles; ALTER ROLE reader LOGIN
+ALTER USER reader IN DATABASE plant SET TIME ZONE 'Asia/Kolkata'; ALTER USER reader SET work_mem FROM CURRENT; SELECT * FROM pg_db_role_setting; ALTER USER reader IN DATABASE plant RESET ALL
+ALTER ROLE reader SET max_user_memory = '64MB'; ALTER ROLE reader SET max_statement_time TO 1500; SELECT useconfig FROM pg_user; ALTER ROLE reader RESET ALL
 SHOW GRANTS FOR reader
 SELECT has_table_privilege('reader', 'metrics', 'SELECT'), rolname FROM pg_roles
 SELECT * FROM pg_create_logical_replication_slot('second', 'test_decoding')

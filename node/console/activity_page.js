@@ -92,7 +92,7 @@ function showFailure(error) {
 
 function showWaiting() {
   announce(byId('activity-messages'), notice('warn', 'Waiting for the node',
-    'A node runs at most 8 SQL requests over HTTP at a time, and this page waits for its turn behind them.',
+    'A node runs at most 8 SQL requests of a user over HTTP at a time, and this page waits for its turn behind them.',
     'The SQL port has no such queue. With "tidemark sql" or psql, run SELECT pid, query FROM pg_stat_activity, ' +
     'and then SELECT pg_cancel_backend(pid) with the pid of the statement to stop.'));
 }

@@ -4,7 +4,7 @@
 
 #include "node/http/http_handlers.h"
 #include "node/sql/sql_http_query.h"
-#include "node/sql/sql_limits.h"
+#include "node/sql/sql_server.h"
 
 static const char json_type[] = "application/json";
 
@@ -49,8 +49,10 @@ static struct http_refusal judge(const struct service *s, struct http_request *r
     }
     struct http_server_stats stats;
     http_server_stats(s->http, &stats);
-    if (s->sql_calls.waiting_count == SQL_LIMIT_HTTP_WAITING ||
-        stats.output_size > service_limit(s, LIMIT_ANSWERS_SIZE)) {
+    struct actor actor = http_request_pass(r)->actor;
+    if (sql_task_queue_is_full(&s->sql_calls, s->sql, actor) ||
+        (stats.output_size > service_limit(s, LIMIT_ANSWERS_SIZE) &&
+         !sql_server_is_admin(s->sql, actor))) {
         return (struct http_refusal){
             HTTP_UNAVAILABLE,
             "too many SQL requests are in progress; retry later, or use the SQL port"};

@@ -204,6 +204,7 @@ static void insert_records(struct job *job)
                             .now_ns = in->options.now_ns,
                             .catalog = in->catalog,
                             .series_limits = &in->options.series_limits,
+                            .future = in->options.future,
                             .is_repeated = in->request.is_repeated,
                             .refusals = &in->refusals,
                             .parse = parse_records,
@@ -559,6 +560,7 @@ static void read_text(struct ingest *in)
     in->options.create = tsdb_setting_value(db, SETTING_KEY_LINES_AUTO_CREATE) != 0;
     in->fails_for_expired = tsdb_setting_value(db, SETTING_KEY_LINES_PARTIAL_WRITE_ON_EXPIRED) != 0;
     in->options.series_limits = tsdb_series_limits(db);
+    in->options.future = future_rule_now(db, io_wall_us(in->call.service->io));
     catalog_unref(in->catalog);
     in->catalog = tsdb_catalog(db);
     access_unref(in->access);

@@ -60,6 +60,8 @@ void ingest_reply(struct call *c, const struct ingest_report *report,
     if (absent_tag != NULL) {
         wire_put_bytes(&message, PB_WRITE_LINES_RESPONSE_ABSENT_TAG, *absent_tag);
     }
+    wire_put_uint(&message, PB_WRITE_LINES_RESPONSE_FUTURE_ROWS,
+                  lost[WRITE_LOSS_FUTURE_ROWS].count);
     call_reply(c, buf_bytes(&message));
     buf_deinit(&message);
 }
@@ -89,6 +91,7 @@ void ingest_put_losses(struct call *c, const struct ingest_report *report)
     put_count(c, "X-Tidemark-Expired-Rows", lost[WRITE_LOSS_EXPIRED_ROWS].count);
     put_count(c, "X-Tidemark-Dropped-Tag-Values", lost[WRITE_LOSS_TAG_VALUES].count);
     put_count(c, "X-Tidemark-Frozen-Rows", lost[WRITE_LOSS_FROZEN_ROWS].count);
+    put_count(c, "X-Tidemark-Future-Rows", lost[WRITE_LOSS_FUTURE_ROWS].count);
 }
 
 /* "rp" of version 1, or what follows the slash in "bucket". NULL: the request names none. */

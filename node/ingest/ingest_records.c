@@ -180,8 +180,10 @@ void ingest_records_init(struct ingest_records *r, const struct ingest_records_o
                                  .batch = {.unit_ns = options->unit_ns,
                                            .now_ns = options->now_ns,
                                            .series_limits = options->series_limits,
+                                           .future = options->future,
                                            .refuse = refuse_record,
                                            .self = r}};
     sql_task_init(&r->task,
                   &(struct sql_task_options){options->actor, options->client, run, finish});
+    r->task.is_ingest = true;
 }

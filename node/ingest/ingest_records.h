@@ -24,6 +24,7 @@ struct ingest_records_options {
     int64_t now_ns;
     const struct series_limits *series_limits;
     const struct catalog *catalog; /* has all that was acknowledged before the request */
+    struct future_rule future;
     /* An earlier attempt may have stored the records. The request then fails with ERR_STATE at
      * the first one that would not replace its own row. */
     bool is_repeated;

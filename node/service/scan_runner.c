@@ -181,7 +181,8 @@ static bool job_succeeded(struct scan_task *t)
         (void)call_is_over(&t->call);
         return false;
     }
-    if (t->err.code != ERR_OK || account_memory(t, &t->err) != ERR_OK) {
+    if (t->err.code != ERR_OK || account_memory(t, &t->err) != ERR_OK ||
+        scan_usage_resize(&t->usage, t->done ? 0 : size_of(t), &t->err) != ERR_OK) {
         fail_with_error(t);
         return false;
     }
@@ -494,6 +495,22 @@ static bool is_install_overdue(struct scan_runner *r, const struct member *m)
     return now_ms(r) >= r->install_wait_ms + CONTENDED_MS_MAX;
 }
 
+/* Returns whether the task was cancelled or has used up its time. It has then failed. */
+static bool evict_for_user(struct scan_task *t)
+{
+    struct err e;
+    if (!call_is_open(&t->call) || scan_usage_watch(&t->usage, &t->call, &e) == ERR_OK) {
+        return false;
+    }
+    interrupt(t);
+    if (t->call.asked) {
+        member_cancel(t->call.member, &t->call.request);
+        call_answered(&t->call);
+    }
+    call_fail(&t->call, e.code, e.text, NULL);
+    return true;
+}
+
 static void keep_alive(struct scan_task *t)
 {
     if (t->state != SCAN_TASK_MEMORY_QUEUED || t->ops->keep_alive == NULL) {
@@ -532,6 +549,7 @@ static void on_release(struct call *c)
     set_state(t, SCAN_TASK_RELEASED);
     LIST_REMOVE(t, entry);
     set_size(t, 0);
+    scan_usage_end(&t->usage);
     tsdb_scan_close(t->scan);
     mem_free(t->partitions);
     t->release(c);
@@ -568,6 +586,10 @@ void scan_runner_start(struct scan_runner *r, struct scan_task *t, const struct 
     t->call.cancelled = on_cancelled;
     t->call.writable = on_writable;
     LIST_INSERT_HEAD(&r->tasks, t, entry);
+    if (scan_usage_begin(&t->usage, &t->call, &t->err) != ERR_OK) {
+        call_fail(&t->call, t->err.code, t->err.text, NULL);
+        return;
+    }
     t->call.asked = true;
     t->call.request.done = done_read_barrier;
     member_read(t->call.member, stale, index_min, &t->call.request);
@@ -585,7 +607,7 @@ void scan_runner_tick(struct scan_runner *r, struct member *m)
             interrupt(t);
             call_fail(&t->call, ERR_UNAVAILABLE, stopping ? "the node is stopping" : installing,
                       NULL);
-        } else if (!evict_if_stalled(t)) {
+        } else if (!evict_for_user(t) && !evict_if_stalled(t)) {
             keep_alive(t);
         }
     }
@@ -603,4 +625,9 @@ void scan_runner_interrupt(struct scan_runner *r)
 void scan_runner_close(struct scan_runner *r)
 {
     r->closing = true;
+    struct scan_task *t;
+    LIST_FOREACH(t, &r->tasks, entry)
+    {
+        scan_usage_end(&t->usage); /* a job may outlive the SQL server */
+    }
 }

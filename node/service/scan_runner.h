@@ -25,6 +25,7 @@
 #include <sys/queue.h>
 
 #include "io/io.h"
+#include "node/service/scan_usage.h"
 #include "node/service/service_call.h"
 #include "tsdb/query/scan.h"
 
@@ -92,6 +93,7 @@ struct scan_task {
     uint64_t blocked_ms;                /* BLOCKED: since when */
     struct err err;                     /* of the last job */
     atomic_bool has_cold_damage;        /* a job has found a damaged object */
+    struct scan_usage usage;
     struct partition_job *partitions;
     size_t partition_count;
     size_t partitions_pending;

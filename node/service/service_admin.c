@@ -30,6 +30,7 @@ struct admin_call {
     uint64_t blocked_ms;   /* ... how long writes waited for it */
     bool needs_checkpoint; /* ... whether it is in force only after one */
     char note[SETTING_NOTE_SIZE];
+    char warning[PARAMETER_WARNING_SIZE];
     enum err_code code;
     struct err err;
 };
@@ -264,6 +265,7 @@ static void work_setting(struct job *job)
     wire_put_item(&a->answer, PB_SET_SETTING_RESPONSE_SETTING, buf_bytes(&setting));
     wire_put_uint(&a->answer, PB_SET_SETTING_RESPONSE_WRITES_BLOCKED_MS, a->blocked_ms);
     wire_put_str(&a->answer, PB_SET_SETTING_RESPONSE_NOTE, a->note);
+    wire_put_str(&a->answer, PB_SET_SETTING_RESPONSE_WARNING, a->warning);
     buf_deinit(&setting);
 }
 
@@ -347,11 +349,12 @@ static void set(struct grpc_call *grpc, struct bytes message, struct service *s,
     struct parameter p;
     char room[PARAMETER_NUMBER_SIZE];
     const char *text = value;
+    struct admin_call *a = begin(s, grpc, done_set);
     if (member_status(s->member).cluster_version >= CLUSTER_VERSION_2 && parameter_find(name, &p)) {
         (void)snprintf(name, sizeof name, "%s", p.setting->name);
         text = parameter_translate(&p, value, true, room);
+        parameter_warn_of_unit(&p, value, a->warning);
     }
-    struct admin_call *a = begin(s, grpc, done_set);
     wire_put_str(&a->request, PB_GET_SETTING_REQUEST_NAME, name);
     a->needs_checkpoint = settings_needs_checkpoint(settings_key_of(bytes_str(name)));
     struct buf body = {0};

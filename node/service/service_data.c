@@ -54,6 +54,7 @@ static void done_change(struct member_request *r, const struct member_reply *rep
                   lost[WRITE_LOSS_FROZEN_DELETES].count > 0 ? 1 : 0);
     wire_put_uint(&answer, PB_DELETE_RESPONSE_CHANGES_OLD_BUCKETS,
                   lost[WRITE_LOSS_FOLLOWED].count > 0 ? 1 : 0);
+    wire_put_uint(&answer, PB_WRITE_RESPONSE_FUTURE_ROWS, lost[WRITE_LOSS_FUTURE_ROWS].count);
     call_reply(c, buf_bytes(&answer));
     buf_deinit(&answer);
 }

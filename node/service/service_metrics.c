@@ -49,7 +49,7 @@ static void put_table(struct buf *out, const struct metric *table, size_t count,
 /* --- the node --- */
 
 struct node_values {
-    uint64_t rows_expired, tags_dropped;
+    uint64_t rows_expired, rows_future, tags_dropped;
     uint64_t healthy, has_leader, draining, stalled, contradiction;
     uint64_t read_replica, voters_unreachable, read_replicas_unreachable;
     uint64_t disk_full, disk_free;
@@ -111,6 +111,8 @@ static const struct metric node_metrics[] = {
      OF(rows), false},
     {"tidemark_rows_expired_on_arrival_total", METRICS_COUNTER,
      "Written rows that were already older than their table's retention.", OF(rows_expired), false},
+    {"tidemark_rows_in_future_total", METRICS_COUNTER,
+     "Stored rows whose time was further ahead than ts.future_rows.after.", OF(rows_future), false},
     {"tidemark_tag_values_dropped_total", METRICS_COUNTER,
      "Written values of non-primary tags that were not stored, because the series existed.",
      OF(tags_dropped), false},
@@ -180,6 +182,7 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
         .writes = s->writes,
         .rows = s->rows_written,
         .rows_expired = s->losses.of[WRITE_LOSS_EXPIRED_ROWS].count,
+        .rows_future = s->losses.of[WRITE_LOSS_FUTURE_ROWS].count,
         .tags_dropped = s->losses.of[WRITE_LOSS_TAG_VALUES].count,
         .reads = s->reads,
         .parts_found = s->damage.parts_found,

@@ -34,15 +34,18 @@ static struct sql_session *open_session(struct sql_http_query *q, struct sql_htt
                                         struct sql_http_response *response)
 {
     buf_put_u8(&request->database, 0);
-    const struct sql_startup_parameter parameters[] = {
-        {"database", (const char *)request->database.data},
-        {"application_name", "http"},
-        {"stale_reads", request->stale ? "on" : "off"},
-        {"default_transaction_read_only", request->read_only ? "on" : "off"},
-    };
+    struct sql_startup_parameter parameters[4] = {
+        {"database", (const char *)request->database.data}, {"application_name", "http"}};
+    size_t count = 2; /* what the request does not ask for is left to the defaults */
+    if (request->stale) {
+        parameters[count++] = (struct sql_startup_parameter){"stale_reads", "on"};
+    }
+    if (request->read_only) {
+        parameters[count++] = (struct sql_startup_parameter){"default_transaction_read_only", "on"};
+    }
     response->row_limit = request->row_limit;
     struct sql_client client = sql_http_response_client(response);
-    return sql_task_open_session(&q->task, &client, parameters, SQL_COUNT(parameters));
+    return sql_task_open_session(&q->task, &client, parameters, count);
 }
 
 static bool query(struct sql_session *session, const struct sql_http_request *request)

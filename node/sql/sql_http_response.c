@@ -127,16 +127,17 @@ static bool put_row(struct sql_http_response *r, const struct sql_context *c,
 
 static bool charge(struct sql_http_response *r)
 {
-    size_t growth = r->rows.capacity + r->value.capacity - r->charged_size;
-    if (r->pool == NULL || growth == 0) {
-        return true;
-    }
-    r->charged_size += growth;
-    if (atomic_fetch_add(&r->pool->used, growth) + growth <= r->pool->limit) {
+    size_t size = r->rows.capacity + r->value.capacity;
+    const struct sql_memory_pool *full =
+        size != r->charged_size ? sql_pool_resize(r->pool, r->charged_size, size) : NULL;
+    if (full == NULL) {
+        r->charged_size = size;
         return true;
     }
     sql_http_response_fail(r, SQLSTATE_OUT_OF_MEMORY,
-                           "out of memory: the node has no room for this result",
+                           full->parent != NULL
+                               ? "out of memory: max_user_memory leaves no room for this result"
+                               : "out of memory: the node has no room for this result",
                            "Request fewer rows, or retry later.");
     return false;
 }
@@ -295,9 +296,7 @@ enum http_status sql_http_response_put(const struct sql_http_response *r, struct
 
 void sql_http_response_deinit(struct sql_http_response *r)
 {
-    if (r->pool != NULL) {
-        r->pool->used -= r->charged_size;
-    }
+    (void)sql_pool_resize(r->pool, r->charged_size, 0);
     struct buf *all[] = {&r->columns, &r->types, &r->rows, &r->commands,
                          &r->notices, &r->value, &r->error};
     for (size_t i = 0; i < SQL_COUNT(all); i++) {

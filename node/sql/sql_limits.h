@@ -26,8 +26,11 @@ enum {
     SQL_LIMIT_INSTALL_MS = 10 * 1000, /* that a view may delay the installation of a snapshot */
     SQL_LIMIT_DRAIN_MS = 2 * 1000,    /* that a running statement may delay a shutdown */
 
-    SQL_LIMIT_HTTP_THREADS = 8,                /* requests over HTTP that run */
+    SQL_LIMIT_ADMIN_CONNECTIONS = 8, /* beyond the limit of the node */
+
+    SQL_LIMIT_HTTP_THREADS = 8,                /* requests of one user over HTTP that run */
     SQL_LIMIT_HTTP_WAITING = 64,               /* and that wait for a thread */
+    SQL_LIMIT_HTTP_SHARES = 4,                 /* so many times these, and only admins get more */
     SQL_LIMIT_HTTP_BODY_SIZE = 4 * LIMIT_MIB,  /* of a request */
     SQL_LIMIT_HTTP_ROWS = 10 * 1000,           /* of a result */
     SQL_LIMIT_HTTP_ROWS_SIZE = 16 * LIMIT_MIB, /* of its rows as JSON */

@@ -6,7 +6,7 @@
 
 #include "node/access/login_throttle.h"
 #include "node/sql/sql_protocol_state.h"
-#include "tsdb/access/access.h"
+#include "tsdb/access/access_limits.h"
 
 enum {
     MESSAGE_SIZE_MAX = 2 * SCRAM_MESSAGE_SIZE_MAX,
@@ -177,6 +177,15 @@ static bool check_token(struct login *l)
            fail(l, "token authentication failed");
 }
 
+static bool check_limits(struct login *l)
+{
+    const struct sql_backend *b = &l->protocol->options.backend;
+    struct err e;
+    return access_check_login(l->access, l->actor, b->now_ns(b->self) / 1000, &e) == ERR_OK ||
+           refuse(l->protocol,
+                  &(struct sql_ending){SQLSTATE_INVALID_AUTHORIZATION_SPECIFICATION, e.text, NULL});
+}
+
 /* Removes all parameters of that name. Returns the value of the first, or NULL. */
 static const char *take_parameter(struct sql_startup_parameter *parameters, size_t *count,
                                   const char *name)
@@ -210,7 +219,7 @@ bool sql_login_run(struct sql_protocol *p, struct sql_startup_parameter *paramet
         bool is_ipv6 = strchr(b->client.address, ':') != NULL;
         (void)snprintf(l.peer, sizeof l.peer, "%s%s%s:%u", is_ipv6 ? "[" : "", b->client.address,
                        is_ipv6 ? "]" : "", b->client.port);
-        ok = has_token ? check_token(&l) : check_password(&l);
+        ok = (has_token ? check_token(&l) : check_password(&l)) && check_limits(&l);
         (void)snprintf(name, LIMIT_NAME_SIZE_MAX + 1, "%s", access_actor_name(l.access, l.actor));
         parameters[(*count)++] = (struct sql_startup_parameter){"user", name};
     }

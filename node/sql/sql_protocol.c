@@ -57,14 +57,11 @@ static bool keep_waiting(void *owner)
 static bool may_buffer(void *owner, size_t capacity)
 {
     struct sql_protocol *p = owner;
-    struct sql_memory_pool *pool = p->options.backend.pool;
     size_t size = capacity > PG_STREAM_BUFFER_SIZE ? capacity : 0;
-    if (pool == NULL) {
-        return true;
-    }
-    size_t growth = size - p->input_size; /* wraps around if it shrinks */
-    if (atomic_fetch_add(&pool->used, growth) + growth > pool->limit && size > p->input_size) {
-        pool->used -= growth;
+    const struct sql_memory_pool *full =
+        sql_pool_resize(p->options.backend.pool, p->input_size, size);
+    if (full != NULL) {
+        p->full_pool = full;
         return false;
     }
     p->input_size = size;
@@ -92,10 +89,9 @@ enum err_code sql_protocol_read(struct sql_protocol *p, struct pg_message *out)
                        "split it, or use COPY",
                        out->body.size, SQL_LIMIT_STATEMENT_SIZE / LIMIT_MIB);
     } else {
-        *f = (struct sql_error){.state = SQLSTATE_OUT_OF_MEMORY};
-        (void)snprintf(f->message, sizeof f->message,
-                       "out of memory: all statements together may use %zu MiB; retry later",
-                       p->options.backend.pool->limit / LIMIT_MIB);
+        struct sql_context c = {0};
+        sql_fail_pool(&c, p->full_pool);
+        *f = c.error;
     }
     return code;
 }

@@ -48,6 +48,8 @@ struct sql_protocol_options {
     void (*pause)(void *owner, uint64_t ms); /* needed with 'throttle' */
     /* A client that has logged in wants a session. Returns why it gets none, or NULL. */
     const struct sql_ending *(*admit)(void *owner);
+    /* Then it is counted for its user, which may change 'usage' and 'pool'. May be NULL. */
+    enum err_code (*count_user)(void *owner, struct sql_backend *backend, struct err *e);
     /* A client asks to cancel the statement of another connection. */
     void (*cancel)(void *owner, uint32_t process_id, uint32_t secret);
 };
@@ -74,5 +76,10 @@ void sql_protocol_shorten_deadline(struct sql_protocol *p, uint64_t now_ms);
 /* Ends the connection if the client has been silent for too long. Returns for how long the
  * present request has been running; 0: none is. */
 uint64_t sql_protocol_watch(struct sql_protocol *p, uint64_t now_ms);
+
+/* --- sql_socket.c --- */
+
+void sql_socket_refuse(int fd, const struct sql_ending *why);
+struct sql_endpoint sql_socket_endpoint(int fd, bool of_peer); /* empty: it is unknown */
 
 #endif

@@ -21,7 +21,8 @@ struct sql_protocol {
     struct sql_protocol_options options;
     enum protocol_state state;
     struct pg_stream stream;
-    size_t input_size;    /* of a large message, as counted in the memory pool */
+    size_t input_size;                       /* of a large message, as counted in the memory pool */
+    const struct sql_memory_pool *full_pool; /* that last had no room for one */
     uint64_t stalled_ms;  /* in which the client has not read, during one flush */
     bool output_closed;   /* the client is gone, or has been sent a FATAL error */
     bool login_confirmed; /* AuthenticationOk was sent */

@@ -2,9 +2,7 @@
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): gettid() */
 #include "node/sql/sql_server.h"
 
-#include <netdb.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -18,9 +16,10 @@
 #include "node/sql/sql_protocol.h"
 #include "node/sql/sql_task.h"
 #include "rpc/net_listener.h"
-#include "rpc/pg_message.h"
+#include "sql/access/sql_usage.h"
 #include "sql/core/sql_spill_space.h"
 #include "sql/session/sql_row_ids.h"
+#include "tsdb/access/access_limits.h"
 
 enum {
     SWEEP_MS = 50,
@@ -73,6 +72,7 @@ struct connection {
     struct sql_channel channel;
     struct sql_node_backend backend;
     bool admitted;                    /* counts toward the limit */
+    struct sql_usage *usage;          /* NULL: it counts for no user */
     atomic_uint_least64_t spill_held; /* bytes */
 
     pthread_t thread;
@@ -93,6 +93,7 @@ struct sql_server {
     struct sql_memory_pool memory;
     struct sql_spill_space spill;
     struct sql_activities *activities;
+    struct sql_usages *usages;
     struct sql_row_ids *row_ids;
     struct sql_helper_threads helpers;
     struct sql_id_pool ids;
@@ -104,6 +105,7 @@ struct sql_server {
     size_t connection_count;
     atomic_size_t admitted_count;
     uint64_t accepted_count;
+    uint64_t process_count;
     atomic_uint_least64_t refused_count;
 
     uint64_t drain_ms;        /* since when it drains; 0: it does not */
@@ -123,6 +125,23 @@ static void end_connection(struct connection *c, const struct sql_ending *why, b
     } else if (interrupt) {
         sql_task_end(c->task, why);
     }
+}
+
+static bool is_admin(const struct access *a, struct actor actor)
+{
+    return a != NULL && access_has_users(a) && access_is_admin(a, actor);
+}
+
+static enum err_code count_user(void *owner, struct sql_backend *backend, struct err *e)
+{
+    struct connection *c = owner;
+    struct access *a = sql_channel_ops.access(&c->channel, NULL);
+    enum err_code code = sql_usage_connect(c->server->usages, a, backend->actor, &c->usage, e);
+    access_unref(a);
+    c->server->refused_count += code != ERR_OK ? 1 : 0;
+    backend->usage = c->usage;
+    backend->pool = c->usage != NULL ? &c->usage->memory : backend->pool;
+    return code;
 }
 
 /* --- on the thread of a connection --- */
@@ -149,7 +168,10 @@ static const struct sql_ending *admit(void *owner)
 {
     struct connection *c = owner;
     struct sql_server *s = c->server;
-    if (atomic_fetch_add(&s->admitted_count, 1) >= s->options.connections_max) {
+    struct access *a = sql_channel_ops.access(&c->channel, NULL);
+    size_t reserve = is_admin(a, c->backend.actor) ? SQL_LIMIT_ADMIN_CONNECTIONS : 0;
+    access_unref(a);
+    if (atomic_fetch_add(&s->admitted_count, 1) >= s->options.connections_max + reserve) {
         s->admitted_count--;
         s->refused_count++;
         return &too_many;
@@ -201,7 +223,7 @@ static bool signal_connection(void *owner, int32_t process_id, bool terminate)
         sql_protocol_cancel(c->protocol);
     }
     pthread_mutex_unlock(&s->mutex);
-    return c != NULL;
+    return c != NULL || sql_activities_mark(s->activities, process_id);
 }
 
 static const char *interruption(void *owner)
@@ -247,23 +269,12 @@ static void remove_connection(struct connection *c)
         sql_protocol_close(c->protocol);
         (void)close(c->fd);
     }
+    sql_usage_disconnect(c->usage);
     sql_channel_deinit(&c->channel);
     mem_free(c);
     if (task != NULL) {
         sql_task_finish(task);
     }
-}
-
-/* Without waiting: the socket's buffer has room, unless the client has stopped reading. */
-static void send_refusal(int fd, const struct sql_ending *why)
-{
-    struct buf out = {0};
-    pg_put_report(
-        &out, PG_ERROR,
-        &(struct pg_report){
-            .severity = "FATAL", .state = why->state, .message = why->message, .hint = why->hint});
-    (void)send(fd, out.data, out.size, MSG_NOSIGNAL | MSG_DONTWAIT);
-    buf_deinit(&out);
 }
 
 static void start_thread(struct connection *c)
@@ -280,7 +291,7 @@ static void start_thread(struct connection *c)
         if (c->task != NULL) {
             sql_task_end(c->task, &no_thread);
         } else {
-            send_refusal(c->fd, &no_thread);
+            sql_socket_refuse(c->fd, &no_thread);
         }
         remove_connection(c);
     }
@@ -307,21 +318,9 @@ static void on_wake(void *owner)
     sql_gateway_serve(&s->gateway);
 }
 
-static struct sql_endpoint endpoint_of(int fd, bool of_peer)
+static uint32_t new_process_id(struct sql_server *s)
 {
-    struct sql_endpoint end = {0};
-    struct sockaddr_storage address = {0};
-    struct sockaddr *generic = (struct sockaddr *)&address;
-    socklen_t size = sizeof address;
-    char port[sizeof "65535"];
-    if ((of_peer ? getpeername(fd, generic, &size) : getsockname(fd, generic, &size)) != 0 ||
-        address.ss_family == AF_UNIX ||
-        getnameinfo(generic, size, end.address, sizeof end.address, port, sizeof port,
-                    NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
-        return (struct sql_endpoint){0};
-    }
-    end.port = (uint16_t)strtoul(port, NULL, 10);
-    return end;
+    return (uint32_t)(s->process_count++ % INT32_MAX) + 1;
 }
 
 static struct connection *new_connection(struct sql_server *s, int fd)
@@ -329,7 +328,8 @@ static struct connection *new_connection(struct sql_server *s, int fd)
     struct connection *c = mem_zalloc(sizeof *c);
     c->server = s;
     c->fd = fd;
-    c->process_id = (uint32_t)(s->accepted_count++ % INT32_MAX) + 1;
+    c->process_id = new_process_id(s);
+    s->accepted_count++;
     c->secret = (uint32_t)io_entropy_u64(s->options.io);
     sql_channel_init(&c->channel, &s->gateway);
     c->backend = (struct sql_node_backend){
@@ -377,19 +377,24 @@ static void open_protocol(struct connection *c)
         .await_node = await_node,
         .pause = pause_ms,
         .admit = admit,
+        .count_user = count_user,
         .cancel = cancel,
     };
-    options.backend.client = endpoint_of(c->fd, true);
-    options.backend.server = endpoint_of(c->fd, false);
+    options.backend.client = sql_socket_endpoint(c->fd, true);
+    options.backend.server = sql_socket_endpoint(c->fd, false);
     c->protocol = sql_protocol_open(&options);
 }
 
 /* Why the server takes no further connection, or NULL. */
-static const struct sql_ending *judge_newcomer(struct sql_server *s)
+static const struct sql_ending *judge_newcomer(struct sql_server *s, const struct sql_task *task)
 {
     /* Some connections beyond the limit are read far enough to cancel, or to be told why not. */
     size_t spare = (s->options.connections_max / SPARE_SHARE) + 1;
-    if (s->connection_count >= s->options.connections_max + spare) {
+    if (task != NULL && task->options.actor.user != 0) {
+        spare /= 2; /* the rest is for an admin who logs in */
+    }
+    if ((task == NULL || !task->is_of_admin) &&
+        s->connection_count >= s->options.connections_max + spare) {
         s->refused_count++;
         return &too_many;
     }
@@ -415,9 +420,9 @@ static void add_connection(struct connection *c)
 
 void sql_server_adopt(struct sql_server *s, int fd)
 {
-    const struct sql_ending *refusal = judge_newcomer(s);
+    const struct sql_ending *refusal = judge_newcomer(s, NULL);
     if (refusal != NULL) {
-        send_refusal(fd, refusal);
+        sql_socket_refuse(fd, refusal);
         (void)close(fd);
         return;
     }
@@ -429,7 +434,7 @@ void sql_server_adopt(struct sql_server *s, int fd)
 
 void sql_server_run(struct sql_server *s, struct sql_task *task)
 {
-    const struct sql_ending *refusal = judge_newcomer(s);
+    const struct sql_ending *refusal = judge_newcomer(s, task);
     if (refusal == NULL) {
         sql_gateway_serve(&s->gateway);
         refusal = sql_gateway_is_ready(&s->gateway) ? NULL : &starting_up;
@@ -439,11 +444,43 @@ void sql_server_run(struct sql_server *s, struct sql_task *task)
         sql_task_finish(task);
         return;
     }
+    struct err e; /* the login may have been turned off while the task waited */
+    if (access_check_login(s->gateway.access, task->options.actor, io_wall_us(s->options.io), &e) !=
+        ERR_OK) {
+        sql_task_refuse(task, SQLSTATE_INVALID_AUTHORIZATION_SPECIFICATION, &e);
+        return;
+    }
     struct connection *c = new_connection(s, -1);
     struct sql_backend backend = backend_of(c);
     c->task = task;
     c->backend.actor = sql_task_attach(task, &backend, &s->counters);
-    add_connection(c);
+    if (task->is_ingest || count_user(c, &task->backend, &e) == ERR_OK) {
+        add_connection(c);
+        return;
+    }
+    sql_channel_deinit(&c->channel);
+    mem_free(c);
+    sql_task_refuse(task, SQLSTATE_TOO_MANY_CONNECTIONS, &e);
+}
+
+bool sql_server_is_admin(struct sql_server *s, struct actor actor)
+{
+    if (actor.user == 0) {
+        return false;
+    }
+    sql_gateway_serve(&s->gateway);
+    return is_admin(s->gateway.access, actor);
+}
+
+struct sql_usages *sql_server_usages(struct sql_server *s)
+{
+    return s->usages;
+}
+
+struct sql_activity *sql_server_show(struct sql_server *s, struct sql_activity_record *record)
+{
+    record->process_id = (int32_t)new_process_id(s);
+    return sql_activity_open(s->activities, record);
 }
 
 static void on_incoming(struct net_listener *l, int status)
@@ -601,6 +638,7 @@ static void on_closed(void *owner)
     pthread_mutex_destroy(&s->mutex);
     pthread_mutex_destroy(&s->ids.mutex);
     sql_activities_close(s->activities);
+    sql_usages_close(s->usages);
     sql_row_ids_close(s->row_ids);
     mem_free(s);
 }
@@ -624,6 +662,7 @@ struct sql_server *sql_server_open(const struct sql_server_options *options)
     rv |= pthread_mutex_init(&s->ids.mutex, NULL);
     CHECK(rv == 0);
     LIST_INIT(&s->connections);
+    s->usages = sql_usages_open(&s->memory);
     s->row_ids = sql_row_ids_open();
     s->activities = sql_activities_open(io_wall_us(options->io) * 1000, signal_connection, s);
     net_loop_init(&s->loop, options->loop, on_closed, s);

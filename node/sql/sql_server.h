@@ -19,8 +19,11 @@
 struct access_gate;
 struct login_throttle;
 struct object_stores;
+struct sql_activity;
+struct sql_activity_record;
 struct sql_server;
 struct sql_task;
+struct sql_usages;
 struct tls_context;
 struct uv_loop_s;
 
@@ -64,6 +67,13 @@ void sql_server_start(struct sql_server *s, struct member *m);
 void sql_server_adopt(struct sql_server *s, int fd);
 /* Runs the task on a thread of its own. Its done() may be called before this call returns. */
 void sql_server_run(struct sql_server *s, struct sql_task *task);
+
+/* Whether the actor has logged in as an admin. False in a cluster without users. */
+bool sql_server_is_admin(struct sql_server *s, struct actor actor);
+/* For queries that need no session. Both results must be given up before the close. */
+struct sql_usages *sql_server_usages(struct sql_server *s);
+/* Shows one in pg_stat_activity under a new process id. A cancel marks the activity. */
+struct sql_activity *sql_server_show(struct sql_server *s, struct sql_activity_record *record);
 
 /* Cancels the statement of the connection with that key. False: this node has no such connection. */
 bool sql_server_cancel(struct sql_server *s, uint32_t process_id, uint32_t secret);

@@ -72,6 +72,15 @@ static bool accept_unless(struct sql_protocol *p, const struct sql_ending *refus
     return refusal == NULL;
 }
 
+static bool admit(struct sql_protocol *p)
+{
+    struct sql_protocol_options *o = &p->options;
+    struct err e;
+    return accept_unless(p, o->admit(o->owner)) &&
+           (o->count_user == NULL || o->count_user(o->owner, &o->backend, &e) == ERR_OK ||
+            accept_unless(p, &(struct sql_ending){SQLSTATE_TOO_MANY_CONNECTIONS, e.text, NULL}));
+}
+
 static struct sql_session *start(struct sql_protocol *p, uint32_t version, struct cursor message)
 {
     /* The login reads further messages into the buffer that holds this one. */
@@ -94,7 +103,7 @@ static struct sql_session *start(struct sql_protocol *p, uint32_t version, struc
         negotiate(&p->stream.out, version, body);
         bool logged_in = sql_login_run(p, parameters, &count, user);
         p->deadline_ms = 0;
-        if (logged_in && accept_unless(p, o->admit(o->owner))) {
+        if (logged_in && admit(p)) {
             session = open_session(p, parameters, count);
         }
     }

@@ -9,6 +9,10 @@
 static const struct sql_ending cancelled = {SQLSTATE_QUERY_CANCELED,
                                             "canceling statement due to user request", NULL};
 
+static const struct sql_ending crowded = {SQLSTATE_TOO_MANY_CONNECTIONS,
+                                          "too many requests are in progress",
+                                          "Retry later, or use the SQL port."};
+
 void sql_task_init(struct sql_task *t, const struct sql_task_options *options)
 {
     *t = (struct sql_task){.options = *options};
@@ -23,6 +27,42 @@ static void leave_queue(struct sql_task *t)
     t->is_waiting = false;
 }
 
+/* A cluster without users has only one, so 'total' is the answer. */
+static size_t count_of_user(const struct sql_task_list *list, size_t total, uint64_t user)
+{
+    size_t count = 0;
+    const struct sql_task *t;
+    if (user == 0 || total == 0) {
+        return total;
+    }
+    TAILQ_FOREACH(t, list, entry)
+    {
+        count += t->options.actor.user == user ? 1 : 0;
+    }
+    return count;
+}
+
+static bool has_room(size_t own_count, size_t total, size_t own_max, bool is_admin)
+{
+    return own_count < own_max && (is_admin || total < own_max * SQL_LIMIT_HTTP_SHARES);
+}
+
+static struct sql_task *find_next(const struct sql_task_queue *q)
+{
+    uint64_t passed = ACTOR_NODE;
+    struct sql_task *t;
+    TAILQ_FOREACH(t, &q->waiting, entry)
+    {
+        uint64_t user = t->options.actor.user;
+        if (user != passed && has_room(count_of_user(&q->running, q->running_count, user),
+                                       q->running_count, SQL_LIMIT_HTTP_THREADS, t->is_of_admin)) {
+            return t;
+        }
+        passed = user;
+    }
+    return NULL;
+}
+
 /* A task that the server refuses is finished at once, which leads here again. */
 static void start_waiting(struct sql_task_queue *q)
 {
@@ -30,13 +70,20 @@ static void start_waiting(struct sql_task_queue *q)
         return;
     }
     q->is_starting = true;
-    while (q->waiting_count > 0 && q->running_count < SQL_LIMIT_HTTP_THREADS) {
-        struct sql_task *t = TAILQ_FIRST(&q->waiting);
+    for (struct sql_task *t; (t = find_next(q)) != NULL;) {
         leave_queue(t);
+        TAILQ_INSERT_TAIL(&q->running, t, entry);
         q->running_count++;
         sql_server_run(q->server, t);
     }
     q->is_starting = false;
+}
+
+bool sql_task_queue_is_full(const struct sql_task_queue *q, struct sql_server *server,
+                            struct actor actor)
+{
+    return !has_room(count_of_user(&q->waiting, q->waiting_count, actor.user), q->waiting_count,
+                     SQL_LIMIT_HTTP_WAITING, sql_server_is_admin(server, actor));
 }
 
 void sql_task_enqueue(struct sql_task *t, struct sql_task_queue *q, struct sql_server *server)
@@ -44,7 +91,14 @@ void sql_task_enqueue(struct sql_task *t, struct sql_task_queue *q, struct sql_s
     if (q->server == NULL) {
         q->server = server;
         TAILQ_INIT(&q->waiting);
+        TAILQ_INIT(&q->running);
     }
+    if (!t->is_ingest && sql_task_queue_is_full(q, server, t->options.actor)) {
+        sql_task_end(t, &crowded);
+        sql_task_finish(t);
+        return;
+    }
+    t->is_of_admin = sql_server_is_admin(server, t->options.actor);
     t->queue = q;
     t->is_waiting = true;
     TAILQ_INSERT_TAIL(&q->waiting, t, entry);
@@ -73,6 +127,14 @@ struct actor sql_task_attach(struct sql_task *t, const struct sql_backend *backe
     return t->options.actor;
 }
 
+void sql_task_refuse(struct sql_task *t, const char *state, const struct err *why)
+{
+    t->refusal_text = *why;
+    t->refusal = (struct sql_ending){state, t->refusal_text.text, NULL};
+    sql_task_end(t, &t->refusal);
+    sql_task_finish(t);
+}
+
 uint64_t sql_task_running_ms(const struct sql_task *t, uint64_t now_ms)
 {
     return now_ms > t->start_ms ? now_ms - t->start_ms : 0;
@@ -83,6 +145,9 @@ void sql_task_finish(struct sql_task *t)
     struct sql_task_queue *q = t->queue;
     CHECK(t->session == NULL);
     pthread_mutex_destroy(&t->mutex);
+    if (q != NULL) {
+        TAILQ_REMOVE(&q->running, t, entry);
+    }
     t->options.done(t);
     if (q != NULL) {
         q->running_count--;

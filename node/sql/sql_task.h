@@ -18,10 +18,11 @@
 struct sql_server;
 struct sql_task;
 
-/* Runs up to SQL_LIMIT_HTTP_THREADS tasks at once, oldest first. A queue of zeros is ready. */
+/* Runs up to SQL_LIMIT_HTTP_THREADS tasks of each user at once, oldest first. Only the tasks of
+ * admins go beyond SQL_LIMIT_HTTP_SHARES times as many. A queue of zeros is ready. */
 struct sql_task_queue {
     struct sql_server *server;
-    TAILQ_HEAD(, sql_task) waiting;
+    TAILQ_HEAD(sql_task_list, sql_task) waiting, running;
     size_t waiting_count, running_count;
     bool is_starting; /* waiting tasks are being started */
 };
@@ -39,11 +40,17 @@ struct sql_task {
     struct sql_backend backend;
     struct sql_protocol_counters *counters;
     _Atomic(const struct sql_ending *) ending; /* NULL: nobody has ended it */
+    /* It stores the rows of a writer, which is bound by no cap and waits however long the queue is.
+     * Set it after the init. */
+    bool is_ingest;
 
     /* The task's own. */
     TAILQ_ENTRY(sql_task) entry;
     struct sql_task_queue *queue;
     bool is_waiting;
+    bool is_of_admin;
+    struct sql_ending refusal;
+    struct err refusal_text;
     uint64_t start_ms;
     pthread_mutex_t mutex; /* guards changes of 'session' */
     struct sql_session *session;
@@ -52,6 +59,9 @@ struct sql_task {
 /* --- the loop --- */
 
 void sql_task_init(struct sql_task *t, const struct sql_task_options *options);
+/* Whether sql_task_enqueue() would end a further task of the actor with 53300. */
+bool sql_task_queue_is_full(const struct sql_task_queue *q, struct sql_server *server,
+                            struct actor actor);
 /* Both may call done() before they return. */
 void sql_task_enqueue(struct sql_task *t, struct sql_task_queue *q, struct sql_server *server);
 void sql_task_abandon(struct sql_task *t);
@@ -59,6 +69,8 @@ void sql_task_abandon(struct sql_task *t);
 /* For the server. Copies 'backend', and returns who has logged in. */
 struct actor sql_task_attach(struct sql_task *t, const struct sql_backend *backend,
                              struct sql_protocol_counters *counters);
+/* Ends a task that has no thread, and finishes it. The message is copied. */
+void sql_task_refuse(struct sql_task *t, const char *state, const struct err *why);
 uint64_t sql_task_running_ms(const struct sql_task *t, uint64_t now_ms);
 /* The task must have run, or have been ended. Calls done(). */
 void sql_task_finish(struct sql_task *t);

@@ -9,6 +9,8 @@
 #include "sql/access/sql_rights.h"
 #include "sql/types/sql_type.h"
 
+struct sql_row;
+
 /* 'name' is valid until the session next looks at the node's users. */
 struct sql_role {
     const char *name;
@@ -29,5 +31,10 @@ unsigned sql_role_rights(const struct sql_settings *s, const struct sql_role *ro
                          const char *database, const char *table);
 /* The text of an aclitem by which the owner grants rights, such as "UC", to itself or to all. */
 union sql_value sql_role_acl_item(struct sql_arena *a, bool to_owner, const char *rights);
+
+/* A VALID UNTIL as a timestamptz. */
+union sql_value sql_role_expiry(struct sql_context *c, uint64_t valid_until_ms);
+/* Adds a row of pg_db_role_setting for each role and database that have defaults together. */
+void sql_role_add_settings(struct sql_row *r);
 
 #endif

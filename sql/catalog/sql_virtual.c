@@ -199,6 +199,17 @@ void sql_row_digits(struct sql_row *r, const char *column, int64_t value)
     sql_row_buf(r, column, &text);
 }
 
+void sql_row_texts(struct sql_row *r, const char *column, struct sql_list texts)
+{
+    struct sql_array *array = sql_array_new(r->arena, SQL_TEXT, texts.count);
+    for (uint32_t i = 0; i < texts.count; i++) {
+        array->values[i] = sql_text_ref(r->arena, bytes_str(texts.items[i]));
+    }
+    if (texts.count > 0) {
+        sql_row_value(r, column, (union sql_value){.array = array});
+    }
+}
+
 void sql_row_add(struct sql_row *r)
 {
     if (!sql_failed(r->context)) {

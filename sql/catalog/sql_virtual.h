@@ -96,7 +96,8 @@ void sql_row_char(struct sql_row *r, const char *column, char value);
 void sql_row_text(struct sql_row *r, const char *column, const char *text);
 /* The same, and releases the buffer. */
 void sql_row_buf(struct sql_row *r, const char *column, struct buf *text);
-void sql_row_digits(struct sql_row *r, const char *column, int64_t value); /* as a text */
+void sql_row_digits(struct sql_row *r, const char *column, int64_t value);        /* as a text */
+void sql_row_texts(struct sql_row *r, const char *column, struct sql_list texts); /* none: null */
 /* Appends the row, and starts the next one with the defaults. */
 void sql_row_add(struct sql_row *r);
 

@@ -326,6 +326,13 @@ uint64_t sql_row_writer_read_key(const struct sql_row_writer *w, struct buf *ser
     return bytes_get_u64(b->columns[0].values.data);
 }
 
+int64_t sql_row_writer_last_time(const struct sql_row_writer *w)
+{
+    const struct buf *times = &w->request.columns[0].values;
+    CHECK(times->size >= sizeof(int64_t));
+    return (int64_t)bytes_get_u64(times->data + times->size - sizeof(int64_t));
+}
+
 uint64_t sql_row_writer_row_count(const struct sql_row_writer *w)
 {
     return w->row_total;

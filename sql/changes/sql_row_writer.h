@@ -75,6 +75,8 @@ uint64_t sql_row_writer_read_key(const struct sql_row_writer *w, struct buf *ser
 
 /* Memory for values that are needed until the end of the current row. */
 struct sql_arena *sql_row_writer_scratch(struct sql_row_writer *w);
+/* The stored form of the time that was just put. */
+int64_t sql_row_writer_last_time(const struct sql_row_writer *w);
 uint64_t sql_row_writer_row_count(const struct sql_row_writer *w);
 /* The bytes of the requests that were handed over. It changes only between rows. */
 uint64_t sql_row_writer_size(const struct sql_row_writer *w);

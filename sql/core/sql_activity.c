@@ -13,6 +13,7 @@ struct sql_activity {
     struct sql_activities *all;
     pthread_mutex_t mutex; /* guards the record */
     struct sql_activity_record record;
+    atomic_bool is_marked;
 };
 
 struct sql_activities {
@@ -57,6 +58,27 @@ struct sql_statement_stats *sql_activities_statements(const struct sql_activitie
 bool sql_activities_signal(const struct sql_activities *all, int32_t process_id, bool terminate)
 {
     return all->signaller(all->owner, process_id, terminate);
+}
+
+bool sql_activities_mark(struct sql_activities *all, int32_t process_id)
+{
+    bool found = false;
+    struct sql_activity *activity;
+    pthread_mutex_lock(&all->mutex);
+    TAILQ_FOREACH(activity, &all->list, entry)
+    {
+        if (activity->record.process_id == process_id) { /* which never changes */
+            activity->is_marked = true;
+            found = true;
+        }
+    }
+    pthread_mutex_unlock(&all->mutex);
+    return found;
+}
+
+bool sql_activity_is_marked(const struct sql_activity *a)
+{
+    return a != NULL && a->is_marked;
 }
 
 struct sql_list sql_activities_read(struct sql_activities *all, struct sql_arena *a)

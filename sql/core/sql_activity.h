@@ -54,6 +54,8 @@ void sql_activities_close(struct sql_activities *all); /* after all its activiti
 int64_t sql_activities_start_time(const struct sql_activities *all);
 struct sql_statement_stats *sql_activities_statements(const struct sql_activities *all);
 bool sql_activities_signal(const struct sql_activities *all, int32_t process_id, bool terminate);
+/* Marks the activity of that process for sql_activity_is_marked(). False: there is none. */
+bool sql_activities_mark(struct sql_activities *all, int32_t process_id);
 /* Copies of all records, oldest session first, in the arena. */
 struct sql_list sql_activities_read(struct sql_activities *all, struct sql_arena *a);
 
@@ -62,6 +64,8 @@ struct sql_list sql_activities_read(struct sql_activities *all, struct sql_arena
 struct sql_activity *sql_activity_open(struct sql_activities *all,
                                        const struct sql_activity_record *first);
 void sql_activity_close(struct sql_activity *a);
+/* For work without a connection: whether it should stop. */
+bool sql_activity_is_marked(const struct sql_activity *a);
 void sql_activity_set_names(struct sql_activity *a, const char *user, const char *database,
                             const char *application);
 /* 'query' is UTF-8. */

@@ -65,11 +65,19 @@ struct sql_error {
     bool sealed; /* a later error was ignored: so are its hint, position and cause */
 };
 
-/* Memory that all statements of a node share. Any thread. */
+/* Memory that the statements of a node share, or those of one user. Any thread. */
 struct sql_memory_pool {
     atomic_size_t used;
-    size_t limit;
+    atomic_size_t limit;
+    struct sql_memory_pool *parent; /* of a user's: the node's, in which its memory counts too */
+    atomic_size_t reserve;          /* that it gets even if the parent is full */
 };
+
+/* Records that something grows or shrinks. Returns the pool that has no room for it, or NULL. */
+const struct sql_memory_pool *sql_pool_resize(struct sql_memory_pool *pool, size_t before,
+                                              size_t after);
+/* Fails with 53200, because that pool is full. */
+bool sql_fail_pool(struct sql_context *c, const struct sql_memory_pool *full);
 
 /* Threads that take over parts of a scan. Any thread. */
 struct sql_helpers {

@@ -27,13 +27,52 @@ static void add_used(struct sql_context *c, size_t size)
 
 static bool take_from_pool(struct sql_memory_pool *pool, size_t size)
 {
+    size_t limit = pool->limit;
     size_t used = atomic_load(&pool->used);
     do {
-        if (used > pool->limit || size > pool->limit - used) {
+        if (used > limit || size > limit - used) {
             return false;
         }
     } while (!atomic_compare_exchange_weak(&pool->used, &used, used + size));
     return true;
+}
+
+/* 'change' wraps around for memory that is given back. */
+static void add_to_pools(struct sql_memory_pool *pool, size_t change)
+{
+    for (; pool != NULL; pool = pool->parent) {
+        atomic_fetch_add(&pool->used, change);
+    }
+}
+
+const struct sql_memory_pool *sql_pool_resize(struct sql_memory_pool *pool, size_t before,
+                                              size_t after)
+{
+    size_t change = after - before;
+    if (pool == NULL || after <= before) {
+        add_to_pools(pool, change);
+        return NULL;
+    }
+    if (!take_from_pool(pool, change)) {
+        return pool;
+    }
+    if (pool->parent == NULL || pool->used <= pool->reserve) {
+        add_to_pools(pool->parent, change);
+    } else if (!take_from_pool(pool->parent, change)) {
+        atomic_fetch_sub(&pool->used, change);
+        return pool->parent;
+    }
+    return NULL;
+}
+
+bool sql_fail_pool(struct sql_context *c, const struct sql_memory_pool *full)
+{
+    bool of_user = full->parent != NULL;
+    sql_fail(
+        c, SQLSTATE_OUT_OF_MEMORY, "out of memory: all statements %stogether may use %zu MiB%s",
+        of_user ? "of this user " : "", full->limit >> 20, of_user ? " (max_user_memory)" : "");
+    sql_hint(c, "Retry when other statements have finished, or select fewer rows.");
+    return false;
 }
 
 static size_t limit_of(const struct sql_context *c)
@@ -51,12 +90,17 @@ size_t sql_memory_left(const struct sql_context *c)
     const struct sql_memory_pool *pool = c->settings->pool;
     size_t own = left_of(limit_of(c), c->memory_used);
     size_t shared = pool != NULL ? left_of(pool->limit, pool->used) : SIZE_MAX;
+    if (pool != NULL && pool->parent != NULL) {
+        size_t of_node = left_of(pool->parent->limit, pool->parent->used);
+        size_t reserved = left_of(pool->reserve, pool->used);
+        of_node = of_node > reserved ? of_node : reserved;
+        shared = shared < of_node ? shared : of_node;
+    }
     return own < shared ? own : shared;
 }
 
 bool sql_take_memory(struct sql_context *c, size_t size)
 {
-    struct sql_memory_pool *pool = c->settings->pool;
     size_t limit = limit_of(c);
     if (c->memory_used > limit || size > limit - c->memory_used) {
         sql_fail(c, SQLSTATE_OUT_OF_MEMORY, "out of memory: one statement may use %zu MiB",
@@ -67,11 +111,9 @@ bool sql_take_memory(struct sql_context *c, size_t size)
                  SQL_LIMIT_BATCH_ROWS);
         return false;
     }
-    if (pool != NULL && !take_from_pool(pool, size)) {
-        sql_fail(c, SQLSTATE_OUT_OF_MEMORY,
-                 "out of memory: all statements together may use %zu MiB", pool->limit >> 20);
-        sql_hint(c, "Retry when other statements have finished, or select fewer rows.");
-        return false;
+    const struct sql_memory_pool *full = sql_pool_resize(c->settings->pool, 0, size);
+    if (full != NULL) {
+        return sql_fail_pool(c, full);
     }
     add_used(c, size);
     return true;
@@ -80,9 +122,7 @@ bool sql_take_memory(struct sql_context *c, size_t size)
 /* Counts memory that is taken although it does not fit. */
 static void overdraw(struct sql_context *c, size_t size)
 {
-    if (c->settings->pool != NULL) {
-        atomic_fetch_add(&c->settings->pool->used, size);
-    }
+    add_to_pools(c->settings->pool, size);
     add_used(c, size);
 }
 
@@ -92,9 +132,7 @@ void sql_account(struct sql_context *c, size_t before, size_t after)
         overdraw(c, after - before);
     } else if (after < before) {
         c->memory_used -= before - after;
-        if (c->settings->pool != NULL) {
-            atomic_fetch_sub(&c->settings->pool->used, before - after);
-        }
+        add_to_pools(c->settings->pool, after - before);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/catalog/sql_hidden_tables.h"
 #include "sql/catalog/sql_procedure.h"
+#include "sql/catalog/sql_role.h"
 #include "sql/catalog/sql_temporary_names.h"
 #include "sql/catalog/sql_vacuum_figures.h"
 #include "sql/core/sql_guard.h"
@@ -13,17 +14,6 @@
 enum { BLOCK_SIZE = 8192 }; /* the unit of relpages */
 
 /* An empty list is null. */
-static void set_texts(struct sql_row *r, const char *column, struct sql_list texts)
-{
-    struct sql_array *array = sql_array_new(r->arena, SQL_TEXT, texts.count);
-    for (uint32_t i = 0; i < texts.count; i++) {
-        array->values[i] = sql_text_ref(r->arena, bytes_str(texts.items[i]));
-    }
-    if (texts.count > 0) {
-        sql_row_value(r, column, (union sql_value){.array = array});
-    }
-}
-
 static void fill_database(struct sql_row *r)
 {
     const char *name = NULL;
@@ -47,10 +37,11 @@ static void fill_database_settings(struct sql_row *r)
         }
         if (items.count > 0) {
             sql_row_integer(r, "setdatabase", sql_database_oid(name));
-            set_texts(r, "setconfig", items);
+            sql_row_texts(r, "setconfig", items);
             sql_row_add(r);
         }
     }
+    sql_role_add_settings(r);
 }
 
 /* Like the statistics of PostgreSQL, these figures lag: they are those of the last checkpoint. */
@@ -113,7 +104,7 @@ static void set_table(struct sql_row *r, const struct table *t, struct sql_list 
     sql_row_integer(r, "relchecks", (int64_t)count_constraints(t, CONSTRAINT_CHECK));
     sql_row_integer(r, "relhastriggers", has_triggers(t, foreign_keys));
     sql_row_char(r, "relreplident", 'd');
-    set_texts(r, "reloptions", sql_describe_options(r->arena, t));
+    sql_row_texts(r, "reloptions", sql_describe_options(r->arena, t));
 }
 
 static void fill_class(struct sql_row *r)
@@ -130,7 +121,7 @@ static void fill_class(struct sql_row *r)
             set_table(r, k.stored, foreign_keys);
         } else if (k.kind == 'm') {
             sql_row_char(r, "relreplident", 'd');
-            set_texts(r, "reloptions", sql_describe_options(r->arena, k.stored));
+            sql_row_texts(r, "reloptions", sql_describe_options(r->arena, k.stored));
         }
         sql_row_char(r, "relpersistence", sql_is_temporary_schema(k.schema) ? 't' : 'p');
         sql_row_char(r, "relkind", k.kind);

@@ -5,6 +5,7 @@
 #include "sql/functions/sql_function.h"
 #include "sql/session/sql_figures.h"
 #include "sql/session/sql_statement_kind.h"
+#include "tsdb/access/access_limits.h"
 #include "tsdb/settings/parameter.h"
 
 static const char *type_of_value(const char *value)
@@ -47,6 +48,17 @@ static void describe_session_setting(struct sql_row *r, const struct sql_setting
     sql_row_text(r, "source", strcmp(value, reset) != 0 ? "session" : source);
     sql_row_text(r, "reset_val", reset);
     sql_row_text(r, "boot_val", initial);
+}
+
+static void describe_cap(struct sql_row *r, enum access_cap cap)
+{
+    const struct sql_settings *s = r->context->settings;
+    const struct access_default *d = access_cap_entry(s->access, s->actor, cap);
+    sql_row_text(r, "context", "superuser");
+    sql_row_text(r, "boot_val", "0");
+    if (d != NULL) {
+        sql_row_text(r, "source", d->user != 0 ? "user" : "configuration file");
+    }
 }
 
 static void describe_segment_size(struct sql_row *r)
@@ -124,6 +136,10 @@ static void fill_settings(struct sql_row *r)
         }
         if (strcmp(info.name, "wal_segment_size") == 0) {
             describe_segment_size(r);
+        }
+        enum access_cap cap = access_cap_named(bytes_str(info.name));
+        if (cap != ACCESS_CAP_COUNT) {
+            describe_cap(r, cap);
         }
         sql_row_add(r);
     }

@@ -282,13 +282,24 @@ bool sql_record_table_put(const struct record_table *t, const struct record_targ
                : sql_record_put_clock(to, records->now_ns - (records->now_ns % records->unit_ns));
 }
 
+/* The commit would refuse the row too, but only together with all others. */
+static bool check_future(const struct record_table *t)
+{
+    struct err e;
+    return !t->records->future.refuses ||
+           future_rule_check_row(&t->records->future, t->table, sql_row_writer_last_time(t->writer),
+                                 &e) == ERR_OK ||
+           sql_fail_with(t->x->context, &e);
+}
+
 /* Returns the cell that has failed, or NULL. */
 static const struct cell *put_cells(const struct record_table *t)
 {
     for (size_t i = 0; i < t->targets.count; i++) {
         const struct cell *cell = &t->cells[t->targets.indexes[i].in_storage];
         if (!sql_record_table_put(
-                t, &(struct record_target){t->x->context, t->writer, &t->targets, i})) {
+                t, &(struct record_target){t->x->context, t->writer, &t->targets, i}) ||
+            (cell == t->cells && !check_future(t))) {
             sql_row_writer_drop_row(t->writer);
             return cell;
         }

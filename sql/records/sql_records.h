@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "tsdb/future_rows.h"
 #include "tsdb/write_losses.h"
 
 struct series_limits;
@@ -55,6 +56,7 @@ struct sql_records {
     int64_t now_ns; /* for a point without a time, if that column needs a value */
     /* Records whose series would exceed them are refused. NULL: they fail the batch instead. */
     const struct series_limits *series_limits;
+    struct future_rule future;
     /* Called at most once for a record, in no order. */
     void (*refuse)(void *self, const struct sql_record *record, const char *reason,
                    bool is_type_conflict);

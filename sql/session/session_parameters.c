@@ -7,6 +7,7 @@
 #include "sql/session/database_settings.h"
 #include "sql/session/session_state.h"
 #include "sql/session/sql_figures.h"
+#include "tsdb/access/access_limits.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/settings/parameter.h"
 
@@ -160,6 +161,13 @@ static const char *show_ordinary_keys(struct sql_session *s, const char *own)
     return is_on ? "on" : "off";
 }
 
+static const char *show_cap(struct sql_session *s, enum access_cap cap)
+{
+    const struct access_default *d = access_cap_entry(s->access, s->settings.actor, cap);
+    (void)snprintf(s->shown, sizeof s->shown, "%s", d != NULL ? d->value : "0");
+    return s->shown;
+}
+
 const char *sql_session_initial_setting(struct sql_session *s, const char *name,
                                         const char **source)
 {
@@ -192,10 +200,17 @@ const char *sql_session_setting(struct sql_session *s, const char *name)
     if (strcasecmp(name, "wal_segment_size") == 0) {
         return show_segment_size(s);
     }
-    const char *value = sql_variables_get(s->variables, name);
     if (strcasecmp(name, keys_name) == 0) {
-        return show_ordinary_keys(s, value);
+        struct catalog *catalog = s->backend.catalog(s->backend.self);
+        bool is_on = sql_session_has_ordinary_keys(s, catalog, s->database);
+        catalog_unref(catalog);
+        return is_on ? "on" : "off";
     }
+    enum access_cap cap = access_cap_named(bytes_str(name));
+    if (cap != ACCESS_CAP_COUNT) {
+        return show_cap(s, cap);
+    }
+    const char *value = sql_variables_get(s->variables, name);
     struct parameter p;
     return value == NULL && parameter_find(name, &p) ? show_cluster_setting(s, &p) : value;
 }

@@ -2,6 +2,7 @@
 /* Keeps a session's rights in step with the node's, for new statements and for running ones. */
 #include "sql/access/rights_table.h"
 #include "sql/access/sql_rights.h"
+#include "sql/access/sql_usage.h"
 #include "sql/session/session_state.h"
 
 void sql_session_follow_rights(struct sql_session *s)
@@ -16,6 +17,9 @@ void sql_session_follow_rights(struct sql_session *s)
     s->access = newer;
     s->settings.access = newer;
     s->epoch++; /* binding checks the rights */
+    if (s->backend.usage != NULL) {
+        sql_usage_follow(s->backend.usage, newer);
+    }
     if (was_admin != sql_is_admin(&s->settings)) {
         sql_variables_set(s->variables, &s->zones, "is_superuser", was_admin ? "off" : "on",
                           SQL_VARIABLE_SERVER);

@@ -305,6 +305,7 @@ bool sql_session_configure(struct sql_session *s, struct sql_context *c,
         (!implied && !sql_session_set(s, c, "database", database, SQL_VARIABLE_STARTUP))) {
         return false;
     }
-    sql_session_take_database_settings(s);
+    sql_session_take_defaults(s);
+    s->is_configured = true;
     return true;
 }

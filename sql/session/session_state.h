@@ -107,6 +107,8 @@ struct sql_session {
     struct sql_variables *variables;
     uint64_t variables_applied; /* the generations that the fields below and the client follow */
     uint64_t variables_reported;
+    uint64_t cluster_defaults_hash; /* of those that it has taken */
+    bool is_configured;
     struct sql_settings settings;
     struct sql_context zones; /* keeps the session's time zones open */
     char user[SQL_LIMIT_NAME_SIZE + 1];
@@ -132,6 +134,8 @@ struct sql_session {
 
     uint64_t deadline_ms;             /* of the running statement; 0: none */
     uint64_t transaction_deadline_ms; /* 0: none */
+    bool is_deadline_capped;          /* max_statement_time has set it */
+    bool is_running;                  /* the request counts in backend.usage */
     bool ignores_interruptions;
     atomic_bool cancelled;
     atomic_bool terminated;
@@ -271,7 +275,8 @@ bool sql_request_end(struct sql_request *r);
 /* Starts or stops the clock of transaction_timeout, after a change of it or of the transaction. */
 void sql_session_time_transaction(struct sql_session *s);
 
-/* Fails with 25P02 if the transaction block has failed and the statement does not end that. */
+/* Fails with 25P02 if the transaction block has failed and the statement does not end that, and
+ * with 53400 if the user runs too many statements. */
 bool sql_session_admit(struct sql_session *s, struct sql_context *c,
                        const struct sql_parsed *parsed);
 /* Waits until this node has every acknowledged change. With 'stale' it returns at once. */

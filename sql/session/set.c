@@ -154,7 +154,7 @@ static void *parse_set(struct sql_parser *p)
     }
     struct sql_assignment parsed = sql_parse_assignment(p);
     if (parsed.is_from_current) {
-        sql_unsupported(p, "SET FROM CURRENT outside ALTER DATABASE");
+        sql_unsupported(p, "SET FROM CURRENT outside ALTER DATABASE and ALTER USER");
     }
     a->name = parsed.name;
     a->value = parsed.value;

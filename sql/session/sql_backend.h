@@ -16,6 +16,7 @@ struct object_stores;
 struct sql_lock_backend;
 struct sql_row_ids;
 struct sql_trial;
+struct sql_usage;
 
 enum sql_confirmation {
     SQL_CONFIRM_RIGHTS,
@@ -35,8 +36,8 @@ struct sql_backend {
     void *self;                        /* the first argument of each call */
     const struct log *log;             /* may be NULL */
     struct io *io;                     /* reads time zones; may be NULL */
-    struct sql_memory_pool *pool;      /* of all sessions of the node; may be NULL */
-    struct sql_spill_space *spill;     /* the same */
+    struct sql_memory_pool *pool;      /* of the user's sessions, or of all; may be NULL */
+    struct sql_spill_space *spill;     /* of all sessions of the node; may be NULL */
     atomic_uint_least64_t *spill_held; /* bytes of this session's spill files; may be NULL */
     const struct sql_helpers *helpers; /* may be NULL */
     const char *external_dir;          /* of EXPORT and IMPORT; may be NULL */
@@ -49,6 +50,7 @@ struct sql_backend {
     struct sql_row_ids *row_ids;        /* of all sessions of the node; may be NULL */
     struct sql_endpoint client, server; /* of the connection */
     struct actor actor;                 /* who has logged in */
+    struct sql_usage *usage;            /* of that user, whose caps then hold; may be NULL */
 
     int64_t (*now_ns)(void *self);          /* since 1970 UTC */
     uint64_t (*monotonic_ms)(void *self);   /* for timeouts */

@@ -6,11 +6,13 @@
 
 #include "base/mem.h"
 #include "io/fatal_signal.h"
+#include "sql/access/sql_usage.h"
 #include "sql/core/sql_check.h"
+#include "sql/session/database_settings.h"
 #include "sql/session/session_state.h"
 #include "sql/session/sql_single_statement.h"
 #include "sql/types/sql_encoding.h"
-#include "tsdb/access/access.h"
+#include "tsdb/access/access_limits.h"
 #include "tsdb/cold/cold_wait.h"
 
 static void report(struct sql_session *s, const char *severity, const struct sql_error *error,
@@ -83,6 +85,16 @@ void sql_session_rewind(struct sql_session *s, struct sql_session_savepoint save
     }
 }
 
+static bool count_as_running(struct sql_session *s, struct sql_context *c)
+{
+    struct err e;
+    if (s->backend.usage == NULL || s->is_running) {
+        return true;
+    }
+    s->is_running = sql_usage_begin(s->backend.usage, s->access, &e) == ERR_OK;
+    return s->is_running || sql_fail(c, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED, "%s", e.text);
+}
+
 bool sql_session_admit(struct sql_session *s, struct sql_context *c,
                        const struct sql_parsed *parsed)
 {
@@ -94,7 +106,7 @@ bool sql_session_admit(struct sql_session *s, struct sql_context *c,
         return false;
     }
     if (sql_transaction_status(s->transaction) != 'E') {
-        return sql_locks_check(s->locks, c);
+        return sql_locks_check(s->locks, c) && count_as_running(s, c);
     }
     return sql_fail(c, SQLSTATE_IN_FAILED_SQL_TRANSACTION,
                     "current transaction is aborted, commands ignored until end of transaction "
@@ -143,10 +155,17 @@ static bool is_transaction_late(const struct sql_session *s)
 
 static void start_timer(struct sql_session *s)
 {
+    if (s->is_configured) {
+        sql_session_follow_rights(s);
+        sql_session_follow_cluster_defaults(s);
+    }
+    uint64_t timeout_ms = s->statement_timeout_ms;
+    uint64_t cap_ms =
+        s->backend.usage != NULL ? access_cap(s->access, s->backend.actor, ACCESS_CAP_TIME_MS) : 0;
+    s->is_deadline_capped = cap_ms > 0 && (timeout_ms == 0 || cap_ms < timeout_ms);
+    timeout_ms = s->is_deadline_capped ? cap_ms : timeout_ms;
     s->refreshed = false;
-    s->deadline_ms = s->statement_timeout_ms > 0
-                         ? s->backend.monotonic_ms(s->backend.self) + s->statement_timeout_ms
-                         : 0;
+    s->deadline_ms = timeout_ms > 0 ? s->backend.monotonic_ms(s->backend.self) + timeout_ms : 0;
     limit_deadline(s);
     /* Clients get microseconds, and a time that they send back must equal now(). */
     s->settings.statement_start = s->backend.now_ns(s->backend.self) / 1000 * 1000;
@@ -250,6 +269,10 @@ bool sql_request_end(struct sql_request *r)
     watch_cold_reads(NULL);
     s->deadline_ms = 0;
     sql_activity_end(s->activity, sql_session_status(s), s->backend.now_ns(s->backend.self));
+    if (s->is_running) {
+        s->is_running = false;
+        sql_usage_end(s->backend.usage);
+    }
     sql_session_follow_node(s);
     if (s->variables_reported != s->variables_applied) {
         s->variables_reported = s->variables_applied;
@@ -559,8 +582,12 @@ const char *sql_session_interruption(struct sql_session *s)
         return "canceling statement due to user request";
     }
     if (s->deadline_ms > 0 && s->backend.monotonic_ms(s->backend.self) >= s->deadline_ms) {
-        return is_transaction_late(s) ? "canceling statement due to transaction timeout"
-                                      : "canceling statement due to statement timeout";
+        if (is_transaction_late(s)) {
+            return "canceling statement due to transaction timeout";
+        }
+        return s->is_deadline_capped
+                   ? "canceling statement due to statement timeout: the user's max_statement_time"
+                   : "canceling statement due to statement timeout";
     }
     return NULL;
 }

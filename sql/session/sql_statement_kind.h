@@ -201,7 +201,7 @@ void sql_session_notice(struct sql_session *s, const char *severity, const char 
                         const char *format, ...) ERR_FORMAT(4, 5);
 /* The value of a session or cluster setting as SHOW prints it, valid until the next call. NULL: there is none. */
 const char *sql_session_setting(struct sql_session *s, const char *name);
-/* What RESET would make of a session setting, as SHOW prints it. *source is "default", "database" or "client". */
+/* What RESET would make of a session setting, as SHOW prints it. *source is as in pg_settings. */
 const char *sql_session_initial_setting(struct sql_session *s, const char *name,
                                         const char **source);
 /* What synchronous_commit is on a connection that has not set it. */

@@ -8,6 +8,7 @@
 #include "base/suggestion.h"
 #include "base/utf8.h"
 #include "sql/session/variable_definitions.h"
+#include "tsdb/access/access_limits.h"
 #include "tsdb/settings/parameter.h"
 
 enum { CUSTOM_COUNT_MAX = 1000, VALUE_SIZE_MAX = 8192, SUGGESTED_COUNT_MAX = 128 };
@@ -22,6 +23,8 @@ struct variable {
     char *if_rollback;              /* likewise */
     char *reported;                 /* NULL: never */
     enum sql_variable_scope origin; /* of 'initial' */
+    bool is_set;                    /* by the session, so that a new default leaves the value */
+    bool is_set_if_rollback;
 };
 
 struct sql_variables {
@@ -132,16 +135,21 @@ bool sql_variables_describe(size_t index, struct sql_setting_info *out)
 static void assign(struct sql_variables *v, struct variable *item, const char *value,
                    enum sql_variable_scope scope)
 {
+    if (scope != SQL_VARIABLE_SERVER && scope < item->origin) {
+        return;
+    }
     if (scope != SQL_VARIABLE_SESSION && scope != SQL_VARIABLE_LOCAL) {
         replace(&item->initial, value);
-        value = item->initial; /* it may have been the text that is now freed */
+        value = item->is_set ? item->value : item->initial; /* the old text may be freed */
         item->origin = scope;
     } else if (item->if_rollback == NULL) {
+        item->is_set_if_rollback = item->is_set;
         replace(&item->if_rollback, item->value);
         replace(&item->if_commit, item->value);
         v->changed_in_transaction = true;
     }
     if (scope == SQL_VARIABLE_SESSION) {
+        item->is_set = value != item->initial;
         replace(&item->if_commit, value);
     }
     replace(&item->value, value);
@@ -190,8 +198,12 @@ bool sql_variables_set(struct sql_variables *v, struct sql_context *c, const cha
     }
     const struct sql_variable_definition *d = item->definition;
     if (d != NULL && d->read == NULL && scope != SQL_VARIABLE_SERVER) {
-        return sql_fail(c, SQLSTATE_CANT_CHANGE_RUNTIME_PARAM, "parameter \"%s\" cannot be changed",
-                        item->name);
+        sql_fail(c, SQLSTATE_CANT_CHANGE_RUNTIME_PARAM, "parameter \"%s\" cannot be changed",
+                 item->name);
+        if (access_cap_named(bytes_str(name)) != ACCESS_CAP_COUNT) {
+            sql_hint(c, "An admin sets this cap with ALTER USER name SET, or ALTER SYSTEM SET.");
+        }
+        return false;
     }
     if (value != NULL && (strlen(value) > VALUE_SIZE_MAX || !utf8_is_valid(bytes_str(value)))) {
         return sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE,
@@ -212,17 +224,35 @@ bool sql_variables_set(struct sql_variables *v, struct sql_context *c, const cha
     return valid;
 }
 
-bool sql_variables_is_from_client(const struct sql_variables *v, const char *name)
+enum sql_variable_scope sql_variables_origin(const struct sql_variables *v, const char *name)
 {
     const struct variable *item = find(v, name);
-    return item != NULL && item->origin == SQL_VARIABLE_STARTUP;
+    if (item == NULL) {
+        return SQL_VARIABLE_SERVER;
+    }
+    return item->is_set || strcmp(item->value, item->initial) != 0 ? SQL_VARIABLE_SESSION
+                                                                   : item->origin;
+}
+
+bool sql_variables_forget_cluster(struct sql_variables *v)
+{
+    for (size_t i = 0; !v->changed_in_transaction && i < v->defined_count; i++) {
+        struct variable *item = &v->items[i];
+        if (item->origin == SQL_VARIABLE_CLUSTER) {
+            assign(v, item, item->definition->initial, SQL_VARIABLE_SERVER);
+        }
+    }
+    return !v->changed_in_transaction;
 }
 
 const char *sql_variables_initial(const struct sql_variables *v, const char *name,
                                   const char **source)
 {
     static const char *const sources[] = {[SQL_VARIABLE_SERVER] = "default",
+                                          [SQL_VARIABLE_CLUSTER] = "configuration file",
                                           [SQL_VARIABLE_DATABASE] = "database",
+                                          [SQL_VARIABLE_USER] = "user",
+                                          [SQL_VARIABLE_DATABASE_USER] = "database user",
                                           [SQL_VARIABLE_STARTUP] = "client"};
     const struct variable *item = find(v, name);
     *source = sources[item != NULL ? item->origin : SQL_VARIABLE_SERVER];
@@ -233,7 +263,7 @@ void sql_variables_reset_all(struct sql_variables *v)
 {
     for (size_t i = 0; i < v->count; i++) {
         struct variable *item = &v->items[i];
-        if (item->if_commit != NULL || strcmp(item->value, item->initial) != 0) {
+        if (item->is_set || item->if_commit != NULL || strcmp(item->value, item->initial) != 0) {
             assign(v, item, item->initial, SQL_VARIABLE_SESSION);
         }
     }
@@ -245,6 +275,7 @@ void sql_variables_end_transaction(struct sql_variables *v, bool committed)
         struct variable *item = &v->items[i];
         if (item->if_commit != NULL) {
             replace(&item->value, committed ? item->if_commit : item->if_rollback);
+            item->is_set = committed ? item->is_set : item->is_set_if_rollback;
             replace(&item->if_commit, NULL);
             replace(&item->if_rollback, NULL);
             v->generation++;

@@ -26,9 +26,13 @@ const char *sql_variables_name(size_t index);
 bool sql_variables_describe(size_t index, struct sql_setting_info *out); /* false after the last */
 
 enum sql_variable_scope {
-    SQL_VARIABLE_SERVER,   /* as STARTUP, and also for settings that users cannot change */
-    SQL_VARIABLE_DATABASE, /* as STARTUP, for a setting of the database */
-    SQL_VARIABLE_STARTUP,  /* the value becomes the one that RESET restores */
+    SQL_VARIABLE_SERVER, /* as STARTUP, and also for settings that users cannot change */
+    /* The defaults, by rising precedence. They are like STARTUP, and never replace a later one. */
+    SQL_VARIABLE_CLUSTER,
+    SQL_VARIABLE_DATABASE,
+    SQL_VARIABLE_USER,
+    SQL_VARIABLE_DATABASE_USER,
+    SQL_VARIABLE_STARTUP, /* the value becomes the one that RESET restores */
     SQL_VARIABLE_SESSION,
     SQL_VARIABLE_LOCAL,
 };
@@ -36,9 +40,11 @@ enum sql_variable_scope {
 /* 'value' NULL resets. Fails with 42704 (no such setting), 55P02 (read-only), 22023 or 0A000. */
 bool sql_variables_set(struct sql_variables *v, struct sql_context *c, const char *name,
                        const char *value, enum sql_variable_scope scope);
-/* Whether the startup message has set it. */
-bool sql_variables_is_from_client(const struct sql_variables *v, const char *name);
-/* What RESET restores, or NULL. *source is as in pg_settings: "default", "database" or "client". */
+/* Where the value comes from. SESSION: from a SET. */
+enum sql_variable_scope sql_variables_origin(const struct sql_variables *v, const char *name);
+/* Takes back all CLUSTER values. False: not now, because the transaction has changed a setting. */
+bool sql_variables_forget_cluster(struct sql_variables *v);
+/* What RESET restores, or NULL. *source is as in pg_settings. */
 const char *sql_variables_initial(const struct sql_variables *v, const char *name,
                                   const char **source);
 void sql_variables_reset_all(struct sql_variables *v);

@@ -247,6 +247,12 @@ static const struct sql_variable_definition definitions[] = {
     {"max_identifier_length", "255", NULL, NULL, false, "The bytes that a name may have."},
     {"max_index_keys", "32", NULL, NULL, false, "Reported for compatibility."},
     {"max_parallel_workers_per_gather", "0", read_integer, NULL, false, NO_EFFECT},
+    {"max_running_statements", "0", NULL, NULL, false,
+     "The cap on the user's statements that run at once on a node."},
+    {"max_statement_time", "0", NULL, NULL, false,
+     "The cap on the time of a statement, whatever statement_timeout is."},
+    {"max_user_memory", "0", NULL, NULL, false,
+     "The cap on the memory of all the user's statements on a node."},
     {"ordinary_keys", "auto", read_mode, "auto|on|off", false,
      "Whether a primary key with a timestamp makes an ordinary table, which refuses duplicates. "
      "The default is the setting of the table's database."},

@@ -1,34 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ALTER SYSTEM: changes cluster settings by PostgreSQL's names and units. */
+/* ALTER SYSTEM: changes cluster settings by PostgreSQL's names and units, and the defaults of
+ * session settings. */
 #include <strings.h>
 
-#include "sql/session/sql_statement_kind.h"
 #include "sql/session/sql_transaction.h"
 #include "sql/session/sql_variables.h"
+#include "sql/statements/definitions.h"
+#include "tsdb/access/access_limits.h"
 #include "tsdb/settings/parameter.h"
 
 struct alteration {
     bool all;
+    const char *session_name; /* NULL: 'parameter' is a cluster setting */
     struct parameter parameter;
     const char *value; /* NULL: the default */
 };
 
-static void refuse_name(struct sql_context *c, uint32_t position, const char *name)
+/* A name with a dot is more likely a misspelled cluster setting than one of an application. */
+static const char *find_session_name(struct sql_context *c, uint32_t position, const char *name)
 {
     struct sql_setting_info info;
     for (size_t i = 0; sql_variables_describe(i, &info); i++) {
         if (strcasecmp(info.name, name) != 0) {
             continue;
         }
-        if (info.read_only) {
+        if (info.read_only && access_cap_named(bytes_str(name)) == ACCESS_CAP_COUNT) {
             sql_fail_at(c, position, SQLSTATE_CANT_CHANGE_RUNTIME_PARAM,
                         "parameter \"%s\" cannot be changed", info.name);
-        } else {
-            sql_fail_at(c, position, SQLSTATE_CANT_CHANGE_RUNTIME_PARAM,
-                        "parameter \"%s\" belongs to a connection", info.name);
-            sql_hint(c, "Use SET, or the connection's options.");
         }
-        return;
+        return info.name;
     }
     sql_fail_at(c, position, SQLSTATE_UNDEFINED_OBJECT,
                 "unrecognized configuration parameter \"%.100s\"", name);
@@ -38,6 +38,7 @@ static void refuse_name(struct sql_context *c, uint32_t position, const char *na
     } else {
         sql_hint(c, "SHOW ALL lists the parameters.");
     }
+    return NULL;
 }
 
 static struct alteration *parse_name(struct sql_parser *p)
@@ -46,7 +47,7 @@ static struct alteration *parse_name(struct sql_parser *p)
     uint32_t position = p->token.position;
     const char *name = sql_parse_setting_name(p);
     if (!parameter_find(name, &a->parameter)) {
-        refuse_name(p->arena->context, position, name);
+        a->session_name = find_session_name(p->arena->context, position, name);
     }
     return a;
 }
@@ -57,7 +58,8 @@ static void *parse_set(struct sql_parser *p)
     if (!sql_accept(p, "to")) {
         sql_expect(p, "=");
     }
-    a->value = sql_parse_setting_value(p, false);
+    a->value = sql_parse_setting_value(p, a->session_name != NULL &&
+                                              strcmp(a->session_name, "search_path") == 0);
     return a;
 }
 
@@ -149,6 +151,15 @@ static void run(struct sql_execution *x)
     }
     if (a->all) {
         reset_all(x);
+        const struct access *access = x->context->settings->access;
+        if (!sql_failed(x->context) && access != NULL &&
+            access_cluster_defaults_hash(access) != 0) {
+            sql_set_default(x, "", "", (struct sql_assignment){0});
+        }
+        return;
+    }
+    if (a->session_name != NULL) {
+        sql_set_default(x, "", "", (struct sql_assignment){a->session_name, a->value, false});
         return;
     }
     char room[PARAMETER_NUMBER_SIZE];

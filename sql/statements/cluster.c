@@ -68,6 +68,13 @@ static void run_set(struct sql_execution *x)
     const char *value =
         s->value != NULL ? parameter_translate(&s->parameter, s->value, true, room) : NULL;
     sql_execution_set_cluster_setting(x, s->parameter.setting->name, value);
+    char warning[PARAMETER_WARNING_SIZE] = "";
+    if (s->value != NULL && !sql_failed(x->context)) {
+        parameter_warn_of_unit(&s->parameter, s->value, warning);
+    }
+    if (warning[0] != 0) {
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "%s", warning);
+    }
 }
 
 static void bind_show_one(struct sql_binding *b)

@@ -91,6 +91,14 @@ void sql_print_additions(struct sql_arena *a, const struct table *t, unsigned ad
 struct sql_list sql_order_relations(struct sql_arena *a, struct sql_list relations);
 void sql_print_field_type(const struct table *t, const struct sql_field *field, struct buf *out);
 
+/* --- session_defaults.c --- */
+
+/* Catches up with the leader. Fails if the cluster version has no defaults and limits of users. */
+bool sql_need_limits(struct sql_execution *x);
+/* Sets or resets a default or a cap. 'user' "": of the whole cluster. 'database' "": in any. */
+void sql_set_default(struct sql_execution *x, const char *user, const char *database,
+                     struct sql_assignment a);
+
 /* --- for EXPORT and IMPORT: show.c, databases.c and tables/create_table.c --- */
 
 struct database;

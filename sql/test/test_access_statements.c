@@ -75,12 +75,8 @@ TEST(access_statements, every_admin_has_a_password)
 TEST(access_statements, options_of_postgresql_are_harmless_or_unsupported)
 {
     static const char *const unsupported[] = {
-        "CREATE USER bob CONNECTION LIMIT 5",
-        "CREATE USER bob IN ROLE admin",
-        "CREATE USER bob ROLE ann",
-        "CREATE USER bob REPLICATION",
-        "ALTER USER ann VALID UNTIL '2030-01-01'",
-        "CREATE DATABASE n OWNER ann",
+        "CREATE USER bob IN ROLE admin",     "CREATE USER bob ROLE ann",
+        "CREATE USER bob REPLICATION",       "CREATE DATABASE n OWNER ann",
         "CREATE DATABASE n TABLESPACE fast",
     };
     struct access_fixture f;

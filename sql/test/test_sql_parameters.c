@@ -54,7 +54,7 @@ TEST(sql_parameters, a_refusal_says_what_is_allowed)
     EXPECT_RUN(c, "ALTER SYSTEM SET wal_levl = replica", "ERROR 42704");
     EXPECT_STR(c->hint, "Did you mean \"wal_level\"?");
     EXPECT_RUN(c, "ALTER SYSTEM SET wal_segment_size = '64MB'", "ERROR 55P02");
-    EXPECT_RUN(c, "ALTER SYSTEM SET statement_timeout = 5", "ERROR 55P02");
+    EXPECT_RUN(c, "ALTER SYSTEM SET statement_timeout = 5", "ERROR 55000");
     EXPECT_RUN(c, "SET checkpoint_timeout = '10min'", "ERROR 55P02");
     EXPECT_RUN(c, "SET synchronous_commit = sometimes", "ERROR 22023");
     EXPECT_RUN(c, "BEGIN; ALTER SYSTEM SET wal_level = logical", "BEGIN\nERROR 25001");

@@ -106,7 +106,6 @@ TEST(standard_clients, a_role_says_whether_it_can_log_in)
     EXPECT_RUN(c, "CREATE ROLE b PASSWORD 'x' SUPERUSER CREATEDB CREATEROLE LOGIN", "CREATE ROLE");
     EXPECT_RUN(c, "CREATE USER c", "NOTICE 00000\nCREATE ROLE");
     EXPECT(strstr(c->message, "has no password") != NULL);
-    EXPECT_RUN(c, "CREATE ROLE d PASSWORD 'x' NOLOGIN", "ERROR 0A000");
     EXPECT_RUN(c, "CREATE ROLE d PASSWORD 'x' CREATEDB", "ERROR 0A000");
     session_fixture_close(&f);
 }

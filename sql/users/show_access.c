@@ -2,6 +2,8 @@
 /* SHOW USERS, SHOW GRANTS and SHOW TOKENS. An admin sees all users, and any other user itself. */
 #include <stdlib.h>
 
+#include "sql/catalog/sql_role.h"
+#include "sql/types/sql_text.h"
 #include "sql/users/access_statements.h"
 
 static void *parse_for(struct sql_parser *p)
@@ -113,6 +115,18 @@ static void bind_tokens(struct sql_binding *b)
     b->column_count = SQL_COUNT(columns);
 }
 
+/* Programs rely on the columns, so the expiry is a notice. */
+static void tell_expiry(struct sql_execution *x, const struct access_user *u,
+                        const struct access_token *t)
+{
+    struct buf time = {0};
+    sql_format(x->context, SQL_TIMESTAMPTZ, sql_role_expiry(x->context, t->valid_until_ms), &time);
+    sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                       "token \"%s\" of user \"%s\" is valid until %.*s", t->name, u->name,
+                       (int)time.size, (const char *)time.data);
+    buf_deinit(&time);
+}
+
 static void add_tokens(struct sql_execution *x, const struct access_user *u)
 {
     size_t count = 0;
@@ -126,6 +140,9 @@ static void add_tokens(struct sql_execution *x, const struct access_user *u)
                 text_of(x, t->name),
                 {sql_integer(has_time ? (int64_t)t->created_ms * 1000000 : 0), !has_time}};
             sql_execution_add_row(x, row);
+        }
+        if (t->user == u->id && t->valid_until_ms != 0) {
+            tell_expiry(x, u, t);
         }
     }
 }

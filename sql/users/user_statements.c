@@ -2,8 +2,12 @@
 /* CREATE, ALTER and DROP USER, and CREATE and DROP TOKEN. */
 #include <stdio.h>
 
+#include "proto/cluster_version.h"
 #include "sql/statements/definitions.h"
+#include "sql/types/sql_text.h"
+#include "sql/types/sql_time.h"
 #include "sql/users/access_statements.h"
+#include "tsdb/catalog/catalog.h"
 
 const char *sql_parse_user(struct sql_parser *p)
 {
@@ -54,6 +58,17 @@ bool sql_change_access(struct sql_execution *x, struct buf *body)
                : sql_fail_with(x->context, &refusal);
 }
 
+/* 0: never. A time before 1970 has passed as well. */
+static uint64_t read_expiry(struct sql_execution *x, const char *text)
+{
+    union sql_value time = {0};
+    if (!sql_input(x->arena, SQL_TIMESTAMPTZ, bytes_str(text), &time) ||
+        time.integer == INT64_MAX) {
+        return 0;
+    }
+    return time.integer < SQL_SECOND ? 1 : (uint64_t)(sql_time_nanos(time.integer) / 1000000);
+}
+
 /* --- users --- */
 
 enum admin_option { ADMIN_UNCHANGED, ADMIN_ON, ADMIN_OFF };
@@ -65,6 +80,13 @@ struct user_statement {
     bool lenient;
     bool says_login;      /* by LOGIN, or by CREATE USER */
     uint32_t admin_right; /* the position of CREATEDB or CREATEROLE; 0: neither is given */
+    bool says_nologin;
+    bool has_connection_limit;
+    int64_t connection_limit; /* -1: none */
+    const char *valid_until;  /* NULL: it is not given */
+    bool has_assignment;      /* in place of all options */
+    struct sql_assignment assignment;
+    const char *database; /* of the assignment; "": any */
 };
 
 /* These say what every user is anyway, or concern groups, which do not exist. */
@@ -80,11 +102,29 @@ static bool accept_default_option(struct sql_parser *p)
     return false;
 }
 
-static void parse_connection_limit(struct sql_parser *p)
+static bool accept_login_option(struct sql_parser *p, struct user_statement *u)
 {
-    if (sql_parse_integer(p) != -1) {
-        sql_unsupported(p, "a connection limit for one user");
+    uint32_t position = p->token.position;
+    if (sql_accept(p, "login")) {
+        u->says_login = true;
+    } else if (sql_accept(p, "nologin")) {
+        u->says_nologin = true;
+    } else if (sql_accept(p, "valid until")) {
+        u->valid_until = sql_parse_string(p);
+    } else if (sql_accept(p, "connection limit")) {
+        u->has_connection_limit = true;
+        u->connection_limit = sql_parse_integer(p);
+    } else {
+        return false;
     }
+    if (u->says_login && u->says_nologin) {
+        sql_fail_at(p->arena->context, position, SQLSTATE_SYNTAX_ERROR,
+                    "conflicting options: LOGIN and NOLOGIN");
+    } else if (u->connection_limit < -1 || u->connection_limit > INT32_MAX) {
+        sql_fail_at(p->arena->context, position, SQLSTATE_INVALID_PARAMETER_VALUE,
+                    "invalid connection limit: give 0 or more, or -1 for none");
+    }
+    return true;
 }
 
 /* Fails at an option that is none of the accepted ones. */
@@ -95,13 +135,11 @@ static void refuse_option(struct sql_parser *p)
         const char *words;
         const char *what;
     } options[] = {
-        {"nologin", "a role that cannot log in"},
         {"in role", groups},
         {"in group", groups},
         {"role", groups},
         {"user", groups},
         {"admin", groups},
-        {"valid until", "an expiry date of a password"},
         {"replication", "the option REPLICATION"},
         {"bypassrls", "the option BYPASSRLS"},
         {"sysid", "the option SYSID"},
@@ -125,13 +163,9 @@ static void parse_options(struct sql_parser *p, struct user_statement *u)
             u->admin = ADMIN_ON;
         } else if (sql_accept(p, "nosuperuser")) {
             u->admin = ADMIN_OFF;
-        } else if (sql_accept(p, "login")) {
-            u->says_login = true;
         } else if (sql_accept(p, "createdb") || sql_accept(p, "createrole")) {
             u->admin_right = p->previous_end;
-        } else if (sql_accept(p, "connection limit")) {
-            parse_connection_limit(p);
-        } else if (!accept_default_option(p)) {
+        } else if (!accept_login_option(p, u) && !accept_default_option(p)) {
             refuse_option(p);
         }
     }
@@ -150,7 +184,7 @@ static void *hide_token(struct sql_parser *p, struct user_statement *u)
         (void)snprintf(error->message, sizeof error->message, "syntax error");
         (void)snprintf(error->hint, sizeof error->hint,
                        "The name of the user is followed by PASSWORD 'text', and optionally by "
-                       "SUPERUSER or NOSUPERUSER.");
+                       "SUPERUSER, NOLOGIN, CONNECTION LIMIT or VALID UNTIL.");
     }
     return u;
 }
@@ -160,13 +194,14 @@ static struct user_statement *parse_user(struct sql_parser *p, bool lenient)
     struct user_statement *u = sql_new(p->arena, 1, sizeof *u);
     u->lenient = lenient;
     sql_list_add(p->arena, &u->names, (void *)(uintptr_t)sql_parse_user(p));
-    parse_options(p, u);
     return hide_token(p, u);
 }
 
 static void *parse_create_role(struct sql_parser *p)
 {
-    return parse_user(p, sql_accept(p, "if not exists"));
+    struct user_statement *u = parse_user(p, sql_accept(p, "if not exists"));
+    parse_options(p, u);
+    return hide_token(p, u);
 }
 
 static void *parse_create_user(struct sql_parser *p)
@@ -176,12 +211,35 @@ static void *parse_create_user(struct sql_parser *p)
     return u;
 }
 
+static bool accept_assignment(struct sql_parser *p, struct user_statement *u)
+{
+    u->database = sql_accept(p, "in database") ? sql_parse_name(p) : "";
+    u->has_assignment = u->database[0] != 0 || sql_at(p, "set") || sql_at(p, "reset");
+    if (sql_accept(p, "reset")) {
+        u->assignment.name = sql_parse_setting_subject(p);
+    } else if (u->has_assignment) {
+        sql_expect(p, "set");
+        u->assignment = sql_parse_assignment(p);
+    }
+    return u->has_assignment;
+}
+
 static void *parse_alter(struct sql_parser *p)
 {
+    if (sql_at(p, "all")) {
+        sql_unsupported(p, "ALTER ROLE ALL (use ALTER SYSTEM or ALTER DATABASE)");
+    }
     struct user_statement *u = parse_user(p, sql_accept(p, "if exists"));
-    if (u->password == NULL && u->admin == ADMIN_UNCHANGED) {
+    if (sql_failed(p->arena->context) || accept_assignment(p, u)) {
+        return u;
+    }
+    parse_options(p, u);
+    hide_token(p, u);
+    if (u->password == NULL && u->admin == ADMIN_UNCHANGED && !u->says_login && !u->says_nologin &&
+        !u->has_connection_limit && u->valid_until == NULL) {
         sql_fail_at(p->arena->context, p->token.position, SQLSTATE_SYNTAX_ERROR,
-                    "ALTER USER needs PASSWORD, SUPERUSER or NOSUPERUSER");
+                    "ALTER USER needs PASSWORD, [NO]SUPERUSER, [NO]LOGIN, CONNECTION LIMIT, VALID "
+                    "UNTIL, SET or RESET");
     }
     return u;
 }
@@ -236,6 +294,9 @@ static bool make_first_verifier(struct sql_context *c, const struct user_stateme
 static void tell_login(struct sql_execution *x, const struct user_statement *u)
 {
     const char *name = u->names.items[0];
+    if (u->says_nologin) {
+        return;
+    }
     if (u->password == NULL) {
         sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
                            "user \"%s\" has no password, and cannot log in until it gets a "
@@ -246,6 +307,38 @@ static void tell_login(struct sql_execution *x, const struct user_statement *u)
                            "role \"%s\" can log in with its password, although LOGIN is not "
                            "given: every role is a user",
                            name);
+    }
+}
+
+/* Options that only restate the default also work below cluster version 4, where they change
+ * nothing. */
+static void put_login_options(struct sql_execution *x, const struct user_statement *u, bool is_new,
+                              struct buf *body)
+{
+    const char *name = u->names.items[0];
+    struct access_change change = {.lenient = u->lenient};
+    uint64_t expiry_ms = u->valid_until != NULL ? read_expiry(x, u->valid_until) : 0;
+    bool limits =
+        u->says_nologin || expiry_ms != 0 || (u->has_connection_limit && u->connection_limit >= 0);
+    bool restates = is_new || (body->size > 0 &&
+                               catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_4);
+    if ((!limits && restates) || !sql_need_limits(x)) {
+        return;
+    }
+    if (u->says_login || u->says_nologin) {
+        change.operation = ACCESS_SET_LOGIN;
+        change.number = u->says_nologin ? 0 : 1;
+        sql_put_access_change(x, change, name, body);
+    }
+    if (u->has_connection_limit) {
+        change.operation = ACCESS_SET_CONNECTIONS;
+        change.number = (uint64_t)(u->connection_limit + 1);
+        sql_put_access_change(x, change, name, body);
+    }
+    if (u->valid_until != NULL) {
+        change.operation = ACCESS_SET_EXPIRY;
+        change.time_ms = expiry_ms;
+        sql_put_access_change(x, change, name, body);
     }
 }
 
@@ -263,6 +356,9 @@ static void run_create(struct sql_execution *x)
     bool existed = has_user(x, name);
     struct buf body = {0};
     sql_put_access_change(x, change, name, &body);
+    if (!existed) {
+        put_login_options(x, u, true, &body);
+    }
     if (!sql_change_access(x, &body)) {
         return;
     }
@@ -280,12 +376,33 @@ static void run_create(struct sql_execution *x)
     }
 }
 
+static void run_assignment(struct sql_execution *x, const struct user_statement *u)
+{
+    const char *name = u->names.items[0];
+    const struct sql_settings *s = x->context->settings;
+    if (!sql_need_limits(x) || (u->lenient && sql_is_admin(s) && !has_user(x, name))) {
+        return;
+    }
+    x->context->target_rights = ACCESS_ALL; /* any of them */
+    if (u->database[0] == 0 || (!sql_is_admin(s) && sql_may_see(s, u->database, "")) ||
+        sql_need_database(x, u->database)) {
+        sql_set_default(x, name, u->database, u->assignment);
+    }
+}
+
 static void run_alter(struct sql_execution *x)
 {
     const struct user_statement *u = x->tree;
+    if (u->has_assignment) {
+        run_assignment(x, u);
+        return;
+    }
+    bool has_login_option =
+        u->says_login || u->says_nologin || u->has_connection_limit || u->valid_until != NULL;
     struct access_change change = {.operation = ACCESS_SET_PASSWORD, .lenient = u->lenient};
     struct buf body = {0};
-    if (u->admin == ADMIN_ON && sql_execution_newest_catalog(x, false) == NULL) {
+    if ((u->admin == ADMIN_ON || has_login_option) &&
+        sql_execution_newest_catalog(x, false) == NULL) {
         return;
     }
     if (u->password != NULL && hash_password(x->context, u->password, &change.verifier)) {
@@ -294,6 +411,9 @@ static void run_alter(struct sql_execution *x)
     if (u->admin != ADMIN_UNCHANGED) {
         change.operation = u->admin == ADMIN_ON ? ACCESS_GRANT_ADMIN : ACCESS_REVOKE_ADMIN;
         sql_put_access_change(x, change, u->names.items[0], &body);
+    }
+    if (has_login_option) {
+        put_login_options(x, u, false, &body);
     }
     sql_change_access(x, &body);
 }
@@ -320,6 +440,7 @@ static void run_drop(struct sql_execution *x)
 struct token_statement {
     const char *name;
     const char *user;
+    const char *valid_until; /* NULL: for ever */
     bool lenient;
 };
 
@@ -334,7 +455,9 @@ static struct token_statement *parse_token(struct sql_parser *p, bool lenient)
 
 static void *parse_create_token(struct sql_parser *p)
 {
-    return parse_token(p, false);
+    struct token_statement *t = parse_token(p, false);
+    t->valid_until = sql_accept(p, "valid until") ? sql_parse_string(p) : NULL;
+    return t;
 }
 
 static void *parse_drop_token(struct sql_parser *p)
@@ -361,6 +484,11 @@ static void run_create_token(struct sql_execution *x)
     };
     struct buf body = {0};
     sql_put_access_change(x, change, t->user, &body);
+    change.operation = ACCESS_SET_TOKEN_EXPIRY;
+    change.time_ms = t->valid_until != NULL ? read_expiry(x, t->valid_until) : 0;
+    if (change.time_ms != 0 && sql_need_limits(x)) {
+        sql_put_access_change(x, change, t->user, &body);
+    }
     if (sql_change_access(x, &body)) {
         sql_execution_add_texts(x, (const char *[]){token});
     }

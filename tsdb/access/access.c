@@ -43,6 +43,7 @@ void access_unref(struct access *a)
         mem_free(a->users);
         mem_free(a->grants);
         mem_free(a->tokens);
+        mem_free(a->defaults);
         mem_free(a);
     }
 }

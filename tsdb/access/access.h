@@ -28,9 +28,21 @@ enum access_right {
     ACCESS_ALL = 31,
 };
 
+/* When a user may log in (access_limits.h). Zeros: always. */
+struct access_login {
+    bool is_off;
+    bool limits_connections;
+    uint32_t connections_max;
+    uint64_t valid_until_ms; /* since 1970; 0: for ever */
+};
+
+enum access_cap { ACCESS_CAP_TIME_MS, ACCESS_CAP_MEMORY, ACCESS_CAP_RUNNING, ACCESS_CAP_COUNT };
+
 struct access_user {
     uint64_t id;
     bool admin;
+    struct access_login login;
+    uint64_t caps[ACCESS_CAP_COUNT]; /* in force, as the defaults give them; 0: none */
     struct scram_verifier verifier;
     char name[LIMIT_NAME_SIZE_MAX + 1];
 };
@@ -45,7 +57,8 @@ struct access_grant {
 struct access_token {
     uint64_t id;
     uint64_t user;
-    uint64_t created_ms; /* since 1970 */
+    uint64_t created_ms;     /* since 1970 */
+    uint64_t valid_until_ms; /* the same; 0: for ever */
     struct secret_hash hash;
     char name[LIMIT_NAME_SIZE_MAX + 1]; /* unique among the tokens of its user */
 };

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/access/access_state.h"
 #include "tsdb/catalog/catalog.h"
 #include <stdlib.h>
@@ -106,6 +107,7 @@ static enum err_code reset_admin(struct run *r, struct err *e)
     }
     r->user->verifier = r->change->verifier;
     r->user->admin = true;
+    r->user->login = (struct access_login){0};
     return ERR_OK;
 }
 
@@ -230,9 +232,24 @@ static enum err_code revoke_rights(struct run *r, struct err *e)
     return ERR_OK;
 }
 
-struct access *access_without_dropped(const struct access *a, const struct catalog *catalog)
+/* NULL: no default belongs to a dropped database. */
+static struct access *without_dropped_defaults(const struct access *a,
+                                               const struct catalog *catalog)
 {
     struct access *n = NULL;
+    for (size_t i = a->default_count; i-- > 0;) {
+        const char *database = a->defaults[i].database;
+        if (database[0] != '\0' && !catalog_has_database(catalog, bytes_str(database))) {
+            n = n != NULL ? n : access_copy(a);
+            remove_item(n->defaults, &n->default_count, sizeof *n->defaults, i);
+        }
+    }
+    return n;
+}
+
+struct access *access_without_dropped(const struct access *a, const struct catalog *catalog)
+{
+    struct access *n = without_dropped_defaults(a, catalog);
     for (size_t i = 0; i < a->grant_count; i++) {
         const struct access_grant *g = &a->grants[i];
         if (find_object(catalog, bytes_str(g->database), bytes_str(g->table), NULL) != ERR_OK) {
@@ -339,6 +356,25 @@ static enum err_code drop_token(struct run *r, struct err *e)
 
 /* --- operations --- */
 
+static enum err_code set_limit(struct run *r, struct err *e)
+{
+    const struct access_change *c = r->change;
+    enum err_code code =
+        c->database.size > 0 ? find_object(r->catalog, c->database, bytes_str(""), e) : ERR_OK;
+    return code == ERR_OK ? access_limits_apply(r->a, r->user, c, e) : code;
+}
+
+static bool is_limit(enum access_operation operation)
+{
+    return operation >= ACCESS_SET_LOGIN && operation <= ACCESS_SET_CAP;
+}
+
+static bool is_of_cluster(const struct access_change *c)
+{
+    return c->user.size == 0 &&
+           (c->operation == ACCESS_SET_DEFAULT || c->operation == ACCESS_SET_CAP);
+}
+
 static const struct operation {
     enum err_code (*apply)(struct run *r, struct err *e);
     const char *name;   /* for logs; the user's name follows */
@@ -357,6 +393,12 @@ static const struct operation {
     [ACCESS_DROP_TOKEN] = {drop_token, "for", "drop this token", false, true},
     [ACCESS_FIRST_ADMIN] = {first_admin, "create first admin", "create users", true, false},
     [ACCESS_RESET_ADMIN] = {reset_admin, "reset admin", "create users", true, false},
+    [ACCESS_SET_LOGIN] = {set_limit, "for", "limit users", false, false},
+    [ACCESS_SET_CONNECTIONS] = {set_limit, "for", "limit users", false, false},
+    [ACCESS_SET_EXPIRY] = {set_limit, "for", "limit users", false, false},
+    [ACCESS_SET_TOKEN_EXPIRY] = {set_limit, "for", "change this token", false, true},
+    [ACCESS_SET_DEFAULT] = {set_limit, "for", "change these defaults", false, true},
+    [ACCESS_SET_CAP] = {set_limit, "for", "limit users", false, false},
 };
 
 static bool has_verifier(enum access_operation operation)
@@ -390,7 +432,29 @@ void access_change_put(struct buf *body, const struct access_change *c)
     buf_put_blob(body, creates || c->operation == ACCESS_CREATE_TOKEN ? secret_bytes(&hash)
                                                                       : bytes_str(""));
     buf_put_varint(body, c->time_ms);
+    if (is_limit(c->operation)) {
+        buf_put_varint(body, c->number);
+        buf_put_blob(body, c->name);
+        buf_put_blob(body, c->value);
+        buf_put_u8(body, c->sets ? 1 : 0);
+    }
     buf_deinit(&verifier);
+}
+
+/* False: the number is no operation. */
+static bool read_operation(struct cursor *body, uint8_t operation, struct access_change *out)
+{
+    if (operation >= ACCESS_OPERATION_END || operations[operation].apply == NULL) {
+        return false;
+    }
+    out->operation = (enum access_operation)operation;
+    if (is_limit(out->operation)) {
+        out->number = cursor_varint(body);
+        out->name = cursor_blob(body);
+        out->value = cursor_blob(body);
+        out->sets = cursor_u8(body) != 0;
+    }
+    return true;
 }
 
 enum err_code access_change_next(struct cursor *body, struct access_change *out, struct err *e)
@@ -410,11 +474,10 @@ enum err_code access_change_next(struct cursor *body, struct access_change *out,
     out->token = cursor_blob(body);
     struct bytes hash = cursor_blob(body);
     out->time_ms = cursor_varint(body);
-    if (body->bad || operation == 0 || operation >= ACCESS_OPERATION_END || rights > ACCESS_ALL ||
+    if (!read_operation(body, operation, out) || body->bad || rights > ACCESS_ALL ||
         flags > (FLAG_ADMIN | FLAG_LENIENT) || (hash.size != 0 && hash.size != SECRET_HASH_SIZE)) {
         return err_set(e, ERR_INVALID, "the change of users or rights is malformed");
     }
-    out->operation = (enum access_operation)operation;
     out->rights = (unsigned)rights;
     if (hash.size > 0) {
         memcpy(out->hash.bytes, hash.data, hash.size);
@@ -424,7 +487,7 @@ enum err_code access_change_next(struct cursor *body, struct access_change *out,
         return err_set(e, ERR_INVALID, "the name of a database or table has at most %d bytes",
                        LIMIT_SCHEMA_NAME_SIZE_MAX);
     }
-    enum err_code code = access_check_name(out->user, "user", e);
+    enum err_code code = is_of_cluster(out) ? ERR_OK : access_check_name(out->user, "user", e);
     if (code == ERR_OK && out->token.size > 0) {
         code = access_check_name(out->token, "token", e);
     }
@@ -444,8 +507,11 @@ void access_change_describe(const struct access_change *c, struct buf *text)
     } else if (c->operation == ACCESS_CREATE_TOKEN || c->operation == ACCESS_DROP_TOKEN) {
         buf_printf(text, "%s token %.*s ", c->operation == ACCESS_DROP_TOKEN ? "drop" : "create",
                    TEXT(c->token));
+    } else if (is_limit(c->operation)) {
+        access_limits_describe(c, text);
     }
-    buf_printf(text, "%s %.*s%s", operations[c->operation].name, TEXT(c->user),
+    struct bytes user = is_of_cluster(c) ? bytes_str("(cluster)") : c->user;
+    buf_printf(text, "%s %.*s%s", operations[c->operation].name, TEXT(user),
                c->admin ? " as admin" : "");
 }
 
@@ -486,7 +552,7 @@ static enum err_code apply_one(struct access *a, const struct catalog *catalog,
 {
     const struct access_user *u = access_find_user(a, c->user);
     struct run r = {a, catalog, c, u != NULL ? &a->users[u - a->users] : NULL};
-    if (u != NULL || operations[c->operation].creates) {
+    if (u != NULL || operations[c->operation].creates || is_of_cluster(c)) {
         return operations[c->operation].apply(&r, e);
     }
     return c->lenient ? ERR_OK
@@ -502,6 +568,10 @@ enum err_code access_change_apply(const struct access *a, const struct catalog *
     do {
         struct access_change c;
         code = access_change_next(&in, &c, e);
+        if (code == ERR_OK && is_limit(c.operation) &&
+            catalog_cluster_version(catalog) < CLUSTER_VERSION_4) {
+            code = cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_4, "a default or limit");
+        }
         if (code == ERR_OK) {
             code = access_change_check(a, c.actor, &c, e);
         }
@@ -509,6 +579,9 @@ enum err_code access_change_apply(const struct access *a, const struct catalog *
             code = apply_one(n, catalog, &c, e);
         }
     } while (code == ERR_OK && in.size > 0);
+    if (code == ERR_OK) {
+        code = access_limits_settle(n, e);
+    }
     if (code != ERR_OK) {
         access_unref(n);
         n = NULL;

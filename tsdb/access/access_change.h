@@ -5,14 +5,15 @@
  *   change:  operation u8 | flags u8 | actor's user varint | actor's token varint | user blob
  *            | verifier as text blob | rights varint | database blob | table blob
  *            | token name blob | hash blob | time varint
+ *            and for a limit: | number varint | name blob | value blob | sets u8
  *   flags:   1 admin, 2 lenient
  *
  * The hash is that of a new token. When a user is created, it is a random seed for the mock
  * verifiers. No body holds a password or a token.
  *
  * The body names its actor, so its rights are checked once more when it is applied. An admin may
- * make every change. Other users may change their own password and tokens, if they have logged in
- * with their password. */
+ * make every change. Other users may change their own password, tokens and defaults, if they have
+ * logged in with their password. */
 #ifndef TIDEMARK_TSDB_ACCESS_ACCESS_CHANGE_H
 #define TIDEMARK_TSDB_ACCESS_ACCESS_CHANGE_H
 
@@ -33,6 +34,15 @@ enum access_operation {
     ACCESS_FIRST_ADMIN = 10, /* verifier. Creates the user, or does nothing if there is any user */
     ACCESS_RESET_ADMIN =
         11, /* verifier. Creates the user or sets its password; makes it an admin */
+    /* The limits, of cluster version 4 (access_limits.h). */
+    ACCESS_SET_LOGIN = 16,        /* number: 1 if the user may log in */
+    ACCESS_SET_CONNECTIONS = 17,  /* number: 1 + their limit, or 0 */
+    ACCESS_SET_EXPIRY = 18,       /* time_ms */
+    ACCESS_SET_TOKEN_EXPIRY = 19, /* token, time_ms */
+    /* An empty user means the whole cluster. These two remove the entry unless 'sets'. An empty
+     * name then means all. */
+    ACCESS_SET_DEFAULT = 20, /* database, name, value, sets */
+    ACCESS_SET_CAP = 21,     /* name, value, number, sets */
     ACCESS_OPERATION_END
 };
 
@@ -50,6 +60,9 @@ struct access_change {
     struct bytes token; /* its name */
     struct secret_hash hash;
     uint64_t time_ms; /* since 1970 */
+    uint64_t number;
+    struct bytes name, value;
+    bool sets;
 };
 
 /* Appends a change to a body. The changes of one body take effect in order, all or none. */
@@ -73,7 +86,7 @@ MUST_CHECK enum err_code access_change_check_new_admin(const struct access *a,
  * ERR_EXISTS, ERR_NOT_FOUND, ERR_RANGE: a limit. ERR_STATE: no admin would be left. */
 MUST_CHECK enum err_code access_change_apply(const struct access *a, const struct catalog *catalog,
                                              struct bytes body, struct access **out, struct err *e);
-/* Without the grants on objects that 'catalog' lacks; the caller's. NULL: there are none. */
+/* Without the grants and defaults of objects that 'catalog' lacks; the caller's. NULL: there are none. */
 struct access *access_without_dropped(const struct access *a, const struct catalog *catalog);
 /* With the grants on a table under its new name; the caller's. No grant names that yet. */
 struct access *access_with_renamed(const struct access *a, const char *database, const char *table,

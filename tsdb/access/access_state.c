@@ -21,6 +21,9 @@ struct access *access_copy(const struct access *a)
     n->user_count = a->user_count;
     n->grant_count = a->grant_count;
     n->token_count = a->token_count;
+    n->defaults = copy_items(a->defaults, a->default_count, sizeof *a->defaults);
+    n->default_count = a->default_count;
+    n->cluster_defaults_hash = a->cluster_defaults_hash;
     return n;
 }
 

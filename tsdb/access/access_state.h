@@ -12,7 +12,7 @@
 
 #include <stdatomic.h>
 
-#include "tsdb/access/access.h"
+#include "tsdb/access/access_limits.h"
 
 struct access {
     atomic_uint references;
@@ -24,6 +24,9 @@ struct access {
     size_t user_count;
     size_t grant_count;
     size_t token_count;
+    struct access_default *defaults; /* in the order in which they were first set */
+    size_t default_count;
+    uint64_t cluster_defaults_hash;
 };
 
 /* A copy that the caller owns, and may change until it shares it. */
@@ -39,5 +42,24 @@ MUST_CHECK enum err_code access_check_name(struct bytes name, const char *what, 
 void access_encode(const struct access *a, struct buf *out);
 /* The caller owns the result. Marks the cursor as bad if the bytes are no valid state. */
 struct access *access_decode(struct cursor *in);
+
+/* --- access_limits.c. The first two change a state that nobody shares yet. --- */
+
+struct access_change;
+
+/* One of the operations from ACCESS_SET_LOGIN on. 'user' is NULL for the whole cluster. */
+MUST_CHECK enum err_code access_limits_apply(struct access *a, struct access_user *user,
+                                             const struct access_change *change, struct err *e);
+/* After all changes of a body. ERR_STATE: no admin could log in for ever. */
+MUST_CHECK enum err_code access_limits_settle(struct access *a, struct err *e);
+
+/* The limits are stored apart from the rest, and encode to nothing if there are none.
+ *
+ *   logins varint | (user varint, off u8, 1 + connections or 0 varint, time varint) ...
+ *   | tokens varint | (token varint, time varint) ...
+ *   | defaults varint | (user varint, database str, name str, value str, number varint) ... */
+void access_limits_encode(const struct access *a, struct buf *out);
+/* A copy of 'a' with the limits; the caller's. Marks the cursor as bad if they are not valid. */
+struct access *access_limits_decode(const struct access *a, struct cursor *in);
 
 #endif

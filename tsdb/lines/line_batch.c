@@ -240,6 +240,15 @@ static bool is_left_out(const struct line_batch *b, const struct table *t, int64
     return x != NULL && time >= x->time_first && time <= x->time_last;
 }
 
+static enum err_code convert_time(const struct line_batch *b, const struct line_table *t,
+                                  int64_t written, int64_t *time, struct err *e)
+{
+    enum err_code code = line_value_time(written, b->options.unit_ns, t->unit_ns, time, e);
+    return code == ERR_OK && b->options.future.refuses
+               ? future_rule_check(&b->options.future, *time, t->unit_ns, e)
+               : code;
+}
+
 /* Of the table that the fields were read for. */
 static enum err_code check_row(struct line_batch *b, const struct line_table *t, struct err *e)
 {
@@ -285,7 +294,7 @@ static enum err_code read_line(struct line_batch *b, struct line_reader *r, stru
     }
     int64_t time = 0;
     if (code == ERR_OK && r->has_time) {
-        code = line_value_time(r->time, b->options.unit_ns, s->table->unit_ns, &time, e);
+        code = convert_time(b, s->table, r->time, &time, e);
     } else if (code == ERR_OK) {
         time = b->options.now_ns / s->table->unit_ns;
     }
@@ -326,7 +335,7 @@ static enum err_code take_point(struct line_batch *b, struct line_table *t,
     }
     int64_t time = 0;
     if (code == ERR_OK) {
-        code = line_value_time(p->time, b->options.unit_ns, t->unit_ns, &time, e);
+        code = convert_time(b, t, p->time, &time, e);
     }
     if (code == ERR_OK && full && !row_draft_goes_on(&t->draft, s->draft, time)) {
         code = ERR_STATE;

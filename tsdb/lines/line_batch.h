@@ -32,6 +32,7 @@
 #include "base/limits.h"
 #include "proto/command.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/future_rows.h"
 #include "tsdb/series/series_limits.h"
 
 /* What a batch holds when it leaves the lines that follow to the next one. */
@@ -67,6 +68,7 @@ struct line_options {
     bool create;     /* what lines name and the catalog lacks is made */
     size_t size_max; /* of a write request, about; 0: as large as one log entry */
     struct series_limits series_limits; /* zeros: the defaults */
+    struct future_rule future;
     /* Of the batches that read the text in front of this one: it goes on, and counts on, there. */
     struct line_counts before;
     /* 0, or where the batch ended when it was read before: it ends no later, but for lines of a

@@ -80,11 +80,15 @@ static bool read_duration(const struct parameter *p, const char *text, uint64_t 
     return duration_parse(text, rules, ms);
 }
 
+static bool is_bare_number(const char *text)
+{
+    return text[strspn(text, "0123456789.+ ")] == '\0';
+}
+
 /* A forgotten "d" would send all rows to the object store. */
 static bool lacks_unit(const struct parameter *p, const char *text)
 {
-    return p->setting->key == SETTING_KEY_TIER_COLD_AFTER &&
-           text[strspn(text, "0123456789.+ ")] == '\0';
+    return p->setting->key == SETTING_KEY_TIER_COLD_AFTER && is_bare_number(text);
 }
 
 bool parameter_read_size(const char *text, const char *bare_unit, int64_t *out)
@@ -154,6 +158,22 @@ const char *parameter_translate(const struct parameter *p, const char *text, boo
         return is_read && (ms == 0 || !lacks_unit(p, text)) ? duration_print(ms, room) : text;
     }
     return p->unit != NULL ? translate_size(p, text, room) : translate_word(p, text);
+}
+
+void parameter_warn_of_unit(const struct parameter *p, const char *text,
+                            char warning[PARAMETER_WARNING_SIZE])
+{
+    uint64_t ms = 0;
+    char taken[DURATION_TEXT_SIZE];
+    warning[0] = '\0';
+    if (p->setting->type == SETTING_DURATION && is_bare_number(text) &&
+        read_duration(p, text, &ms) && text[strspn(text, "0.+ ")] != '\0') {
+        (void)snprintf(warning, PARAMETER_WARNING_SIZE,
+                       "%.20s has no unit, so it counts %s and %.64s is now %s; add a unit such as "
+                       "ms, s, min or h",
+                       text, strcmp(p->unit, "s") == 0 ? "seconds" : "milliseconds", p->name,
+                       duration_print(ms, taken));
+    }
 }
 
 const char *parameter_print(const struct parameter *p, int64_t number,

@@ -30,6 +30,11 @@ bool parameter_find(const char *name, struct parameter *out);
 const char *parameter_translate(const struct parameter *p, const char *text, bool own_first,
                                 char room[PARAMETER_NUMBER_SIZE]);
 
+/* Writes a warning that names the unit if 'text' is a duration without one, and otherwise "". */
+enum { PARAMETER_WARNING_SIZE = 200 };
+void parameter_warn_of_unit(const struct parameter *p, const char *text,
+                            char warning[PARAMETER_WARNING_SIZE]);
+
 /* A time or size as SHOW prints it: "10min", "4GB". Returns dst. */
 const char *parameter_print(const struct parameter *p, int64_t number,
                             char dst[PARAMETER_NUMBER_SIZE]);

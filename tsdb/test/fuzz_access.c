@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as stored users and as an ACCESS command. What a command makes can be stored and read. */
 #include "base/check.h"
+#include "proto/cluster_version.h"
 #include "tsdb/access/access_change.h"
 #include "tsdb/access/access_state.h"
 #include "tsdb/access/command_rights.h"
@@ -13,8 +14,14 @@ static void check_round_trip(const struct access *a)
     struct buf encoded = {0};
     access_encode(a, &encoded);
     struct cursor in = cursor_of(buf_bytes(&encoded));
-    access_unref(access_decode(&in));
-    CHECK(cursor_done(&in) == access_has_users(a));
+    struct access *users = access_has_users(a) ? access_decode(&in) : access_new();
+    CHECK(cursor_done(&in));
+    buf_reset(&encoded);
+    access_limits_encode(a, &encoded);
+    in = cursor_of(buf_bytes(&encoded));
+    access_unref(access_limits_decode(users, &in));
+    CHECK(cursor_done(&in) == (encoded.size > 0));
+    access_unref(users);
     buf_deinit(&encoded);
 }
 
@@ -28,7 +35,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         in = cursor_of(bytes_of(data, size));
     }
     struct command command = {.kind = COMMAND_ACCESS, .body = bytes_of(in.data, in.size)};
-    struct catalog *empty = catalog_new();
+    access_unref(access_limits_decode(a, &in));
+    struct catalog *first = catalog_new();
+    struct catalog *empty = catalog_with_cluster_version(first, CLUSTER_VERSION_MAX);
+    catalog_unref(first);
     struct catalog *catalog = NULL;
     enum err_code code = catalog_create_database(empty, bytes_str("\n\001d"), &catalog, NULL);
     CHECK(code == ERR_OK);

@@ -5,6 +5,7 @@
 #include "tsdb/changes/change_capture.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/definitions.h"
+#include "tsdb/future_rows.h"
 #include "tsdb/loss_recovery.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_hooks.h"
@@ -148,6 +149,7 @@ static void apply_write(struct progress *p, const struct step *step)
     count_values(p, w);
     if (!p->walk.basis.copies) {
         write_losses_count(p->losses, w, rollup_expiry_time_us(p->db, w->table), cutoff);
+        future_rows_count(p->db, w, p->losses);
         rollup_count_frozen(p->db, w, cutoff, p->losses);
         rollup_count_followed_rows(p->db, w, cutoff, p->losses);
         change_capture_insert(p->db, w, cutoff);

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "tsdb/catalog/references.h"
 #include "tsdb/db.h"
+#include "tsdb/future_rows.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/store/memtable.h"
 #include "tsdb/transaction/cold_overlap.h"
@@ -246,6 +247,9 @@ static enum err_code survey_write(struct transaction_survey *s, const struct ste
         s->parsed != NULL ? ERR_OK : write_batch_read(w, s->walk.catalog, step->body, e);
     if (code == ERR_OK) {
         code = step_walk_admit(&s->walk, w->table, e);
+    }
+    if (code == ERR_OK && s->db != NULL && !s->after_gaps && !s->walk.basis.copies) {
+        code = future_rows_check(s->db, w, e);
     }
     if (code == ERR_OK && looks_at_cold_parts(s)) {
         (void)!cold_overlap_check(s->db->versions.current, w, s->recalled, &s->cold);

@@ -26,6 +26,10 @@ static void log_loss(struct member *m, const struct write_losses *losses, enum w
         log_warn(m->log, "node", "rows-expired-on-arrival",
                  "table=\"%s\" rows=%" PRIu64 " total=%" PRIu64, table, losses->of[kind].count,
                  total);
+    } else if (kind == WRITE_LOSS_FUTURE_ROWS) {
+        log_warn(m->log, "node", "rows-in-the-future",
+                 "table=\"%s\" rows=%" PRIu64 " total=%" PRIu64, table, losses->of[kind].count,
+                 total);
     } else if (kind == WRITE_LOSS_FROZEN_ROWS) {
         log_warn(m->log, "node", "rows-in-frozen-buckets",
                  "view=\"%s\" rows=%" PRIu64 " total=%" PRIu64, table, losses->of[kind].count,

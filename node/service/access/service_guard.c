@@ -5,7 +5,7 @@
 #include "node/access/request_rights.h"
 #include "node/member/member_current.h"
 #include "node/service/service_internal.h"
-#include "tsdb/access/access.h"
+#include "tsdb/access/access_limits.h"
 
 /* The users, if there are any; one reference, the caller's. */
 static struct access *pin_users(const struct service *s)
@@ -68,6 +68,15 @@ static enum guard_verdict refuse_host(struct service *s, struct err *why)
                : GUARD_FORBIDDEN;
 }
 
+static enum guard_verdict check_login(const struct service *s, const struct access *a,
+                                      struct actor actor, struct err *why)
+{
+    return access_need_login(a, actor, why) == ERR_OK &&
+                   access_check_login(a, actor, io_wall_us(s->io), why) == ERR_OK
+               ? GUARD_ADMIT
+               : GUARD_UNAUTHENTICATED;
+}
+
 static enum guard_verdict admit(void *context, const struct guard_request *r, struct err *why)
 {
     struct service *s = context;
@@ -93,6 +102,7 @@ static enum guard_verdict admit(void *context, const struct guard_request *r, st
         verdict = rule->identifies ? GUARD_ADMIT : GUARD_UNAVAILABLE;
     } else if (a != NULL) {
         verdict = login_checker_ask(s->access.checker, a, r, why);
+        verdict = verdict == GUARD_ADMIT ? check_login(s, a, r->pass->actor, why) : verdict;
     } else {
         r->pass->unchecked = r->authorization != NULL || r->password != NULL;
     }
@@ -109,7 +119,7 @@ static enum guard_verdict judge(struct service *s, const struct access *a,
         (void)err_set(why, ERR_UNAVAILABLE, "%s", SERVICE_FIRST_USER_TEXT);
         return GUARD_UNAVAILABLE;
     }
-    if (a != NULL && access_need_login(a, pass->actor, why) != ERR_OK) {
+    if (a != NULL && check_login(s, a, pass->actor, why) != GUARD_ADMIT) {
         return GUARD_UNAUTHENTICATED;
     }
     if (a != NULL && request_rule_check(rule, a, pass, why) != ERR_OK) {
