@@ -240,6 +240,11 @@ void wal_keep_segments(struct wal *w, unsigned segments);
  * the next one is ready: behind an entry that frees everything up to itself, so
  * that it is freed, too. */
 MUST_CHECK enum err_code wal_rotate(struct wal *w, struct err *e);
+/* Ends the segment that is written to, unless it has no record. All records so far then stand
+ * before segment wal_extent().segment_last. ERR_NO_SPACE: the log is as before. */
+MUST_CHECK enum err_code wal_end_segment(struct wal *w, struct err *e);
+/* Removes the segments that hold nothing above the cut, and the spare files that are not zeroed. */
+MUST_CHECK enum err_code wal_purge(struct wal *w, struct err *e);
 /* After a snapshot of (index, term) was installed in place of the log: nothing
  * is held, the next entry is index + 1; old segments are removed. */
 MUST_CHECK enum err_code wal_reset(struct wal *w, uint64_t index, uint64_t term, struct err *e);

@@ -149,12 +149,12 @@ static size_t find_surplus(const struct wal_pool *p)
     return i;
 }
 
-enum err_code wal_pool_keep(struct wal_pool *p, size_t keep_max, struct err *e)
+/* Leaves 'count' files. */
+static enum err_code remove_surplus(struct wal_pool *p, size_t count, struct err *e)
 {
     CHECK(p->count <= p->capacity);
-    CHECK(keep_max < SIZE_MAX);
-    p->keep_max = keep_max;
-    while (p->count > keep_max + 1) {
+    CHECK(p->spares != NULL || p->count == 0);
+    while (p->count > count) {
         size_t i = find_surplus(p);
         char path[IO_PATH_MAX];
         enum err_code code = spare_path(p, p->spares[i].number, path, e);
@@ -169,6 +169,23 @@ enum err_code wal_pool_keep(struct wal_pool *p, size_t keep_max, struct err *e)
         forget(p, i);
     }
     return ERR_OK;
+}
+
+enum err_code wal_pool_keep(struct wal_pool *p, size_t keep_max, struct err *e)
+{
+    CHECK(p->count <= p->capacity);
+    CHECK(keep_max < SIZE_MAX);
+    p->keep_max = keep_max;
+    return remove_surplus(p, keep_max + 1, e);
+}
+
+enum err_code wal_pool_remove_dirty(struct wal_pool *p, struct err *e)
+{
+    CHECK(p != NULL);
+    size_t ready = wal_pool_ready(p);
+    enum err_code code = remove_surplus(p, ready, e);
+    CHECK(wal_pool_ready(p) == ready);
+    return code;
 }
 
 size_t wal_pool_ready(const struct wal_pool *p)

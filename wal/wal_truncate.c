@@ -169,6 +169,52 @@ enum err_code wal_rotate(struct wal *w, struct err *e)
     return wal_next_segment(w, e);
 }
 
+enum err_code wal_end_segment(struct wal *w, struct err *e)
+{
+    CHECK(w != NULL);
+    CHECK(w->set.count > 0);
+    enum err_code code = wal_check_open(w, e);
+    bool is_empty =
+        !w->writer.sealed && w->writer.offset == wal_segment_records_at(w->layout.segment_size);
+    return code != ERR_OK || is_empty ? code : wal_next_segment(w, e);
+}
+
+/* A cut frees no segment that was ended after it. */
+static enum err_code remove_cut_segments(struct wal *w, struct err *e)
+{
+    CHECK(w->table.cut == w->writer.extent.index_cut);
+    CHECK(w->set.first == w->writer.extent.segment_first);
+    enum err_code code = wal_sync(w, e); /* as in cut_to() */
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct wal_extent extent = w->writer.extent;
+    extent.lsn_durable = w->writer.lsn_durable;
+    extent.segment_first = segment_needed(w);
+    if (wal_writer_set_extent(&w->writer, &extent, e) != ERR_OK) {
+        return err_wrap(e, "log %s: removing segments", w->dir);
+    }
+    return remove_segments(w, extent.segment_first, e);
+}
+
+enum err_code wal_purge(struct wal *w, struct err *e)
+{
+    CHECK(w != NULL);
+    enum err_code code = wal_check_open(w, e);
+    if (code == ERR_OK && segment_needed(w) > w->set.first) {
+        code = remove_cut_segments(w, e);
+    }
+    if (code != ERR_OK || wal_pool_ready(&w->pool) == w->pool.count) {
+        return code;
+    }
+    if (wal_pool_remove_dirty(&w->pool, e) != ERR_OK || io_sync_dir(w->io, w->dir, e) != ERR_OK) {
+        return wal_break(w, e);
+    }
+    CHECK(wal_pool_ready(&w->pool) == w->pool.count);
+    wal_check_invariants(w);
+    return ERR_OK;
+}
+
 enum err_code wal_reset(struct wal *w, uint64_t index, uint64_t term, struct err *e)
 {
     CHECK(w != NULL);
