@@ -168,6 +168,8 @@ tidemark_add_ctest(cluster.cold-writes cluster ${SECONDS_MAX} ${CMAKE_COMMAND} -
     /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/cold_writes.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.buckets cluster.tiering cluster.cold-writes PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
 set_tests_properties(cluster.tiering PROPERTIES RESOURCE_LOCK cluster)
+tidemark_add_ctest(cluster.erasure cluster ${SECONDS_MAX} ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts"
+    /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/erasure.py" "${CMAKE_BINARY_DIR}/bin")
 # SQL transactions. Debian's psycopg is for /usr/bin/python3.
 tidemark_add_ctest(cluster.sql.transactions cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_transactions.py" "${CMAKE_BINARY_DIR}/bin")

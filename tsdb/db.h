@@ -64,15 +64,17 @@ struct tsdb {
     _Atomic uint64_t series_files_size;
     _Atomic uint64_t series_removed;
     _Atomic uint64_t emptied_index; /* of the last entry that may have left a series without rows */
-    _Atomic uint64_t frozen_index;  /* of the last checkpoint, even if it is not written yet */
+    _Atomic uint64_t sweep_wanted_index; /* of the last entry that wants all such series gone */
+    _Atomic uint64_t frozen_index;       /* of the last checkpoint, even if it is not written yet */
     uint64_t generation_next;
     atomic_size_t memory_size;
     atomic_size_t retained_size;
     _Atomic uint64_t written; /* bytes of parts, since it was opened */
     _Atomic uint64_t written_first;
-    _Atomic uint64_t held_size;    /* see tsdb_held_size() */
-    uint64_t index_kept;           /* of the oldest manifest that the last tsdb_clean() kept */
-    _Atomic uint64_t index_needed; /* see tsdb_tier_index_needed() */
+    _Atomic uint64_t held_size;     /* see tsdb_held_size() */
+    uint64_t index_kept;            /* of the oldest manifest that the last tsdb_clean() kept */
+    _Atomic uint64_t index_needed;  /* see tsdb_tier_index_needed() */
+    _Atomic uint64_t index_cleaned; /* see tsdb_cleaned_index() */
 
     struct freeze *freeze; /* FROZEN; NULL: LIVE */
     atomic_bool frozen;

@@ -113,6 +113,28 @@ void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const
     end_change(db, set, index, size);
 }
 
+void tag_change_erase_dropped(struct tsdb *db, const struct table *t, uint64_t index)
+{
+    if (t->tag_id_next == t->tag_count) {
+        return; /* it has never lost a tag */
+    }
+    struct tag_values unchanged;
+    enum err_code code = tag_values_init(&unchanged, t, (struct bytes){0}, 0, NULL);
+    CHECK(code == ERR_OK);
+    struct buf tags = {0};
+    int64_t size = 0;
+    for (size_t i = 0; i < series_set_count(t->series); i++) {
+        struct series *s = series_set_at(t->series, i);
+        if (tag_values_change(&unchanged, series_tags(s, UINT64_MAX), &tags)) {
+            size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
+            set_tags(db, t->series, s, index, buf_bytes(&tags));
+        }
+    }
+    buf_deinit(&tags);
+    tag_values_deinit(&unchanged);
+    end_change(db, t->series, index, size);
+}
+
 enum err_code tag_change_apply(struct tsdb *db, struct bytes request, uint64_t index,
                                uint64_t *series, struct err *e)
 {

@@ -20,5 +20,7 @@ MUST_CHECK enum err_code tag_change_apply(struct tsdb *db, struct bytes request,
 /* Apply lane. Changes those of the named series that exist. The caller has checked the limit. */
 void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const struct bytes *keys,
                          size_t key_count, uint64_t index);
+/* Apply lane. Removes the values of dropped tags from the series of the table. */
+void tag_change_erase_dropped(struct tsdb *db, const struct table *t, uint64_t index);
 
 #endif

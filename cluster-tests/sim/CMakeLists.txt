@@ -18,3 +18,5 @@ tidemark_add_ctest(sim.tier sim 600 simulator --tier --seeds 12)
 # Read replicas, also with cold parts; the same.
 tidemark_add_ctest(sim.replicas sim 600 simulator --replicas 2 --seeds 9)
 tidemark_add_ctest(sim.replicas.tier sim 600 simulator --replicas 1 --tier --seeds 3)
+# For erasure.py. It is here because it needs the formats of both the logs and the parts.
+tidemark_program(NAME tidemark-decode SOURCES main_decode.c DEPS tsdb wal proto io base)

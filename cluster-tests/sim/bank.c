@@ -5,7 +5,7 @@
  * or cut off that is, and checks their total. After a pause it commits a transfer with that
  * snapshot. It either updates both rows, or replaces one by a row of a later time. A transfer from
  * outdated balances would change the total, so the state must refuse it. Now and then a teller
- * starts a vacuum instead.
+ * starts a vacuum instead, or an erasure, which every node must have carried out in the end.
  *
  * The bank has its own random stream. */
 #include <inttypes.h>
@@ -194,14 +194,17 @@ static void put_transfer(struct bank *b, const struct statement *s, struct buf *
                                 a[to].balance + amount});
 }
 
-static enum command_kind make_command(struct bank *b, const struct statement *s, struct buf *out)
+static enum command_kind make_command(struct bank *b, const struct statement *s, bool may_erase,
+                                      struct buf *out)
 {
     if (s->table_id == 0) {
         make_table(out);
         return COMMAND_CREATE_TABLE;
     }
     if (s->row_count > 0 && random_chance(&b->random, 1, TRANSFERS_PER_VACUUM)) {
-        vacuum_put_order(out, &(struct vacuum_order){.vacuums = true});
+        bool erases = may_erase && s->index % 2 == 0;
+        vacuum_put_order(out, &(struct vacuum_order){
+                                  .vacuums = true, .erases_tags = erases, .erases_copies = erases});
         vacuum_put_table(out, s->table_id, 0);
         return COMMAND_VACUUM;
     }
@@ -246,7 +249,9 @@ static void commit(struct teller *t)
         return; /* a snapshot ends with its process */
     }
     struct buf body = {0};
-    t->kind = make_command(b, &t->read, &body);
+    bool may_erase = member_tsdb(n->member) != NULL &&
+                     tsdb_cluster_version(member_tsdb(n->member)) >= CLUSTER_VERSION_4;
+    t->kind = make_command(b, &t->read, may_erase, &body);
     t->asked = true;
     t->request = (struct member_request){.done = on_answer,
                                          .deadline_ms = b->world->now_us / WORLD_MS + DEADLINE_MS};

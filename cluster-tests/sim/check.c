@@ -7,12 +7,14 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "node/member/checkpoint/member_erasure.h"
 #include "node/member/member_invariants.h"
 #include "proto/wire.h"
 #include "sim/read_replicas.h"
 #include "sim/tier/tiering.h"
 #include "sim/world.h"
 #include "tsdb/tsdb_install.h"
+#include "tsdb/vacuum/vacuum.h"
 
 static uint64_t *slot_of(uint64_t **items, uint64_t *count, uint64_t i)
 {
@@ -207,6 +209,11 @@ void check_step(struct node *n)
     note_repaired(n, &s);
 }
 
+static bool has_erased(struct node *n)
+{
+    return member_erasure_index_done(n->member) >= tsdb_erased_index(member_tsdb(n->member));
+}
+
 bool check_is_converged(struct world *w)
 {
     uint64_t index = 0;
@@ -219,7 +226,8 @@ bool check_is_converged(struct world *w)
         struct member_status s = member_status(n->member);
         index = i == first ? s.applied_index : index;
         bool led = s.replica.leader != 0 || s.state == MEMBER_STANDALONE;
-        if (!led || s.replica.commit_index != s.applied_index || s.applied_index != index) {
+        if (!led || s.replica.commit_index != s.applied_index || s.applied_index != index ||
+            !has_erased(n)) {
             return false;
         }
     }

@@ -11,7 +11,7 @@ from grpc_writes import write_by_grpc
 from line_writes import write_lines
 from queries import Generator
 from shapes import FORMS, TAG
-from steps import Aside, BatchedIfValid, Connect, Control, Define, Kill, Query, Setting, Verify
+from steps import BatchedIfValid, Connect, Control, Define, Kill, Query, Setting, Verify, upkeep
 from tables import ODD, STARTS
 
 NODES = 3
@@ -102,8 +102,8 @@ def query(h, _):
 
 
 def maintenance(h, shape):
-    return [Aside(h.rng.choice(["CHECKPOINT", "CHECKPOINT", "CHECKPOINT", "VACUUM",
-                                f"VACUUM {shape.name}", f"VACUUM FULL {shape.name}"]), h.node())]
+    return [upkeep(h.rng.choice(["CHECKPOINT", "CHECKPOINT", "CHECKPOINT", "VACUUM",
+                                 f"VACUUM {shape.name}", f"VACUUM FULL {shape.name}"]), h.node())]
 
 
 def kill(h, _):

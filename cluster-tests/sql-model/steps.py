@@ -212,6 +212,26 @@ class Aside:
 
 
 @dataclasses.dataclass
+class OutsideTransactions:
+    step: object
+    keeps_answers = True
+
+    def play(self, run):
+        if run.oracle.status() == "IDLE":
+            self.step.play(run)
+
+    def __str__(self):
+        return f"{self.step} -- unless a transaction is open"
+
+
+def upkeep(text, node):
+    """The first node erases in place of a full vacuum. That would wait for an open transaction."""
+    if node == 0 and text.startswith("VACUUM FULL"):
+        return OutsideTransactions(Aside(text.replace("FULL", "(ERASE)", 1), node))
+    return Aside(text, node)
+
+
+@dataclasses.dataclass
 class Setting:
     name: str
     value: str

@@ -10,7 +10,7 @@ import outages
 import s3_server
 from history import NODES
 from runner import Difference
-from steps import Aside, Connect, Setting
+from steps import Aside, Connect, OutsideTransactions, Setting
 
 BUCKET = "model"
 QUERY_CANCELED = "57014"
@@ -64,19 +64,6 @@ class Cool:
 
     def __str__(self):
         return f"SELECT tier_now(); -- on a second connection, to n{self.node + 1}"
-
-
-@dataclasses.dataclass
-class OutsideTransactions:
-    step: object
-    keeps_answers = True
-
-    def play(self, run):
-        if run.oracle.status() == "IDLE":
-            self.step.play(run)
-
-    def __str__(self):
-        return f"{self.step} -- unless a transaction is open"
 
 
 def with_tiering(seed, family, steps):

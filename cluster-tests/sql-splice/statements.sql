@@ -160,6 +160,7 @@ SELECT pg_drop_replication_slot('second')
 VACUUM (VERBOSE, ANALYZE) mixed, t
 VACUUM FULL logs
 VACUUM (COLD, VERBOSE true) metrics
+VACUUM (ERASE) mixed, t
 SELECT tier_now()
 SELECT tier_dismiss_claim(c) FROM pg_stat_tier, unnest(foreign_claims || '{00c0ffee00c0ffee}') c
 ANALYZE metrics (load, host)

@@ -16,6 +16,8 @@ enum { WRITE_SIZE = MEM_LARGE_SIZE, COMMAND_LIMIT_MS = 10 * 60 * 1000 };
 
 _Static_assert(WRITE_SIZE % IO_DIRECT_ALIGNMENT == 0, "a full window can be written directly");
 
+static const char OWN_DIR[] = "archive-outgoing";
+
 struct archive_draft {
     struct archive_target target;
     struct archive_header header;
@@ -43,21 +45,29 @@ static bool has_dir(const struct archive_draft *d)
 }
 
 /* A crash during a command leaves its file behind. */
-static void empty_own_dir(const struct archive_draft *d)
+static void empty_own_dir(struct io *io, const char *dir)
 {
     struct io_name *names = NULL;
     size_t count = 0;
-    if (io_list(d->target.place.io, d->dir, &names, &count, NULL) != ERR_OK) {
+    if (io_list(io, dir, &names, &count, NULL) != ERR_OK) {
         return;
     }
     for (size_t i = 0; i < count; i++) {
         char path[IO_PATH_MAX];
-        if (io_join(path, d->dir, names[i].name, NULL) == ERR_OK &&
-            io_unlink(d->target.place.io, path, NULL) != ERR_OK) {
+        if (io_join(path, dir, names[i].name, NULL) == ERR_OK &&
+            io_unlink(io, path, NULL) != ERR_OK) {
             break;
         }
     }
     mem_free(names);
+}
+
+void archive_draft_clean(struct io *io, const char *data_dir)
+{
+    char dir[IO_PATH_MAX];
+    if (io_join(dir, data_dir, OWN_DIR, NULL) == ERR_OK) {
+        empty_own_dir(io, dir);
+    }
 }
 
 static enum err_code choose_paths(struct archive_draft *d, struct err *e)
@@ -67,7 +77,7 @@ static enum err_code choose_paths(struct archive_draft *d, struct err *e)
     (void)archive_name(&d->header, d->name);
     (void)snprintf(d->dir, sizeof d->dir, "%s", d->target.place.dir);
     enum err_code code =
-        has_dir(d) ? ERR_OK : io_join(d->dir, d->target.place.data_dir, "archive-outgoing", e);
+        has_dir(d) ? ERR_OK : io_join(d->dir, d->target.place.data_dir, OWN_DIR, e);
     if (code == ERR_OK) {
         code = io_join(d->draft_path, d->dir, draft_name, e);
     }
@@ -77,7 +87,7 @@ static enum err_code choose_paths(struct archive_draft *d, struct err *e)
 static enum err_code prepare_own_dir(const struct archive_draft *d, struct err *e)
 {
     enum err_code code = io_mkdir(d->target.place.io, d->dir, e);
-    empty_own_dir(d);
+    empty_own_dir(d->target.place.io, d->dir);
     return code == ERR_EXISTS ? ERR_OK : code;
 }
 
@@ -251,7 +261,7 @@ void archive_draft_close(struct archive_draft *d)
         file_close(d->file);
         enum err_code code = io_unlink(d->target.place.io, d->draft_path, NULL);
         if (code == ERR_NOT_FOUND && !has_dir(d)) {
-            empty_own_dir(d);
+            empty_own_dir(d->target.place.io, d->dir);
         }
     }
     content_hash_deinit(&d->hash);

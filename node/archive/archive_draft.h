@@ -33,4 +33,7 @@ MUST_CHECK enum err_code archive_draft_store(struct archive_draft *d, struct err
 /* Removes what was not stored. NULL is fine. */
 void archive_draft_close(struct archive_draft *d);
 
+/* Removes what a crash has left in DATA_DIR/archive-outgoing/. A draft that is open there fails. */
+void archive_draft_clean(struct io *io, const char *data_dir);
+
 #endif

@@ -338,7 +338,8 @@ void archiver_tick(struct member *m)
     struct archive_status s = archiver_status(m);
     log_gap(m, &s.gaps);
     check_place(m, &s);
-    bool switch_due = s.on && is_switch_due(m, &s);
+    bool switch_due =
+        s.on && (is_switch_due(m, &s) || member_erasure_awaits_archive(m, s.open.index_first));
     if (!s.on || a->copy != NULL || !may_start(m)) {
         return;
     }

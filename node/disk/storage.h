@@ -6,6 +6,7 @@
  *   DIR/control.*      what recovery starts from (control.h)
  *   DIR/position.*     how far each log was synced (wal/wal_position_file.h)
  *   DIR/contradiction  text; exists until an operator acknowledges a contradiction
+ *   DIR/erased         the last erasure that was carried out (member_erasure.h)
  *   DIR/raft/          the Raft log
  *   DIR/wal/           the local write-ahead log
  *   DIR/tsdb/          checkpoints

@@ -323,6 +323,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_rollups_tick(m);
         archiver_tick(m);
         member_autovacuum_tick(m);
+        member_erasure_tick(m);
         member_manage_tick(m);
         member_level_tick(m);
         member_mark(m);
@@ -376,6 +377,7 @@ uint64_t member_deadline_ms(const struct member *m)
     at = earliest(at, member_intake_deadline_ms(m));
     at = earliest(at, member_split_deadline_ms(m));
     at = earliest(at, archiver_deadline_ms(m));
+    at = earliest(at, member_erasure_deadline_ms(m));
     at = earliest(at, member_locks_deadline_ms(m));
     at = earliest(at, tier_mover_deadline_ms(m));
     return at <= m->now_ms ? m->now_ms + 1 : at;

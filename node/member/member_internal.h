@@ -18,6 +18,7 @@
 #include "node/member/checkpoint/member_checkpoint.h"
 #include "node/member/checkpoint/member_checkpoint_schedule.h"
 #include "node/member/checkpoint/member_compaction.h"
+#include "node/member/checkpoint/member_erasure.h"
 #include "node/member/checkpoint/member_retention.h"
 #include "node/member/checkpoint/member_rollups.h"
 #include "node/member/checkpoint/member_series.h"
@@ -142,6 +143,7 @@ struct member {
     struct member_series series;
     struct member_rollups rollups;
     struct member_autovacuum autovacuum;
+    struct member_erasure erasure;
     struct member_snapshots snapshot;
     struct archiver *archiver;
 

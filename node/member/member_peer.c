@@ -546,6 +546,7 @@ void member_send_progress(struct member *m)
     progress.clock_ms = member_wall_ms(m);
     progress.series_budget = m->options.series_budget;
     archiver_put_progress(m, &progress);
+    member_erasure_put_progress(m, &progress);
     Tidemark__Peer__V1__PeerMessage message;
     tidemark__peer__v1__peer_message__init(&message);
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_PROGRESS;
@@ -625,6 +626,7 @@ static void take_progress(struct member *m, uint64_t peer_id,
         p->clock_at_ms = m->now_ms;
         p->archive_check_term = progress->archive_check_term;
         p->archive_lost_id = progress->archive_lost_id;
+        member_erasure_take_progress(m, &p->erasure, progress);
     }
 }
 

@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "node/cluster/identity.h"
+#include "node/member/checkpoint/member_erasure.h"
 #include "node/member/member.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 #include "tsdb/nodes.h"
@@ -63,6 +64,7 @@ struct peer {
     uint64_t clock_at_ms;        /* when the report arrived */
     uint64_t archive_check_term; /* in which it last checked its archive directory */
     uint64_t archive_lost_id;    /* the archive_place_id() of the one that it misses; 0: none */
+    struct erasure_report erasure;
 
     /* For the divergence check; see struct member_divergence. */
     struct hash128 checkpoint_hash; /* of the manifest; 0: unknown */

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "node/archive/archiver.h"
 #include "node/member/checkpoint/member_checkpoint.h"
+#include "node/member/checkpoint/member_erasure.h"
 #include "node/member/commit/member_log.h"
 #include "node/member/commit/member_recall.h"
 #include "node/member/commit/member_streams.h"
@@ -166,12 +167,32 @@ static void read_tier(struct member *m, void *figures)
     (void)snprintf(f->last_error, sizeof f->last_error, "%s", s.last_error);
 }
 
+static void read_erasure(struct member *m, void *figures)
+{
+    struct sql_erasure_figures *f = figures;
+    struct erasure_member all[LIMIT_NODES_MAX];
+    f->count = member_erasure_list(m, all);
+    for (size_t i = 0; i < f->count; i++) {
+        const struct erasure_report *r = &all[i].report;
+        f->members[i] = (struct sql_erasure_member){
+            .is_spare = all[i].role == SERVER_SPARE,
+            .is_down = all[i].is_down,
+            .has_set_aside = r->has_set_aside,
+            .waits_for_archive = r->wait == ERASURE_WAITS_FOR_ARCHIVE,
+            .index_done = r->index_done,
+            .wait = erasure_wait_text(r->wait),
+        };
+        memcpy(f->members[i].name, all[i].name, sizeof all[i].name);
+    }
+}
+
 static const struct sql_figures_source sources[SQL_FIGURES_END] = {
     [SQL_FIGURES_SLOT] = {.on_loop = read_slot},
     [SQL_FIGURES_NODE] = {.on_loop = read_progress},
     [SQL_FIGURES_LOG] = {begin_log, read_log, LANE_LOG},
     [SQL_FIGURES_ARCHIVE] = {.on_loop = read_archive},
     [SQL_FIGURES_TIER] = {.on_loop = read_tier},
+    [SQL_FIGURES_ERASURE] = {.on_loop = read_erasure},
 };
 
 const struct sql_figures_source *sql_node_figures_source(unsigned kind)

@@ -18,6 +18,7 @@ enum sql_figures_kind {
     SQL_FIGURES_ARCHIVE, /* struct archive_status of tsdb/archive_state.h */
     SQL_FIGURES_SLOT,    /* struct sql_slot_figures */
     SQL_FIGURES_TIER,    /* struct sql_tier_figures */
+    SQL_FIGURES_ERASURE, /* struct sql_erasure_figures */
     SQL_FIGURES_END
 };
 
@@ -91,6 +92,21 @@ struct sql_tier_figures {
     uint64_t foreign_claims[SQL_TIER_CLAIMS_MAX];
     size_t foreign_claim_count;
     char last_error[SQL_TIER_TEXT_SIZE];
+};
+
+struct sql_erasure_member {
+    char name[LIMIT_NAME_SIZE_MAX + 1];
+    bool is_spare; /* it gets no log */
+    bool is_down;  /* as far as this node can tell */
+    bool has_set_aside;
+    bool waits_for_archive;
+    uint64_t index_done; /* of the last erasure that it has carried out */
+    const char *wait;    /* a literal: what a later one waits for there */
+};
+
+struct sql_erasure_figures {
+    struct sql_erasure_member members[LIMIT_NODES_MAX];
+    size_t count;
 };
 
 /* Waits for the node. Fails with 0A000 where no node serves the statement. */

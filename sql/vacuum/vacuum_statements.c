@@ -3,16 +3,18 @@
  *
  * Each proposes one VACUUM command (tsdb/vacuum/vacuum.h). ANALYZE first counts the rows. VACUUM
  * then waits until this node has carried the command out. It holds no view meanwhile, because that
- * would keep the old files. */
+ * would keep the old files. VACUUM (ERASE) takes further steps (sql_erasure.h). */
 #include <inttypes.h>
 
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_vacuum_figures.h"
+#include "sql/changes/rollups/bucket_changes.h"
 #include "sql/changes/sql_row_writer.h"
 #include "sql/changes/transaction_state.h"
 #include "sql/session/sql_figures.h"
+#include "sql/vacuum/sql_erasure.h"
 #include "tsdb/vacuum/vacuum.h"
 #include "tsdb/view.h"
 
@@ -21,6 +23,7 @@ enum { POLL_MS = 10, PROGRESS_MS = 5000, STALLED_MS = 60 * 1000 };
 struct vacuum_tree {
     struct vacuum_order order;
     bool verbose;
+    bool erases;
     struct sql_list tables; /* struct sql_table_name; none: all of the database */
 };
 
@@ -69,11 +72,14 @@ static bool accept_ignored_option(struct sql_parser *p, const struct vacuum_tree
     return sql_accept(p, "skip_locked");
 }
 
-/* COLD has no form without parentheses, where it is the name of a table. */
+/* COLD and ERASE have no form without parentheses, where they are names of tables. */
 static bool *accept_listed_option(struct sql_parser *p, struct vacuum_tree *v, bool *ignored)
 {
     if (v->order.vacuums && sql_accept(p, "cold")) {
         return &v->order.cold;
+    }
+    if (v->order.vacuums && sql_accept(p, "erase")) {
+        return &v->erases;
     }
     return accept_ignored_option(p, v) ? ignored : accept_option(p, v, ignored);
 }
@@ -93,8 +99,9 @@ static void parse_options(struct sql_parser *p, struct vacuum_tree *v)
         if (flag == NULL) {
             sql_syntax_error(p);
             sql_hint(p->arena->context, "The options are %s.",
-                     v->order.vacuums ? "VERBOSE, ANALYZE, FULL, COLD, FREEZE and SKIP_LOCKED"
-                                      : "VERBOSE and SKIP_LOCKED");
+                     v->order.vacuums
+                         ? "VERBOSE, ANALYZE, FULL, COLD, ERASE, FREEZE and SKIP_LOCKED"
+                         : "VERBOSE and SKIP_LOCKED");
             return;
         }
         *flag = parse_switch(p);
@@ -107,6 +114,9 @@ static void *parse_tables(struct sql_parser *p, struct vacuum_order order)
     struct vacuum_tree *v = sql_new(p->arena, 1, sizeof *v);
     v->order = order;
     parse_options(p, v);
+    if (v->erases) {
+        v->order.full = v->order.cold = v->order.erases_tags = true;
+    }
     for (bool more = sql_at_name(p); more; more = sql_accept(p, ",")) {
         struct sql_table_name *name = sql_new(p->arena, 1, sizeof *name);
         *name = sql_parse_table_name(p);
@@ -204,6 +214,40 @@ static void add_named_visit(struct sql_execution *x, const struct tsdb_view *vie
     }
 }
 
+static void check_version(struct sql_execution *x)
+{
+    const struct vacuum_tree *v = x->tree;
+    uint32_t needed = v->order.cold ? CLUSTER_VERSION_3 : CLUSTER_VERSION_2;
+    const char *option = v->order.cold ? " (COLD)" : "";
+    if (v->erases) {
+        needed = CLUSTER_VERSION_4;
+        option = " (ERASE)";
+    }
+    if (catalog_cluster_version(x->context->catalog) < needed) {
+        struct err e;
+        (void)cluster_version_refuse(&e, ERR_STATE, needed, "%s%s", x->tag, option);
+        sql_fail_with(x->context, &e);
+    }
+}
+
+/* The values of a table are also in the buckets of its materialized views, and in the change log. */
+static void add_derived_visits(struct sql_execution *x, const struct tsdb_view *view,
+                               struct sql_list *visits)
+{
+    const struct catalog *catalog = view->version->catalog;
+    for (uint32_t i = 0, count = visits->count; i < count; i++) {
+        const struct visit *visit = visits->items[i];
+        const struct table *t = catalog_table_of_id(catalog, visit->table_id);
+        const struct table *rollup = NULL;
+        for (size_t at = 0; (rollup = sql_next_view_of(catalog, t, &at)) != NULL;) {
+            add_visit(x, view, rollup->store, visits);
+        }
+    }
+    if (catalog_internal_table(catalog) != NULL) {
+        add_visit(x, view, catalog_internal_table(catalog), visits);
+    }
+}
+
 static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_view *view)
 {
     const struct vacuum_tree *v = x->tree;
@@ -211,13 +255,7 @@ static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_vi
     struct sql_list visits = {0};
     struct sql_class k;
     x->context->catalog = view->version->catalog;
-    uint32_t needed = v->order.cold ? CLUSTER_VERSION_3 : CLUSTER_VERSION_2;
-    if (catalog_cluster_version(x->context->catalog) < needed) {
-        struct err e;
-        (void)cluster_version_refuse(&e, ERR_STATE, needed, "%s%s", x->tag,
-                                     v->order.cold ? " (COLD)" : "");
-        sql_fail_with(x->context, &e);
-    }
+    check_version(x);
     for (size_t at = 0; v->tables.count == 0 && sql_class_next_stored(x->context, &at, &k);) {
         add_visit(x, view, k.stored, &visits);
     }
@@ -231,7 +269,10 @@ static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_vi
         /* vacuumdb also names the system catalogs, which store nothing. */
         bool is_found = sql_class_of_name(x->context, name, &k);
         bool is_catalog = is_found && k.virtual != NULL;
-        if (is_found && !is_catalog && k.kind != 'r') {
+        if (is_found && v->erases && k.kind == 'm') {
+            uint64_t source_id = k.stored->declared.rollup.source_id;
+            add_named_visit(x, view, catalog_table_of_id(own, source_id), &visits);
+        } else if (is_found && !is_catalog && k.kind != 'r') {
             sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
                                "skipping \"%s\", which is not a table", name.name);
         } else if (!is_catalog && sql_targets_bind(x->arena, name, (struct sql_list){0}, &all)) {
@@ -240,13 +281,15 @@ static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_vi
     }
     x->context->catalog = bound;
     catalog_unref(own);
+    if (v->erases && (visits.count > 0 || v->tables.count == 0)) {
+        add_derived_visits(x, view, &visits);
+    }
     return visits;
 }
 
 /* Returns the index of the command; 0 after an error. */
-static uint64_t propose(struct sql_execution *x, struct sql_list visits)
+static uint64_t propose(struct sql_execution *x, struct vacuum_order order, struct sql_list visits)
 {
-    struct vacuum_order order = ((const struct vacuum_tree *)x->tree)->order;
     struct buf body = {0};
     struct tsdb_result result;
     struct err e;
@@ -321,16 +364,16 @@ static void tell_thawing(struct sql_execution *x, struct watch *w)
 static bool await_end(struct sql_execution *x, uint64_t index, struct sql_list visits)
 {
     const struct sql_backend *b = x->backend;
+    const struct vacuum_tree *v = x->tree;
     struct watch w = {.progress_ms = b->monotonic_ms(b->self) + PROGRESS_MS};
     bool ended = false;
     w.thawing_ms = w.progress_ms;
-    while (!ended && sql_continue(x->context)) {
+    while (!ended && (v->erases ? sql_erasure_can_go_on(x) : sql_continue(x->context))) {
         b->pause(b->self, POLL_MS);
         tell_thawing(x, &w);
         struct tsdb_view *view = pin(x, true);
         if (view != NULL) {
-            ended = vacuum_state_has_done(view->version->vacuum, index,
-                                          ((const struct vacuum_tree *)x->tree)->order.cold);
+            ended = vacuum_state_has_done(view->version->vacuum, index, v->order.cold);
             tell_progress(x, view, visits, &w);
             b->unpin(b->self, view);
         }
@@ -339,7 +382,7 @@ static bool await_end(struct sql_execution *x, uint64_t index, struct sql_list v
     if (ended && b->checkpoint(b->self, &e) != ERR_OK) {
         sql_fail_with(x->context, &e);
     }
-    if (sql_failed(x->context)) {
+    if (sql_failed(x->context) && !v->erases) {
         sql_hint(x->context, "The vacuum goes on in the background.");
     }
     return !sql_failed(x->context);
@@ -402,8 +445,51 @@ static void vacuum(struct sql_execution *x, uint64_t index, struct sql_list visi
     for (uint32_t i = 0; verbose && i < visits.count; i++) {
         report_table(x, view, visits.items[i]);
     }
-    report_holders(x, view, index);
+    if (!((const struct vacuum_tree *)x->tree)->erases) { /* that waits for the holders */
+        report_holders(x, view, index);
+    }
     x->backend->unpin(x->backend->self, view);
+}
+
+/* Returns the index of the command; 0 after an error. */
+static uint64_t start(struct sql_execution *x, struct sql_list visits)
+{
+    const struct vacuum_tree *v = x->tree;
+    uint64_t index = sql_failed(x->context) ? 0 : propose(x, v->order, visits);
+    for (uint32_t i = 0; index != 0 && v->verbose && v->order.analyzes && i < visits.count; i++) {
+        const struct visit *visit = visits.items[i];
+        sql_session_notice(x->session, "INFO", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "analyzed \"%s\": %" PRIu64 " live rows, about %" PRIu64 " dead rows",
+                           visit->name, visit->live_rows, visit->dead_rows);
+    }
+    if (index != 0 && v->order.vacuums) {
+        vacuum(x, index, visits);
+    }
+    return index;
+}
+
+static void vacuum_again(struct sql_execution *x, bool full, struct sql_list visits)
+{
+    struct vacuum_order order = {.vacuums = true, .full = full, .cold = true};
+    (void)await_end(x, propose(x, order, visits), visits);
+}
+
+static void erase(struct sql_execution *x, struct sql_list visits)
+{
+    uint64_t *ids = sql_new(x->arena, visits.count + 1, sizeof *ids);
+    for (uint32_t i = 0; i < visits.count; i++) {
+        ids[i] = ((const struct visit *)visits.items[i])->table_id;
+    }
+    struct sql_erasure *er = sql_erasure_begin(x, ids, visits.count);
+    uint64_t index = start(x, visits);
+    if (sql_erasure_recall(er, index)) {
+        vacuum_again(x, false, visits);
+    }
+    if (sql_erasure_has_lost_table(er)) {
+        vacuum_again(x, true, (struct sql_list){0}); /* a full one takes all dropped tables */
+    }
+    sql_erasure_finish(er, index);
+    sql_hint(x->context, "The erasure is not complete. Run it again."); /* if it has failed */
 }
 
 static void run(struct sql_execution *x)
@@ -426,16 +512,13 @@ static void run(struct sql_execution *x)
     }
     struct sql_list visits = list_visits(x, view);
     x->backend->unpin(x->backend->self, view);
-    bool has_no_work = v->tables.count > 0 && visits.count == 0;
-    uint64_t index = sql_failed(x->context) || has_no_work ? 0 : propose(x, visits);
-    for (uint32_t i = 0; index != 0 && v->verbose && v->order.analyzes && i < visits.count; i++) {
-        const struct visit *visit = visits.items[i];
-        sql_session_notice(x->session, "INFO", SQLSTATE_SUCCESSFUL_COMPLETION,
-                           "analyzed \"%s\": %" PRIu64 " live rows, about %" PRIu64 " dead rows",
-                           visit->name, visit->live_rows, visit->dead_rows);
+    if (sql_failed(x->context) || (v->tables.count > 0 && visits.count == 0)) {
+        return;
     }
-    if (index != 0 && v->order.vacuums) {
-        vacuum(x, index, visits);
+    if (v->erases) {
+        erase(x, visits);
+    } else {
+        (void)start(x, visits);
     }
 }
 

@@ -166,19 +166,24 @@ static bool is_merge(const struct tsdb *db, const char *name)
     return db->merge != NULL && strcmp(name, merge) == 0;
 }
 
-/* While a checkpoint is being written no unfinished file goes: the next call removes them. */
-static bool may_remove(struct tsdb *db, const struct needed *n, const char *name)
+static bool is_obsolete(const struct tsdb *db, const struct needed *n, const char *name)
 {
     switch (kind_of(name)) {
     case PART:
-        return !is_needed(n, name) && !tier_files_keep(db, name);
+        return !is_needed(n, name);
     case UNFINISHED:
-        return db->freeze == NULL && !is_merge(db, name);
+        return !is_merge(db, name);
     case MANIFEST:
     case OTHER:
         break;
     }
     return false;
+}
+
+/* While a checkpoint is being written no unfinished file goes: the next call removes them. */
+static bool may_remove(struct tsdb *db, const char *name)
+{
+    return kind_of(name) == PART ? !tier_files_keep(db, name) : db->freeze == NULL;
 }
 
 static enum err_code remove_manifests(struct tsdb *db, const struct io_name *names, size_t count,
@@ -200,8 +205,9 @@ static enum err_code remove_manifests(struct tsdb *db, const struct io_name *nam
     return removed ? io_sync_dir(db->io, db->dir, e) : ERR_OK;
 }
 
+/* Sets *has_left if an obsolete file has to stay. */
 static enum err_code clean(struct tsdb *db, const uint64_t *keep, size_t count,
-                           const struct needed *n, struct err *e)
+                           const struct needed *n, bool *has_left, struct err *e)
 {
     struct io_name *names = NULL;
     size_t name_count = 0;
@@ -210,21 +216,27 @@ static enum err_code clean(struct tsdb *db, const uint64_t *keep, size_t count,
         code = remove_manifests(db, names, name_count, keep, count, e);
     }
     for (size_t i = 0; i < name_count && code == ERR_OK; i++) {
-        if (may_remove(db, n, names[i].name)) {
+        if (!is_obsolete(db, n, names[i].name)) {
+            continue;
+        }
+        if (may_remove(db, names[i].name)) {
             code = remove_file(db, names[i].name, e);
+        } else {
+            *has_left = true;
         }
     }
     mem_free(names);
     return code;
 }
 
-static void note_kept(struct tsdb *db, const uint64_t *keep, size_t count)
+static void note_kept(struct tsdb *db, const uint64_t *keep, size_t count, bool has_left)
 {
     db->index_kept = tsdb_checkpoint_index(db);
     for (size_t i = 0; i < count; i++) {
         db->index_kept = keep[i] < db->index_kept ? keep[i] : db->index_kept;
     }
     db_update_index_needed(db);
+    atomic_store(&db->index_cleaned, has_left ? 0 : atomic_load(&db->index_needed));
 }
 
 enum err_code tsdb_clean(struct tsdb *db, const uint64_t *keep, size_t count, struct err *e)
@@ -232,14 +244,15 @@ enum err_code tsdb_clean(struct tsdb *db, const uint64_t *keep, size_t count, st
     versions_reap(&db->versions);
     struct needed n = {0};
     uint64_t unknown = 0;
+    bool has_left = false;
     enum err_code code = list_needed(db, keep, count, &n, &unknown, e);
     bool damaged = code == ERR_CORRUPT || code == ERR_IO || code == ERR_NOT_FOUND;
     if (code == ERR_OK) {
         tier_files_prune(db->tier_files, tier_state_of(db->versions.current));
-        code = clean(db, keep, count, &n, e);
+        code = clean(db, keep, count, &n, &has_left, e);
     }
     if (code == ERR_OK) {
-        note_kept(db, keep, count);
+        note_kept(db, keep, count, has_left);
     }
     mem_free(n.hashes);
     if (damaged && unknown != 0) { /* an older one: soon nobody needs it */

@@ -205,6 +205,23 @@ void cold_cache_yield(struct cold_cache *c, uint64_t free_size)
     unlock(&c->writing);
 }
 
+enum err_code cold_cache_clear(struct cold_cache *c, struct err *e)
+{
+    lock(&c->writing);
+    lock(&c->mutex);
+    while (c->count > 0) {
+        empty_slot(c, --c->count);
+    }
+    c->is_cramped = false;
+    unlock(&c->mutex);
+    enum err_code code = c->file != NULL ? file_resize(c->file, 0, e) : ERR_OK;
+    if (code == ERR_OK && c->file != NULL) {
+        code = file_sync(c->file, e);
+    }
+    unlock(&c->writing);
+    return code;
+}
+
 /* --- reading --- */
 
 bool cold_cache_has(struct cold_cache *c, const struct cold_piece *p)

@@ -40,6 +40,8 @@ bool cold_cache_has(struct cold_cache *c, const struct cold_piece *p);
 bool cold_cache_read(struct cold_cache *c, const struct cold_piece *p, size_t offset, void *dst,
                      size_t size);
 void cold_cache_forget(struct cold_cache *c, const struct cold_piece *p);
+/* Forgets all pieces, and empties the file. */
+MUST_CHECK enum err_code cold_cache_clear(struct cold_cache *c, struct err *e);
 
 /* Sets 'free_size' anew, and shrinks until the disk has that much free. */
 void cold_cache_yield(struct cold_cache *c, uint64_t free_size);

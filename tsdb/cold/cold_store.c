@@ -48,6 +48,7 @@ struct request {
     enum state state;
     unsigned user_count; /* readers, and the thread that runs it */
     bool is_forgotten;   /* a reader has found wrong bytes in it */
+    bool is_before_clearing;
     struct cold_range range;
     struct buf content;
     struct err err;
@@ -676,6 +677,24 @@ void cold_store_yield(struct cold_store *s, uint64_t free_size)
 void cold_store_set_unprotected(struct cold_store *s, bool is_unprotected)
 {
     atomic_store(&s->is_unprotected, is_unprotected);
+}
+
+enum err_code cold_store_clear(struct cold_store *s, bool is_first, bool *done, struct err *e)
+{
+    *done = true;
+    lock(s);
+    for (struct request *r = s->requests, *next; r != NULL; r = next) {
+        next = r->next;
+        r->is_before_clearing = r->is_before_clearing || is_first;
+        bool is_unused = r->state == KEPT || (r->state == QUEUED && r->user_count == 0);
+        if (r->is_before_clearing && is_unused) {
+            set_state(s, r, GONE);
+        } else if (r->is_before_clearing) {
+            *done = false;
+        }
+    }
+    unlock(s);
+    return *done ? cold_cache_clear(s->cache, e) : ERR_OK;
 }
 
 void cold_store_report_damage(struct cold_store *s, const struct cold_key *key)

@@ -57,6 +57,10 @@ void cold_store_yield(struct cold_store *s, uint64_t free_size);
 /* On a read replica, for which no deletion waits (rule O10). A missing or wrong object then fails
  * a read with ERR_UNAVAILABLE. Its key is still reported, and the leader knows which it is. */
 void cold_store_set_unprotected(struct cold_store *s, bool is_unprotected);
+/* Empties the cache. The requests that were under way at the first call may still add pieces, so
+ * call it again until it sets *done. It uses the disk but never the store. */
+MUST_CHECK enum err_code cold_store_clear(struct cold_store *s, bool is_first, bool *done,
+                                          struct err *e);
 
 /* Takes a key under which a reader has found damage. False: there is none. A key is reported again
  * when another read fails. */

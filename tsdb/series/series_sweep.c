@@ -16,6 +16,7 @@
 enum {
     EMPTY_SHARE = 16,
     GROWTH_SHARE = 8,
+    FIND_STEP = 4096,
     FOUND_MAX = 4 * 1024 * 1024, /* the search ends there, and a later one finds the rest */
     LIST_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX / 2,
 };
@@ -42,6 +43,8 @@ struct series_sweep {
     enum state state;
     uint64_t searched_index; /* the last search saw all deletes up to here; 0: search again */
     uint64_t index;          /* of the first view of this search or confirmation */
+    uint64_t wanted_index;   /* the last request of an erasure that a search has taken up */
+    bool is_wanted;          /* the last search has taken one up */
     uint64_t table_id;       /* SEARCHING: where to go on */
     uint64_t series_id;
     uint64_t memory_size; /* of the series, when the last search began */
@@ -58,8 +61,9 @@ struct probe {
     struct row_merge *merge;
     struct rows rows;
     bool failed;
-    bool is_store_down; /* nothing more is asked of it in this step */
-    bool ignores_cold;  /* test switch for rule O8 */
+    struct err *failure; /* gets the reason; may be NULL */
+    bool is_store_down;  /* nothing more is asked of it in this step */
+    bool ignores_cold;   /* test switch for rule O8 */
 };
 
 static void set_state(struct series_sweep *s, enum state next)
@@ -108,7 +112,7 @@ static bool is_listed(struct probe *p, const struct table *t, const struct serie
         struct part *part = tier->parts[s->vgroup][i].part;
         const struct extent *x = extents_find(part_extents(part), t->id);
         if (x != NULL && x->time_last >= t->time_floor &&
-            (p->is_store_down || part_lists_series(part, s->id, &lists, NULL) != ERR_OK)) {
+            (p->is_store_down || part_lists_series(part, s->id, &lists, p->failure) != ERR_OK)) {
             p->is_store_down = true;
             p->failed = true;
             lists = true;
@@ -129,7 +133,7 @@ static bool is_empty(struct probe *p, const struct table *t, const struct series
     view_add_local_sources(p->view, s, p->merge);
     rows_clear(&p->rows);
     bool done = false;
-    enum err_code code = row_merge_next(p->merge, &p->rows, 1, &done, NULL);
+    enum err_code code = row_merge_next(p->merge, &p->rows, 1, &done, p->failure);
     p->failed = p->failed || code != ERR_OK;
     const struct version *v = p->view->version;
     return code == ERR_OK && done && p->rows.count == 0 &&
@@ -259,7 +263,10 @@ void series_sweep_step(struct series_sweep *s, struct tsdb *db, const struct tsd
                        size_t count)
 {
     if (s->state == IDLE) {
+        uint64_t wanted = atomic_load(&db->sweep_wanted_index);
         s->memory_size = tsdb_series_memory(db);
+        s->is_wanted = wanted > s->wanted_index && wanted <= v->index;
+        s->wanted_index = s->is_wanted ? wanted : s->wanted_index;
     }
     if (s->state == IDLE || s->state == READY) {
         begin_pass(s, v->index);
@@ -269,7 +276,7 @@ void series_sweep_step(struct series_sweep *s, struct tsdb *db, const struct tsd
     struct compaction_rules tables;
     compaction_rules_init(&tables, v->version->catalog, 1);
     if (s->state == SEARCHING) {
-        search(s, &p, &tables, tsdb_series_are_near_limit(db), count);
+        search(s, &p, &tables, s->is_wanted || tsdb_series_are_near_limit(db), count);
     } else {
         confirm(s, &p, &tables, count);
     }
@@ -289,6 +296,12 @@ bool series_sweep_may_find(const struct series_sweep *s, const struct tsdb *db)
 {
     return s->state == IDLE && tsdb_cluster_version(db) >= CLUSTER_VERSION_2 &&
            atomic_load(&db->emptied_index) > s->searched_index;
+}
+
+bool series_sweep_is_awaited(const struct series_sweep *s, const struct tsdb *db)
+{
+    return atomic_load(&db->sweep_wanted_index) > s->wanted_index ||
+           (s->is_wanted && s->state != IDLE);
 }
 
 bool series_sweep_is_outgrown(const struct series_sweep *s, const struct tsdb *db)
@@ -318,4 +331,22 @@ void series_sweep_put_list(const struct series_sweep *s, struct buf *out)
         series_removal_put_table(out, f->table_ids[first], f->ids + first, end - first,
                                  LIST_SIZE_MAX);
     }
+}
+
+enum err_code series_sweep_find(const struct tsdb_view *v, const struct table *t, uint64_t index,
+                                uint64_t *id, bool *found, struct err *e)
+{
+    struct probe p = {.view = v, .failure = e};
+    size_t end = series_set_count_at(t->series, index < v->index ? index : v->index);
+    size_t at = series_set_position(t->series, *id);
+    *found = false;
+    for (size_t left = FIND_STEP; at < end && left > 0 && !p.failed; at++, left--) {
+        *found = is_empty(&p, t, series_set_at(t->series, at));
+        if (*found) {
+            break;
+        }
+    }
+    leave_table(&p);
+    *id = at < end ? series_set_at(t->series, at)->id : UINT64_MAX;
+    return p.failed ? e->code : ERR_OK;
 }

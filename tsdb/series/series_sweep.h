@@ -13,7 +13,8 @@
  * O8). That takes the part's summary, so a step may wait for the object store (cold_wait.h).
  *
  * Removing series copies the indexes of their table. In a table of more than SWEEP_TABLE_SMALL
- * series, the empty ones therefore wait until they are a sixteenth, or a limit is near.
+ * series, the empty ones therefore wait until they are a sixteenth, a limit is near, or an
+ * erasure asks for all of them.
  *
  * One thread at a time. */
 #ifndef TIDEMARK_TSDB_SERIES_SERIES_SWEEP_H
@@ -30,6 +31,8 @@ void series_sweep_close(struct series_sweep *s); /* NULL is fine */
 
 /* Whether a new search may find something. */
 bool series_sweep_may_find(const struct series_sweep *s, const struct tsdb *db);
+/* Whether an erasure waits for a search, or for the removal of what it has found. */
+bool series_sweep_is_awaited(const struct series_sweep *s, const struct tsdb *db);
 /* Whether the series take an eighth more memory than when the last search began. */
 bool series_sweep_is_outgrown(const struct series_sweep *s, const struct tsdb *db);
 /* Whether a search or a confirmation needs further steps. */
@@ -41,5 +44,12 @@ void series_sweep_step(struct series_sweep *s, struct tsdb *db, const struct tsd
 size_t series_sweep_found(const struct series_sweep *s, const struct tsdb *db);
 /* Appends the list. There must be a current one. */
 void series_sweep_put_list(const struct series_sweep *s, struct buf *out);
+
+/* For one who waits for the sweep. Any thread. Advances *id to the first empty series of the table
+ * from *id on, or else by some thousand series. UINT64_MAX: none is left that was created up to
+ * 'index'. The errors are those of reading rows. */
+MUST_CHECK enum err_code series_sweep_find(const struct tsdb_view *v, const struct table *t,
+                                           uint64_t index, uint64_t *id, bool *found,
+                                           struct err *e);
 
 #endif

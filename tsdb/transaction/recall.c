@@ -6,13 +6,11 @@
 #include "base/mem.h"
 #include "tsdb/transaction/cold_overlap.h"
 #include "tsdb/transaction/recall_step.h"
+#include "tsdb/transaction/replaced_rows.h"
 #include "tsdb/transaction/step_walk.h"
 #include "tsdb/view.h"
 
-struct wanted_row {
-    const struct series *series;
-    int64_t time;
-};
+enum { REPLACED_STEP_SIZE = 512 * LIMIT_KIB };
 
 /* Reads the wanted rows of one write. */
 struct reader {
@@ -34,6 +32,19 @@ static int compare_wanted(const void *a, const void *b)
     return x->time < y->time ? -1 : x->time > y->time;
 }
 
+/* Also leaves each only once. Returns their number. */
+static size_t sort_wanted(struct wanted_row *rows, size_t count)
+{
+    qsort(rows, count, sizeof *rows, compare_wanted);
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (kept == 0 || compare_wanted(&rows[kept - 1], &rows[i]) != 0) {
+            rows[kept++] = rows[i];
+        }
+    }
+    return kept;
+}
+
 /* Sorted, and each once. Returns their number. */
 static size_t list_wanted(const struct version *v, const struct write_batch *w,
                           struct wanted_row *out)
@@ -45,14 +56,7 @@ static size_t list_wanted(const struct version *v, const struct write_batch *w,
         out[count++] = (struct wanted_row){overlap.series, write_batch_time(w, row)};
     }
     cold_overlap_deinit(&overlap);
-    qsort(out, count, sizeof *out, compare_wanted);
-    size_t kept = 0;
-    for (size_t i = 0; i < count; i++) {
-        if (kept == 0 || compare_wanted(&out[kept - 1], &out[i]) != 0) {
-            out[kept++] = out[i];
-        }
-    }
-    return kept;
+    return sort_wanted(out, count);
 }
 
 static bool is_full(const struct reader *r)
@@ -128,8 +132,19 @@ static enum err_code read_table(struct reader *r, const struct table *t,
     rows_deinit(&r->rows);
     row_merge_close(r->merge);
     mem_free(places);
-    return code == ERR_OK ? ERR_OK
-                          : err_wrap(e, "the write needs old rows of table \"%s\"", t->name);
+    return code;
+}
+
+static enum err_code put_step(struct reader *r, const struct table *t,
+                              const struct wanted_row *wanted, size_t count, struct buf *steps,
+                              struct err *e)
+{
+    enum err_code code = count == 0 ? ERR_OK : read_table(r, t, wanted, count, e);
+    if (code == ERR_OK && count > 0) {
+        transaction_put_step(steps, &(struct step){STEP_RECALL, buf_bytes(&r->body)});
+    }
+    buf_deinit(&r->body);
+    return code;
 }
 
 /* The rows are those of the view's table, because the steps precede all definitions. */
@@ -139,14 +154,24 @@ static enum err_code recall_write(const struct tsdb_view *v, const struct write_
     struct wanted_row *wanted = mem_array(w->row_count + 1, sizeof *wanted);
     size_t count = list_wanted(v->version, w, wanted);
     struct reader r = {.view = v, .size_max = size_max - steps->size};
-    enum err_code code = count == 0 ? ERR_OK
-                                    : read_table(&r, catalog_version(v->version->catalog, w->table),
-                                                 wanted, count, e);
-    if (code == ERR_OK && count > 0) {
-        transaction_put_step(steps, &(struct step){STEP_RECALL, buf_bytes(&r.body)});
-    }
-    buf_deinit(&r.body);
+    const struct table *t = catalog_version(v->version->catalog, w->table);
+    enum err_code code = put_step(&r, t, wanted, count, steps, e);
     mem_free(wanted);
+    return code == ERR_OK ? ERR_OK
+                          : err_wrap(e, "the write needs old rows of table \"%s\"", t->name);
+}
+
+enum err_code recall_replaced(const struct tsdb_view *v, const struct table *t, uint64_t index,
+                              uint64_t *series_id, struct buf *steps, struct err *e)
+{
+    struct wanted_rows found = {0};
+    struct reader r = {.view = v, .size_max = REPLACED_STEP_SIZE};
+    enum err_code code = replaced_rows_find(v, t, index, series_id, &found, e);
+    if (code == ERR_OK && found.count > 0) {
+        *series_id = found.items[0].series->id; /* the step may be refused, or lack some rows */
+        code = put_step(&r, t, found.items, sort_wanted(found.items, found.count), steps, e);
+    }
+    mem_free(found.items);
     return code;
 }
 

@@ -13,6 +13,14 @@
 MUST_CHECK enum err_code recall_make(const struct tsdb_view *v, const struct command *command,
                                      size_t size_max, struct buf *steps, struct err *e);
 
+/* Appends a recall step for the rows of a stored table that have replaced a row in another part.
+ * The old row then has a tombstone, so a vacuum removes it without merging the two parts. Only parts
+ * that begin at or before 'index' count. It looks at some series from *series_id on. If it finds
+ * nothing, it advances *series_id, to UINT64_MAX after the last one. The errors are as above. */
+MUST_CHECK enum err_code recall_replaced(const struct tsdb_view *v, const struct table *t,
+                                         uint64_t index, uint64_t *series_id, struct buf *steps,
+                                         struct err *e);
+
 /* The steps of a transaction after the recall steps that it begins with. */
 struct bytes recall_strip(struct bytes transaction);
 

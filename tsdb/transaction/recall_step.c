@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/store/memtable.h"
 
 /* --- writing --- */
@@ -196,16 +197,29 @@ static void fill_step(struct recall_step *out, struct table *t, const struct rea
     CHECK(cursor_done(&r.in));
 }
 
+/* NULL: there is no such table, or its rows cannot be recalled. */
+static struct table *find_table(const struct catalog *catalog, uint64_t id)
+{
+    struct table *t = catalog_table_of_id(catalog, id);
+    if (t == NULL || table_traits(t)->replaces_duplicates) {
+        return t;
+    }
+    if (catalog_cluster_version(catalog) < CLUSTER_VERSION_4) {
+        return NULL;
+    }
+    return table_traits(t)->holds_rows && table_has_row_ids(t) ? t : t->store;
+}
+
 enum err_code recall_step_read(struct recall_step *out, const struct catalog *catalog,
                                struct bytes body, struct err *e)
 {
     *out = (struct recall_step){0};
     struct cursor in = cursor_of(body);
-    struct table *t = catalog_table_of_id(catalog, cursor_varint(&in));
+    struct table *t = find_table(catalog, cursor_varint(&in));
     uint64_t version = cursor_varint(&in);
     out->snapshot = cursor_varint(&in);
     struct reading counted = {.in = in, .table = t};
-    if (!in.bad && (t == NULL || t->version != version || !table_traits(t)->replaces_duplicates)) {
+    if (!in.bad && (t == NULL || t->version != version)) {
         return err_set(e, ERR_STATE, "the table of the recalled rows was altered");
     }
     if (!in.bad) {

@@ -3,7 +3,8 @@
  *
  * It names time ranges of some series of one table, and holds all rows that a view had in them.
  * Applying it hides the ranges with row tombstones and stores the rows again, so no reader sees a change.
- * A later write in those ranges then needs nothing from a cold part.
+ * A later write in those ranges then needs nothing from a cold part. From cluster version 4 on, an
+ * erasure also recalls rows of ordinary tables, and the buckets of materialized views.
  *
  *   body:    table id | table version | snapshot | series ...
  *   series:  key blob | ranges | (from i64 | width) ... | rows | row ...       by rising time

@@ -10,6 +10,7 @@
 #include "tsdb/checkpoint/compaction.h"
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/db.h"
+#include "tsdb/tag_change.h"
 #include "tsdb/tier/tier_state.h"
 #include "tsdb/vacuum/vacuum_plan.h"
 
@@ -28,6 +29,8 @@ void vacuum_put_order(struct buf *body, const struct vacuum_order *order)
     wire_put_uint(body, PB_VACUUM_AUTOMATIC, order->automatic ? 1 : 0);
     wire_put_uint(body, PB_VACUUM_TIME_MS, order->time_ms);
     wire_put_uint(body, PB_VACUUM_COLD, order->cold ? 1 : 0);
+    wire_put_uint(body, PB_VACUUM_ERASES_TAGS, order->erases_tags ? 1 : 0);
+    wire_put_uint(body, PB_VACUUM_ERASES_COPIES, order->erases_copies ? 1 : 0);
 }
 
 void vacuum_put_table(struct buf *body, uint64_t table_id, uint64_t live_rows)
@@ -68,8 +71,18 @@ static bool read_order(struct bytes body, struct vacuum_order *out)
         wire_to_bool(PB_VACUUM_COLD, &out->cold),
         wire_to_bool(PB_VACUUM_AUTOMATIC, &out->automatic),
         wire_to_uint(PB_VACUUM_TIME_MS, &out->time_ms),
+        wire_to_bool(PB_VACUUM_ERASES_TAGS, &out->erases_tags),
+        wire_to_bool(PB_VACUUM_ERASES_COPIES, &out->erases_copies),
     };
     return WIRE_READ_STRICT(body, fields);
+}
+
+static uint32_t version_needed(const struct vacuum_order *order)
+{
+    if (order->erases_tags || order->erases_copies) {
+        return CLUSTER_VERSION_4;
+    }
+    return order->cold ? CLUSTER_VERSION_3 : CLUSTER_VERSION_2;
 }
 
 static void note_visit(struct vacuum_table *t, enum vacuum_visit visit, uint64_t time_ms)
@@ -172,6 +185,21 @@ static void resume_run(struct version *next)
 
 /* --- applying --- */
 
+static void erase_tags(struct tsdb *db, struct bytes body, uint64_t index)
+{
+    struct cursor c = cursor_of(body);
+    uint64_t id = 0;
+    uint64_t live_rows = 0;
+    while (vacuum_next_table(&c, &id, &live_rows)) {
+        const struct table *t = catalog_table_of_id(db->versions.current->catalog, id);
+        if (t != NULL) {
+            tag_change_erase_dropped(db, t, index);
+        }
+    }
+    atomic_store_explicit(&db->emptied_index, index, memory_order_relaxed);
+    atomic_store(&db->sweep_wanted_index, index);
+}
+
 enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index, struct err *e)
 {
     const struct version *now = db->versions.current;
@@ -181,8 +209,7 @@ enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index, s
     struct cursor c = cursor_of(body);
     uint64_t id = 0;
     uint64_t live_rows = 0;
-    c.bad =
-        !read_order(body, &order) || (order.cold && tsdb_cluster_version(db) < CLUSTER_VERSION_3);
+    c.bad = !read_order(body, &order) || tsdb_cluster_version(db) < version_needed(&order);
     compaction_rules_init(&tables, now->catalog, 1);
     struct vacuum_state *run = choose_run(db, s, &order);
     while (vacuum_next_table(&c, &id, &live_rows)) {
@@ -210,7 +237,13 @@ enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index, s
         run->cold = run->cold || order.cold;
         edit_undo(&next, tombstone_vacuumed, s);
     }
+    if (order.erases_copies) {
+        s->index_erased = index;
+    }
     versions_put(&db->versions, next);
+    if (order.erases_tags) {
+        erase_tags(db, body, index);
+    }
     return ERR_OK;
 }
 
@@ -498,6 +531,19 @@ bool tsdb_vacuum_awaits_thaw(struct tsdb *db)
 uint64_t tsdb_held_size(const struct tsdb *db)
 {
     return atomic_load_explicit(&db->held_size, memory_order_relaxed);
+}
+
+uint64_t tsdb_erased_index(struct tsdb *db)
+{
+    struct version *v = versions_pin(&db->versions);
+    uint64_t index = v->vacuum != NULL ? v->vacuum->index_erased : 0;
+    version_unpin(v);
+    return index;
+}
+
+uint64_t tsdb_cleaned_index(const struct tsdb *db)
+{
+    return atomic_load(&db->index_cleaned);
 }
 
 static bool is_due(const struct version *v, const struct table *t)

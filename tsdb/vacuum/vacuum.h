@@ -9,7 +9,9 @@
  * thawed them (tsdb_tier.h).
  *
  * When no part is left, the run lasts one more checkpoint. The files of the checkpoint before the
- * newest are kept, and by then those have neither the old parts nor their tombstones. */
+ * newest are kept, and by then those have neither the old parts nor their tombstones.
+ *
+ * Two flags of the command are steps of an erasure (docs/internals/erasure.md). They need no run. */
 #ifndef TIDEMARK_TSDB_VACUUM_VACUUM_H
 #define TIDEMARK_TSDB_VACUUM_VACUUM_H
 
@@ -25,6 +27,8 @@ struct vacuum_order {
     bool full;
     bool cold; /* needs cluster version 3 */
     bool automatic;
+    bool erases_tags; /* this and the next need cluster version 4 */
+    bool erases_copies;
     uint64_t time_ms;
 };
 
@@ -55,6 +59,10 @@ bool tsdb_vacuum_is_running(struct tsdb *db);
 bool tsdb_vacuum_awaits_thaw(struct tsdb *db);
 /* Bytes of replaced parts that views kept when the last checkpoint ended. */
 uint64_t tsdb_held_size(const struct tsdb *db);
+/* The last command that erases copies; 0: none. */
+uint64_t tsdb_erased_index(struct tsdb *db);
+/* The last tsdb_clean() has left no file that only checkpoints before this one need. 0: unknown. */
+uint64_t tsdb_cleaned_index(const struct tsdb *db);
 /* Appends the command for the tables that have enough dead rows. False: none is due. */
 bool tsdb_autovacuum_body(struct tsdb *db, uint64_t now_ms, struct buf *body);
 

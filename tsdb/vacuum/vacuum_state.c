@@ -9,7 +9,8 @@ enum {
     FLAG_FULL = 1,
     FLAG_COLD = 2,
     FLAG_AWAITS_THAW = 4,
-    FLAG_DEFERRED = 8
+    FLAG_DEFERRED = 8,
+    FLAG_ERASED = 16
 };
 
 struct vacuum_state *vacuum_state_ref(struct vacuum_state *s)
@@ -104,11 +105,15 @@ static void encode_run(const struct vacuum_state *s, struct bytes deferred, stru
     buf_put_u8(out, (uint8_t)s->phase);
     buf_put_u8(out, (uint8_t)((s->full ? FLAG_FULL : 0) | (s->cold ? FLAG_COLD : 0) |
                               (s->awaits_thaw ? FLAG_AWAITS_THAW : 0) |
-                              (deferred.size > 0 ? FLAG_DEFERRED : 0)));
+                              (deferred.size > 0 ? FLAG_DEFERRED : 0) |
+                              (s->index_erased > 0 ? FLAG_ERASED : 0)));
     buf_put_varint(out, s->index);
     buf_put_varint(out, s->index_done);
     if (deferred.size > 0) {
         buf_put_blob(out, deferred);
+    }
+    if (s->index_erased > 0) {
+        buf_put_varint(out, s->index_erased);
     }
     for (size_t i = 0; i < s->count; i++) {
         struct vacuum_table t = s->tables[i];
@@ -146,6 +151,7 @@ static struct vacuum_state *decode_run(struct cursor *in, struct bytes *deferred
     s->index = cursor_varint(in);
     s->index_done = cursor_varint(in);
     *deferred = (flags & FLAG_DEFERRED) != 0 ? cursor_blob(in) : (struct bytes){0};
+    s->index_erased = (flags & FLAG_ERASED) != 0 ? cursor_varint(in) : 0;
     for (uint64_t before = 0; in->size > 0 && !in->bad;) {
         struct vacuum_table t;
         uint64_t *fields[FIELD_COUNT];

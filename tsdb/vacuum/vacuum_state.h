@@ -12,9 +12,9 @@
  * meanwhile.
  *
  *   encoded:  phase u8 | flags u8 | index varint | index_done varint | [deferred blob]
- *             | record ...   by table id
+ *             | [index_erased varint] | record ...   by table id
  *   flags:    1 full, 2 cold, 4 awaits a thaw (both from cluster version 3 on),
- *             8 has a deferred run, which is encoded in the same way
+ *             8 has a deferred run, which is encoded in the same way, 16 has an index_erased
  *   record:   the fields of struct vacuum_table in their order, varint each
  *
  * A state in a version is immutable. The apply lane counts its references, and any thread may read
@@ -47,11 +47,12 @@ struct vacuum_table {
 struct vacuum_state {
     unsigned references;
     enum vacuum_phase phase;
-    bool full;           /* the run rewrites every part of its tables */
-    bool cold;           /* the run includes cold parts, and waits until they are thawed */
-    bool awaits_thaw;    /* the last checkpoint found no other work */
-    uint64_t index;      /* of the run's last command */
-    uint64_t index_done; /* all commands up to it are carried out */
+    bool full;             /* the run rewrites every part of its tables */
+    bool cold;             /* the run includes cold parts, and waits until they are thawed */
+    bool awaits_thaw;      /* the last checkpoint found no other work */
+    uint64_t index;        /* of the run's last command */
+    uint64_t index_done;   /* all commands up to it are carried out */
+    uint64_t index_erased; /* of the last command that erases copies; 0: none */
     /* Only its index, 'full' and which tables it covers have a meaning. NULL: there is none. */
     struct vacuum_state *deferred;
     struct vacuum_table *tables;

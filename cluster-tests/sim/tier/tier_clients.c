@@ -359,7 +359,7 @@ static void draw_reader(struct tier_clients *c)
 static void draw_statement(struct tier_clients *c, enum tier_role role)
 {
     static const unsigned pauses_ms[] = {WRITER_PAUSE_MS, READER_PAUSE_MS, ADMIN_PAUSE_MS};
-    static const char *const chores[] = {"SELECT tier_now()", "VACUUM (COLD)", "VACUUM (COLD)",
+    static const char *const chores[] = {"SELECT tier_now()", "VACUUM (COLD)", "VACUUM (ERASE)",
                                          "VACUUM"};
     struct world *w = c->world;
     struct tier_client *client = &c->of[role];

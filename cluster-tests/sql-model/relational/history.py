@@ -9,7 +9,7 @@ played. It never asks Tidemark.
 import re
 
 import history
-from steps import Aside, Batched, Connect, Control, Kill, Query, Verify
+from steps import Batched, Connect, Control, Kill, Query, Verify, upkeep
 
 from relational import alters, definitions, lines, locks, merges, reads, writes
 from relational.schema import (EXTREME, FOREIGN_KEY, HYPERTABLE, INTEGERS, ORDINARY, PLAIN,
@@ -183,8 +183,8 @@ def maintenance(h):
     """VACUUM of a table would wait for the open transaction, or not find the table."""
     name = h.relation(*TABLES).name
     choices = [f"VACUUM {name}", f"VACUUM FULL {name}"] * (h.oracle.status() == "IDLE")
-    yield Aside(h.rng.choice(["CHECKPOINT", "CHECKPOINT", "CHECKPOINT", "VACUUM", *choices]),
-                h.node())
+    yield upkeep(h.rng.choice(["CHECKPOINT", "CHECKPOINT", "CHECKPOINT", "VACUUM", *choices]),
+                 h.node())
 
 
 def connect(h):

@@ -68,7 +68,8 @@ static bool is_due(struct member *m)
     bool full = member_disk_space_wants_checkpoint(m);
     bool grown = full || tsdb_memory_size(m->db) > member_memory_limit(m) / 2 ||
                  member_memory_wants_checkpoint(m);
-    grown = grown || (m->series.near_limit && member_series_can_remove(m));
+    grown =
+        grown || ((m->series.near_limit || m->series.is_awaited) && member_series_can_remove(m));
     changed = changed || (full && member_truncate_is_possible(m));
     if (changed && (grown || m->now_ms >= m->schedule.next_ms)) {
         return true;
@@ -199,5 +200,6 @@ bool member_schedule_is_urgent(const struct member *m)
 {
     return m->now_ms >= m->schedule.next_ms || m->schedule.requests.first != NULL ||
            m->schedule.index_needed > member_control(m)->checkpoint_index ||
-           tsdb_vacuum_is_running(m->db) || tier_mover_is_urgent(m);
+           tsdb_vacuum_is_running(m->db) || tier_mover_is_urgent(m) || m->series.is_awaited ||
+           m->erasure.report.wait == ERASURE_WAITS_FOR_LOG;
 }

@@ -88,8 +88,8 @@ static void begin_step(struct member *m)
 static bool is_search_due(const struct member *m)
 {
     const struct member_series *s = &m->series;
-    return series_sweep_may_find(s->sweep, m->db) &&
-           (m->now_ms >= s->search_ms || series_sweep_is_outgrown(s->sweep, m->db));
+    return series_sweep_may_find(s->sweep, m->db) && (m->now_ms >= s->search_ms || s->is_awaited ||
+                                                      series_sweep_is_outgrown(s->sweep, m->db));
 }
 
 void member_series_tick(struct member *m)
@@ -103,12 +103,14 @@ void member_series_tick(struct member *m)
         tsdb_series_set_budget(m->db, member_memory_series_budget(m));
         s->near_limit = member_may_propose(m) && tsdb_series_are_near_limit(m->db);
     }
+    s->is_awaited = s->is_awaited && member_may_propose(m);
     if (s->step_running || !member_may_propose(m) || member_is_draining(m) || m->level != NULL) {
         return;
     }
     if (s->sweep == NULL) {
         s->sweep = series_sweep_open();
     }
+    s->is_awaited = series_sweep_is_awaited(s->sweep, m->db);
     if (series_sweep_goes_on(s->sweep, m->db)) {
         begin_step(m);
     } else if (is_search_due(m)) {

@@ -16,6 +16,7 @@ struct member_series {
     struct series_sweep *sweep; /* NULL: none, or a running step has it */
     bool step_running;
     bool near_limit;
+    bool is_awaited;    /* by an erasure */
     uint64_t poll_ms;   /* when to look at the budget and the limits again */
     uint64_t began_ms;  /* of the current search */
     uint64_t search_ms; /* no new search before then */

@@ -102,6 +102,8 @@ static uint64_t find_reach(struct member *m)
                        sizeof m->checkpointer.truncation.retained_by,
                        "checkpoint of a majority, at %" PRIu64, majority);
     }
+    uint64_t erased = m->erasure.index_logged;
+    (void)lower(&erased, reach); /* an erasure overrides the next three holds, and no other */
     bool alone = m->configuration.count <= 1;
     if (!alone && lower(&reach, index > m->options.log_keep ? index - m->options.log_keep : 0)) {
         (void)snprintf(m->checkpointer.truncation.retained_by,
@@ -115,6 +117,7 @@ static uint64_t find_reach(struct member *m)
                        sizeof m->checkpointer.truncation.retained_by, "wal_keep_segments, %" PRIu64,
                        m->settings.segments_kept);
     }
+    reach = erased > reach ? erased : reach;
     if (lower(&reach, archiver_truncation_max(m, false))) {
         (void)snprintf(m->checkpointer.truncation.retained_by,
                        sizeof m->checkpointer.truncation.retained_by, "the archive, at %" PRIu64,
