@@ -30,8 +30,9 @@ struct loader {
     const struct s3_sources *sources;
     struct s3_config *out;
     bool has_own_file;
-    char name[S3_VALUE_SIZE];  /* of the profile or section that is being read */
-    bool was_found;            /* in any file */
+    char name[S3_VALUE_SIZE]; /* of the profile or section that is being read */
+    bool was_found;           /* in any file */
+    bool has_keys_of_variables;
     struct s3_profile profile; /* from all sources so far */
     struct s3_profile found;   /* in the current source */
 };
@@ -144,6 +145,7 @@ static enum err_code load_section(struct loader *l, const char *kind, const char
     }
     if (code == ERR_OK && is_chosen) {
         code = load_variables(l, !l->has_own_file, e);
+        l->has_keys_of_variables = !l->has_own_file && has(l, S3_KEY_ID);
     }
     if (code == ERR_OK) {
         code = load_usual_file(l, "AWS_SHARED_CREDENTIALS_FILE", ".aws/credentials", e);
@@ -180,8 +182,8 @@ static bool has_variable(const struct loader *l, enum s3_field field)
     return variable(l, variables[field][0]) != NULL || variable(l, variables[field][1]) != NULL;
 }
 
-/* AWS's tools prefer the section's endpoint to the profile's. We do not, because a node whose data
- * is at the profile's endpoint must not move to another store with an upgrade. */
+/* AWS's tools prefer the section's endpoint to the profile's. By default we do not, because a node
+ * whose data is at the profile's endpoint must not move to another store with an upgrade. */
 static enum err_code take_services(struct loader *l, const char *name, char sts[S3_VALUE_SIZE],
                                    struct err *e)
 {
@@ -191,17 +193,18 @@ static enum err_code take_services(struct loader *l, const char *name, char sts[
     if (code != ERR_OK) {
         return code;
     }
+    bool differs = endpoint[0] != 0 && strcmp(endpoint, c->place.endpoint) != 0 &&
+                   !has_variable(l, S3_ENDPOINT);
     if (!l->was_found) {
         (void)snprintf(
             c->warning, sizeof c->warning,
             "the profile names the section [%.100s], which no file has; correct the name", l->name);
-    } else if (c->place.endpoint[0] == 0) {
+    } else if (c->place.endpoint[0] == 0 || (differs && l->sources->has_strict_profiles)) {
         copy(c->place.endpoint, endpoint);
-    } else if (endpoint[0] != 0 && strcmp(endpoint, c->place.endpoint) != 0 &&
-               !has_variable(l, S3_ENDPOINT)) {
+    } else if (differs) {
         (void)snprintf(c->warning, sizeof c->warning,
                        "the profile's endpoint_url is used, and not that of [%.100s]; to use the "
-                       "section's, remove the profile's or set AWS_ENDPOINT_URL_S3",
+                       "section's, add --strict-profiles or remove the profile's",
                        l->name);
     }
     if (has(l, S3_STS_ENDPOINT) && !has_variable(l, S3_STS_ENDPOINT)) {
@@ -466,8 +469,8 @@ static enum err_code make_plan(struct loader *l, struct err *e)
 
 /* --- all of it --- */
 
-/* Where AWS's tools would refuse the profile or assume its role, static keys still win here. An
- * upgrade must not change who signs. */
+/* Where AWS's tools would refuse the profile or assume its role, static keys still win by default.
+ * An upgrade must not change who signs. */
 static enum err_code check_profile(struct loader *l, struct err *e)
 {
     struct s3_config *c = l->out;
@@ -478,17 +481,27 @@ static enum err_code check_profile(struct loader *l, struct err *e)
                        "[%.100s]; correct AWS_PROFILE",
                        l->name);
     }
+    if (is_missing && l->sources->has_strict_profiles) {
+        return err_set(e, ERR_INVALID, "no file has the profile [%.100s]; correct AWS_PROFILE",
+                       l->name);
+    }
     if (is_missing) {
         (void)snprintf(c->warning, sizeof c->warning,
                        "no file has the profile [%.100s], so only the variables count; correct "
                        "AWS_PROFILE",
                        l->name);
+    } else if (has(l, S3_ROLE_ARN) && l->sources->has_strict_profiles) {
+        /* As a source profile, even of itself, it has its keys again. */
+        if (!l->has_keys_of_variables) {
+            l->profile.values[S3_KEY_ID][0] = 0;
+        }
     } else if (has(l, S3_KEY_ID) && has(l, S3_ROLE_ARN)) {
         (void)snprintf(c->warning, sizeof c->warning,
                        "the role_arn of the profile [%.100s] is not assumed, because keys are "
-                       "given; to assume it, move them to another profile and name that as "
+                       "given; to assume it, %s them to another profile and name that as "
                        "source_profile",
-                       l->name);
+                       l->name,
+                       l->has_keys_of_variables ? "move" : "add --strict-profiles, or move");
     }
     return ERR_OK;
 }

@@ -93,6 +93,7 @@ struct config {
     char allow_buckets[CONFIG_HOSTS_SIZE]; /* URLs, separated by commas */
     char object_credentials[IO_PATH_MAX];  /* "": as the environment says */
     bool instance_role;
+    bool strict_profiles;
     char object_store[IO_PATH_MAX]; /* without a final slash; "": none */
     uint64_t object_cache_size;
     uint64_t until; /* salvage alone: the last entry that is taken; 0: all */

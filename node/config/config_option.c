@@ -72,6 +72,8 @@ static const struct config_option options[] = {
      .help = "the credentials for buckets, in AWS's format; changes of the file need no restart"},
     {"instance-role", OPTION_SWITCH, FIELD(instance_role), .fallback = "false",
      .help = "for buckets, use the role of this EC2 instance if there are no other credentials"},
+    {"strict-profiles", OPTION_SWITCH, FIELD(strict_profiles), .fallback = "false",
+     .help = "for buckets, rank a profile's role, keys and endpoints as AWS's tools do"},
     {"object-store", OPTION_TEXT, FIELD(object_store), .fallback_help = "none", .value_help = "URL",
      .help =
          "where parts older than ts.tier.cold_after are kept, as s3://bucket/prefix; give every "

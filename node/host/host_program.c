@@ -94,7 +94,8 @@ static struct s3_sources s3_sources_of(const struct config *config, struct io *i
     return (struct s3_sources){.io = io,
                                .environment = read_variable,
                                .file = config->object_credentials,
-                               .allows_instance_role = config->instance_role};
+                               .allows_instance_role = config->instance_role,
+                               .has_strict_profiles = config->strict_profiles};
 }
 
 static void log_credentials(void *log, const char *text)

@@ -107,6 +107,7 @@ static const struct sample samples[] = {
     {"allow-buckets", {"s3://abc", "s3://abc/x,s3://def", "s3://def"}, false},
     {"object-credentials", {"a", "b", "c"}, false},
     {"instance-role", {"true", "false", "true"}, true},
+    {"strict-profiles", {"true", "false", "true"}, true},
     {"object-store", {"s3://abc", "s3://abc/x", "s3://def"}, false},
     {"object-cache-size", {"1MiB", "2MiB", "8GiB"}, false},
     {"peers", {"h:1", "h:1,i:2", "h:1,i:2,j:3"}, false},
@@ -620,6 +621,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "allow-buckets =                   # default (none)\n"
                "object-credentials =              # default (as the variables AWS_* say)\n"
                "instance-role = false             # default\n"
+               "strict-profiles = false           # default\n"
                "object-store =                    # default (none)\n"
                "object-cache-size = 4GiB          # default\n"
                "peers = n1:1,n2:1                 # flag --peers\n"

@@ -34,6 +34,7 @@ static const char profiles[] =
 
 static const char *const *variables; /* names and values in turn */
 static bool allows_instance_role;    /* in the next load */
+static bool has_strict_profiles;     /* in all loads */
 static struct s3_config config;
 static struct err error;
 
@@ -62,7 +63,8 @@ static enum err_code load(const char *file, const char *const *given)
     const struct s3_sources sources = {.io = io,
                                        .environment = environment,
                                        .file = file,
-                                       .allows_instance_role = allows_instance_role};
+                                       .allows_instance_role = allows_instance_role,
+                                       .has_strict_profiles = has_strict_profiles};
     enum err_code code = s3_config_load(&sources, &loaded, &error);
     if (code == ERR_OK) {
         config = *loaded;
@@ -201,4 +203,24 @@ TEST(s3_config, a_section_of_services_gives_the_endpoints_that_the_profile_lacks
     EXPECT_STR(config.place.endpoint, "http://old");
     EXPECT_CONTAINS(config.warning, "and not that of [services mine]");
     EXPECT(config.place.addressing == S3_ADDRESS_VIRTUAL);
+}
+
+TEST(s3_config, strict_profiles_follow_the_tools_of_aws)
+{
+    has_strict_profiles = true;
+    EXPECT_OK(LOAD(NULL, PROFILE("both")));
+    EXPECT_UINT(config.plan.role_count, 1);
+    EXPECT_STR(config.plan.roles[0].arn, "arn:b");
+    EXPECT_STR(config.plan.keys.id, "k");
+    EXPECT_STR(config.warning, "");
+    EXPECT_OK(LOAD(NULL, PROFILE("both"), KEY));
+    expect_static("id", "");
+    EXPECT_OK(LOAD(NULL, PROFILE("twice"), KEY));
+    EXPECT_STR(config.place.endpoint, "http://new");
+    EXPECT_STR(config.warning, "");
+    EXPECT_OK(LOAD(NULL, PROFILE("twice"), KEY, "AWS_ENDPOINT_URL", "http://variable"));
+    EXPECT_STR(config.place.endpoint, "http://variable");
+    EXPECT_ERR(LOAD(NULL, PROFILE("misspelled"), KEY), ERR_INVALID);
+    EXPECT_CONTAINS(error.text, "no file has the profile [misspelled]");
+    has_strict_profiles = false;
 }
