@@ -224,6 +224,10 @@ set_tests_properties(cluster.sql_users PROPERTIES RESOURCE_LOCK cluster SKIP_RET
 tidemark_add_ctest(cluster.user_limits cluster ${SECONDS_MAX}
     /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/user_limits.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.user_limits PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
+# The log of statements, the statements of all nodes, and what uses the disk.
+tidemark_add_ctest(cluster.slow_queries cluster ${SECONDS_MAX}
+    /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/slow_queries.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.slow_queries PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
 # The web console in Chromium, and SQL over HTTP. Chromium aborts its requests when a network
 # interface comes or goes, so no test creates a container network meanwhile.
 tidemark_add_ctest(cluster.console cluster ${SECONDS_MAX}

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The Activity page: pg_stat_activity and pg_stat_statements of this node.
-import { isAbort, poll, read, readRecords } from './api.js';
+// The Activity page: the connections of all nodes, and pg_stat_statements of this node.
+import { isAbort, poll, read, readRecords, recordsOf } from './api.js';
 import { quoteText } from './catalog.js';
 import { announce, blank, button, byId, element, failure, fill, loading, notice, table, tableRow } from './dom.js';
 import { SECOND, clip, count, duration } from './format.js';
 
-const CONNECTIONS = `SELECT pid, usename, datname, application_name, client_addr, state, query, query_start,
+const CONNECTIONS = `SELECT node, pid, usename, datname, application_name, client_addr, state, query, query_start,
   extract(epoch FROM now() - state_change) * 1000 AS ms
-FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid() ORDER BY pid`;
+FROM pg_stat_cluster_activity WHERE pid <> pg_backend_pid() ORDER BY node, pid`;
 const STATEMENTS = `SELECT query, usename, calls, total_time, mean_time, rows
 FROM pg_stat_statements WHERE userid IS NOT NULL ORDER BY total_time DESC LIMIT 100`;
 const STATEMENTS_SHOWN = 20;
@@ -19,11 +19,11 @@ const OWN_STATEMENTS = new Set([CONNECTIONS, STATEMENTS].map(sql => {
   return sql.replace(/\s+/g, ' ').replace(/'[^']*'|\b\d+\b/g, () => `$${++parameter}`);
 }));
 
-const CONNECTION_COLUMNS = [['PID', 'number'], ['User'], ['Database'], ['Client'], ['State'], ['For', 'number'],
+const CONNECTION_COLUMNS = [['Node'], ['PID', 'number'], ['User'], ['Database'], ['Client'], ['State'], ['For', 'number'],
   ['Statement', 'statement'], [element('span.unseen', 'Actions')]];
 const STATEMENT_COLUMNS = [['Statement', 'statement'], ['User'], ['Calls', 'number'], ['Total', 'number'],
   ['Mean', 'number'], ['Rows', 'number']];
-const TIME_CELL = 5;
+const TIME_CELL = 6;
 
 let rowsByKey = new Map();
 
@@ -33,7 +33,7 @@ const oneLine = sql => clip((sql || '').replace(/[ \t\n]+/g, ' '), 400);
 async function cancel(connection, control) {
   control.disabled = true;
   try {
-    await read(`SELECT pg_cancel_backend(pid) FROM pg_stat_activity
+    await read(`SELECT pg_cancel_backend(pid) FROM pg_stat_cluster_activity
 WHERE pid = ${Number(connection.pid)} AND query_start::text = ${quoteText(connection.query_start)}`);
   } catch (error) {
     control.replaceWith(failure('Not cancelled', error));
@@ -44,7 +44,7 @@ function connectionRow(connection) {
   const isActive = connection.state === 'active';
   const tone = isActive ? 'accent' : connection.state === 'idle' ? '' : 'warn';
   return tableRow(CONNECTION_COLUMNS, [
-    connection.pid, connection.usename, connection.datname,
+    connection.node, connection.pid, connection.usename, connection.datname,
     [connection.client_addr, element('span.muted', ` ${connection.application_name || ''}`)],
     element(`span.badge.${tone}`, connection.state), '', oneLine(connection.query),
     isActive && connection.query_start && button('danger', 'Cancel', event => cancel(connection, event.currentTarget)),
@@ -63,15 +63,17 @@ function updateTable(parent, columns, rows, emptyText) {
   rows.forEach((row, i) => body.rows[i] === row || body.insertBefore(row, body.rows[i] || null));
 }
 
-function drawConnections(connections) {
-  rowsByKey = new Map(connections.map(connection => {
+function drawConnections(response) {
+  const missing = response.notices.map(each => each.message).sort();
+  announce(byId('missing-nodes'), missing.length > 0 && notice('warn', 'Not every node has answered', ...missing));
+  rowsByKey = new Map(recordsOf(response).map(connection => {
     const key = [connection.pid, connection.state, connection.query_start].join();
     const row = rowsByKey.get(key) || connectionRow(connection);
     fill(row.cells[TIME_CELL], duration(Math.max(Number(connection.ms), 0)));
     return [key, row];
   }));
   updateTable(byId('connections'), CONNECTION_COLUMNS, [...rowsByKey.values()],
-    'No other SQL client is connected. Each node lists only its own.');
+    'No other SQL client is connected.');
 }
 
 function drawStatements(all) {
@@ -100,7 +102,7 @@ function showWaiting() {
 async function refresh(signal) {
   const timer = setTimeout(showWaiting, PATIENCE_MS);
   try {
-    drawConnections(await readRecords(CONNECTIONS, { signal }));
+    drawConnections(await read(CONNECTIONS, { signal }));
     drawStatements(await readRecords(STATEMENTS, { signal }));
     showFailure(null);
   } catch (error) {

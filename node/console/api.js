@@ -62,11 +62,10 @@ export const execute = (sql, { signal, ...options }) => request('sql', {
 // The node refuses a text with several statements, so none can make the transaction writable.
 export const read = (sql, options) => execute(sql, { stale: true, ...options, read_only: true });
 
-// The rows as objects, by column name.
-export async function readRecords(sql, options) {
-  const { columns, rows } = await read(sql, options);
-  return rows.map(row => Object.fromEntries(row.map((value, i) => [columns[i], value])));
-}
+// The rows of a response as objects, by column name.
+export const recordsOf = ({ columns, rows }) => rows.map(row => Object.fromEntries(row.map((value, i) => [columns[i], value])));
+
+export const readRecords = async (sql, options) => recordsOf(await read(sql, options));
 
 // Calls 'step' until the signal aborts, with a pause after each call. A hidden tab asks nothing.
 export async function poll(signal, pauseMs, step) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The Tables page: sizes, retention, series and definitions.
+// The Tables page: sizes, retention, series and definitions, and what uses the node's disk.
 import { isAbort, readRecords } from './api.js';
 import { loadDatabases, showTable } from './catalog.js';
 import { button, byId, codeBlock, element, expander, failure, fill, loading, table, tableRow } from './dom.js';
@@ -12,6 +12,13 @@ const COLUMNS = [['Table', 'subject'], ['Rows (estimate)', 'number'], ['Size', '
 const SIZES = 'SELECT relname, n_live_tup, pg_total_relation_size(relid) AS bytes FROM pg_stat_user_tables';
 const BUCKETS = `SELECT relname, stored_buckets AS n_live_tup, size_bytes AS bytes, 1000 * extract(epoch FROM lag) AS lag_ms,
   1000 * extract(epoch FROM retention) AS retention_ms, fill_series_done, fill_series_total FROM pg_stat_materialized_views`;
+const DISK = 'SELECT kind, sum(bytes) AS bytes FROM pg_stat_disk GROUP BY kind ORDER BY 2 DESC, 1';
+const DISK_COLUMNS = [['Used by', 'subject'], ['Size', 'number'], ['Share', 'number']];
+const DISK_USERS = {
+  'table': 'Tables', 'materialized view': 'Materialized views', 'checkpoint overhead': 'Indexes, series and older checkpoints',
+  'raft log': 'Raft log', 'local wal': 'Local WAL', 'cache': 'Cache of the object store', 'spill': 'Spill files of queries',
+  'exports': 'Exports', 'set aside': 'Data that was set aside', 'other': 'Other files',
+};
 
 async function definition(subject) {
   const [{ create_statement: statement }] = await showTable('CREATE TABLE', subject);
@@ -62,8 +69,24 @@ async function databaseCard({ name, tables }, cardinality, signal) {
     table('Tables', COLUMNS, tables.flatMap(each => rowsOf(each, sizes.get(each.name), series.get(each.name)))));
 }
 
+async function showDisk(signal) {
+  fill(byId('disk'), loading('Measuring…'));
+  try {
+    const kinds = await readRecords(DISK, { signal });
+    const total = kinds.reduce((sum, each) => sum + Number(each.bytes), 0);
+    fill(byId('disk-total'), size(total));
+    fill(byId('disk'), table('Disk', DISK_COLUMNS, kinds.map(({ kind, bytes }) => tableRow(DISK_COLUMNS,
+      [DISK_USERS[kind] || kind, size(Number(bytes)), `${count(100 * bytes / Math.max(total, 1))} %`]))));
+  } catch (error) {
+    if (!isAbort(error)) {
+      fill(byId('disk'), failure('The disk could not be measured', error));
+    }
+  }
+}
+
 export async function show(signal) {
   byId('tables-refresh').onclick = () => show(signal);
+  showDisk(signal);
   fill(byId('databases'), loading('Loading tables…'));
   try {
     const databases = await loadDatabases(signal);

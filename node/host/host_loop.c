@@ -107,6 +107,11 @@ static bool host_cancel_statement(void *context, uint32_t process_id, uint32_t s
     return service_cancel_statement(((struct host *)context)->service, process_id, secret);
 }
 
+static void host_sessions(void *context, struct bytes request, struct buf *response)
+{
+    service_sessions_asked(((struct host *)context)->service, request, response);
+}
+
 static bool host_has_calls(void *context)
 {
     return service_has_calls(((struct host *)context)->service);
@@ -138,6 +143,7 @@ const struct member_host host_loop_member_ops = {
     .disconnect = host_disconnect,
     .status = host_status,
     .cancel_statement = host_cancel_statement,
+    .sessions = host_sessions,
     .settings_changed = host_settings_changed,
     .has_calls = host_has_calls,
     .stopped = host_stopped,

@@ -61,6 +61,8 @@ struct member_host {
     /* A peer has forwarded the cancel request of a SQL client. Returns whether a connection of this
      * node has that key. May be NULL. */
     bool (*cancel_statement)(void *context, uint32_t process_id, uint32_t secret);
+    /* Appends the response to a peer's request of member_ask_sessions(). May be NULL. */
+    void (*sessions)(void *context, struct bytes request, struct buf *response);
     /* A setting was applied. */
     void (*settings_changed)(void *context);
     /* Whether a client's call has no answer yet: a clean stop waits for it. NULL: never. */
@@ -272,6 +274,9 @@ void member_answer_status(struct member *m, uint64_t peer_id, uint64_t token, st
 /* The status of a connected peer. done(): reply->data is its encoded
  * tidemark.v1.NodeStatusResponse. ERR_UNAVAILABLE: not connected. */
 void member_ask_status(struct member *m, uint64_t peer_id, struct member_request *r);
+/* The same for a request about its SQL connections. ERR_UNSUPPORTED: its program is too old. */
+void member_ask_sessions(struct member *m, uint64_t peer_id, struct bytes request,
+                         struct member_request *r);
 /* Sends the cancel request of a SQL client to the connected peers. Replies when one of them has the
  * connection, or when all have answered. ERR_FULL: too many such requests are open. */
 void member_forward_cancel(struct member *m, uint32_t process_id, uint32_t secret,

@@ -697,16 +697,11 @@ static void take_message(struct member *m, uint64_t peer_id,
         take_progress(m, peer_id, p->progress);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_STATUS_QUESTION:
-        m->host.status(m->host.context, peer_id, p->status_question->token);
-        break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_STATUS_ANSWER:
-        member_take_status_response(m, p->status_answer);
-        break;
+    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_SESSIONS_REQUEST:
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_CANCEL_REQUEST:
-        member_take_cancel(m, peer_id, p->cancel_request);
-        break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_CANCEL_RESPONSE:
-        member_take_cancel_response(m, p->cancel_response);
+        member_take_inquiry(m, peer_id, p);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_ARCHIVE_REQUEST:
         archive_source_request(m, peer_id, p->archive_request);

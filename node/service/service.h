@@ -43,7 +43,7 @@ struct service_options {
     uint64_t spill_size_max;  /* of their files; 0: they do not spill */
     const char *name;         /* of the node, as these two until service_start() */
     const char *client_address;
-    const char *data_dir; /* borrowed; for node/access/user_report.h */
+    const char *data_dir; /* borrowed */
     bool exposed;         /* a port of the node listens beyond loopback */
     bool metrics_without_login;
     bool without_console;                        /* and without SQL over HTTP */
@@ -70,6 +70,7 @@ uint16_t service_sql_port(const struct service *s);  /* 0: off */
 
 void service_status_asked(struct service *s, uint64_t peer_id, uint64_t token);
 bool service_cancel_statement(struct service *s, uint32_t process_id, uint32_t secret);
+void service_sessions_asked(struct service *s, struct bytes request, struct buf *response);
 void service_peer_up(struct service *s, uint64_t peer_id);
 /* Ends the calls whose rights were revoked. The host calls it after it has taken finished jobs and
  * before their done(), so that nothing that was read after a revocation is sent. */

@@ -45,6 +45,7 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
         .external_dir = options->external_dir,
         .buckets = options->buckets,
         .connections_max = connections_max(s),
+        .process_id_base = (uint32_t)(io_entropy_u64(s->io) % INT32_MAX),
         .memory_size_max = options->sql_memory_size != 0 ? options->sql_memory_size
                                                          : service_limit(s, SQL_LIMIT_TOTAL_MEMORY),
         .data_dir = options->data_dir,
@@ -97,4 +98,11 @@ struct sql_endpoint service_http_client(const struct http_request *r)
 bool service_cancel_statement(struct service *s, uint32_t process_id, uint32_t secret)
 {
     return s->sql != NULL && sql_server_cancel(s->sql, process_id, secret);
+}
+
+void service_sessions_asked(struct service *s, struct bytes request, struct buf *response)
+{
+    if (s->sql != NULL) {
+        sql_server_respond(s->sql, request, response);
+    }
 }

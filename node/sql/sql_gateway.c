@@ -10,6 +10,7 @@
 #include "node/member/member_current.h"
 #include "node/member/tier/member_tier.h"
 #include "node/sql/sql_node_figures.h"
+#include "node/sql/sql_peer_survey.h"
 #include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/settings/settings.h"
@@ -223,7 +224,8 @@ static void ask(struct sql_channel *c)
     struct member *m = c->gateway->member;
     struct sql_request *r = c->request;
     c->member_request = (struct member_request){.done = done_member, .actor = r->actor};
-    set_state(c, r->kind == SQL_REQUEST_STATUS ? CHANNEL_WORKING : CHANNEL_ASKED);
+    bool ends_by_itself = r->kind == SQL_REQUEST_STATUS || r->kind == SQL_REQUEST_PEERS;
+    set_state(c, ends_by_itself ? CHANNEL_WORKING : CHANNEL_ASKED);
     switch (r->kind) {
     case SQL_REQUEST_PIN:
     case SQL_REQUEST_CATCH_UP:
@@ -262,6 +264,9 @@ static void ask(struct sql_channel *c)
         break;
     case SQL_REQUEST_CANCEL:
         member_forward_cancel(m, r->process_id, r->secret, &c->member_request);
+        break;
+    case SQL_REQUEST_PEERS:
+        sql_peer_survey_run(m, r->for_peers, r->peers_deadline_ms, done_status, c);
         break;
     case SQL_REQUEST_LOCK:
         r->lock.done = done_lock;

@@ -5,8 +5,8 @@
  *                      │                └──► WORKING ────────► IDLE
  *                      └───────────────────────▲
  *
- * ASKED: the member has the request, and the caller may abandon it. WORKING: a job or the status
- * service has it, and the caller waits. Each connection has a channel for one request at a time.
+ * ASKED: the member has the request, and the caller may abandon it. WORKING: a job, a survey or the
+ * status service has it, and the caller waits. Each connection has a channel for one request at a time.
  *
  * A release of locks has no answer. It waits in a queue of its own, which the loop empties before
  * it starts requests.

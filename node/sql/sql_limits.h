@@ -17,6 +17,7 @@ enum {
     SQL_LIMIT_CROWDED_STARTUP_MS = 1000, /* the same while all connections are taken */
     SQL_LIMIT_LOGIN_BARRIER_MS = 500,    /* that a login waits for the leader's newest users */
     SQL_LIMIT_CANCEL_MS = 1000,          /* that a cancel request waits for the other nodes */
+    SQL_LIMIT_PEERS_MS = 1500,           /* that a statement waits for their connections */
     SQL_LIMIT_STALLED_MS = 600 * 1000,   /* in which a client reads nothing of a result */
     SQL_LIMIT_FAILOVER_MS = 30 * 1000,   /* that a read or change waits for a leader's answer */
     SQL_LIMIT_RECALL_MS = 600 * 1000, /* more, while the leader may be reading cold rows for it */

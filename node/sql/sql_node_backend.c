@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sql/sql_node_backend.h"
 
+#include "node/sql/sql_disk_usage.h"
 #include "proto/cluster_status.h"
 #include "proto/cluster_version.h"
 #include "proto/table_steps.h"
@@ -583,6 +584,22 @@ static enum err_code read_figures(void *self, unsigned kind, void *figures, stru
     return repeat(self, &r, e);
 }
 
+static enum err_code ask_peers(void *self, struct bytes request, struct buf *out, struct err *e)
+{
+    struct sql_request r = {.kind = SQL_REQUEST_PEERS,
+                            .status = out,
+                            .for_peers = request,
+                            .peers_deadline_ms = monotonic_ms(self) + SQL_LIMIT_PEERS_MS};
+    start_deadline(self);
+    attempt(self, &r);
+    return conclude(self, &r, e);
+}
+
+static enum err_code measure_disk(void *self, struct sql_disk_figures *out, struct err *e)
+{
+    return sql_disk_usage_measure(((struct sql_node_backend *)self)->data_dir, out, e);
+}
+
 void sql_node_backend_forward_cancel(struct sql_node_backend *b, uint32_t process_id,
                                      uint32_t secret)
 {
@@ -652,6 +669,8 @@ struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql
         .set_commit_mode = set_commit_mode,
         .await_apply = await_apply,
         .figures = read_figures,
+        .ask_peers = ask_peers,
+        .measure_disk = b->data_dir != NULL ? measure_disk : NULL,
         .locks = &lock_calls,
     };
 }

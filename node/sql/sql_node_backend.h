@@ -36,6 +36,7 @@ enum sql_request_kind {
     SQL_REQUEST_CONFIRM,   /* publishes the users, and may ask the access gate */
     SQL_REQUEST_FIGURES,   /* sql_node_figures.h */
     SQL_REQUEST_CANCEL,    /* member_forward_cancel() */
+    SQL_REQUEST_PEERS,     /* sql_peer_survey.h, appended to 'status' */
     SQL_REQUEST_LOCK,      /* member_lock() */
     SQL_REQUEST_LOCK_LIST, /* member_list_locks(), appended to 'status' */
     SQL_REQUEST_TIER,      /* member_tier_now() or member_tier_dismiss() */
@@ -56,6 +57,8 @@ struct sql_request {
     unsigned figures_kind;
     void *figures;
     uint32_t process_id, secret;
+    struct bytes for_peers;
+    uint64_t peers_deadline_ms;
     struct sql_tier_call tier;
     struct lock_call lock;          /* the node sets its done() and its context */
     bool (*gives_up)(void *caller); /* asked while there is no answer */
@@ -101,6 +104,7 @@ struct sql_node_backend {
     void *node;
     struct io *io;
     struct sql_id_pool *ids;
+    const char *data_dir;                     /* may be NULL */
     const char *(*interruption)(void *owner); /* why the statement must stop, or NULL */
     void *owner;
     struct actor actor;  /* after the login */

@@ -16,7 +16,9 @@
 #include "node/sql/sql_protocol.h"
 #include "node/sql/sql_task.h"
 #include "rpc/net_listener.h"
+#include "rpc/pg_message.h"
 #include "sql/access/sql_usage.h"
+#include "sql/core/sql_activity_wire.h"
 #include "sql/core/sql_spill_space.h"
 #include "sql/session/sql_row_ids.h"
 #include "tsdb/access/access_limits.h"
@@ -320,7 +322,7 @@ static void on_wake(void *owner)
 
 static uint32_t new_process_id(struct sql_server *s)
 {
-    return (uint32_t)(s->process_count++ % INT32_MAX) + 1;
+    return (uint32_t)((s->options.process_id_base + s->process_count++) % INT32_MAX) + 1;
 }
 
 static struct connection *new_connection(struct sql_server *s, int fd)
@@ -337,6 +339,7 @@ static struct connection *new_connection(struct sql_server *s, int fd)
         .node = &c->channel,
         .io = s->options.io,
         .ids = &s->ids,
+        .data_dir = s->options.data_dir,
         .interruption = interruption,
         .owner = c,
         .process_id = c->process_id,
@@ -697,6 +700,11 @@ void sql_server_start(struct sql_server *s, struct member *m)
     if (s->spill.size_max > 0) {
         sql_spill_space_clean(&s->spill);
     }
+}
+
+void sql_server_respond(struct sql_server *s, struct bytes request, struct buf *response)
+{
+    sql_activity_respond(s->activities, request, response);
 }
 
 struct sql_server_stats sql_server_stats(const struct sql_server *s)

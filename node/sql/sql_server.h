@@ -35,6 +35,8 @@ struct sql_server_options {
     const char *external_dir;            /* borrowed; NULL: EXPORT and IMPORT may use no files */
     const struct object_stores *buckets; /* borrowed; NULL: they may use no buckets */
     size_t connections_max;
+    /* Connections are numbered from here on. A random value keeps the nodes' numbers apart. */
+    uint32_t process_id_base;
     size_t memory_size_max;  /* of all statements */
     const char *data_dir;    /* spill files are in its subdirectory "spill" */
     uint64_t spill_size_max; /* of all statements; 0: they do not spill */
@@ -77,6 +79,8 @@ struct sql_activity *sql_server_show(struct sql_server *s, struct sql_activity_r
 
 /* Cancels the statement of the connection with that key. False: this node has no such connection. */
 bool sql_server_cancel(struct sql_server *s, uint32_t process_id, uint32_t secret);
+/* Serves a peer's request of sql/core/sql_activity_wire.h. */
+void sql_server_respond(struct sql_server *s, struct bytes request, struct buf *response);
 
 struct sql_server_stats sql_server_stats(const struct sql_server *s);
 

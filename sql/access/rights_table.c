@@ -195,16 +195,27 @@ static const struct sql_rule functions[] = {
 };
 
 static const struct sql_rule views[] = {
-    {"pg_stat_activity", SELF_OR_ADMIN},   {"sys_stat_activity", SELF_OR_ADMIN},
-    {"pg_stat_ssl", SELF_OR_ADMIN},        {"pg_stat_statements", SELF_OR_ADMIN},
-    {"pg_stat_all_tables", LOGIN},         {"pg_stat_user_tables", LOGIN},
-    {"pg_stat_all_indexes", LOGIN},        {"pg_stat_user_indexes", LOGIN},
-    {"pg_stat_undo", SELF_OR_ADMIN},       {"pg_stat_wal", LOGIN},
-    {"pg_stat_wal_receiver", LOGIN},       {"pg_stat_replication", LOGIN},
-    {"pg_stat_archiver", LOGIN},           {"pg_replication_slots", LOGIN},
-    {"pg_stat_materialized_views", LOGIN}, {"pg_stat_tier", LOGIN},
-    {"pg_stat_database", LOGIN},           {"pg_stat_database_conflicts", LOGIN},
+    {"pg_stat_activity", SELF_OR_ADMIN},
+    {"sys_stat_activity", SELF_OR_ADMIN},
+    {"pg_stat_ssl", SELF_OR_ADMIN},
+    {"pg_stat_statements", SELF_OR_ADMIN},
+    {"pg_stat_all_tables", LOGIN},
+    {"pg_stat_user_tables", LOGIN},
+    {"pg_stat_all_indexes", LOGIN},
+    {"pg_stat_user_indexes", LOGIN},
+    {"pg_stat_undo", SELF_OR_ADMIN},
+    {"pg_stat_wal", LOGIN},
+    {"pg_stat_wal_receiver", LOGIN},
+    {"pg_stat_replication", LOGIN},
+    {"pg_stat_archiver", LOGIN},
+    {"pg_replication_slots", LOGIN},
+    {"pg_stat_materialized_views", LOGIN},
+    {"pg_stat_tier", LOGIN},
+    {"pg_stat_database", LOGIN},
+    {"pg_stat_database_conflicts", LOGIN},
     {"pg_stat_bgwriter", LOGIN},
+    {"pg_stat_cluster_activity", SELF_OR_ADMIN},
+    {"pg_stat_disk", LOGIN},
 };
 
 static const struct sql_rule *find(const struct sql_rule *rules, size_t count, const char *name)

@@ -313,6 +313,7 @@ struct sql_table_size sql_table_size_on_disk(const struct sql_context *c, const 
             const struct extent *x = extents_find(part_extents(parts->items[vgroup][i]), t->id);
             sum.row_count += x != NULL ? x->row_count : 0;
             sum.size += x != NULL ? x->size : 0;
+            sum.cold_size += x != NULL && part_is_cold(parts->items[vgroup][i]) ? x->size : 0;
         }
     }
     return sum;
@@ -352,5 +353,6 @@ struct sql_table_size sql_table_size(struct sql_context *c, const struct table *
     }
     struct sql_table_size disk = sql_table_size_on_disk(c, t);
     struct sql_table_size memory = size_in_memory(c, t);
-    return (struct sql_table_size){disk.row_count + memory.row_count, disk.size + memory.size};
+    return (struct sql_table_size){disk.row_count + memory.row_count, disk.size + memory.size,
+                                   disk.cold_size};
 }

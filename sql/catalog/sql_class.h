@@ -65,6 +65,7 @@ int64_t sql_attribute_number(const struct table *t, struct stored_index index);
 struct sql_table_size {
     uint64_t row_count; /* includes replaced and deleted rows until they are compacted */
     uint64_t size;
+    uint64_t cold_size; /* the share of the object store in it */
 };
 
 /* What the view of the context has of a table in parts. */

@@ -15,7 +15,7 @@ static const struct sql_virtual_set *const sets[] = {
     &sql_log_tables,        &sql_statement_tables,   &sql_archive_tables,
     &sql_slot_tables,       &sql_undo_tables,        &sql_constraint_tables,
     &sql_dependency_tables, &sql_sequence_tables,    &sql_information_constraints,
-    &sql_rollup_tables,     &sql_tier_tables,
+    &sql_rollup_tables,     &sql_tier_tables,        &sql_disk_tables,
 };
 
 const struct sql_virtual_table *sql_virtual_table_at(size_t index)

@@ -64,6 +64,7 @@ extern const struct sql_virtual_set sql_information_tables;
 extern const struct sql_virtual_set sql_information_constraints;
 /* In monitoring/. */
 extern const struct sql_virtual_set sql_activity_tables;
+extern const struct sql_virtual_set sql_disk_tables;
 extern const struct sql_virtual_set sql_settings_tables;
 extern const struct sql_virtual_set sql_log_tables;
 extern const struct sql_virtual_set sql_statement_tables;

@@ -98,6 +98,21 @@ struct sql_list sql_activities_read(struct sql_activities *all, struct sql_arena
     return records;
 }
 
+void sql_activities_visit(struct sql_activities *all,
+                          void (*visit)(void *context, const struct sql_activity_record *record),
+                          void *context)
+{
+    struct sql_activity *activity;
+    pthread_mutex_lock(&all->mutex);
+    TAILQ_FOREACH(activity, &all->list, entry)
+    {
+        pthread_mutex_lock(&activity->mutex);
+        visit(context, &activity->record);
+        pthread_mutex_unlock(&activity->mutex);
+    }
+    pthread_mutex_unlock(&all->mutex);
+}
+
 struct sql_activity *sql_activity_open(struct sql_activities *all,
                                        const struct sql_activity_record *first)
 {

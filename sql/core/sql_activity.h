@@ -58,6 +58,10 @@ bool sql_activities_signal(const struct sql_activities *all, int32_t process_id,
 bool sql_activities_mark(struct sql_activities *all, int32_t process_id);
 /* Copies of all records, oldest session first, in the arena. */
 struct sql_list sql_activities_read(struct sql_activities *all, struct sql_arena *a);
+/* Shows each record to 'visit' under its lock, in that order. */
+void sql_activities_visit(struct sql_activities *all,
+                          void (*visit)(void *context, const struct sql_activity_record *record),
+                          void *context);
 
 /* --- the thread of one session. If 'all' is NULL, so is the activity, and nothing is kept. --- */
 

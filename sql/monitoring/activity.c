@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The tables and functions that show and interrupt the connections of this node. */
+/* The tables and functions that show and interrupt the connections of this node and its peers. */
 #include "sql/catalog/sql_catalog.h"
 #include "sql/catalog/sql_role.h"
-#include "sql/core/sql_activity.h"
+#include "sql/core/sql_activity_wire.h"
 #include "sql/functions/sql_function.h"
 #include "sql/session/sql_figures.h"
+#include "sql/session/sql_statement_kind.h"
 
 /* The connections that the user may see and interrupt. */
 static struct sql_list read_records(struct sql_arena *a)
@@ -63,40 +64,44 @@ static void add_wal_writer(struct sql_row *r)
     sql_row_add(r);
 }
 
+static void add_backend(struct sql_row *r, const struct sql_activity_record *a, bool keeps_start)
+{
+    sql_row_integer(r, "datid", sql_database_oid(a->database));
+    sql_row_text(r, "datname", a->database);
+    sql_row_integer(r, "pid", a->process_id);
+    sql_row_integer(r, "usesysid", sql_role_oid(r->context->settings, a->user));
+    sql_row_text(r, "usename", a->user);
+    sql_row_text(r, "application_name", a->application);
+    if (a->client.address[0] != 0) {
+        sql_row_text(r, "client_addr", a->client.address);
+        sql_row_integer(r, "client_port", a->client.port);
+    }
+    set_unless_zero(r, "backend_start", a->session_start);
+    set_unless_zero(r, "xact_start",
+                    keeps_start && a->state == 'I' ? a->commit_start : a->transaction_start);
+    set_unless_zero(r, "backend_xid", (int64_t)a->transaction.id);
+    set_unless_zero(r, "backend_xmin", (int64_t)a->transaction.xmin);
+    set_unless_zero(r, "state_change", a->state_change);
+    set_unless_zero(r, "commit_timestamp", a->commit_end);
+    if (a->state != 'A') {
+        sql_row_text(r, "wait_event_type", "Client");
+        sql_row_text(r, "wait_event", "ClientRead");
+    } else if (a->lock_wait != NULL) {
+        sql_row_text(r, "wait_event_type", "Lock");
+        sql_row_text(r, "wait_event", a->lock_wait);
+    }
+    set_unless_zero(r, "query_start", a->query_start);
+    sql_row_text(r, "state", state_name(a->state));
+    sql_row_text(r, "query", a->query);
+    sql_row_text(r, "backend_type", "client backend");
+    sql_row_add(r);
+}
+
 static void add_backends(struct sql_row *r, bool keeps_start)
 {
     struct sql_list records = read_records(r->arena);
     for (uint32_t i = 0; i < records.count; i++) {
-        const struct sql_activity_record *a = records.items[i];
-        sql_row_integer(r, "datid", sql_database_oid(a->database));
-        sql_row_text(r, "datname", a->database);
-        sql_row_integer(r, "pid", a->process_id);
-        sql_row_integer(r, "usesysid", sql_role_oid(r->context->settings, a->user));
-        sql_row_text(r, "usename", a->user);
-        sql_row_text(r, "application_name", a->application);
-        if (a->client.address[0] != 0) {
-            sql_row_text(r, "client_addr", a->client.address);
-            sql_row_integer(r, "client_port", a->client.port);
-        }
-        set_unless_zero(r, "backend_start", a->session_start);
-        set_unless_zero(r, "xact_start",
-                        keeps_start && a->state == 'I' ? a->commit_start : a->transaction_start);
-        set_unless_zero(r, "backend_xid", (int64_t)a->transaction.id);
-        set_unless_zero(r, "backend_xmin", (int64_t)a->transaction.xmin);
-        set_unless_zero(r, "state_change", a->state_change);
-        set_unless_zero(r, "commit_timestamp", a->commit_end);
-        if (a->state != 'A') {
-            sql_row_text(r, "wait_event_type", "Client");
-            sql_row_text(r, "wait_event", "ClientRead");
-        } else if (a->lock_wait != NULL) {
-            sql_row_text(r, "wait_event_type", "Lock");
-            sql_row_text(r, "wait_event", a->lock_wait);
-        }
-        set_unless_zero(r, "query_start", a->query_start);
-        sql_row_text(r, "state", state_name(a->state));
-        sql_row_text(r, "query", a->query);
-        sql_row_text(r, "backend_type", "client backend");
-        sql_row_add(r);
+        add_backend(r, records.items[i], keeps_start);
     }
     add_wal_writer(r);
 }
@@ -112,6 +117,118 @@ static void fill_sys_activity(struct sql_row *r)
 {
     add_backends(r, true);
 }
+
+/* --- other nodes --- */
+
+struct peer_responses {
+    const char *own_name; /* NULL: no node serves the statement */
+    struct cursor rest;
+};
+
+static void release_buffer(void *buffer)
+{
+    buf_deinit(buffer);
+    mem_free(buffer);
+}
+
+/* The request reaches only the connections that the user may see. */
+static struct peer_responses ask_peers(struct sql_arena *a, struct sql_activity_request request)
+{
+    const struct sql_settings *s = a->context->settings;
+    if (s->backend == NULL || s->backend->ask_peers == NULL || !sql_continue(a->context)) {
+        return (struct peer_responses){0};
+    }
+    struct buf *out = mem_zalloc(sizeof *out);
+    sql_defer(a->context, release_buffer, out);
+    struct buf encoded = {0};
+    struct err e;
+    request.user = sql_is_admin(s) ? "" : s->user;
+    sql_activity_request_put(&encoded, &request);
+    enum err_code code = s->backend->ask_peers(s->backend->self, buf_bytes(&encoded), out, &e);
+    buf_deinit(&encoded);
+    if (code != ERR_OK) {
+        sql_fail_with(a->context, &e);
+        return (struct peer_responses){0};
+    }
+    struct peer_responses all = {.rest =
+                                     cursor_of(bytes_of(sql_string(a, buf_bytes(out)), out->size))};
+    buf_deinit(out);
+    all.own_name = sql_string(a, cursor_blob(&all.rest));
+    return all;
+}
+
+struct peer_response {
+    const char *node;
+    const char *failure; /* "": none */
+    struct sql_list records;
+};
+
+static bool next_response(struct sql_arena *a, struct cursor *in, struct peer_response *out)
+{
+    if (in->size == 0 || in->bad) {
+        return false;
+    }
+    *out = (struct peer_response){.node = sql_string(a, cursor_blob(in))};
+    out->failure = sql_string(a, cursor_blob(in));
+    struct cursor records = cursor_of(cursor_blob(in));
+    struct sql_activity_record *record;
+    while ((record = sql_activity_record_next(&records, a)) != NULL) {
+        sql_list_add(a, &out->records, record);
+    }
+    if (records.bad) {
+        out->failure = "its response is malformed";
+    }
+    return true;
+}
+
+static void warn_of_failure(const struct sql_context *c, const struct peer_response *p,
+                            const char *consequence)
+{
+    if (p->failure[0] != 0) {
+        sql_session_notice(c->settings->session, "WARNING", SQLSTATE_WARNING,
+                           "%s node %s, because %s", consequence, p->node, p->failure);
+    }
+}
+
+static void add_node(struct sql_row *r, const char *node, struct sql_list records)
+{
+    for (uint32_t i = 0; i < records.count; i++) {
+        sql_row_text(r, "node", node);
+        add_backend(r, records.items[i], false);
+    }
+}
+
+static void fill_cluster_activity(struct sql_row *r)
+{
+    struct peer_responses all =
+        ask_peers(r->arena, (struct sql_activity_request){.action = SQL_ACTIVITY_LIST});
+    add_node(r, all.own_name, read_records(r->arena));
+    for (struct peer_response p; next_response(r->arena, &all.rest, &p);) {
+        warn_of_failure(r->context, &p, "the result lacks the connections of");
+        add_node(r, p.node, p.records);
+    }
+}
+
+/* Nodes number their connections from random starts, so the number alone finds the node. */
+static bool signal_peers(struct sql_arena *a, int32_t process_id, bool terminate)
+{
+    struct peer_responses all =
+        ask_peers(a, (struct sql_activity_request){.action = terminate ? SQL_ACTIVITY_TERMINATE
+                                                                       : SQL_ACTIVITY_CANCEL,
+                                                   .process_id = process_id});
+    struct peer_response p;
+    for (struct cursor in = all.rest; next_response(a, &in, &p);) {
+        if (p.records.count > 0) {
+            return true;
+        }
+    }
+    while (next_response(a, &all.rest, &p)) {
+        warn_of_failure(a->context, &p, "the connection may still run on");
+    }
+    return false;
+}
+
+/* --- the tables --- */
 
 static void fill_ssl(struct sql_row *r)
 {
@@ -161,16 +278,17 @@ static void fill_conflicts(struct sql_row *r)
     }
 }
 
-static const char activity_columns[] =
-    "datid:oid datname:name pid:int4 leader_pid:int4 usesysid:oid=10 usename:name "
-    "application_name:text client_addr:text client_hostname:text client_port:int4 "
-    "backend_start:timestamptz xact_start:timestamptz query_start:timestamptz "
-    "state_change:timestamptz wait_event_type:text wait_event:text state:text backend_xid:int8 "
-    "backend_xmin:int8 query_id:int8 query:text backend_type:text commit_timestamp:timestamptz";
+#define ACTIVITY_COLUMNS                                                                           \
+    "datid:oid datname:name pid:int4 leader_pid:int4 usesysid:oid=10 usename:name "                \
+    "application_name:text client_addr:text client_hostname:text client_port:int4 "                \
+    "backend_start:timestamptz xact_start:timestamptz query_start:timestamptz "                    \
+    "state_change:timestamptz wait_event_type:text wait_event:text state:text backend_xid:int8 "   \
+    "backend_xmin:int8 query_id:int8 query:text backend_type:text commit_timestamp:timestamptz"
 
 static const struct sql_virtual_table tables[] = {
-    {"pg_stat_activity", 12222, 'v', activity_columns, fill_activity},
-    {"sys_stat_activity", 12402, 'v', activity_columns, fill_sys_activity},
+    {"pg_stat_activity", 12222, 'v', ACTIVITY_COLUMNS, fill_activity},
+    {"sys_stat_activity", 12402, 'v', ACTIVITY_COLUMNS, fill_sys_activity},
+    {"pg_stat_cluster_activity", 12480, 'v', "node:text " ACTIVITY_COLUMNS, fill_cluster_activity},
     {"pg_stat_ssl", 12249, 'v',
      "pid:int4 ssl:bool=f version:text cipher:text bits:int4 client_dn:text "
      "client_serial:numeric issuer_dn:text",
@@ -217,27 +335,31 @@ static bool start_time(struct sql_call *call)
     return true;
 }
 
-static bool may_signal(struct sql_call *call)
+static bool is_visible_here(struct sql_arena *a, int32_t process_id)
 {
-    struct sql_list records = read_records(call->arena);
+    struct sql_list records = read_records(a);
     for (uint32_t i = 0; i < records.count; i++) {
-        const struct sql_activity_record *a = records.items[i];
-        if (a->process_id == call->args[0].integer) {
+        const struct sql_activity_record *record = records.items[i];
+        if (record->process_id == process_id) {
             return true;
         }
     }
-    return sql_need_admin(call->context, "interrupt the connections of other users");
+    return false;
 }
 
 static bool signal_backend(struct sql_call *call)
 {
-    if (!may_signal(call)) {
-        return false;
+    const struct sql_settings *s = call->context->settings;
+    int32_t process_id = (int32_t)call->args[0].integer;
+    bool terminate = call->function->variant != 0;
+    bool may_be_here = sql_is_admin(s) || is_visible_here(call->arena, process_id);
+    call->result.integer = (may_be_here && s->activities != NULL &&
+                            sql_activities_signal(s->activities, process_id, terminate)) ||
+                           signal_peers(call->arena, process_id, terminate);
+    if (call->result.integer == 0 && !may_be_here) {
+        return sql_need_admin(call->context, "interrupt the connections of other users");
     }
-    const struct sql_activities *all = call->context->settings->activities;
-    call->result.integer = all != NULL && sql_activities_signal(all, (int32_t)call->args[0].integer,
-                                                                call->function->variant != 0);
-    return true;
+    return !sql_failed(call->context);
 }
 
 static const struct sql_function functions[] = {

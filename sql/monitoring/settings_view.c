@@ -5,6 +5,7 @@
 #include "sql/functions/sql_function.h"
 #include "sql/session/sql_figures.h"
 #include "sql/session/sql_statement_kind.h"
+#include "sql/session/sql_variables.h"
 #include "tsdb/access/access_limits.h"
 #include "tsdb/settings/parameter.h"
 
@@ -41,7 +42,8 @@ static void describe_session_setting(struct sql_row *r, const struct sql_setting
     }
     sql_row_text(r, "setting", value);
     sql_row_text(r, "category", "Session");
-    sql_row_text(r, "context", info->read_only ? "internal" : "user");
+    const char *context = sql_variable_needs_admin(info->name) ? "superuser" : "user";
+    sql_row_text(r, "context", info->read_only ? "internal" : context);
     const char *source = "default";
     const char *reset =
         info->read_only ? value : sql_session_initial_setting(s->session, info->name, &source);

@@ -26,7 +26,8 @@ bool sql_database_setting_check(struct sql_execution *x, struct sql_assignment *
                         "unrecognized configuration parameter \"%.100s\"", a->name);
     }
     struct sql_variables *trial = sql_variables_open();
-    bool is_valid = sql_session_check_setting(s, c, a->name, a->value) &&
+    bool is_valid = sql_session_may_change(c, a->name) &&
+                    sql_session_check_setting(s, c, a->name, a->value) &&
                     sql_variables_set(trial, c, a->name, a->value, SQL_VARIABLE_DATABASE);
     sql_variables_close(trial);
     if (!is_valid) {
@@ -39,6 +40,19 @@ bool sql_database_setting_check(struct sql_execution *x, struct sql_assignment *
         }
     }
     sql_session_warn_of_path(s, a->name, a->value);
+    return true;
+}
+
+bool sql_database_may_reset_all(struct sql_context *c, const char *database)
+{
+    const struct database *d = catalog_find_database(c->catalog, bytes_str(database));
+    struct database_setting setting;
+    for (size_t offset = 0; d != NULL && database_next_setting(d, &offset, &setting);) {
+        if (!sql_session_may_change(c, setting.name)) {
+            sql_hint(c, "Reset the other settings by their names.");
+            return false;
+        }
+    }
     return true;
 }
 

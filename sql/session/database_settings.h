@@ -15,6 +15,8 @@
 /* Fails unless a session could make the assignment. Gives the name its usual spelling, and
  * resolves FROM CURRENT. */
 bool sql_database_setting_check(struct sql_execution *x, struct sql_assignment *a);
+/* Fails with 42501 if the database has a setting that the user may not change. */
+bool sql_database_may_reset_all(struct sql_context *c, const char *database);
 /* A setting that this node refuses, such as a time zone that it lacks, causes only a warning. */
 void sql_session_take_defaults(struct sql_session *s);
 void sql_session_follow_cluster_defaults(struct sql_session *s);

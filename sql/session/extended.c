@@ -73,6 +73,7 @@ static void prepare(struct sql_request *r, const char *name, struct sql_script *
     const struct sql_parsed *parsed =
         script->statements.count > 0 ? script->statements.items[0] : NULL;
     struct sql_prepared *p = sql_prepared_new(script, parsed, types, type_count);
+    sql_request_name(r, script, parsed);
     if (sql_session_admit(r->session, c, parsed) &&
         (sql_prepared_bind(r->session, c, p, NULL) || bind_with_texts(r, p, oids))) {
         sql_prepared_add(r->session, c, name, p);
@@ -187,6 +188,9 @@ static void bind_portal(struct sql_request *r, struct sql_prepared *p,
 static struct sql_prepared *current_statement(struct sql_request *r, const char *name)
 {
     struct sql_prepared *p = sql_prepared_find(r->session, &r->context, name);
+    if (p != NULL) {
+        sql_request_name(r, p->script, p->parsed);
+    }
     if (p == NULL || !sql_session_admit(r->session, &r->context, p->parsed)) {
         return NULL;
     }
@@ -277,6 +281,7 @@ static void execute(struct sql_request *r, struct sql_portal *portal, uint64_t r
     if (!*suspended && !was_done) {
         sql_session_count_run(s, portal->prepared, portal->run_ns, portal->run_rows);
     }
+    sql_request_log_success(r);
     if (portal->prepared->parsed == NULL) {
         s->client.complete(s->client.self, NULL);
     } else if (!*suspended) {
@@ -296,6 +301,9 @@ bool sql_session_execute(struct sql_session *s, const char *portal, uint64_t row
     sql_request_begin(&r, s);
     *suspended = false;
     struct sql_portal *found = need_portal(&r, portal);
+    if (found != NULL) {
+        sql_request_name(&r, found->prepared->script, found->prepared->parsed);
+    }
     if (found != NULL && sql_session_admit(s, &r.context, found->prepared->parsed)) {
         execute(&r, found, row_limit, suspended);
     }
@@ -318,11 +326,18 @@ void sql_session_close_portal(struct sql_session *s, const char *name)
 
 bool sql_session_sync(struct sql_session *s)
 {
+    const struct sql_parsed commit = {.text = bytes_str("COMMIT")};
     struct sql_request r;
     sql_request_begin(&r, s);
+    if (s->transaction_writes && sql_session_status(s) == 'I') {
+        sql_request_name(&r, NULL, &commit);
+    }
     bool owes_tag = s->lone.prepared != NULL && !s->lone.tag_is_sent;
-    if (sql_request_commit(&r) && owes_tag) {
-        s->client.complete(s->client.self, s->lone.tag);
+    if (sql_request_commit(&r)) {
+        sql_request_log_success(&r);
+        if (owes_tag) {
+            s->client.complete(s->client.self, s->lone.tag);
+        }
     }
     return sql_request_end(&r);
 }

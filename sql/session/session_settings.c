@@ -5,6 +5,7 @@
 
 #include "base/utf8.h"
 #include "base/version.h"
+#include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/session/database_settings.h"
 #include "sql/session/session_state.h"
@@ -32,6 +33,8 @@ void sql_session_apply_variables(struct sql_session *s)
     sql_session_time_transaction(s);
     s->idle_timeout_ms = sql_variables_get_ms(v, "idle_session_timeout");
     s->idle_transaction_timeout_ms = sql_variables_get_ms(v, "idle_in_transaction_session_timeout");
+    bool logs_slow = strcmp(sql_variables_get(v, "log_min_duration_statement"), "-1") != 0;
+    s->slow_ms = logs_slow ? (int64_t)sql_variables_get_ms(v, "log_min_duration_statement") : -1;
     s->stale_reads = is_on(s, "stale_reads");
     s->settings.work_memory = (size_t)sql_variables_get_size(v, "work_mem");
     sql_session_follow_commit_mode(s);
@@ -153,10 +156,18 @@ void sql_session_warn_of_path(struct sql_session *s, const char *name, const cha
     }
 }
 
+bool sql_session_may_change(struct sql_context *c, const char *name)
+{
+    return !sql_variable_needs_admin(name) || sql_need_admin(c, "change what the node logs");
+}
+
 bool sql_session_set(struct sql_session *s, struct sql_context *c, const char *name,
                      const char *value, enum sql_variable_scope scope)
 {
-    if (!sql_session_check_setting(s, c, name, value)) {
+    bool is_of_client = scope == SQL_VARIABLE_STARTUP || scope == SQL_VARIABLE_SESSION ||
+                        scope == SQL_VARIABLE_LOCAL;
+    if ((is_of_client && !sql_session_may_change(c, name)) ||
+        !sql_session_check_setting(s, c, name, value)) {
         return false;
     }
     bool ok = sql_variables_set(s->variables, c, name, value, scope);

@@ -118,6 +118,7 @@ struct sql_session {
     uint64_t transaction_timeout_ms;
     uint64_t idle_timeout_ms;
     uint64_t idle_transaction_timeout_ms;
+    int64_t slow_ms;                     /* log_min_duration_statement; -1: off */
     const struct sql_encoding *encoding; /* of the client; NULL: texts need no conversion */
     bool cut_off;                        /* as in_hot_standby has it */
     bool stale_reads;
@@ -201,6 +202,8 @@ bool sql_session_set(struct sql_session *s, struct sql_context *c, const char *n
 /* Whether a session could make the assignment. It is also asked for ALTER DATABASE. */
 bool sql_session_check_setting(struct sql_session *s, struct sql_context *c, const char *name,
                                const char *value);
+/* Fails with 42501 if only an admin may set or reset it, and the user is none. */
+bool sql_session_may_change(struct sql_context *c, const char *name);
 /* Warns if the assignment is one of a search_path that lacks the only schema. */
 void sql_session_warn_of_path(struct sql_session *s, const char *name, const char *value);
 /* Brings the fields of the session in line with its variables. */
@@ -231,6 +234,13 @@ bool sql_session_finish(struct sql_session *s, struct sql_context *c);
 
 /* --- session_statistics.c --- */
 
+struct sql_request;
+
+/* Names the statement that the request works on. 'script' is NULL if nothing need keep it. */
+void sql_request_name(struct sql_request *r, struct sql_script *script,
+                      const struct sql_parsed *parsed);
+void sql_request_log_success(const struct sql_request *r); /* if the statement was slow */
+void sql_request_log_failure(const struct sql_request *r);
 /* Shows the text in pg_stat_activity. */
 void sql_session_show_query(const struct sql_session *s, struct bytes text, int64_t now);
 /* Counts a run that has succeeded in pg_stat_statements. */
@@ -256,6 +266,9 @@ struct sql_request {
     struct sql_context context; /* takes the error */
     struct bytes text;          /* in which the error's position counts */
     const char *where;
+    struct sql_script *script;       /* one reference, which keeps 'parsed'; may be NULL */
+    const struct sql_parsed *parsed; /* the statement that the log names; NULL: none */
+    bool tolerates_bad_rows; /* its caller reports them and goes on, so they are not logged */
 };
 
 void sql_request_begin(struct sql_request *r, struct sql_session *s);

@@ -13,6 +13,7 @@
 #include "tsdb/tsdb.h"
 
 struct object_stores;
+struct sql_disk_figures;
 struct sql_lock_backend;
 struct sql_row_ids;
 struct sql_trial;
@@ -102,6 +103,11 @@ struct sql_backend {
     enum err_code (*await_apply)(void *self, struct err *e);
     /* Fills the struct that sql_figures.h names for 'kind', an enum sql_figures_kind. May be NULL. */
     enum err_code (*figures)(void *self, unsigned kind, void *figures, struct err *e);
+    /* Sends a request of sql_activity_wire.h to all other members, and waits a short time. Appends
+     * this node's name as a str. For each other member it then appends its name, why it has not
+     * answered or else "", and its response as a blob. May be NULL, and so may the next. */
+    enum err_code (*ask_peers)(void *self, struct bytes request, struct buf *out, struct err *e);
+    enum err_code (*measure_disk)(void *self, struct sql_disk_figures *out, struct err *e);
     const struct sql_lock_backend *locks; /* sql/locks/sql_lock_backend.h; may be NULL */
     struct sql_trial *trial;              /* sql_trial.h; NULL outside the simulator */
 };

@@ -109,6 +109,11 @@ struct sql_erasure_figures {
     size_t count;
 };
 
+/* Bytes of the files in the data directory. They come from sql_backend.measure_disk(). */
+struct sql_disk_figures {
+    uint64_t checkpoints, raft_log, local_wal, cache, exports, set_aside, other;
+};
+
 /* Waits for the node. Fails with 0A000 where no node serves the statement. */
 bool sql_figures_read(struct sql_context *c, enum sql_figures_kind kind, void *figures);
 

@@ -192,6 +192,9 @@ void sql_request_begin(struct sql_request *r, struct sql_session *s)
     r->session = s;
     r->text = (struct bytes){0};
     r->where = NULL;
+    r->script = NULL;
+    r->parsed = NULL;
+    r->tolerates_bad_rows = false;
     sql_context_init(&r->context, &s->settings, NULL);
     atomic_store_explicit(&s->cancelled, false, memory_order_relaxed);
     start_timer(s);
@@ -258,12 +261,14 @@ bool sql_request_end(struct sql_request *r)
         sql_slot_advances_clear(&s->slot_advances);
         log_internal_error(s, &r->context.error);
         report_error(r);
+        sql_request_log_failure(r);
         sql_transaction_fail(s->transaction);
         if (sql_transaction_status(s->transaction) == 'I') {
             sql_session_transaction_ended(s, false);
         }
     }
     sql_context_deinit(&r->context);
+    sql_request_name(r, NULL, NULL);
     sql_portal_sweep(s);
     fatal_signal_set_statement(NULL);
     watch_cold_reads(NULL);
@@ -445,6 +450,7 @@ static bool run_statement(struct sql_request *r, struct sql_script *script, uint
     bool is_last = index + 1 == script->statements.count;
     bool was_fresh = sql_transaction_is_fresh(s->transaction);
     uint64_t rows = 0;
+    sql_request_name(r, script, parsed);
     bool ok = sql_session_admit(s, &r->context, parsed) &&
               sql_prepared_bind(s, &r->context, prepared, NULL);
     struct sql_portal *portal = ok ? sql_portal_new(s, prepared) : NULL;
@@ -468,6 +474,7 @@ static bool run_statement(struct sql_request *r, struct sql_script *script, uint
     if (ok) {
         sql_session_count_run(
             s, prepared, s->backend.now_ns(s->backend.self) - s->settings.statement_start, rows);
+        sql_request_log_success(r);
         s->client.complete(s->client.self, is_lone ? s->lone.tag : tag);
     }
     sql_prepared_unref(prepared);
@@ -530,6 +537,7 @@ bool sql_session_run_parsed(struct sql_session *s, const struct sql_parsed *pars
     struct sql_request r;
     sql_request_begin(&r, s);
     r.text = parsed->text;
+    r.tolerates_bad_rows = true;
     struct sql_script *script = sql_script_parse(s, &r.context, bytes_str(""));
     if (script != NULL) {
         sql_list_add(&script->arena, &script->statements, (void *)(uintptr_t)parsed);

@@ -24,6 +24,8 @@ const char *sql_variables_spelling(const struct sql_variables *v, const char *na
 /* The settings in the table, in order of name; NULL after the last. */
 const char *sql_variables_name(size_t index);
 bool sql_variables_describe(size_t index, struct sql_setting_info *out); /* false after the last */
+/* Whether only an admin may change it, for a session or as a default. */
+bool sql_variable_needs_admin(const char *name);
 
 enum sql_variable_scope {
     SQL_VARIABLE_SERVER, /* as STARTUP, and also for settings that users cannot change */

@@ -5,6 +5,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/duration.h"
+#include "sql/session/sql_variables.h"
 #include "sql/session/time_settings.h"
 #include "sql/session/variable_definitions.h"
 #include "sql/types/sql_encoding.h"
@@ -141,6 +142,21 @@ static bool read_timeout(struct sql_context *c, const struct sql_variable_defini
     return true;
 }
 
+static bool read_threshold(struct sql_context *c, const struct sql_variable_definition *d,
+                           const char *text, struct buf *out)
+{
+    uint64_t ms = 0;
+    if (sql_variable_read_ms(text, &ms)) {
+        return read_timeout(c, d, text, out);
+    }
+    if (strcmp(text, "-1") == 0) {
+        return read_text(c, d, text, out);
+    }
+    invalid(c, d, text);
+    sql_hint(c, "Give up to 24 days, with the unit ms, s, min, h or d. -1 turns it off.");
+    return false;
+}
+
 static bool read_size(struct sql_context *c, const struct sql_variable_definition *d,
                       const char *text, struct buf *out)
 {
@@ -242,6 +258,8 @@ static const struct sql_variable_definition definitions[] = {
     {"lc_time", "C", read_text, NULL, false, NO_EFFECT},
     {"lock_timeout", "0", read_timeout, NULL, false,
      "Cancels a statement that waits longer than this for locks."},
+    {"log_min_duration_statement", "-1", read_threshold, NULL, false,
+     "Logs each statement that takes at least this long; -1: none. Only an admin may change it."},
     {"maintenance_work_mem", "64MB", read_text, NULL, false, NO_EFFECT},
     {"max_connections", "", NULL, NULL, false, "The SQL connections that this node accepts."},
     {"max_identifier_length", "255", NULL, NULL, false, "The bytes that a name may have."},
@@ -304,4 +322,9 @@ static const struct sql_variable_definition definitions[] = {
 const struct sql_variable_definition *sql_variable_definition_at(size_t index)
 {
     return index < SQL_COUNT(definitions) ? &definitions[index] : NULL;
+}
+
+bool sql_variable_needs_admin(const char *name)
+{
+    return ascii_is_word(bytes_str(name), "log_min_duration_statement");
 }

@@ -333,7 +333,9 @@ void sql_set_database_setting(struct sql_execution *x, const char *database,
         sql_hint(c, "Run 'tidemark upgrade finalize', or use SET in each session.");
         return;
     }
-    if ((a.name != NULL && !sql_database_setting_check(x, &a)) || !sql_need_database(x, database)) {
+    bool is_valid = a.name != NULL ? sql_database_setting_check(x, &a)
+                                   : sql_database_may_reset_all(c, database);
+    if (!is_valid || !sql_need_database(x, database)) {
         return;
     }
     struct buf body = {0};

@@ -376,15 +376,34 @@ void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__Fo
 
 /* --- status of others --- */
 
-void member_ask_status(struct member *m, uint64_t peer_id, struct member_request *r)
+/* False: the request has failed. */
+static bool begin_asking(struct member *m, uint64_t peer_id, struct member_request *r)
 {
     member_start_request(m, r);
     if (!member_peer_connected(m, peer_id) || member_is_ending(m)) {
         member_reply_error(r, ERR_UNAVAILABLE, "not connected");
-        return;
+        return false;
     }
     r->token = member_next_token(m);
     r->peer = peer_id;
+    return true;
+}
+
+static void send_question(struct member *m, const Tidemark__Peer__V1__PeerMessage *message,
+                          struct member_request *r)
+{
+    if (member_send_message(m, r->peer, message)) {
+        request_list_push(&m->forwarder.status_requests, r);
+    } else {
+        member_reply_error(r, ERR_UNAVAILABLE, "the queue to that node is full");
+    }
+}
+
+void member_ask_status(struct member *m, uint64_t peer_id, struct member_request *r)
+{
+    if (!begin_asking(m, peer_id, r)) {
+        return;
+    }
     Tidemark__Peer__V1__StatusQuestion question;
     tidemark__peer__v1__status_question__init(&question);
     question.token = r->token;
@@ -392,11 +411,41 @@ void member_ask_status(struct member *m, uint64_t peer_id, struct member_request
     tidemark__peer__v1__peer_message__init(&message);
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_STATUS_QUESTION;
     message.status_question = &question;
-    if (member_send_message(m, peer_id, &message)) {
-        request_list_push(&m->forwarder.status_requests, r);
-    } else {
-        member_reply_error(r, ERR_UNAVAILABLE, "the queue to that node is full");
+    send_question(m, &message, r);
+}
+
+void member_ask_sessions(struct member *m, uint64_t peer_id, struct bytes request,
+                         struct member_request *r)
+{
+    if (!begin_asking(m, peer_id, r)) {
+        return;
     }
+    if (member_peer(m, peer_id)->cluster_version_max < CLUSTER_VERSION_4) {
+        member_reply_error(r, ERR_UNSUPPORTED, "its program is too old");
+        return;
+    }
+    Tidemark__Peer__V1__SessionsRequest question;
+    tidemark__peer__v1__sessions_request__init(&question);
+    question.token = r->token;
+    question.request.data = (uint8_t *)(uintptr_t)request.data;
+    question.request.len = request.size;
+    Tidemark__Peer__V1__PeerMessage message;
+    tidemark__peer__v1__peer_message__init(&message);
+    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_SESSIONS_REQUEST;
+    message.sessions_request = &question;
+    send_question(m, &message, r);
+}
+
+static void take_sessions_request(struct member *m, uint64_t peer_id,
+                                  const Tidemark__Peer__V1__SessionsRequest *question)
+{
+    struct buf response = {0};
+    if (m->host.sessions != NULL) {
+        m->host.sessions(m->host.context, bytes_of(question->request.data, question->request.len),
+                         &response);
+    }
+    member_answer_status(m, peer_id, question->token, buf_bytes(&response));
+    buf_deinit(&response);
 }
 
 void member_answer_status(struct member *m, uint64_t peer_id, uint64_t token, struct bytes status)
@@ -416,7 +465,7 @@ void member_answer_status(struct member *m, uint64_t peer_id, uint64_t token, st
     member_send_message(m, peer_id, &message);
 }
 
-void member_take_status_response(struct member *m, const Tidemark__Peer__V1__StatusAnswer *a)
+static void take_status_response(struct member *m, const Tidemark__Peer__V1__StatusAnswer *a)
 {
     struct member_request *r = request_list_find(&m->forwarder.status_requests, a->token);
     if (r != NULL) {
@@ -466,7 +515,7 @@ void member_forward_cancel(struct member *m, uint32_t process_id, uint32_t secre
     }
 }
 
-void member_take_cancel(struct member *m, uint64_t peer_id,
+static void take_cancel(struct member *m, uint64_t peer_id,
                         const Tidemark__Peer__V1__CancelRequest *request)
 {
     Tidemark__Peer__V1__CancelResponse response;
@@ -482,12 +531,29 @@ void member_take_cancel(struct member *m, uint64_t peer_id,
     member_send_message(m, peer_id, &message);
 }
 
-void member_take_cancel_response(struct member *m, const Tidemark__Peer__V1__CancelResponse *a)
+static void take_cancel_response(struct member *m, const Tidemark__Peer__V1__CancelResponse *a)
 {
     struct member_request *r = request_list_find(&m->forwarder.cancels, a->token);
     if (r != NULL && (a->found || --r->index == 0)) {
         request_list_remove(&m->forwarder.cancels, r);
         member_reply_ok(r, 0);
+    }
+}
+
+void member_take_inquiry(struct member *m, uint64_t peer_id,
+                         const Tidemark__Peer__V1__PeerMessage *p)
+{
+    if (p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_STATUS_QUESTION) {
+        m->host.status(m->host.context, peer_id, p->status_question->token);
+    } else if (p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_STATUS_ANSWER) {
+        take_status_response(m, p->status_answer);
+    } else if (p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_SESSIONS_REQUEST) {
+        take_sessions_request(m, peer_id, p->sessions_request);
+    } else if (p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_CANCEL_REQUEST) {
+        take_cancel(m, peer_id, p->cancel_request);
+    } else {
+        CHECK(p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_CANCEL_RESPONSE);
+        take_cancel_response(m, p->cancel_response);
     }
 }
 

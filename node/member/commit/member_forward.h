@@ -36,10 +36,9 @@ void member_forward_tier(struct member *m, struct bytes request, struct member_r
 void member_take_forward(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__Forward *forward);
 void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a);
-void member_take_status_response(struct member *m, const Tidemark__Peer__V1__StatusAnswer *a);
-void member_take_cancel(struct member *m, uint64_t peer_id,
-                        const Tidemark__Peer__V1__CancelRequest *request);
-void member_take_cancel_response(struct member *m, const Tidemark__Peer__V1__CancelResponse *a);
+/* A request or response about a node's status or its SQL connections. */
+void member_take_inquiry(struct member *m, uint64_t peer_id,
+                         const Tidemark__Peer__V1__PeerMessage *p);
 /* Releases held commands. Fails forwarded requests once there has been no leader for a while. */
 void member_leader_tick(struct member *m);
 /* Fails the requests sent to an earlier leader, which may never respond. */

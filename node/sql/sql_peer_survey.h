@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Sends one request about SQL connections to all other members, and collects their responses in the
+ * form of sql_backend.ask_peers(). Loop thread. */
+#ifndef TIDEMARK_NODE_SQL_SQL_PEER_SURVEY_H
+#define TIDEMARK_NODE_SQL_SQL_PEER_SURVEY_H
+
+#include "node/member/member.h"
+
+/* Calls done() once: at the deadline or the member's stop at the latest, and possibly before it
+ * returns. done() borrows the result, and must not call the member. */
+void sql_peer_survey_run(struct member *m, struct bytes request, uint64_t deadline_ms,
+                         void (*done)(void *context, struct bytes result), void *context);
+
+#endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes the log events statement-slow and statement-failed, without passwords.
+ *
+ *   the statement                              its text                      its error's message
+ *   a query                                    as written                    shown
+ *   any other                                  without constants             unless it quotes a value
+ *   any that contains the word "password"      without constants             only of an interruption
+ *   did not parse                              the same, up to the error     not shown
+ *
+ * A text that did not parse also ends before the name of a user. A mistake there can turn a
+ * password into any kind of token. Any thread. */
+#ifndef TIDEMARK_SQL_PARSER_SQL_STATEMENT_LOG_H
+#define TIDEMARK_SQL_PARSER_SQL_STATEMENT_LOG_H
+
+#include "base/log.h"
+#include "sql/core/sql_context.h"
+
+enum { SQL_LOGGED_TEXT_SIZE = 1024 }; /* a longer text is cut */
+
+enum sql_logged_form { SQL_LOGGED_UNPARSED, SQL_LOGGED_QUERY, SQL_LOGGED_OTHER };
+
+struct sql_logged_statement {
+    const char *user, *database, *application;
+    int32_t process_id;
+    int64_t duration_ns;
+    enum sql_logged_form form;
+    struct bytes text;             /* any bytes, if it did not parse */
+    const struct sql_error *error; /* NULL: it has succeeded */
+};
+
+void sql_statement_log(const struct log *log, const struct sql_logged_statement *s);
+/* In any letter case. */
+bool sql_mentions_password(struct bytes text);
+
+#endif
