@@ -112,7 +112,7 @@ class Journey:
     """What must work with and without users. Each test starts on the Query page."""
 
     def await_sleepers(self, count):
-        text = f"SELECT count(*) FROM pg_stat_activity WHERE query = '{SLEEP}'"
+        text = f"SELECT count(*) FROM pg_stat_cluster_activity WHERE query = '{SLEEP}'"
         self.nodes.wait(f"{count} slow statements", lambda: self.sql(text) == [[str(count)]])
 
     def test_a_click_charts_old_rows_and_zooming_asks_for_finer_buckets(self):
@@ -155,12 +155,13 @@ class Journey:
     def test_the_activity_page_cancels_the_statement_of_another_client(self):
         # The page lists the costliest statements, and those of earlier tests could fill it.
         self.sql("SELECT pg_stat_statements_reset()")
-        other = self.nodes.http_post("/api/v1/sql", json.dumps({"sql": SLEEP}), self.node)
+        other = self.nodes.http_post("/api/v1/sql", json.dumps({"sql": SLEEP}),
+                                     (self.node + 1) % self.nodes.count)
         self.addCleanup(other.close)
         self.await_sleepers(1)
         go_to("Activity")
         page.find("#connections tr", SLEEP)
-        page.find("#statements td", "pg_stat_activity")
+        page.find("#statements td", "pg_stat_cluster_activity")
         shoot("activity")
         self.nodes.wait("the page's own queries in the statistics", lambda: self.sql(
             "SELECT count(*) FROM pg_stat_statements WHERE query LIKE '%mean_time%' AND calls > 2"
@@ -334,6 +335,8 @@ class Standalone(Journey, Console):
             const cell = document.querySelector('#databases td[data-title="Widest tag"]');
             cell.firstChild.data = 'availability_zone_name';
             return cell.scrollWidth <= cell.clientWidth"""))
+        page.find("#disk td", "Local WAL")
+        self.assertRegex(page.texts("#disk-total")[0], r"^[\d.]+ MiB$")
         shoot("tables")
         page.emulate(PHONE)
         self.addCleanup(page.emulate, LAPTOP)
@@ -443,6 +446,9 @@ class EmptyNode(Console):
         go_to("Cluster")
         page.find("#health", "n1 is a standalone node")
         self.assertRegex(page.texts("#nodes dl")[0], r"Disk free[\d.]+ [MGT]iB")
+        page.find("#last-backup .warn", "No backup is recorded")
+        self.nodes.run("backup", os.path.join(self.nodes.folder, "<b>"), "--verify")
+        page.find("#last-backup .good", "/<b>, verified")
         shoot("standalone")
 
         self.nodes.stop(0, signal.SIGKILL)

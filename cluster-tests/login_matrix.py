@@ -71,6 +71,7 @@ CALLS: dict[str, tuple[dict[str, Any], set[str], str | tuple[str, str]]] = {
     "Acknowledge": ({}, ADMIN, "OK"),
     "Checkpoint": ({}, ADMIN, ("OK", "UNAVAILABLE")),
     "Backup": ({"index_min": 1 << 40}, ADMIN, "UNAVAILABLE"),
+    "RecordBackup": ({}, ADMIN, "INVALID_ARGUMENT"),
     "StateHash": ({}, ADMIN, "OK"),
     "FinalizeUpgrade": ({}, ADMIN, "OK"),
     "CreateUser": ({"user": "idle", "password": "x"}, ADMIN, "ALREADY_EXISTS"),

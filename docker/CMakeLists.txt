@@ -13,6 +13,10 @@ if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
     tidemark_add_ctest(cluster.docker.manifests cluster 300 /usr/bin/python3 -B
         "${CMAKE_CURRENT_SOURCE_DIR}/test/test_manifests.py" "${CMAKE_BINARY_DIR}/bin")
 
+    tidemark_add_ctest(cluster.docker.backup_jobs cluster 300 /usr/bin/python3 -B
+        "${CMAKE_CURRENT_SOURCE_DIR}/test/test_backup_jobs.py" "${CMAKE_BINARY_DIR}/bin")
+    set_tests_properties(cluster.docker.backup_jobs PROPERTIES RESOURCE_LOCK cluster)
+
     tidemark_add_ctest(cluster.docker.alerts cluster 600 /usr/bin/python3 -B
         "${CMAKE_CURRENT_SOURCE_DIR}/test/test_alerts.py" "${CMAKE_BINARY_DIR}/bin")
     set_tests_properties(cluster.docker.alerts PROPERTIES SKIP_RETURN_CODE 77)

@@ -7,6 +7,7 @@
 #                          psql postgresql://root@127.0.0.1:26257,127.0.0.1:26258,127.0.0.1:26259/defaultdb
 # The web console:         http://127.0.0.1:8080/console/ (n2: 8081, n3: 8082)
 # With a broker and simulated devices: docker-compose --profile devices up -d
+# With a daily backup:                 docker-compose --profile backup up -d
 # No "name:" and no "start_interval:", which docker-compose 1.29 does not know.
 
 x-environment: &environment
@@ -51,7 +52,7 @@ x-node: &node
       max-size: 10m
       max-file: "3"
 
-x-device-service: &device-service
+x-side-service: &side-service
   profiles: [devices]
   restart: unless-stopped
   read_only: true
@@ -112,7 +113,7 @@ services:
       - n3:/var/lib/tidemark
 
   broker:
-    <<: *device-service
+    <<: *side-service
     build: &devices-build
       context: devices
       args:
@@ -123,13 +124,13 @@ services:
       - broker:/var/lib/mosquitto
 
   devices:
-    <<: *device-service
+    <<: *side-service
     build: *devices-build
     command: [simulate, broker]
     depends_on: [broker, subscriber]
 
   subscriber:
-    <<: *device-service
+    <<: *side-service
     image: ${TIDEMARK_IMAGE:-tidemark}
     entrypoint: [tidemark, mqtt]
     command:
@@ -147,7 +148,39 @@ services:
     volumes:
       - subscriber:/var/lib/tidemark
 
+  # Backs up, verifies and prunes at its start and then once a day. It repeats a failed run soon.
+  backup:
+    <<: *side-service
+    profiles: [backup]
+    image: ${TIDEMARK_IMAGE:-tidemark}
+    # It passes a stop on to the shell.
+    init: true
+    environment:
+      TIDEMARK_ENDPOINTS: n1:7070,n2:7070,n3:7070
+      BACKUP_TARGET: ${BACKUP_TARGET:-/var/lib/tidemark/current}
+      BACKUP_OPTIONS: ${BACKUP_OPTIONS:---timeout 10m}
+      BACKUP_PAUSE: ${BACKUP_PAUSE:-24h}
+      AWS_ACCESS_KEY_ID:
+      AWS_SECRET_ACCESS_KEY:
+      AWS_REGION:
+      AWS_ENDPOINT_URL:
+    entrypoint: [sh, -uc]
+    command:
+      - |
+        while :; do
+            if tidemark backup "$$BACKUP_TARGET" --verify $$BACKUP_OPTIONS; then
+                sleep "$$BACKUP_PAUSE"
+            else
+                sleep 60
+            fi
+        done
+    healthcheck:
+      disable: true
+    volumes:
+      - backup:/var/lib/tidemark
+
 volumes:
+  backup:
   broker:
   subscriber:
   n1:

@@ -29,19 +29,21 @@ install(DIRECTORY "${CMAKE_SOURCE_DIR}/proto/tidemark/v1"
     DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/tidemark" FILES_MATCHING PATTERN "*.proto")
 
 # An installation never writes to /etc, where it could overwrite an operator's file.
-install(FILES tidemark.toml mqtt.toml DESTINATION "${CMAKE_INSTALL_DATADIR}/tidemark")
+install(FILES tidemark.toml mqtt.toml backup.env DESTINATION "${CMAKE_INSTALL_DATADIR}/tidemark")
 
 # A unit names its program, whose place "cmake --install --prefix" can still change.
 install(CODE "
     set(TIDEMARK_BINDIR \"${CMAKE_INSTALL_BINDIR}\")
     cmake_path(ABSOLUTE_PATH CMAKE_INSTALL_PREFIX OUTPUT_VARIABLE prefix)
     cmake_path(ABSOLUTE_PATH TIDEMARK_BINDIR BASE_DIRECTORY \"\${prefix}\" NORMALIZE)
-    foreach(unit tidemark tidemark-mqtt)
+    foreach(unit tidemark tidemark-mqtt tidemark-backup)
         configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/\${unit}.service.in\"
             \"${CMAKE_CURRENT_BINARY_DIR}/\${unit}.service\" @ONLY)
     endforeach()")
 install(FILES "${CMAKE_CURRENT_BINARY_DIR}/tidemark.service"
-    "${CMAKE_CURRENT_BINARY_DIR}/tidemark-mqtt.service" DESTINATION lib/systemd/system)
+    "${CMAKE_CURRENT_BINARY_DIR}/tidemark-mqtt.service"
+    "${CMAKE_CURRENT_BINARY_DIR}/tidemark-backup.service" tidemark-backup.timer
+    DESTINATION lib/systemd/system)
 
 if(TIDEMARK_TESTS AND NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
     tidemark_add_ctest(check.installed_files check 120

@@ -141,7 +141,11 @@
     X(COMMAND_DATABASE_SETTING, 30, "database_setting", 4, COMMAND_OF_CLIENT | COMMAND_METADATA,   \
       (.database_field = PB_DATABASE_SETTING_DATABASE),                                            \
       (.need = NEED_RIGHT, .rights = ACCESS_DEFINE, .action = "change a setting of database"),     \
-      validate_catalog, apply_catalog)
+      validate_catalog, apply_catalog)                                                             \
+    /* tidemark.v1.RecordBackupRequest */                                                          \
+    X(COMMAND_RECORD_BACKUP, 31, "record_backup", 4, COMMAND_OF_CLIENT | COMMAND_METADATA,         \
+      (0), (.need = NEED_BACKUP, .action = "record a backup"),                                     \
+      validate_record_backup, apply_record_backup)
 /* clang-format on */
 
 #endif

@@ -298,7 +298,8 @@ static bool is_upkeep(const struct tsdb_results *results)
         return false;
     }
     enum command_kind kind = results->items[0].kind;
-    return kind == COMMAND_ARCHIVE || kind == COMMAND_CHECKPOINT || kind == COMMAND_NODE_START;
+    return kind == COMMAND_ARCHIVE || kind == COMMAND_CHECKPOINT || kind == COMMAND_NODE_START ||
+           kind == COMMAND_RECORD_BACKUP;
 }
 
 /* Several files fit within the bound, or the first one would exceed it at once. */

@@ -14,6 +14,7 @@
 #include "tsdb/db.h"
 #include "tsdb/definitions.h"
 #include "tsdb/future_rows.h"
+#include "tsdb/last_backup.h"
 #include "tsdb/leases.h"
 #include "tsdb/range_delete.h"
 #include "tsdb/rollup/rollup_apply.h"
@@ -319,6 +320,11 @@ static enum err_code apply_archive(struct command_run *r, struct err *e)
     return archive_state_apply(r->db, r->command->body, e);
 }
 
+static enum err_code apply_record_backup(struct command_run *r, struct err *e)
+{
+    return last_backup_apply(r->db, r->command->body, e);
+}
+
 /* --- materialized views --- */
 
 static enum err_code apply_rollup(struct command_run *r, struct err *e)
@@ -425,6 +431,11 @@ static enum err_code validate_access(const struct command_check *k, struct err *
 static enum err_code validate_archive(const struct command_check *k, struct err *e)
 {
     return archive_state_check(k->version->settings, k->command->body, e);
+}
+
+static enum err_code validate_record_backup(const struct command_check *k, struct err *e)
+{
+    return last_backup_check(k->command->body, e);
 }
 
 static enum err_code validate_rollup(const struct command_check *k, struct err *e)

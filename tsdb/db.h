@@ -17,6 +17,7 @@ struct archive_state;
 struct change_log;
 struct freeze;
 struct key_cache;
+struct last_backup_state;
 struct last_rows;
 struct merge;
 struct tier_files;
@@ -45,6 +46,7 @@ struct tsdb {
     struct buf sections;          /* encoded (sections.h) */
     struct hash128 sections_hash;
     struct archive_state *archive;
+    struct last_backup_state *last_backup;
     _Atomic uint32_t cluster_version; /* that of the current catalog */
     _Atomic uint64_t cluster_version_index;
 

@@ -9,6 +9,7 @@
 #include "tsdb/archive_state.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/db.h"
+#include "tsdb/last_backup.h"
 #include "tsdb/leases.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/tier/tier_section.h"
@@ -141,6 +142,7 @@ static const struct codec codecs[SECTION_END] = {
     [SECTION_ROLLUPS] = {"rollups", encode_rollups, decode_rollups},
     [SECTION_TIER] = {"tier", encode_tier, decode_tier},
     [SECTION_LIMITS] = {"limits", encode_limits, decode_limits},
+    [SECTION_BACKUP] = {"backup", last_backup_encode, last_backup_decode},
 };
 
 void sections_update(struct tsdb *db)
@@ -155,8 +157,9 @@ void sections_update(struct tsdb *db)
             buf_put_varint(&db->sections, section);
             buf_put_blob(&db->sections, buf_bytes(&body));
         }
-        /* Like the applied index, these two are positions in the log and not content. */
-        if (body.size > 0 && section != SECTION_COMMIT_TIME && section != SECTION_ARCHIVE) {
+        /* Like the applied index, these three are positions in the log and not content. */
+        if (body.size > 0 && section != SECTION_COMMIT_TIME && section != SECTION_ARCHIVE &&
+            section != SECTION_BACKUP) {
             buf_put_varint(&hashed, section);
             buf_put_blob(&hashed, buf_bytes(&body));
         }

@@ -34,6 +34,7 @@ enum section {
     SECTION_ROLLUPS,     /* tsdb/rollup/rollup_state.h; the same, and treated like the undo */
     SECTION_TIER,        /* tsdb/tier/tier_state.h; cluster version 3 */
     SECTION_LIMITS,      /* tsdb/access/access_state.h; cluster version 4 */
+    SECTION_BACKUP,      /* last_backup.h; cluster version 4, and not hashed */
     SECTION_END
 };
 

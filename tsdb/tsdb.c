@@ -16,6 +16,7 @@
 #include "tsdb/db.h"
 #include "tsdb/definitions.h"
 #include "tsdb/gap_recall.h"
+#include "tsdb/last_backup.h"
 #include "tsdb/sections.h"
 #include "tsdb/series/series_limits.h"
 #include "tsdb/store/key_cache.h"
@@ -244,6 +245,7 @@ enum err_code tsdb_open(const struct tsdb_options *options, struct tsdb **out, s
                                                               : KEY_CACHE_SIZE_DEFAULT);
     db->tier_files = tier_files_open();
     db->archive = archive_state_open();
+    db->last_backup = last_backup_open();
     db->changes = change_log_open();
     if (options->checkpoint_index == 0) {
         open_empty(db);
@@ -279,6 +281,7 @@ void tsdb_close(struct tsdb *db)
     tier_files_close(db->tier_files);
     gap_recall_end(db);
     archive_state_close(db->archive);
+    last_backup_close(db->last_backup);
     change_log_close(db->changes);
     sessions_close(db->sessions);
     nodes_deinit(&db->nodes);

@@ -3,12 +3,14 @@
 #include <inttypes.h>
 #include <poll.h>
 
+#include "cli/backup/backup_commands.h"
 #include "cli/backup/backup_progress.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/cli_store.h"
 #include "cli/commands.h"
 #include "io/io_posix.h"
 #include "proto/backup_request.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire_message.h"
 #include "s3/backup_upload.h"
@@ -30,6 +32,83 @@ static enum cli_exit print_summary(const struct backup_progress *p,
     record_uint(w, p->moved);
     record_close(w);
     return cli_done(p->cli);
+}
+
+/* --- backup verify --- */
+
+/* 'series' is NULL for a directory, whose record has only the description. */
+static enum cli_exit verify_files(struct cli *cli, const struct backup_series *series,
+                                  const struct backup_record *record, bool prints)
+{
+    const Tidemark__V1__BackupDescription *d = record->description;
+    struct backup_progress p = {
+        .cli = cli, .started_us = io_monotonic_us(io_posix()), .size = backup_description_size(d)};
+    struct err e = {0};
+    size_t bad = 0;
+    struct backup_series shown = series != NULL ? *series : (struct backup_series){0};
+    shown.progress = backup_progress_add;
+    shown.context = &p;
+    for (size_t i = 0; i < d->n_files; i++) {
+        enum err_code code =
+            series != NULL ? backup_series_verify(&shown, d->files[i], &record->files[i], &e)
+                           : backup_store_verify(io_posix(), cli_argument(cli, 0), d->files[i], &e);
+        if (code != ERR_OK) {
+            (void)fprintf(cli->err, "%s", cli->progress ? "\r\x1b[K" : "");
+            enum cli_exit exit = cli_fail(cli, &e);
+            if (series != NULL && code != ERR_CORRUPT) {
+                return exit;
+            }
+            bad++;
+        }
+        backup_progress_add(&p, series == NULL ? d->files[i]->size : 0);
+    }
+    backup_progress_show(&p, true);
+    (void)err_set(&e, ERR_CORRUPT,
+                  "%zu of %zu files are missing or corrupt; run 'tidemark backup%s' again to "
+                  "replace them",
+                  bad, d->n_files, series != NULL ? " --full" : "");
+    if (bad > 0) {
+        return cli_fail(cli, &e);
+    }
+    return prints ? print_summary(&p, d, "bytes_verified") : CLI_OK;
+}
+
+static enum cli_exit verify_in_bucket(struct cli *cli, bool prints)
+{
+    struct object_store *store = cli_store_open(cli);
+    struct backup_series series;
+    struct backup_record record = {0};
+    struct err e = {0};
+    bool is_loaded =
+        backup_series_init(&series, store, cli_argument(cli, 0), false, &e) == ERR_OK &&
+        backup_series_load(&series, series.chosen, &record, &e) == ERR_OK;
+    enum cli_exit exit =
+        is_loaded ? verify_files(cli, &series, &record, prints) : cli_fail(cli, &e);
+    backup_record_deinit(&record);
+    backup_series_deinit(&series);
+    object_store_close(store);
+    return exit;
+}
+
+static enum cli_exit verify(struct cli *cli, bool prints)
+{
+    if (object_url_is(cli_argument(cli, 0))) {
+        return verify_in_bucket(cli, prints);
+    }
+    struct backup_record record = {0};
+    struct err e = {0};
+    if (backup_store_describe(io_posix(), cli_argument(cli, 0), &record.description, &e) !=
+        ERR_OK) {
+        return cli_fail(cli, &e);
+    }
+    enum cli_exit exit = verify_files(cli, NULL, &record, prints);
+    backup_description_free(record.description);
+    return exit;
+}
+
+static enum cli_exit run_verify(struct cli *cli)
+{
+    return verify(cli, true);
 }
 
 /* --- backup --- */
@@ -251,18 +330,79 @@ static void note_archived(const struct copy *c)
     }
 }
 
-static enum cli_exit run_backup(struct cli *cli)
+/* The backup is good without its record, so a failure is only a warning. */
+static void record(struct cli *cli, const Tidemark__V1__BackupDescription *d, bool is_verified)
 {
-    enum cli_exit exit = CLI_OK;
-    if (strstr(cli_argument(cli, 0), "://") != NULL && !object_url_is(cli_argument(cli, 0))) {
+    if (d->cluster_version < CLUSTER_VERSION_4) {
+        return;
+    }
+    struct buf message = {0};
+    struct buf reply = {0};
+    struct err e;
+    wire_put_uint(&message, PB_RECORD_BACKUP_REQUEST_INDEX, d->index);
+    wire_put_uint(&message, PB_RECORD_BACKUP_REQUEST_BYTES, backup_description_size(d));
+    wire_put_str(&message, PB_RECORD_BACKUP_REQUEST_PLACE, cli_argument(cli, 0));
+    wire_put_uint(&message, PB_RECORD_BACKUP_REQUEST_VERIFIED, is_verified ? 1 : 0);
+    struct cluster_request request = {.path = "/tidemark.v1.Admin/RecordBackup",
+                                      .message = buf_bytes(&message)};
+    if (cluster_call(cli->cluster, &request, &reply, NULL, &e) != ERR_OK) {
+        cli_note(cli,
+                 "warning: the backup is complete, but the cluster's status and metrics may not "
+                 "show it: %s",
+                 e.text);
+    }
+    buf_deinit(&message);
+    buf_deinit(&reply);
+}
+
+static bool prunes(const struct cli *cli)
+{
+    return flag_is_set(cli->flags, "keep") || flag_list_count(cli->flags, "archive") > 0;
+}
+
+/* A run that fails here records nothing, so that the alert for an old backup reports it. */
+static enum cli_exit conclude(const struct copy *c)
+{
+    struct cli *cli = c->progress.cli;
+    bool verifies = flag_switch(cli->flags, "verify");
+    struct err e;
+    if (prunes(cli) && backup_commands_prune(cli, &e) != ERR_OK) {
+        (void)err_wrap(&e, "the backup is copied, but verifying or pruning failed");
+        return cli_fail(cli, &e);
+    }
+    enum cli_exit exit = verifies && !prunes(cli) ? verify(cli, false) : CLI_OK;
+    if (exit != CLI_OK) {
+        return exit;
+    }
+    record(cli, c->first->description, verifies || prunes(cli));
+    return print_summary(&c->progress, c->first->description, "bytes_copied");
+}
+
+static enum cli_exit check_usage(struct cli *cli)
+{
+    const char *target = cli_argument(cli, 0);
+    if (strstr(target, "://") != NULL && !object_url_is(target)) {
         return cli_usage(cli, "a backup goes to a directory or to s3://bucket/prefix; "
                               "AWS_ENDPOINT_URL names the server");
     }
-    if (flag_switch(cli->flags, "full") && !object_url_is(cli_argument(cli, 0))) {
+    if (flag_switch(cli->flags, "full") && !object_url_is(target)) {
         return cli_usage(cli,
                          "--full applies to a bucket; in a directory, every run checks all parts");
     }
-    if (cli_cluster(cli, &exit) == NULL) {
+    if (prunes(cli) && object_url_is(target) && !flag_is_set(cli->flags, "keep")) {
+        return cli_usage(cli, "say with --keep N how many backups stay");
+    }
+    if (!object_url_is(target) && flag_is_set(cli->flags, "keep") &&
+        flag_uint(cli->flags, "keep") > 1) {
+        cli_note(cli, "a directory holds only one backup; --keep keeps more only in a bucket");
+    }
+    return CLI_OK;
+}
+
+static enum cli_exit run_backup(struct cli *cli)
+{
+    enum cli_exit exit = check_usage(cli);
+    if (exit != CLI_OK || cli_cluster(cli, &exit) == NULL) {
         return exit;
     }
     struct copy c = {.progress = {.cli = cli}, .rate = flag_uint(cli->flags, "rate") * LIMIT_MIB};
@@ -277,9 +417,9 @@ static enum cli_exit run_backup(struct cli *cli)
         code = copy_checkpoint(&c, index, &e);
         backup_progress_show(&c.progress, true);
     }
-    if (code == ERR_OK && c.first != NULL) {
+    bool is_copied = code == ERR_OK && c.first != NULL;
+    if (is_copied) {
         note_archived(&c);
-        exit = print_summary(&c.progress, c.first->description, "bytes_copied");
     } else {
         exit = cli_fail(cli, &e);
         if (c.progress.moved > 0) {
@@ -287,77 +427,12 @@ static enum cli_exit run_backup(struct cli *cli)
         }
     }
     backup_store_close(c.store);
-    backup_upload_close(c.upload);
+    backup_upload_close(c.upload); /* pruning needs its lock */
     object_store_close(c.bucket);
+    if (is_copied) {
+        exit = conclude(&c);
+    }
     forget_first(&c);
-    return exit;
-}
-
-/* --- backup verify --- */
-
-/* 'series' is NULL for a directory, whose record has only the description. */
-static enum cli_exit verify_files(struct cli *cli, const struct backup_series *series,
-                                  const struct backup_record *record)
-{
-    const Tidemark__V1__BackupDescription *d = record->description;
-    struct backup_progress p = {
-        .cli = cli, .started_us = io_monotonic_us(io_posix()), .size = backup_description_size(d)};
-    struct err e = {0};
-    size_t bad = 0;
-    struct backup_series shown = series != NULL ? *series : (struct backup_series){0};
-    shown.progress = backup_progress_add;
-    shown.context = &p;
-    for (size_t i = 0; i < d->n_files; i++) {
-        enum err_code code =
-            series != NULL ? backup_series_verify(&shown, d->files[i], &record->files[i], &e)
-                           : backup_store_verify(io_posix(), cli_argument(cli, 0), d->files[i], &e);
-        if (code != ERR_OK) {
-            (void)fprintf(cli->err, "%s", cli->progress ? "\r\x1b[K" : "");
-            enum cli_exit exit = cli_fail(cli, &e);
-            if (series != NULL && code != ERR_CORRUPT) {
-                return exit;
-            }
-            bad++;
-        }
-        backup_progress_add(&p, series == NULL ? d->files[i]->size : 0);
-    }
-    backup_progress_show(&p, true);
-    (void)err_set(&e, ERR_CORRUPT,
-                  "%zu of %zu files are missing or corrupt; run 'tidemark backup%s' again to "
-                  "replace them",
-                  bad, d->n_files, series != NULL ? " --full" : "");
-    return bad > 0 ? cli_fail(cli, &e) : print_summary(&p, d, "bytes_verified");
-}
-
-static enum cli_exit verify_in_bucket(struct cli *cli)
-{
-    struct object_store *store = cli_store_open(cli);
-    struct backup_series series;
-    struct backup_record record = {0};
-    struct err e = {0};
-    bool is_loaded =
-        backup_series_init(&series, store, cli_argument(cli, 0), false, &e) == ERR_OK &&
-        backup_series_load(&series, series.chosen, &record, &e) == ERR_OK;
-    enum cli_exit exit = is_loaded ? verify_files(cli, &series, &record) : cli_fail(cli, &e);
-    backup_record_deinit(&record);
-    backup_series_deinit(&series);
-    object_store_close(store);
-    return exit;
-}
-
-static enum cli_exit run_verify(struct cli *cli)
-{
-    if (object_url_is(cli_argument(cli, 0))) {
-        return verify_in_bucket(cli);
-    }
-    struct backup_record record = {0};
-    struct err e = {0};
-    if (backup_store_describe(io_posix(), cli_argument(cli, 0), &record.description, &e) !=
-        ERR_OK) {
-        return cli_fail(cli, &e);
-    }
-    enum cli_exit exit = verify_files(cli, NULL, &record);
-    backup_description_free(record.description);
     return exit;
 }
 
@@ -374,6 +449,20 @@ static const struct flag_definition backup_flags[] = {
     {.name = "full",
      .type = FLAG_SWITCH,
      .help = "in a bucket, upload every part again, and share none with earlier backups"},
+    {.name = "verify",
+     .type = FLAG_SWITCH,
+     .help = "afterwards check every checksum of the backup"},
+    {.name = "keep",
+     .type = FLAG_UINT,
+     .value_name = "N",
+     .help = "afterwards verify and keep the newest N backups of a bucket, and delete the others",
+     .min = 1,
+     .max = 1000000},
+    {.name = "archive",
+     .type = FLAG_LIST,
+     .value_name = "DIR|URL",
+     .help =
+         "afterwards verify, and delete this archive's files from before the oldest kept backup"},
 };
 
 /* "backup verify" comes first, because the first match wins. */
@@ -400,7 +489,9 @@ static const struct cli_command commands[] = {
          "\n"
          "  A URL is s3://bucket/prefix. There each run adds a backup, which shares parts with\n"
          "  the previous one; 'tidemark backup prune' deletes old ones. The variables AWS_* or\n"
-         "  ~/.aws/credentials give the credentials, the region and the endpoint.",
+         "  ~/.aws/credentials give the credentials, the region and the endpoint.\n"
+         "\n"
+         "  When all steps have succeeded, the cluster records the backup for its metrics.",
      .flags = backup_flags,
      .flag_count = sizeof backup_flags / sizeof backup_flags[0],
      .run = run_backup},

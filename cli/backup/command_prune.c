@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "base/text/utc_text.h"
+#include "cli/backup/backup_commands.h"
 #include "cli/backup/backup_progress.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/cli_store.h"
@@ -200,6 +201,38 @@ static enum err_code prune_archives(struct pruning *p, bool only_lists, struct e
     return code;
 }
 
+static enum err_code prune(struct pruning *p, struct err *e)
+{
+    const char *place = cli_argument(p->cli, 0);
+    struct bucket_io *archives = bucket_io_open(cli_store_open(p->cli));
+    p->io = bucket_io_io(archives);
+    p->progress =
+        (struct backup_progress){.cli = p->cli, .started_us = io_monotonic_us(io_posix())};
+    enum err_code code = prune_archives(p, true, e); /* a mistyped one fails before any change */
+    if (code == ERR_OK) {
+        code = object_url_is(place) ? prune_series(p, place, e) : verify_directory(p, place, e);
+        backup_progress_show(&p->progress, true);
+    }
+    if (code == ERR_OK) {
+        code = prune_archives(p, false, e);
+    }
+    bucket_io_close(archives);
+    return code;
+}
+
+enum err_code backup_commands_prune(struct cli *cli, struct err *e)
+{
+    struct pruning p = {.cli = cli};
+    enum err_code code = prune(&p, e);
+    if (code == ERR_OK) {
+        cli_note(cli,
+                 "backups verified and kept: %" PRIu64 ", removed: %" PRIu64
+                 "; archive files removed: %" PRIu64,
+                 p.backups.kept_count, p.backups.removed_count, p.archive_count);
+    }
+    return code;
+}
+
 static enum cli_exit print_result(const struct pruning *p)
 {
     static const char *const columns[] = {"backups_kept", "index_kept", "backups_removed",
@@ -226,22 +259,9 @@ static enum cli_exit run_prune(struct cli *cli)
     if (!object_url_is(place) && flag_list_count(cli->flags, "archive") == 0) {
         return cli_usage(cli, "a directory holds only one backup; name an --archive to prune");
     }
-    struct bucket_io *archives = bucket_io_open(cli_store_open(cli));
-    struct pruning p = {.cli = cli,
-                        .io = bucket_io_io(archives),
-                        .is_dry_run = flag_switch(cli->flags, "dry-run"),
-                        .progress = {.cli = cli, .started_us = io_monotonic_us(io_posix())}};
+    struct pruning p = {.cli = cli, .is_dry_run = flag_switch(cli->flags, "dry-run")};
     struct err e;
-    enum err_code code = prune_archives(&p, true, &e); /* a mistyped one fails before any change */
-    if (code == ERR_OK) {
-        code = object_url_is(place) ? prune_series(&p, place, &e) : verify_directory(&p, place, &e);
-        backup_progress_show(&p.progress, true);
-    }
-    if (code == ERR_OK) {
-        code = prune_archives(&p, false, &e);
-    }
-    bucket_io_close(archives);
-    return code == ERR_OK ? print_result(&p) : cli_fail(cli, &e);
+    return prune(&p, &e) == ERR_OK ? print_result(&p) : cli_fail(cli, &e);
 }
 
 static const struct flag_definition prune_flags[] = {

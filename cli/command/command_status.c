@@ -476,6 +476,7 @@ static void put_json_node(struct json_writer *j, const Tidemark__V1__NodeStatusR
     put_json_message(j, "snapshot", (const ProtobufCMessage *)n->snapshot);
     put_json_message(j, "storage", (const ProtobufCMessage *)n->storage);
     put_json_message(j, "archive", (const ProtobufCMessage *)n->archive);
+    put_json_message(j, "last_backup", (const ProtobufCMessage *)n->last_backup);
     json_key(j, "logs");
     json_begin_array(j);
     for (size_t i = 0; i < n->n_logs; i++) {

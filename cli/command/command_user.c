@@ -191,12 +191,16 @@ static enum cli_exit run_revoke_token(struct cli *cli)
 
 static void put_grants(struct record_writer *w, const Tidemark__V1__User *u)
 {
-    if (u->n_grants == 0) {
+    if (u->n_grants == 0 || u->backup != 0) {
         record_str(w, u->name);
         record_bool(w, u->admin != 0);
-        for (int i = 0; i < 3; i++) {
+        if (u->backup != 0) {
+            record_str(w, "BACKUP");
+        } else {
             record_null(w);
         }
+        record_null(w);
+        record_null(w);
     }
     for (size_t i = 0; i < u->n_grants; i++) {
         const Tidemark__V1__UserGrant *g = u->grants[i];
@@ -288,7 +292,7 @@ static const char rights_details[] =
     "  RIGHTS is a list such as select,insert. The rights are select, insert, update, delete and\n"
     "  all, which also allows creating, altering and dropping tables. A right on a database "
     "covers\n"
-    "  all its tables. The right admin takes no database.";
+    "  all its tables. The rights admin and backup take no database.";
 
 static const struct cli_command commands[] = {
     {.path = "user create",

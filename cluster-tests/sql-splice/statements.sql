@@ -151,6 +151,7 @@ ALTER USER reader NOLOGIN CONNECTION LIMIT 3 VALID UNTIL '2031-05-06'; SELECT ro
 ALTER USER reader IN DATABASE plant SET TIME ZONE 'Asia/Kolkata'; ALTER USER reader SET work_mem FROM CURRENT; SELECT * FROM pg_db_role_setting; ALTER USER reader IN DATABASE plant RESET ALL
 ALTER ROLE reader SET max_user_memory = '64MB'; ALTER ROLE reader SET max_statement_time TO 1500; SELECT useconfig FROM pg_user; ALTER ROLE reader RESET ALL
 SHOW GRANTS FOR reader
+GRANT backup TO reader; REVOKE backup FROM reader, n
 SELECT has_table_privilege('reader', 'metrics', 'SELECT'), rolname FROM pg_roles
 SELECT * FROM pg_create_logical_replication_slot('second', 'test_decoding')
 SELECT lsn, xid, data FROM pg_logical_slot_get_changes('mirror', NULL, 20)
@@ -178,6 +179,9 @@ SELECT pg_get_indexdef(indexrelid), indkey[0], unnest(indkey), pg_relation_size(
 SELECT conname, pg_get_constraintdef(oid), conkey FROM pg_constraint
 SELECT * FROM information_schema.key_column_usage WHERE table_name = 'logs'
 SELECT * FROM pg_stat_activity a, pg_stat_wal w, pg_stat_archiver r
+SELECT node, state, pg_cancel_backend(-1) FROM pg_stat_cluster_activity WHERE query LIKE '%node%'
+SELECT kind, relname, pg_size_pretty(bytes + cold_bytes) FROM pg_stat_disk ORDER BY bytes DESC
+SET LOCAL log_min_duration_statement = '2s'; SHOW log_min_duration_statement
 SELECT * FROM pg_stat_database d JOIN pg_stat_database_conflicts c USING (datid), pg_stat_bgwriter b
 SELECT * FROM pg_stat_user_tables FULL JOIN pg_stat_undo ON true
 SELECT name, setting FROM pg_settings WHERE name LIKE 'wal%'

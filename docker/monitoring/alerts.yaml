@@ -150,6 +150,16 @@ groups:
             No reachable node has an intact copy. Start the nodes that are down, and see
             docs/corruption.md.
 
+      # For a daily backup. A cluster without any has the timestamp 0, and one before version 4 records none.
+      - alert: TidemarkBackupOld
+        expr: time() - tidemark_backup_timestamp_seconds > 26 * 3600 and tidemark_cluster_version >= 4
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} knows of no backup in the last 26 hours"
+          description: >-
+            Read the log of the job that runs tidemark backup, or schedule one as in docs/backup.md.
+
       - alert: TidemarkArchiveFailing
         expr: >-
           (tidemark_archive_failing == 1

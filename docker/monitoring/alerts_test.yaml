@@ -296,6 +296,24 @@ tests:
         exp_samples:
           - {labels: '{alertname="TidemarkExpiryDelayed", instance="bad"}', value: 1}
 
+  # A backup that is 28 hours old, none at all, a recent one, and a cluster that records none.
+  - interval: 4m
+    input_series:
+      - {series: 'tidemark_backup_timestamp_seconds{instance="old"}', values: 60x425}
+      - {series: 'tidemark_backup_timestamp_seconds{instance="none"}', values: 0x425}
+      - {series: 'tidemark_backup_timestamp_seconds{instance="good"}', values: 60x360 86400x64}
+      - {series: 'tidemark_backup_timestamp_seconds{instance="upgraded"}', values: 0x425}
+      - {series: 'tidemark_cluster_version{instance="old"}', values: 4x425}
+      - {series: 'tidemark_cluster_version{instance="none"}', values: 4x425}
+      - {series: 'tidemark_cluster_version{instance="good"}', values: 4x425}
+      - {series: 'tidemark_cluster_version{instance="upgraded"}', values: 3x425}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 28h
+        exp_samples:
+          - {labels: '{alertname="TidemarkBackupOld", instance="old"}', value: 1}
+          - {labels: '{alertname="TidemarkBackupOld", instance="none"}', value: 1}
+
   # Nearly all file descriptors in use.
   - interval: 1m
     input_series:

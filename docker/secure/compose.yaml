@@ -72,7 +72,16 @@ services:
     <<: *secure
     extends: {file: ../compose.yaml, service: n3}
 
+  # Logs in with the token that ../README.md creates, and sees no key and no password.
+  backup:
+    extends: {file: ../compose.yaml, service: backup}
+    profiles: [backup]
+    environment:
+      TIDEMARK_CA_FILE: /var/lib/tidemark/ca.crt
+      TIDEMARK_TOKEN_FILE: /var/lib/tidemark/token
+
 volumes:
+  backup:
   n1:
   n2:
   n3:

@@ -161,6 +161,7 @@ class Alerts(unittest.TestCase):
     def test_alerts_fire_for_damage_and_only_for_damage(self):
         c = self.cluster = self.enterContext(
             SqlCluster(PROGRAMS, 3, ["--allow-archive-command"], tls=True))
+        c.run("backup", os.path.join(c.folder, "backup"))
         p = self.prometheus = self.enterContext(contextlib.closing(Prometheus(c)))
         self.expected = set()
         c.run("settings", "set", "archive_command", "true")

@@ -54,9 +54,10 @@ static const struct request_rule rules[] = {
     {ADMIN("ReplaceNode"), ADMIN_CHANGE("change the members")},
     {ADMIN("TransferLeadership"), ADMIN_CHANGE("transfer leadership")},
     {ADMIN("Acknowledge"), ADMIN_CHANGE("acknowledge a report"), .diagnostic = true},
-    {ADMIN("Checkpoint"), ADMIN_CHANGE("start a checkpoint")},
+    {ADMIN("Checkpoint"), .need = NEED_BACKUP, .action = "start a checkpoint", .changes = true},
     {ADMIN("FinalizeUpgrade"), ADMIN_CHANGE("finalize an upgrade")},
-    {ADMIN("Backup"), .need = NEED_ADMIN, .action = "make a backup", .stale = true},
+    {ADMIN("Backup"), .need = NEED_BACKUP, .action = "make a backup", .stale = true},
+    {ADMIN("RecordBackup"), .need = NEED_BACKUP, .action = "record a backup", .changes = true},
     {ADMIN("StateHash"), .need = NEED_ADMIN, .action = "hash the state", .stale = true},
 
     {ADMIN("CreateUser"), ADMIN_CHANGE("create users")},
@@ -157,6 +158,8 @@ enum err_code request_rule_check(const struct request_rule *rule, const struct a
     switch (rule->need) {
     case NEED_ADMIN:
         return access_need_admin(a, pass->actor, rule->action, e);
+    case NEED_BACKUP:
+        return access_need_backup(a, pass->actor, rule->action, e);
     case NEED_RIGHTS:
         return access_need(a, pass->actor, rule->rights, database, table, e);
     case NEED_VISIBLE:

@@ -11,6 +11,7 @@ struct access;
 
 enum request_need {
     NEED_ADMIN,
+    NEED_BACKUP,  /* an admin, or the right backup */
     NEED_RIGHTS,  /* one of 'rights' on the table or database that the request names */
     NEED_VISIBLE, /* any right in the database that the request names, if it names one */
     NEED_HANDLER, /* a login; the handler checks or filters each object that it touches */
@@ -23,7 +24,7 @@ struct request_rule {
     const char *path;
     enum request_need need;
     unsigned rights;    /* NEED_RIGHTS: of enum access_right */
-    const char *action; /* NEED_ADMIN: completes "may not ..." */
+    const char *action; /* NEED_ADMIN, NEED_BACKUP: completes "may not ..." */
 
     /* Field numbers in the request; 0: there is none. The names may be within a message. */
     uint32_t within, database, table, stale_field;

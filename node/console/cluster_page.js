@@ -2,11 +2,12 @@
 // The Cluster page. It reads only /api/v1/nodes, which needs no leader.
 import { getStatus, poll } from './api.js';
 import { announce, blank, byId, element, failure, fill, loading, notice, table, tableRow } from './dom.js';
-import { MINUTE, SECOND, compareNames, count, counted, duration, size } from './format.js';
+import { HOUR, MINUTE, SECOND, compareNames, count, counted, duration, size, timeText } from './format.js';
 import { Plot } from './plot.js';
 
 const RATE_SPAN_MIN = MINUTE / 2, RATE_SPAN_MAX = 5 * MINUTE;
 const ROLE_TONES = { leader: 'accent', standalone: 'accent', follower: '', spare: '' };
+const BACKUP_AGE_MAX = 26 * HOUR; // as in the alert TidemarkBackupOld
 
 let plot = null;
 let counters = new Map(); // of a node's id: its last status
@@ -49,9 +50,27 @@ function warningsOfAll(nodes) {
   return nodes.length < 2 ? [] : warningsOf(nodes[0]).filter(warning => nodes.every(node => warningsOf(node).includes(warning)));
 }
 
-function diskUsed({ storage, logs }) {
-  return (storage ? storage.bytes - storage.cold_bytes + storage.cold_bytes_local : 0) +
-    sum(logs.map(log => (log.segments + log.segments_recycled) * log.segment_size));
+// Returns pairs of a name and its bytes.
+function diskUsers({ storage, logs }) {
+  const { bytes = 0, cold_bytes: cold = 0, cold_bytes_local: local = 0, cache_bytes: cache = 0, spill_bytes: spill = 0 } = storage || {};
+  return [
+    ['Tables and views', bytes - cold + local - cache],
+    ['Logs', sum(logs.map(log => (log.segments + log.segments_recycled) * log.segment_size))],
+    ...[['Cache', cache], ['Spill files', spill]].filter(([, used]) => used > 0),
+  ];
+}
+
+// A node that lags may know only an earlier backup.
+function lastBackup(nodes) {
+  const [last] = nodes.map(node => node.last_backup).filter(Boolean).sort((a, b) => b.time_ms - a.time_ms);
+  if (!last) {
+    return notice('warn', 'No backup is recorded', nodes.some(node => node.cluster_version >= 4)
+      ? 'Run "tidemark backup" on a schedule.' : 'The cluster records its backups after "tidemark upgrade finalize".');
+  }
+  const age = Math.max(Date.now() - last.time_ms, 0);
+  const time = timeText(last.time_ms - last.time_ms % SECOND);
+  return notice(age > BACKUP_AGE_MAX ? 'warn' : 'good', `Last backup ${age < MINUTE ? 'less than a minute' : duration(age)} ago`,
+    `${size(last.bytes)} in ${last.place}, ${last.verified ? 'verified' : 'not verified'}, at ${time} UTC.`);
 }
 
 function nodeCard(node, committed, sharedWarnings) {
@@ -62,7 +81,8 @@ function nodeCard(node, committed, sharedWarnings) {
   const tone = isUp(node) ? upTone : downTone;
   const facts = isUp(node) && [
     ['Lag', counted(Math.max(committed - node.applied_index, 0), 'entry', 'entries')],
-    ['Disk used', size(diskUsed(node))],
+    ['Disk used', size(sum(diskUsers(node).map(([, used]) => used)))],
+    ...diskUsers(node).map(([user, used]) => [user, size(used)]),
     ['Disk free', node.disk_free_bytes ? size(node.disk_free_bytes) : 'unknown'],
     ...node.storage && node.storage.cold_parts > 0 ? [['In the object store', size(node.storage.cold_bytes)]] : [],
     ['Memory', size(node.memory_bytes)],
@@ -135,6 +155,7 @@ async function refresh(signal) {
   byId('cluster-details').hidden = false;
   const shared = warningsOfAll(nodes.filter(isUp));
   fill(byId('shared-warnings'), shared.map(warning => notice('warn', 'A warning of all running nodes', warning)));
+  announce(byId('last-backup'), lastBackup(nodes.filter(isUp)));
   fill(byId('nodes'), nodes.map(node => nodeCard(node, committed, shared)));
   fill(byId('repairs'), repairTable(nodes));
   drawRate(nodes.filter(isUp));

@@ -8,6 +8,7 @@
 #include "proto/wire.h"
 #include "tsdb/archive_state.h"
 #include "tsdb/changes/change_log.h"
+#include "tsdb/last_backup.h"
 #include "tsdb/leases.h"
 #include "tsdb/settings/settings.h"
 
@@ -69,6 +70,7 @@ enum err_code timeline_start(struct tsdb *db, uint64_t term,
     if (code == ERR_OK && tsdb_cluster_version(db) >= CLUSTER_VERSION_2) {
         uint64_t checkpoint_index = tsdb_applied_index(db) + 1;
         archive_state_begin_timeline(db, &next, checkpoint_index + 1);
+        last_backup_forget(db); /* the old cluster's backups are none of the new one */
     }
     if (code == ERR_OK) {
         wire_put_uint(&s.body, PB_CHECKPOINT_MERGE_GOES_ON, merge_goes_on ? 1 : 0);

@@ -80,14 +80,17 @@ void member_audit_command(const struct member *m, const struct command *command,
     access_unref(a);
 }
 
-bool member_admit_admin(struct member *m, const char *action, const char *object,
-                        struct member_request *r)
+typedef enum err_code rights_check(const struct access *a, struct actor actor, const char *action,
+                                   struct err *e);
+
+static bool admit(struct member *m, rights_check *need, const char *action, const char *object,
+                  struct member_request *r)
 {
     struct access *a = member_access(m);
     struct err e;
     enum err_code code = ERR_OK;
     if (a != NULL && access_has_users(a)) {
-        code = access_need_admin(a, r->actor, action, &e);
+        code = need(a, r->actor, action, &e);
         struct buf text = {0};
         buf_printf(&text, "%s%s%s", action, object[0] != '\0' ? " " : "", object);
         log_action(m, a, r->actor, &text, code == ERR_OK);
@@ -98,4 +101,15 @@ bool member_admit_admin(struct member *m, const char *action, const char *object
         member_reply_error(r, code, "%s", e.text);
     }
     return code == ERR_OK;
+}
+
+bool member_admit_admin(struct member *m, const char *action, const char *object,
+                        struct member_request *r)
+{
+    return admit(m, access_need_admin, action, object, r);
+}
+
+bool member_admit_backup(struct member *m, const char *action, struct member_request *r)
+{
+    return admit(m, access_need_backup, action, "", r);
 }

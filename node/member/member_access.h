@@ -14,6 +14,8 @@ bool member_admit_command(struct member *m, const struct command *command,
 /* For what only an admin may ask. 'action' completes "may not ...". 'object' may be "". */
 bool member_admit_admin(struct member *m, const char *action, const char *object,
                         struct member_request *r);
+/* The same for what a backup needs. */
+bool member_admit_backup(struct member *m, const char *action, struct member_request *r);
 /* Logs a definition, a change of a setting or a change of users that is being proposed. */
 void member_audit_command(const struct member *m, const struct command *command,
                           const struct member_request *r);

@@ -534,6 +534,7 @@ const struct service_method service_admin_methods[] = {
     {"/tidemark.v1.Admin/RemoveNode", .serve_variant = change_member, .variant = MEMBER_REMOVE},
     {"/tidemark.v1.Admin/ReplaceNode", .serve_variant = change_member, .variant = MEMBER_REPLACE},
     {"/tidemark.v1.Admin/TransferLeadership", .serve = on_transfer},
+    {"/tidemark.v1.Admin/RecordBackup", .serve_variant = change, .variant = COMMAND_RECORD_BACKUP},
     {"/tidemark.v1.Admin/Checkpoint", .serve = on_checkpoint},
     {0},
 };

@@ -12,6 +12,7 @@
 #include "node/service/service_internal.h"
 #include "node/sql/sql_server.h"
 #include "rpc/tls_context.h"
+#include "tsdb/last_backup.h"
 
 /* One number of a struct: a family of its own, or one sample of it. */
 struct metric {
@@ -527,6 +528,37 @@ static void put_archive(struct buf *out, const struct member *m)
     put_table(out, archive_metrics, COUNT(archive_metrics), &v);
 }
 
+/* --- the last backup --- */
+
+struct backup_values {
+    struct last_backup last;
+    uint64_t verified;
+};
+
+#define OF_BACKUP(field) offsetof(struct backup_values, field)
+
+static const struct metric backup_metrics[] = {
+    {"tidemark_backup_timestamp_seconds", METRICS_GAUGE,
+     "When the cluster's last backup was complete, since 1970; 0: none is recorded.",
+     OF_BACKUP(last.time_us), true},
+    {"tidemark_backup_index", METRICS_GAUGE, "The last log entry in that backup.",
+     OF_BACKUP(last.index), false},
+    {"tidemark_backup_size_bytes", METRICS_GAUGE, "Size of that backup.", OF_BACKUP(last.size),
+     false},
+    {"tidemark_backup_verified", METRICS_GAUGE, "1: the run that made it has also verified it.",
+     OF_BACKUP(verified), false},
+};
+
+static void put_backup(struct buf *out, const struct member *m)
+{
+    const struct tsdb *db = member_tsdb(m);
+    if (db != NULL) {
+        struct backup_values v = {.last = last_backup_of(db)};
+        v.verified = v.last.is_verified;
+        put_table(out, backup_metrics, COUNT(backup_metrics), &v);
+    }
+}
+
 /* --- tiering --- */
 
 struct tier_values {
@@ -628,6 +660,7 @@ static void on_figures(struct figures *f)
         put_sql(&text, s);
         put_certificates(&text, s);
         put_archive(&text, s->member);
+        put_backup(&text, s->member);
         put_tier(&text, s->member);
         service_slots_metrics(s, &text);
         service_series_metrics(s, &text);

@@ -11,7 +11,9 @@
 #include "node/member/tier/member_tier.h"
 #include "node/service/readiness.h"
 #include "node/service/service_internal.h"
+#include "node/sql/sql_server.h"
 #include "proto/cluster_version.h"
+#include "tsdb/last_backup.h"
 
 static char *copy_text(struct arena *a, const char *text)
 {
@@ -262,8 +264,9 @@ static Tidemark__V1__SnapshotStatus *snapshot_status(struct arena *a,
     return r;
 }
 
-static Tidemark__V1__StorageStatus *storage_status(struct arena *a, const struct member *m)
+static Tidemark__V1__StorageStatus *storage_status(struct arena *a, const struct service *service)
 {
+    const struct member *m = service->member;
     struct tsdb *db = member_tsdb(m);
     if (db == NULL) {
         return NULL; /* it is not open yet, or a snapshot is replacing it */
@@ -281,6 +284,8 @@ static Tidemark__V1__StorageStatus *storage_status(struct arena *a, const struct
     r->cold_parts = s.cold_parts;
     r->cold_bytes = s.cold_size;
     r->cold_bytes_local = tier.thawed.size + tier.unverified.size + tier.cache.cache_size;
+    r->cache_bytes = tier.cache.cache_size;
+    r->spill_bytes = service->sql != NULL ? sql_server_stats(service->sql).spill_size : 0;
     return r;
 }
 
@@ -313,6 +318,23 @@ static Tidemark__V1__ArchiveStatus *archive_status(struct arena *a, const struct
     r->gap_first_index = s.gaps.index_first;
     r->gap_last_index = s.gaps.index_last;
     r->gap_time_ms = s.gaps.time_us / 1000;
+    return r;
+}
+
+static Tidemark__V1__BackupStatus *backup_status(struct arena *a, const struct member *m)
+{
+    const struct tsdb *db = member_tsdb(m);
+    struct last_backup b = db != NULL ? last_backup_of(db) : (struct last_backup){0};
+    if (b.time_us == 0) {
+        return NULL;
+    }
+    Tidemark__V1__BackupStatus *r = arena_take(a, sizeof *r);
+    tidemark__v1__backup_status__init(r);
+    r->index = b.index;
+    r->bytes = b.size;
+    r->place = copy_text(a, b.place);
+    r->verified = b.is_verified;
+    r->time_ms = b.time_us / 1000;
     return r;
 }
 
@@ -395,7 +417,8 @@ Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, s
     r->damage = damage_status(a, &s.damage);
     r->recovery = recovery_status(a, &s, storage_report(member_storage(m), STORAGE_LOCAL));
     r->snapshot = snapshot_status(a, &s.snapshot);
-    r->storage = storage_status(a, m);
+    r->storage = storage_status(a, service);
+    r->last_backup = backup_status(a, m);
     r->archive = archive_status(a, m);
     add_logs(a, f, &s, r);
     return r;

@@ -10,7 +10,7 @@ TEST(request_rights, each_row_is_unique_and_complete)
     for (size_t i = 0; i < count; i++) {
         const struct request_rule *r = &rules[i];
         EXPECT(request_rule_find(r->path) == r);
-        EXPECT((r->need == NEED_ADMIN) == (r->action != NULL));
+        EXPECT((r->need == NEED_ADMIN || r->need == NEED_BACKUP) == (r->action != NULL));
         EXPECT((r->need == NEED_RIGHTS) == (r->rights != 0));
         EXPECT(r->need != NEED_RIGHTS || r->database != 0);
     }

@@ -62,7 +62,7 @@ TEST(service_access, every_route_has_a_right)
         const struct request_rule *rule = r->rule;
         REQUIRE(rule != NULL);
         EXPECT_STR(rule->path, r->path);
-        EXPECT((rule->need == NEED_ADMIN) == (rule->action != NULL));
+        EXPECT((rule->need == NEED_ADMIN || rule->need == NEED_BACKUP) == (rule->action != NULL));
         EXPECT(rule->need != NEED_RIGHTS && rule->need != NEED_VISIBLE); /* these read protobuf */
         EXPECT(rule->need != NEED_NOTHING || (strcmp(r->method, "GET") == 0 && !rule->changes));
     }

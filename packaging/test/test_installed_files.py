@@ -31,6 +31,7 @@ class Installed(unittest.TestCase):
         run(shutil.which("cmake"), "--install", BUILD, "--prefix", cls.prefix)
         cls.unit = cls.prefix / "lib/systemd/system/tidemark.service"
         cls.mqtt_unit = cls.unit.with_name("tidemark-mqtt.service")
+        cls.backup_unit = cls.unit.with_name("tidemark-backup.service")
 
     def help_of(self, program, *words):
         return run(self.prefix / "bin" / program, *words, "--help")
@@ -95,10 +96,14 @@ class Installed(unittest.TestCase):
     def test_the_unit_starts_the_installed_program(self):
         self.assertIn(f"\nExecStart={self.prefix}/bin/tidemarkd ", self.unit.read_text())
         self.assertIn(f"\nExecStart={self.prefix}/bin/tidemark mqtt ", self.mqtt_unit.read_text())
+        self.assertIn(f"\nExecStart={self.prefix}/bin/tidemark backup ",
+                      self.backup_unit.read_text())
 
     @unittest.skipUnless(shutil.which("systemd-analyze"), "systemd-analyze is not installed")
     def test_systemd_accepts_the_unit_and_rates_it_as_hardened(self):
-        for unit in (self.unit, self.mqtt_unit):
+        run("systemd-analyze", "verify", "--man=no", "--recursive-errors=no",
+            self.backup_unit.with_suffix(".timer"))
+        for unit in (self.unit, self.mqtt_unit, self.backup_unit):
             run("systemd-analyze", "verify", "--man=no", "--recursive-errors=no", unit)
             run("systemd-analyze", "security", "--offline=yes", "--threshold=20", unit)
 

@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* GRANT and REVOKE. */
+#include "proto/cluster_version.h"
 #include "sql/catalog/sql_temporary_names.h"
 #include "sql/statements/definitions.h"
 #include "sql/users/access_statements.h"
+#include "tsdb/catalog/catalog.h"
 
 enum { CHANGES_MAX = 1000 }; /* of one statement, so that they fit in one log entry */
 
 struct grant {
     bool revokes;
     bool of_sequences;
-    unsigned rights;           /* 0: admin */
+    bool of_backup;
+    unsigned rights;           /* 0: the role admin, or backup */
     struct sql_list databases; /* strings */
     struct sql_list tables;    /* struct sql_table_name */
     struct sql_list users;     /* strings */
@@ -37,8 +40,8 @@ static unsigned parse_rights(struct sql_parser *p, bool *has_usage)
         }
         if (right == 0 && p->token.kind == SQL_TOKEN_WORD) {
             refuse(p, "this right or role",
-                   "The rights are SELECT, INSERT, UPDATE, DELETE and ALL, and the only role is "
-                   "admin. Every user may connect.");
+                   "The rights are SELECT, INSERT, UPDATE, DELETE and ALL, and the roles are "
+                   "admin and backup. Every user may connect.");
         } else if (right == 0) {
             sql_syntax_error(p);
         }
@@ -87,7 +90,8 @@ static struct grant *parse(struct sql_parser *p, bool revokes)
 {
     struct grant *g = sql_new(p->arena, 1, sizeof *g);
     g->revokes = revokes;
-    if (!sql_accept(p, "admin")) {
+    g->of_backup = sql_accept(p, "backup");
+    if (!g->of_backup && !sql_accept(p, "admin")) {
         bool has_usage = false;
         g->rights = parse_rights(p, &has_usage);
         sql_expect(p, "on");
@@ -132,7 +136,9 @@ static void put_changes(struct sql_execution *x, const char *database, const cha
                                    .rights = g->rights,
                                    .database = bytes_str(database),
                                    .table = bytes_str(table)};
-    if (g->rights == 0) {
+    if (g->of_backup) {
+        change.operation = g->revokes ? ACCESS_REVOKE_BACKUP : ACCESS_GRANT_BACKUP;
+    } else if (g->rights == 0) {
         change.operation = g->revokes ? ACCESS_REVOKE_ADMIN : ACCESS_GRANT_ADMIN;
     }
     for (uint32_t i = 0; i < g->users.count; i++) {
@@ -144,7 +150,12 @@ static void run(struct sql_execution *x)
 {
     const struct grant *g = x->tree;
     struct buf body = {0};
-    sql_execution_newest_catalog(x, false);
+    const struct catalog *catalog = sql_execution_newest_catalog(x, false);
+    if (g->of_backup && catalog != NULL && catalog_cluster_version(catalog) < CLUSTER_VERSION_4) {
+        struct err e;
+        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_4, "the right backup");
+        sql_fail_with(x->context, &e);
+    }
     if (g->rights == 0) {
         x->tag = g->revokes ? "REVOKE ROLE" : "GRANT ROLE";
         put_changes(x, "", "", &body);

@@ -82,6 +82,9 @@ static void add_grants(struct sql_execution *x, const struct access_user *u)
     if (u->admin) {
         sql_execution_add_texts(x, (const char *[]){u->name, NULL, NULL, "admin"});
     }
+    if (u->backs_up) {
+        sql_execution_add_texts(x, (const char *[]){u->name, NULL, NULL, "backup"});
+    }
     size_t count = 0;
     const struct access_grant *grants = access_grants(x->context->settings->access, &count);
     struct buf rights = {0};

@@ -235,6 +235,19 @@ enum err_code access_need_admin(const struct access *a, struct actor actor, cons
                    access_actor_name(a, actor), action);
 }
 
+enum err_code access_need_backup(const struct access *a, struct actor actor, const char *action,
+                                 struct err *e)
+{
+    const struct access_user *u = user_of(a, actor);
+    if (u == NULL || u->admin || u->backs_up) {
+        return access_need_login(a, actor, e);
+    }
+    return err_set(e, ERR_PERMISSION,
+                   "permission denied: user \"%s\" may not %s; only an admin may, or a user with "
+                   "the right backup",
+                   u->name, action);
+}
+
 static int shown_size(struct bytes name)
 {
     return name.size <= LIMIT_SCHEMA_NAME_SIZE_MAX && utf8_is_valid(name) ? (int)name.size : 0;

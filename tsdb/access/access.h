@@ -43,6 +43,7 @@ struct access_user {
     bool admin;
     struct access_login login;
     uint64_t caps[ACCESS_CAP_COUNT]; /* in force, as the defaults give them; 0: none */
+    bool backs_up; /* has the right backup (cluster version 4) */
     struct scram_verifier verifier;
     char name[LIMIT_NAME_SIZE_MAX + 1];
 };
@@ -114,6 +115,9 @@ MUST_CHECK enum err_code access_need_login(const struct access *a, struct actor 
 /* 'action' completes "may not ...", as in "change settings". */
 MUST_CHECK enum err_code access_need_admin(const struct access *a, struct actor actor,
                                            const char *action, struct err *e);
+/* The same, but the right backup is enough. */
+MUST_CHECK enum err_code access_need_backup(const struct access *a, struct actor actor,
+                                            const char *action, struct err *e);
 /* One of 'rights' is enough. The message names the lowest. */
 MUST_CHECK enum err_code access_need(const struct access *a, struct actor actor, unsigned rights,
                                      struct bytes database, struct bytes table, struct err *e);

@@ -137,6 +137,15 @@ static enum err_code revoke_admin(struct run *r, struct err *e)
                    r->user->name);
 }
 
+static enum err_code set_backup(struct run *r, struct err *e)
+{
+    if (catalog_cluster_version(r->catalog) < CLUSTER_VERSION_4) {
+        return cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_4, "the right backup");
+    }
+    r->user->backs_up = r->change->operation == ACCESS_GRANT_BACKUP;
+    return ERR_OK;
+}
+
 static enum err_code drop_user(struct run *r, struct err *e)
 {
     struct access *a = r->a;
@@ -399,6 +408,8 @@ static const struct operation {
     [ACCESS_SET_TOKEN_EXPIRY] = {set_limit, "for", "change this token", false, true},
     [ACCESS_SET_DEFAULT] = {set_limit, "for", "change these defaults", false, true},
     [ACCESS_SET_CAP] = {set_limit, "for", "limit users", false, false},
+    [ACCESS_GRANT_BACKUP] = {set_backup, "grant backup to", "grant rights", false, false},
+    [ACCESS_REVOKE_BACKUP] = {set_backup, "revoke backup from", "revoke rights", false, false},
 };
 
 static bool has_verifier(enum access_operation operation)

@@ -34,6 +34,8 @@ enum access_operation {
     ACCESS_FIRST_ADMIN = 10, /* verifier. Creates the user, or does nothing if there is any user */
     ACCESS_RESET_ADMIN =
         11, /* verifier. Creates the user or sets its password; makes it an admin */
+    ACCESS_GRANT_BACKUP = 12, /* this and the next need cluster version 4 */
+    ACCESS_REVOKE_BACKUP = 13,
     /* The limits, of cluster version 4 (access_limits.h). */
     ACCESS_SET_LOGIN = 16,        /* number: 1 if the user may log in */
     ACCESS_SET_CONNECTIONS = 17,  /* number: 1 + their limit, or 0 */

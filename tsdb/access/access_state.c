@@ -5,6 +5,8 @@
 #include "base/text/ascii.h"
 #include "base/utf8.h"
 
+enum { ROLE_ADMIN = 1, ROLE_BACKUP = 2 };
+
 static void *copy_items(const void *items, size_t count, size_t size)
 {
     return count == 0 ? NULL : mem_dup(items, count * size);
@@ -94,7 +96,7 @@ void access_encode(const struct access *a, struct buf *out)
         buf_reset(&verifier);
         scram_verifier_put(&u->verifier, &verifier);
         buf_put_varint(out, u->id);
-        buf_put_u8(out, u->admin ? 1 : 0);
+        buf_put_u8(out, (uint8_t)((u->admin ? ROLE_ADMIN : 0) | (u->backs_up ? ROLE_BACKUP : 0)));
         buf_put_str(out, u->name);
         buf_put_blob(out, buf_bytes(&verifier));
     }
@@ -141,7 +143,9 @@ static void decode_users(struct cursor *in, struct access *a)
     for (size_t i = 0; i < a->user_count && !in->bad; i++) {
         struct access_user *u = &a->users[i];
         u->id = cursor_varint(in);
-        u->admin = cursor_u8(in) != 0;
+        uint8_t roles = cursor_u8(in);
+        u->admin = (roles & ROLE_ADMIN) != 0;
+        u->backs_up = (roles & ROLE_BACKUP) != 0;
         cursor_str(in, u->name, sizeof u->name);
         struct bytes verifier = cursor_blob(in);
         in->bad |= scram_verifier_read(verifier, &u->verifier, NULL) != ERR_OK ||

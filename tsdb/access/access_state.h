@@ -2,11 +2,11 @@
 /* The struct behind access.h and its encoding, for the code that makes a new one.
  *
  *   encoded:  next id varint | seed[32]
- *             | users varint | (id varint, admin u8, name str, verifier as text blob) ...
+ *             | users varint | (id varint, roles u8, name str, verifier as text blob) ...
  *             | grants varint | (user varint, rights varint, database str, table str) ...
  *             | tokens varint | (id varint, user varint, time varint, hash[32], name str) ...
  *
- * A state without users encodes to nothing. */
+ * The roles are 1 for admin and 2 for backup. A state without users encodes to nothing. */
 #ifndef TIDEMARK_TSDB_ACCESS_ACCESS_STATE_H
 #define TIDEMARK_TSDB_ACCESS_ACCESS_STATE_H
 

@@ -8,6 +8,7 @@
 
 enum need {
     NEED_ADMIN,
+    NEED_BACKUP,
     NEED_LOGIN,
     NEED_RIGHT,   /* one of 'rights' on the object */
     NEED_STEPS,   /* what each step of the transaction needs */
@@ -131,6 +132,8 @@ enum err_code command_rights_check(const struct access *a, struct actor actor,
         return reserves_ids(command->body)
                    ? ERR_OK
                    : check_object(a, actor, rule->rights, command_object(command), e);
+    case NEED_BACKUP:
+        return access_need_backup(a, actor, rule->action, e);
     case NEED_ADMIN:
         break;
     }

@@ -109,7 +109,7 @@ void member_schedule_tick(struct member *m)
 void member_checkpoint(struct member *m, struct member_request *r)
 {
     member_start_request(m, r);
-    if (!member_admit_admin(m, "start a checkpoint", "", r)) {
+    if (!member_admit_backup(m, "start a checkpoint", r)) {
         return;
     }
     if (member_is_ending(m) || !member_may_propose(m)) {

@@ -8,6 +8,7 @@
 
 #include "base/text/ascii.h"
 #include "node/service/service_internal.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/tidemark/v1/users.fields.h"
 #include "tsdb/access/access_change.h"
@@ -19,6 +20,7 @@ struct user_call {
     struct buf request;
     struct access_change change; /* borrows from 'request' and 'own_name' */
     struct bytes password;
+    bool names_backup; /* among the rights of a grant */
     char own_name[LIMIT_NAME_SIZE_MAX + 1];
     char token[SECRET_TOKEN_SIZE]; /* "": the response has none */
     uint64_t index;
@@ -114,9 +116,12 @@ static void read_right(struct user_call *u, struct bytes word)
     unsigned right = access_right_named(word);
     if (ascii_is_word(word, admin)) {
         u->change.admin = true;
+    } else if (ascii_is_word(word, "backup")) {
+        u->names_backup = true;
     } else if (right == 0) {
-        (void)err_set(&u->err, ERR_INVALID,
-                      "a right must be one of SELECT, INSERT, UPDATE, DELETE, ALL and ADMIN");
+        (void)err_set(
+            &u->err, ERR_INVALID,
+            "a right must be one of SELECT, INSERT, UPDATE, DELETE, ALL, BACKUP and ADMIN");
     }
     u->change.rights |= right;
 }
@@ -164,8 +169,16 @@ static void read_token_field(struct user_call *u, struct cursor *c, const struct
 static void settle_grant(struct user_call *u)
 {
     struct access_change *c = &u->change;
-    if (c->admin && (c->rights != 0 || c->database.size > 0 || c->table.size > 0)) {
+    bool has_more = c->rights != 0 || c->database.size > 0 || c->table.size > 0;
+    if (c->admin && (has_more || u->names_backup)) {
         (void)err_set(&u->err, ERR_INVALID, "ADMIN takes no other right and no database");
+    } else if (u->names_backup && has_more) {
+        (void)err_set(&u->err, ERR_INVALID, "BACKUP takes no other right and no database");
+    } else if (u->names_backup &&
+               member_status(u->call.member).cluster_version < CLUSTER_VERSION_4) {
+        (void)cluster_version_refuse(&u->err, ERR_INVALID, CLUSTER_VERSION_4, "the right backup");
+    } else if (u->names_backup) {
+        c->operation = c->operation == ACCESS_GRANT ? ACCESS_GRANT_BACKUP : ACCESS_REVOKE_BACKUP;
     } else if (c->admin) {
         c->operation = c->operation == ACCESS_GRANT ? ACCESS_GRANT_ADMIN : ACCESS_REVOKE_ADMIN;
     } else if (c->rights == 0 || c->database.size == 0) {
@@ -286,6 +299,7 @@ static void put_user(struct buf *out, const struct access *a, const struct acces
     size_t mark = wire_begin(out, PB_LIST_USERS_RESPONSE_USERS);
     wire_put_str(out, PB_USER_NAME, user->name);
     wire_put_uint(out, PB_USER_ADMIN, user->admin ? 1 : 0);
+    wire_put_uint(out, PB_USER_BACKUP, user->backs_up ? 1 : 0);
     for (size_t i = 0; i < grant_count; i++) {
         if (grants[i].user == user->id) {
             put_grant(out, &grants[i]);

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The last backup that a client has reported: replicated state of cluster version 4.
+ *
+ *   section:  commit time varint | the body of the command, a tidemark.v1.RecordBackupRequest
+ *
+ * Nothing depends on it but status and metrics. A restored or salvaged cluster starts without one.
+ *
+ * Threads: the apply lane, except where a function says otherwise. */
+#ifndef TIDEMARK_TSDB_LAST_BACKUP_H
+#define TIDEMARK_TSDB_LAST_BACKUP_H
+
+#include "tsdb/tsdb.h"
+
+struct last_backup {
+    uint64_t time_us; /* the commit time of the report; 0: there is none */
+    uint64_t index;
+    uint64_t size;
+    bool is_verified;
+    char place[IO_PATH_MAX];
+};
+
+struct last_backup_state *last_backup_open(void);
+void last_backup_close(struct last_backup_state *s); /* NULL is fine */
+
+struct last_backup last_backup_of(const struct tsdb *db); /* any thread */
+
+/* A RECORD_BACKUP command, before it is proposed (any thread) and when it is applied. ERR_INVALID. */
+MUST_CHECK enum err_code last_backup_check(struct bytes body, struct err *e);
+MUST_CHECK enum err_code last_backup_apply(struct tsdb *db, struct bytes body, struct err *e);
+void last_backup_forget(struct tsdb *db);
+
+/* The codec of its section (sections.h). */
+void last_backup_encode(const struct tsdb *db, struct buf *out);
+void last_backup_decode(struct tsdb *db, struct cursor *in);
+
+#endif
