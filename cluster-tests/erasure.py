@@ -29,7 +29,6 @@ from sql_nodes import SqlCluster
 PROGRAMS = sys.argv.pop(1)
 FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
 FLAGS = ["--wal-segment-size=4MiB"]
-HAS_REPLICAS = False
 SERIAL = itertools.count(1)
 ALWAYS = "deleted values may remain in earlier backups and exports"
 REPLACING = "(ts timestamptz NOT NULL, note text, n int8, x float8) " \
@@ -47,20 +46,6 @@ def bytes_of(value):
 
 
 class Nodes(SqlCluster):
-    """A fourth node joins the first three as a read replica."""
-
-    def peer_flags(self, i):
-        return [f"--peers={','.join(self.peers[:max(i + 1, 3)])}"]
-
-    def start_all(self):
-        for i in range(min(self.count, 3)):
-            self.start(i)
-        self.wait("a healthy cluster", self.healthy)
-        if self.count > 3:
-            self.start(3)
-            self.wait("the spare", lambda: "n4" in self.nodes())
-            self.run("node", "promote", "n4", "--read-replica")
-
     def files(self, node):
         yield from (p for p in pathlib.Path(self.data(node)).rglob("*") if p.is_file())
         if self.processes[node] is not None:
@@ -88,7 +73,8 @@ class Nodes(SqlCluster):
 
 class Case(unittest.TestCase):
     def start(self, count, *flags):
-        self.nodes = self.enterContext(Nodes(PROGRAMS, count, [*FLAGS, *flags]))
+        self.nodes = self.enterContext(
+            Nodes(PROGRAMS, min(count, 3), [*FLAGS, *flags], replicas=max(count - 3, 0)))
         self.all = range(count)
         self.node = self.nodes.followers()[0] if count > 1 else 0
         self.sql("SET CLUSTER SETTING wal_compression = 'zstd'",
@@ -251,7 +237,7 @@ class Standalone(Case):
 
 
 class Cluster(Case):
-    COUNT = 4 if HAS_REPLICAS else 3
+    COUNT = 4
 
     def test_every_kind_of_value_goes(self):
         self.start(self.COUNT)

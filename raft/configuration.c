@@ -127,6 +127,7 @@ bool configuration_is_voter(const struct configuration *c, uint64_t id)
 bool configuration_is_read_replica(const struct configuration *c, uint64_t id)
 {
     const struct server *server = configuration_find(c, id);
+    CHECK(server == NULL || !server->is_read_replica || server->role == SERVER_STANDBY);
     return server != NULL && server->is_read_replica;
 }
 

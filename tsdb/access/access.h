@@ -43,7 +43,7 @@ struct access_user {
     bool admin;
     struct access_login login;
     uint64_t caps[ACCESS_CAP_COUNT]; /* in force, as the defaults give them; 0: none */
-    bool backs_up; /* has the right backup (cluster version 4) */
+    bool backs_up;                   /* has the right backup (cluster version 4) */
     struct scram_verifier verifier;
     char name[LIMIT_NAME_SIZE_MAX + 1];
 };
