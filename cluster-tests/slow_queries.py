@@ -105,6 +105,18 @@ class Operator(unittest.TestCase):
         self.assertGreaterEqual(float(re.search(r"duration_ms=(\S+)", late)[1]), 299)
         self.assertEqual(self.nodes.log_lines(0, 0, "secret.of"), [])
 
+    def test_only_an_admin_changes_the_default_of_the_threshold(self):
+        name = "log_min_duration_statement"
+        self.addCleanup(self.sql, "ALTER SYSTEM RESET ALL")
+        self.addCleanup(self.sql, "ALTER USER ann RESET ALL")
+        self.sql(f"ALTER SYSTEM SET {name} = '2h'")
+        self.sql(f"ALTER USER ann SET {name} = '1h'")
+        for change in (f"SET {name} = -1", f"RESET {name}", "RESET ALL"):
+            _, body = self.nodes.http_sql(f"ALTER USER ann {change}", 0, ANN)
+            self.assertEqual(body.get("sqlstate"), "42501", change)
+        self.assertEqual([self.sql(f"SHOW {name}", login=login)["rows"] for login in (ANN, BOB)],
+                         [[["1h"]], [["2h"]]])
+
     def test_the_kinds_add_up_to_the_data_directory(self):
         self.sql("CREATE TABLE m (ts timestamptz PRIMARY KEY, v float8); "
                  "CREATE TABLE o (id int PRIMARY KEY); CREATE VIEW plain AS TABLE o")

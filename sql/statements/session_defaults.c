@@ -8,6 +8,7 @@
 #include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/session/database_settings.h"
+#include "sql/session/session_state.h"
 #include "sql/session/variable_definitions.h"
 #include "sql/statements/definitions.h"
 #include "tsdb/access/access_change.h"
@@ -83,11 +84,30 @@ static bool make_cap(struct sql_execution *x, enum access_cap cap, struct sql_as
     return true;
 }
 
+static bool may_reset_all(struct sql_context *c, const struct access_change *change)
+{
+    const struct access *a = c->settings->access;
+    const struct access_user *u = a != NULL ? access_find_user(a, change->user) : NULL;
+    if (u == NULL) {
+        return true;
+    }
+    size_t count = 0;
+    const struct access_default *all = access_defaults(a, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (all[i].user == u->id && bytes_equal(bytes_str(all[i].database), change->database) &&
+            !sql_session_may_change(c, all[i].name)) {
+            sql_hint(c, "Reset the other settings by their names.");
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool make_change(struct sql_execution *x, struct sql_assignment a,
                         struct access_change *change)
 {
     if (a.name == NULL) {
-        return true;
+        return may_reset_all(x->context, change);
     }
     enum access_cap cap = access_cap_named(bytes_str(a.name));
     if (cap != ACCESS_CAP_COUNT) {
