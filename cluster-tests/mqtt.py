@@ -181,6 +181,13 @@ class Messages(Case):
         self.assertRegex(self.rejects(subscriber)["d/b"]["reason"], r"^record 1: .*\(2 more ")
         self.assertEqual(subscriber.log().count('mqtt-tag-absent topic="d/{device}" tag="knid"'), 1)
 
+    def test_a_topic_cannot_forge_pairs_in_the_log(self):
+        subscriber = self.subscribed(*self.route())
+        self.broker.publish([('d/a" total="9', "{")])
+        subscriber.await_metrics(messages_rejected=1)
+        self.assertEqual(subscriber.stop(), 0)
+        self.assertIn(' topic="d/a` total=`9"\n', subscriber.log())
+
     def test_a_huge_message_is_rejected_and_not_dropped(self):
         size = 17 * 2**20
         subscriber = self.subscribed(*self.route(), "--mqtt-version=5")

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/backoff.h"
+#include "base/text/quote.h"
 #include "cli/commands.h"
 #include "cli/mqtt/mqtt_batch.h"
 #include "io/io_posix.h"
@@ -95,10 +96,15 @@ static void reject(void *self, const struct mqtt_reject *message)
 {
     struct subscriber *s = self;
     if (may_warn(s, WARNING_REJECTED)) {
+        struct buf text = {0};
+        quote_put_logged(&text, bytes_str(message->reason));
+        buf_printf(&text, "\" topic=\"");
+        quote_put_logged(&text, message->topic);
         log_warn(&s->log, "mqtt", "mqtt-message-rejected",
-                 "total=%" PRIu64 " file=\"%s\" reason=\"%s\" topic=\"%.*s\"",
-                 (uint64_t)s->metrics.values[MQTT_REJECTED], s->rejects.path, message->reason,
-                 (int)message->topic.size, (const char *)message->topic.data);
+                 "total=%" PRIu64 " file=\"%s\" reason=\"%.*s\"",
+                 (uint64_t)s->metrics.values[MQTT_REJECTED], s->rejects.path, (int)text.size,
+                 (const char *)text.data);
+        buf_deinit(&text);
     }
     struct err e;
     check_rejects(s, mqtt_rejects_add(&s->rejects, message, &e), &e);

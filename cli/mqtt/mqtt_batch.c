@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/text/ascii.h"
+#include "base/text/quote.h"
 #include "cli/mqtt/mqtt_payload.h"
 #include "proto/line_protocol.h"
 #include "proto/tidemark/v1/data.fields.h"
@@ -150,9 +151,12 @@ void mqtt_batch_add(struct mqtt_batch *b, const struct mqtt_message *message, in
         reject(b, &refusal);
     } else if (message->is_retained && !route->stores_retained) {
         if (b->options.metrics->values[MQTT_RETAINED_SKIPPED]++ == 0) {
+            struct buf topic = {0};
+            quote_put_logged(&topic, message->topic);
             log_info(b->options.log, "mqtt", "mqtt-retained-skipped",
-                     "topic=\"%.*s\" remedy=\"--retained stores such messages\"",
-                     (int)message->topic.size, (const char *)message->topic.data);
+                     "topic=\"%.*s\" remedy=\"--retained stores such messages\"", (int)topic.size,
+                     (const char *)topic.data);
+            buf_deinit(&topic);
         }
     } else if (ascii_trim(message->payload, ascii_is_space).size == 0) {
         count(b, MQTT_SKIPPED, 1);

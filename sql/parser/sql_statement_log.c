@@ -3,6 +3,7 @@
 
 #include <strings.h>
 
+#include "base/text/quote.h"
 #include "base/utf8.h"
 #include "sql/parser/sql_normalize.h"
 
@@ -50,15 +51,11 @@ static struct bytes harmless_start(struct bytes text, uint32_t error_position)
     return text;
 }
 
-/* A quote within the value could end it, and forge further pairs. */
 static void put_pair(struct buf *out, const char *key, struct bytes value)
 {
     struct bytes shown = valid_start(value, SQL_LOGGED_TEXT_SIZE);
     buf_printf(out, " %s=\"", key);
-    for (size_t i = 0; i < shown.size; i++) {
-        uint8_t c = shown.data[i] == '"' ? (uint8_t)'`' : shown.data[i];
-        buf_put_u8(out, c < ' ' ? (uint8_t)' ' : c);
-    }
+    quote_put_logged(out, shown);
     buf_printf(out, "%s\"", shown.size < value.size ? " ..." : "");
 }
 

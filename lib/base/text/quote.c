@@ -16,6 +16,14 @@ void quote_put(struct buf *out, struct bytes text, uint8_t quote, uint8_t escape
     out->size = (size_t)(at - out->data);
 }
 
+void quote_put_logged(struct buf *out, struct bytes text)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        uint8_t c = text.data[i] == '"' ? (uint8_t)'`' : text.data[i];
+        buf_put_u8(out, c < ' ' ? (uint8_t)' ' : c);
+    }
+}
+
 void quote_put_hex(struct buf *out, const char *prefix, struct bytes data)
 {
     static const uint8_t digits[] = "0123456789abcdef";

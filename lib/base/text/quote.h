@@ -10,6 +10,10 @@
  * are doubled. */
 void quote_put(struct buf *out, struct bytes text, uint8_t quote, uint8_t escape);
 
+/* For a quoted value of a log line, in which a quote could end the value and forge further pairs.
+ * A double quote becomes a backquote, and a control character a space. */
+void quote_put_logged(struct buf *out, struct bytes text);
+
 /* The prefix, and then two lower-case digits for each byte. */
 void quote_put_hex(struct buf *out, const char *prefix, struct bytes data);
 /* Reads \x and pairs of digits. False: it is another text, of which a part may be appended. */
