@@ -27,7 +27,7 @@ static bool fail_a_check(void *self, const struct sql_context *c, const struct s
 TEST(sql_check, a_failed_check_is_logged_and_ends_only_its_statement)
 {
     struct buf lines = {0};
-    struct log log = {.wall_us = wall_us, .write = keep_line, .context = &lines};
+    struct log log = {.level = LOG_WARN, .wall_us = wall_us, .write = keep_line, .context = &lines};
     struct session_node node;
     struct session_client c;
     session_node_open(&node);
