@@ -20,7 +20,7 @@ enum {
     RULES_MAX = 16,
     TABLES_MAX = 8,
     ROWS_MAX = 20000,
-    METHODS_MAX = 25,
+    METHODS_MAX = 32,
     SEQUENCES_MAX = 4096,
     HELD_MAX = 64,
     TEXT_SIZE = 256,

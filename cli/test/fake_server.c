@@ -164,6 +164,7 @@ static const struct {
 };
 
 enum { METHOD_COUNT = sizeof methods / sizeof methods[0] };
+_Static_assert((int)METHOD_COUNT <= (int)METHODS_MAX, "a server has room for all methods");
 
 static const char *short_name(const char *path)
 {

@@ -330,7 +330,8 @@ TEST(storage, a_member_has_the_name_that_others_know)
     found(s);
     struct hard_state *h = &(struct hard_state){0};
     *h = *storage_hard(s);
-    struct configuration c = {.count = 1, .servers = {{h->directory_id, SERVER_VOTER, "a@h:1"}}};
+    struct configuration c = {
+        .count = 1, .servers = {{.id = h->directory_id, .role = SERVER_VOTER, .address = "a@h:1"}}};
     struct buf bytes = {0};
     configuration_encode(&c, &bytes);
     EXPECT_OK(hard_state_set_blob(&h->committed, 1, buf_bytes(&bytes), NULL));

@@ -155,7 +155,9 @@ static struct repair_said sample_said(void)
         .snapshot_index = 6,
         .snapshot_term = 3,
         .configuration_known = true,
-        .configuration = {.index = 5, .count = 1, .servers = {{3, SERVER_VOTER, "n3@host:1"}}},
+        .configuration = {.index = 5,
+                          .count = 1,
+                          .servers = {{.id = 3, .role = SERVER_VOTER, .address = "n3@host:1"}}},
         .configuration_hidden = true,
     };
     slot_runs_add(&said.runs, (struct slot_run){5, 3, {.kind = SLOT_WHOLE, .term = 3}});

@@ -279,7 +279,7 @@ TEST(read_replicas, o10_an_old_view_of_a_replica_fails_once_its_objects_are_dele
     EXPECT_UINT(send_to_replica(w, "SELECT count(*) FROM gauge")->row_count, 1);
     rewrite_and_delete_objects(w);
     const struct connection_result *r = read_at_replica(w);
-    EXPECT_STR(r->state, "58030");
+    EXPECT_STR(r->state, "57P03");
     EXPECT_CONTAINS(r->message, "this read replica may lag behind their deletion");
     EXPECT_STR(send_to_replica(w, "ROLLBACK")->message, "");
     EXPECT_UINT(read_at_replica(w)->row_count, OLD_SLOTS - 1);
@@ -298,7 +298,10 @@ TEST(read_replicas, o10_a_paused_replica_holds_up_no_step_of_tiering)
     replica->resume_us = UINT64_MAX;
     fake_net_pause(w->net, 0, true);
     tier_script_run(w, "SELECT tier_now()");
+    struct cold_key key = cold_key(w);
+    EXPECT(tier_bucket_find(w->tiering->bucket, &key) != NULL);
     rewrite_and_delete_objects(w);
+    EXPECT(replica->paused);
     replica->paused = false;
     fake_net_pause(w->net, 0, false);
     close_stage(w);
