@@ -330,9 +330,11 @@ static void note_archived(const struct copy *c)
     }
 }
 
-/* The backup is good without its record, so a failure is only a warning. */
+/* The backup is good without its record, so a failure is only a warning. A cluster without a
+ * majority can still be backed up, and must not hold the command for its whole timeout. */
 static void record(struct cli *cli, const Tidemark__V1__BackupDescription *d, bool is_verified)
 {
+    enum { RECORD_TIMEOUT_MS = 5000 };
     if (d->cluster_version < CLUSTER_VERSION_4) {
         return;
     }
@@ -345,6 +347,7 @@ static void record(struct cli *cli, const Tidemark__V1__BackupDescription *d, bo
     wire_put_uint(&message, PB_RECORD_BACKUP_REQUEST_VERIFIED, is_verified ? 1 : 0);
     struct cluster_request request = {.path = "/tidemark.v1.Admin/RecordBackup",
                                       .message = buf_bytes(&message)};
+    cluster_limit_timeout(cli->cluster, RECORD_TIMEOUT_MS);
     if (cluster_call(cli->cluster, &request, &reply, NULL, &e) != ERR_OK) {
         cli_note(cli,
                  "warning: the backup is complete, but the cluster's status and metrics may not "

@@ -124,6 +124,13 @@ struct grpc_channel *cluster_channel(struct cluster *c, size_t endpoint, struct 
     return c->channels[endpoint];
 }
 
+void cluster_limit_timeout(struct cluster *c, uint64_t timeout_ms)
+{
+    if (timeout_ms < c->timeout_ms) {
+        c->timeout_ms = timeout_ms;
+    }
+}
+
 void cluster_wait(struct cluster *c, uint64_t ms)
 {
     uint64_t end = cluster_now_ms(c) + ms;

@@ -117,6 +117,8 @@ struct endpoint_list *cluster_endpoints(struct cluster *c);
 struct grpc_channel *cluster_channel(struct cluster *c, size_t endpoint, struct err *e);
 struct grpc_blocking *cluster_loop(struct cluster *c);
 uint64_t cluster_now_ms(struct cluster *c);
+/* Later calls take at most so long, even if the options allow more. */
+void cluster_limit_timeout(struct cluster *c, uint64_t timeout_ms);
 void cluster_wait(struct cluster *c, uint64_t ms); /* runs callbacks meanwhile */
 
 #endif
