@@ -105,10 +105,13 @@ class Users(harness.ClientTest):
 
     def test_options_of_the_tools_work_or_are_not_supported(self):
         self.run_program("createuser", "--no-inherit", "--connection-limit=-1", "ann")
+        self.run_program("createuser", "-c", "5", "bob")
+        self.assertEqual(self.nodes.psql("SELECT rolconnlimit FROM pg_roles WHERE rolname = 'bob'"),
+                         "5")
         done = self.run_program("createdb", "-O", "admin", "--locale=C", "plant", "a comment")
         self.assertRegex(done.stderr, "(?s)OWNER has no effect.*COMMENT has no effect")
-        for command in ("createuser -c 5", "createuser -g admin", "createuser --replication",
-                        "createdb -O ann", "createdb -D fast"):
+        for command in ("createuser -g admin", "createuser --replication", "createdb -O ann",
+                        "createdb -D fast"):
             self.assertIn("is not supported",
                           self.run_program(*command.split(), "other", code=1).stderr)
 
