@@ -66,7 +66,7 @@ static void put_text(struct buf *out, const struct sql_logged_statement *s, bool
         return;
     }
     struct buf masked = {0};
-    if (s->form == SQL_LOGGED_UNPARSED) {
+    if (s->form == SQL_LOGGED_UNPARSED && s->error != NULL) {
         sql_statement_normalize(harmless_start(s->text, s->error->position), &masked);
         buf_printf(&masked, "%s...", masked.size > 0 ? " " : "");
     } else {

@@ -41,7 +41,7 @@ TEST(last_backup, a_checkpoint_keeps_the_last_one_and_the_hash_ignores_it)
     EXPECT_OK(report(&f, "/first", 5));
     EXPECT_OK(report(&f, "s3://vault/second", 6));
     EXPECT(hash128_equal(state_hash(&f), before));
-    struct tsdb_checkpoint written;
+    struct tsdb_checkpoint written = {0};
     EXPECT_OK(checkpoint(&f, &written));
     tsdb_close(f.db);
     REQUIRE_OK(open_at(&f, written.index));
