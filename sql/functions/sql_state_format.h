@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The bytes of stored states (sql_state.h), and what an aggregate provides to have them.
  *
- * Materialized views keep these bytes, so a layout never changes. A new one gets a new version, and
+ * Columns of summaries keep these bytes, so a layout never changes. A new one gets a new version, and
  * the old one stays readable. Whoever stores a state protects it with a checksum.
  *
  *   state     format u8 | version u8, which is 1 | body         no rows: the body is empty

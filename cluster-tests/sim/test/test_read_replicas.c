@@ -301,7 +301,7 @@ TEST(read_replicas, o10_a_paused_replica_holds_up_no_step_of_tiering)
     struct cold_key key = cold_key(w);
     EXPECT(tier_bucket_find(w->tiering->bucket, &key) != NULL);
     rewrite_and_delete_objects(w);
-    EXPECT(replica->paused);
+    EXPECT(member_applied_index(replica->member) < member_applied_index(member_that_leads(w)));
     replica->paused = false;
     fake_net_pause(w->net, 0, false);
     close_stage(w);
