@@ -8,7 +8,6 @@ TIDEMARK_ROUNDS=full repeats the faults ten times.
 
 import contextlib
 import http.client
-import json
 import os
 import pathlib
 import shutil
@@ -79,8 +78,8 @@ class WithReplica(unittest.TestCase):
         return [int(values[f"tidemark_{name}"]) for name in names]
 
     def members(self):
-        listed = json.loads(self.nodes.run("node", "list", "--format=json").stdout)["nodes"]
-        return [(node["name"], node["kind"], node["read_replica"]) for node in listed]
+        listed = self.nodes.status()["nodes"]
+        return sorted((node["name"], node["kind"], node["read_replica"]) for node in listed)
 
     @contextlib.contextmanager
     def paused(self, *nodes):
@@ -149,7 +148,8 @@ class Role(WithReplica):
         c = self.nodes
         self.assertEqual(self.members(), [*self.VOTERS, (NAME, "standby", True)])
         rows = [line.split("|") for line in c.psql("SHOW NODES").splitlines()]
-        self.assertEqual([(row[0], row[2]) for row in rows if row[-1] == "t"], [(NAME, "standby")])
+        self.assertEqual([(row[0], row[2]) for row in rows if row[-1] == "read replica"],
+                         [(NAME, "standby")])
         self.assertEqual([self.metrics(n, "read_replica") for n in (0, REPLICA)], [[0], [1]])
         c.run("node", "promote", NAME, "--read-replica")
         self.assertIn("is a voter", c.run("node", "promote", "n1", "--read-replica",

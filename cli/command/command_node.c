@@ -10,8 +10,7 @@
 
 static enum cli_exit run_list(struct cli *cli)
 {
-    static const char *const columns[] = {"name",           "id",          "kind", "peer_address",
-                                          "client_address", "read_replica"};
+    static const char *const columns[] = {"name", "id", "kind", "peer_address", "client_address"};
     Tidemark__V1__ClusterStatusResponse *answer = NULL;
     struct err e = {0};
     if (cluster_view_ask(cli, &answer, &e) != ERR_OK) {
@@ -21,7 +20,7 @@ static enum cli_exit run_list(struct cli *cli)
         cli_note(cli, "only a spare node responded, and it does not know the other members: add a "
                       "voter to --endpoints");
     }
-    struct record_writer *w = cli_list(cli, "nodes", columns, 6);
+    struct record_writer *w = cli_list(cli, "nodes", columns, 5);
     for (size_t i = 0; i < answer->n_nodes; i++) {
         const Tidemark__V1__Member *m = answer->nodes[i]->self;
         if (m == NULL) {
@@ -34,7 +33,6 @@ static enum cli_exit run_list(struct cli *cli)
         record_str(w, m->kind);
         record_str(w, m->peer_address);
         record_str(w, m->client_address);
-        record_bool(w, m->read_replica != 0);
     }
     record_close(w);
     tidemark__v1__cluster_status_response__free_unpacked(answer, NULL);

@@ -140,7 +140,6 @@ enum node_column {
     PEER_ADDRESS,
     VERSION,
     MESSAGE,
-    READ_REPLICA,
     NODE_COLUMN_COUNT
 };
 
@@ -149,17 +148,14 @@ static const struct sql_column node_columns[NODE_COLUMN_COUNT] = {
     {"kind", SQL_TEXT, -1},           {"healthy", SQL_BOOL, -1},
     {"term", SQL_INT8, -1},           {"applied_index", SQL_INT8, -1},
     {"client_address", SQL_TEXT, -1}, {"peer_address", SQL_TEXT, -1},
-    {"version", SQL_TEXT, -1},        {"message", SQL_TEXT, -1},
-    {"read_replica", SQL_BOOL, -1}};
+    {"version", SQL_TEXT, -1},        {"message", SQL_TEXT, -1}};
 
 /* The field of each column in Member, and in NodeStatusResponse. */
-static const uint32_t member_fields[NODE_COLUMN_COUNT] = {
-    [NAME] = PB_MEMBER_NAME,
-    [KIND] = PB_MEMBER_KIND,
-    [CLIENT_ADDRESS] = PB_MEMBER_CLIENT_ADDRESS,
-    [PEER_ADDRESS] = PB_MEMBER_PEER_ADDRESS,
-    [READ_REPLICA] = PB_MEMBER_READ_REPLICA,
-};
+static const uint32_t member_fields[NODE_COLUMN_COUNT] = {[NAME] = PB_MEMBER_NAME,
+                                                          [KIND] = PB_MEMBER_KIND,
+                                                          [CLIENT_ADDRESS] =
+                                                              PB_MEMBER_CLIENT_ADDRESS,
+                                                          [PEER_ADDRESS] = PB_MEMBER_PEER_ADDRESS};
 static const uint32_t status_fields[NODE_COLUMN_COUNT] = {
     [ROLE] = PB_NODE_STATUS_RESPONSE_ROLE,
     [HEALTHY] = PB_NODE_STATUS_RESPONSE_HEALTHY,
@@ -192,6 +188,10 @@ static void read_node(struct sql_arena *a, struct bytes message, const uint32_t 
         if (fields == status_fields && f.number == PB_NODE_STATUS_RESPONSE_SELF) {
             read_node(a, wire_bytes(&in, &f), member_fields, row);
         }
+        /* Programs rely on the number of columns, so the mark has none of its own. */
+        if (fields == member_fields && f.number == PB_MEMBER_READ_REPLICA && row[MESSAGE].null) {
+            row[MESSAGE] = (struct sql_datum){.value = sql_text_ref(a, bytes_str("read replica"))};
+        }
         for (size_t i = 0; i < NODE_COLUMN_COUNT; i++) {
             if (fields[i] == f.number && node_columns[i].type != SQL_TEXT) {
                 row[i] = (struct sql_datum){.value = sql_integer((int64_t)wire_uint(&in, &f))};
@@ -215,7 +215,7 @@ static void run_nodes(struct sql_execution *x)
     while (!sql_failed(x->context) && wire_next(&in, &f)) {
         struct sql_datum row[NODE_COLUMN_COUNT];
         for (size_t i = 0; i < NODE_COLUMN_COUNT; i++) {
-            row[i] = (struct sql_datum){.null = node_columns[i].type != SQL_BOOL};
+            row[i] = (struct sql_datum){.null = i != HEALTHY};
         }
         if (f.number == PB_CLUSTER_STATUS_RESPONSE_NODES) {
             read_node(x->arena, wire_bytes(&in, &f), status_fields, row);

@@ -49,7 +49,7 @@ TEST(sql_cluster, nodes_are_listed)
     wire_put_uint(status, PB_NODE_STATUS_RESPONSE_ROLE, 3);
     wire_put_uint(status, PB_NODE_STATUS_RESPONSE_TERM, 7);
     wire_end(status, node);
-    EXPECT_RUN(c, "SHOW NODES", "n1|leader|voter|f|7|NULL|NULL|NULL|NULL|NULL|f");
+    EXPECT_RUN(c, "SHOW NODES", "n1|leader|voter|f|7|NULL|NULL|NULL|NULL|NULL");
     buf_reset(status);
     node = wire_begin(status, PB_CLUSTER_STATUS_RESPONSE_NODES);
     member = wire_begin(status, PB_NODE_STATUS_RESPONSE_SELF);
@@ -57,6 +57,6 @@ TEST(sql_cluster, nodes_are_listed)
     wire_put_uint(status, PB_MEMBER_READ_REPLICA, 1);
     wire_end(status, member);
     wire_end(status, node);
-    EXPECT_RUN(c, "SHOW NODES", "NULL|NULL|standby|f|NULL|NULL|NULL|NULL|NULL|NULL|t");
+    EXPECT_RUN(c, "SHOW NODES", "NULL|NULL|standby|f|NULL|NULL|NULL|NULL|NULL|read replica");
     session_fixture_close(&f);
 }
