@@ -21,6 +21,8 @@ extern const struct cli_commands commands_of_databases;
 extern const struct cli_commands commands_of_tables;
 extern const struct cli_commands commands_of_sql;
 extern const struct cli_commands commands_of_import;
+extern const struct cli_commands commands_of_influx;
+extern const struct cli_commands commands_of_prometheus;
 struct cli_commands commands_of_mqtt(void);
 extern const struct cli_commands commands_of_export;
 extern const struct cli_commands commands_of_scan;

@@ -1,58 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/influx_query.h"
 
-#include "base/text/ascii.h"
+#include <inttypes.h>
+
 #include "base/text/digits.h"
 #include "base/text/duration.h"
+#include "proto/influx/influx_lexer.h"
 
 enum { NANOS_PER_MS = 1000000, SHOWN_SIZE_MAX = 40 };
-
-static bool is_blank(uint8_t c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
-static bool is_plain(uint8_t c)
-{
-    return ascii_is_alnum(c) || c == '_';
-}
-
-static struct bytes take(struct bytes *text, size_t size)
-{
-    struct bytes taken = bytes_of(text->data, size);
-    *text = bytes_of(text->data + size, text->size - size);
-    return taken;
-}
-
-static void skip_blanks(struct bytes *text)
-{
-    while (text->size > 0 && is_blank(text->data[0])) {
-        (void)take(text, 1);
-    }
-}
-
-static struct bytes take_plain(struct bytes *text)
-{
-    size_t size = 0;
-    while (size < text->size && is_plain(text->data[size])) {
-        size++;
-    }
-    struct bytes plain = take(text, size);
-    skip_blanks(text);
-    return plain;
-}
-
-/* Takes a keyword if it comes next. */
-static bool take_word(struct bytes *text, const char *word)
-{
-    struct bytes rest = *text;
-    struct bytes got = take_plain(&rest);
-    if (!ascii_is_word(got, word)) {
-        return false;
-    }
-    *text = rest;
-    return true;
-}
 
 static enum err_code expected(const char *what, struct bytes text, struct err *e)
 {
@@ -64,23 +19,6 @@ static enum err_code expected(const char *what, struct bytes text, struct err *e
                    (const char *)text.data);
 }
 
-/* The text between double quotes, in which a backslash escapes a quote or a backslash. */
-static bool take_quoted(struct bytes *text, struct buf *name)
-{
-    for (size_t i = 1; i < text->size && text->data[i] != 0; i++) {
-        if (text->data[i] == '"') {
-            (void)take(text, i + 1);
-            skip_blanks(text);
-            return true;
-        }
-        bool escape = text->data[i] == '\\' && i + 1 < text->size &&
-                      (text->data[i + 1] == '"' || text->data[i + 1] == '\\');
-        i += escape ? 1 : 0;
-        buf_put_u8(name, text->data[i]);
-    }
-    return false;
-}
-
 static enum err_code take_name(struct bytes *text, char dst[LIMIT_SCHEMA_NAME_SIZE_MAX + 1],
                                struct err *e)
 {
@@ -88,9 +26,9 @@ static enum err_code take_name(struct bytes *text, char dst[LIMIT_SCHEMA_NAME_SI
     struct buf name = {0};
     bool closed = true;
     if (text->size > 0 && text->data[0] == '"') {
-        closed = take_quoted(text, &name);
+        closed = influx_take_quoted(text, &name);
     } else {
-        buf_put_bytes(&name, take_plain(text));
+        buf_put_bytes(&name, influx_take_plain(text));
     }
     bool good = closed && name.size > 0 && name.size <= LIMIT_SCHEMA_NAME_SIZE_MAX;
     if (good) {
@@ -105,9 +43,9 @@ static enum err_code take_duration(struct bytes *text, uint64_t *ms, struct err 
 {
     const struct duration_rules rules = {.ms_max = (UINT64_MAX / NANOS_PER_MS) + 1};
     *ms = 0;
-    return take_word(text, "INF") || duration_take(text, rules, ms)
-               ? ERR_OK
-               : expected("a duration such as 30d, or INF,", *text, e);
+    bool good = influx_take_word(text, "INF") || duration_take(text, rules, ms);
+    influx_skip_blanks(text);
+    return good ? ERR_OK : expected("a duration such as 30d, or INF,", *text, e);
 }
 
 static bool is_end(struct bytes text)
@@ -119,23 +57,23 @@ static enum err_code take_option(struct bytes *text, struct influx_query *q, str
 {
     bool of_database = q->statement == INFLUX_CREATE_DATABASE;
     uint64_t ignored = 0;
-    if (take_word(text, "DURATION")) {
+    if (influx_take_word(text, "DURATION")) {
         q->has_duration = true;
         return take_duration(text, &q->duration_ms, e);
     }
-    if (take_word(text, "REPLICATION")) {
+    if (influx_take_word(text, "REPLICATION")) {
         bool good = digits_take(text, UINT64_MAX, &ignored);
-        skip_blanks(text);
+        influx_skip_blanks(text);
         return good ? ERR_OK : expected("a number", *text, e);
     }
-    if (take_word(text, "SHARD")) {
-        return take_word(text, "DURATION") ? take_duration(text, &ignored, e)
-                                           : expected("DURATION", *text, e);
+    if (influx_take_word(text, "SHARD")) {
+        return influx_take_word(text, "DURATION") ? take_duration(text, &ignored, e)
+                                                  : expected("DURATION", *text, e);
     }
-    if (of_database && take_word(text, "NAME")) {
+    if (of_database && influx_take_word(text, "NAME")) {
         return take_name(text, q->policy, e);
     }
-    if (!of_database && take_word(text, "DEFAULT")) {
+    if (!of_database && influx_take_word(text, "DEFAULT")) {
         q->is_default = true;
         return ERR_OK;
     }
@@ -157,7 +95,8 @@ static enum err_code take_policy(struct bytes *text, struct influx_query *q, str
 {
     enum err_code code = take_name(text, q->policy, e);
     if (code == ERR_OK) {
-        code = take_word(text, "ON") ? take_name(text, q->database, e) : expected("ON", *text, e);
+        code = influx_take_word(text, "ON") ? take_name(text, q->database, e)
+                                            : expected("ON", *text, e);
     }
     if (code == ERR_OK) {
         code = take_options(text, q, e);
@@ -166,7 +105,7 @@ static enum err_code take_policy(struct bytes *text, struct influx_query *q, str
     return lacks ? expected("DURATION", *text, e) : code;
 }
 
-static enum err_code take_keywords(struct bytes *text, enum influx_statement *out, struct err *e)
+static bool take_keywords(struct bytes *text, enum influx_statement *out)
 {
     static const char *const keywords[][3] = {
         [INFLUX_CREATE_DATABASE] = {"CREATE", "DATABASE"},
@@ -178,17 +117,14 @@ static enum err_code take_keywords(struct bytes *text, enum influx_statement *ou
     };
     for (size_t i = 0; i < sizeof keywords / sizeof keywords[0]; i++) {
         struct bytes rest = *text;
-        if (take_word(&rest, keywords[i][0]) && take_word(&rest, keywords[i][1]) &&
-            (keywords[i][2] == NULL || take_word(&rest, keywords[i][2]))) {
+        if (influx_take_word(&rest, keywords[i][0]) && influx_take_word(&rest, keywords[i][1]) &&
+            (keywords[i][2] == NULL || influx_take_word(&rest, keywords[i][2]))) {
             *text = rest;
             *out = (enum influx_statement)i;
-            return ERR_OK;
+            return true;
         }
     }
-    return err_set(e, ERR_INVALID,
-                   "only CREATE DATABASE, DROP DATABASE, SHOW DATABASES, CREATE and ALTER "
-                   "RETENTION POLICY and SHOW RETENTION POLICIES are supported: read rows with "
-                   "the tidemark client");
+    return false;
 }
 
 static enum err_code take_arguments(struct bytes *text, struct influx_query *q, struct err *e)
@@ -198,14 +134,14 @@ static enum err_code take_arguments(struct bytes *text, struct influx_query *q, 
         if (take_name(text, q->database, e) != ERR_OK) {
             return ERR_INVALID;
         }
-        return take_word(text, "WITH") ? take_options(text, q, e) : ERR_OK;
+        return influx_take_word(text, "WITH") ? take_options(text, q, e) : ERR_OK;
     case INFLUX_DROP_DATABASE:
         return take_name(text, q->database, e);
     case INFLUX_CREATE_POLICY:
     case INFLUX_ALTER_POLICY:
         return take_policy(text, q, e);
     case INFLUX_SHOW_POLICIES:
-        return take_word(text, "ON") ? take_name(text, q->database, e) : ERR_OK;
+        return influx_take_word(text, "ON") ? take_name(text, q->database, e) : ERR_OK;
     case INFLUX_SHOW_DATABASES:
         break;
     }
@@ -214,10 +150,16 @@ static enum err_code take_arguments(struct bytes *text, struct influx_query *q, 
 
 bool influx_query_has_more(struct bytes *text)
 {
-    while (text->size > 0 && (text->data[0] == ';' || is_blank(text->data[0]))) {
-        (void)take(text, 1);
+    influx_skip_blanks(text);
+    while (influx_take_symbol(text, ";")) {
     }
     return text->size > 0;
+}
+
+bool influx_query_is_next(struct bytes text)
+{
+    enum influx_statement statement;
+    return influx_query_has_more(&text) && take_keywords(&text, &statement);
 }
 
 enum err_code influx_query_read(struct bytes *text, struct influx_query *out, struct err *e)
@@ -226,11 +168,29 @@ enum err_code influx_query_read(struct bytes *text, struct influx_query *out, st
     if (!influx_query_has_more(text)) {
         return expected("a statement", *text, e);
     }
-    enum err_code code = take_keywords(text, &out->statement, e);
-    if (code == ERR_OK) {
-        code = take_arguments(text, out, e);
+    if (!take_keywords(text, &out->statement)) {
+        return err_set(e, ERR_INVALID,
+                       "only CREATE DATABASE, DROP DATABASE, SHOW DATABASES, CREATE and ALTER "
+                       "RETENTION POLICY and SHOW RETENTION POLICIES are supported here");
     }
+    enum err_code code = take_arguments(text, out, e);
     return code == ERR_OK && !is_end(*text)
                ? expected("a semicolon, or double quotes around the name,", *text, e)
                : code;
+}
+
+void influx_query_put_duration(struct buf *out, uint64_t ms)
+{
+    uint64_t minutes = ms / 60000;
+    if (minutes >= 60) {
+        buf_printf(out, "%" PRIu64 "h", minutes / 60);
+    }
+    if (minutes > 0) {
+        buf_printf(out, "%" PRIu64 "m", minutes % 60);
+    }
+    buf_printf(out, "%" PRIu64, ms / 1000 % 60);
+    if (ms % 1000 != 0) {
+        buf_printf(out, ".%03" PRIu64, ms % 1000);
+    }
+    buf_printf(out, "s");
 }

@@ -40,8 +40,14 @@ struct influx_query {
 
 /* Skips blanks and semicolons. False: no statement follows. */
 bool influx_query_has_more(struct bytes *text);
+/* Whether the next statement begins as one of these. sql/influxql/ reads the others. */
+bool influx_query_is_next(struct bytes text);
 /* Takes one statement off the front of 'text'. ERR_INVALID: malformed, or another statement. */
 MUST_CHECK enum err_code influx_query_read(struct bytes *text, struct influx_query *out,
                                            struct err *e);
+
+/* For SHOW RETENTION POLICIES. A duration has the form that InfluxDB prints: 720h0m0s, 1m30s, 0s. */
+#define INFLUX_SHARD_DURATION "168h0m0s"
+void influx_query_put_duration(struct buf *out, uint64_t ms);
 
 #endif

@@ -42,6 +42,18 @@ static void read_value(struct cursor *message, struct wire_field *field)
 /* Not inlined, so that the short path of wire_next() saves no registers. */
 __attribute__((noinline)) static bool read_field(struct cursor *message, struct wire_field *field)
 {
+    const uint8_t *p = message->data;
+    if (message->size > 3 && (p[0] & 0x87) == WIRE_BYTES && p[0] >= 8 && p[1] >= 0x80 &&
+        p[2] < 0x80) {
+        size_t size = (p[1] & 0x7fU) | (size_t)p[2] << 7; /* as of a series with its labels */
+        if (size <= message->size - 3) {
+            *field = (struct wire_field){
+                .number = (uint32_t)p[0] >> 3, .type = WIRE_BYTES, .bytes = {p + 3, size}};
+            message->data = p + 3 + size;
+            message->size -= 3 + size;
+            return true;
+        }
+    }
     uint64_t tag = read_varint(message);
     uint64_t number = tag >> 3;
     if (number == 0 || number > NUMBER_MAX) {

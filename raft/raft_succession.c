@@ -173,10 +173,12 @@ void raft_succession_asked(struct replica *r, const struct raft_request_vote *re
         }
     } else if (ahead > 0) {
         /* An election that can succeed goes first: that of a third node which has our vote, or
-         * this one if the candidate needs neither the lost leader nor us. */
+         * this one if the candidate needs neither the lost leader nor us. Otherwise the candidate
+         * has had its turn. */
         bool may_win = configuration_voters(raft_history_last(&r->history)) > 4;
+        unsigned turns_over = place_of(r, request->candidate_id) < place ? 1 : 0;
         if (r->leader_id != 0 || r->hard_vote == 0) {
-            retry(r, place + (may_win ? 1 : 0));
+            retry(r, may_win ? place + 1 : place - turns_over);
         }
     } else if (request->pre_vote && s->turn != RAFT_TURN_NONE) {
         /* The candidate needs time to sync its term before it asks for the vote itself. */

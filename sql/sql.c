@@ -5,10 +5,47 @@
 #include "sql/binder/binder.h"
 #include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
+#include "sql/planner/joins/sql_statistics.h"
 #include "sql/planner/sql_optimizer.h"
 #include "sql/planner/sql_origins.h"
 #include "sql/planner/sql_plan_check.h"
+#include "sql/states/state_views.h"
 #include "tsdb/view.h"
+
+/* The value of an option in parentheses. */
+static bool parse_switch(struct sql_parser *p)
+{
+    if (sql_accept(p, "false") || sql_accept(p, "off")) {
+        return false;
+    }
+    (void)(sql_accept(p, "true") || sql_accept(p, "on"));
+    return true;
+}
+
+static void set_explain_flag(struct sql_statement *s, unsigned flag, bool is_set)
+{
+    s->explain_flags = is_set ? s->explain_flags | flag : s->explain_flags & ~flag;
+}
+
+static void parse_explain_option(struct sql_parser *p, struct sql_statement *s)
+{
+    if (sql_accept(p, "analyze") || sql_accept(p, "analyse")) {
+        s->analyze = parse_switch(p);
+    } else if (sql_accept(p, "costs")) {
+        set_explain_flag(s, SQL_EXPLAIN_NO_ESTIMATES, !parse_switch(p));
+    } else if (sql_accept(p, "timing")) {
+        set_explain_flag(s, SQL_EXPLAIN_NO_TIMES, !parse_switch(p));
+    } else if (sql_accept(p, "format json")) {
+        set_explain_flag(s, SQL_EXPLAIN_JSON, true);
+    } else if (sql_accept(p, "format text")) {
+        set_explain_flag(s, SQL_EXPLAIN_JSON, false);
+    } else if (sql_accept(p, "verbose") || sql_accept(p, "buffers")) {
+        (void)parse_switch(p);
+    } else {
+        sql_unsupported(p, "this option of EXPLAIN");
+    }
+    (void)sql_accept(p, "verbose");
+}
 
 void sql_parse_explain(struct sql_parser *p, struct sql_statement *s)
 {
@@ -16,20 +53,14 @@ void sql_parse_explain(struct sql_parser *p, struct sql_statement *s)
         return;
     }
     s->explain = true;
-    bool listed = !sql_at_query(p) && sql_accept(p, "(");
-    do {
-        if (sql_accept(p, "analyze") || sql_accept(p, "analyse")) {
-            s->analyze = !listed || !(sql_accept(p, "false") || sql_accept(p, "off"));
-        } else if (listed && !sql_accept(p, "verbose") && !sql_accept(p, "costs") &&
-                   !sql_accept(p, "timing") && !sql_accept(p, "buffers") &&
-                   !sql_accept(p, "format text")) {
-            sql_unsupported(p, "this option of EXPLAIN");
-        }
-        (void)(sql_accept(p, "true") || sql_accept(p, "on") || sql_accept(p, "false") ||
-               sql_accept(p, "off") || sql_accept(p, "verbose"));
-    } while (listed && sql_accept(p, ","));
-    if (listed) {
+    if (!sql_at_query(p) && sql_accept(p, "(")) {
+        do {
+            parse_explain_option(p, s);
+        } while (sql_accept(p, ","));
         sql_expect(p, ")");
+    } else {
+        s->analyze = sql_accept(p, "analyze") || sql_accept(p, "analyse");
+        (void)(sql_accept(p, "verbose") || parse_switch(p));
     }
     if (!sql_at_query(p) && !sql_at_change(p)) {
         sql_unsupported(p, "EXPLAIN of anything but a query, INSERT, UPDATE or DELETE");
@@ -125,6 +156,7 @@ static bool bind_by_rules(struct sql_binder *b, const struct sql_statement *stat
     struct sql_program *p = sql_take(a, sizeof *p);
     *p = (struct sql_program){
         .arena = a, .explain = statement->explain, .analyze = statement->analyze};
+    p->explain_flags = statement->explain_flags;
     p->may_define = options != NULL && options->may_define;
     *b = (struct sql_binder){
         .context = a->context, .arena = a, .program = p, .top = statement->select, .rules = rules};
@@ -144,11 +176,29 @@ static bool needs_timestamps(const struct sql_binder *b)
                                    : b->needs_time_of_gaps);
 }
 
+static void optimize(struct sql_program *p, const struct sql_bind_options *options)
+{
+    struct io *io = p->analyze ? p->arena->context->settings->io : NULL;
+    uint64_t start_us = io != NULL ? io_monotonic_us(io) : 0;
+    struct sql_statistics guesses = {.arena = p->arena};
+    p->statistics = options != NULL && options->statistics != NULL ? options->statistics : &guesses;
+    p->count_matches = sql_count_matches;
+    sql_optimize(p);
+    p->statistics = NULL;
+    p->planning_us = io != NULL ? io_monotonic_us(io) - start_us : 0;
+}
+
+static const struct sql_column *plan_column_of(const struct sql_program *p)
+{
+    static const struct sql_column text = {"QUERY PLAN", SQL_TEXT, -1};
+    static const struct sql_column json = {"QUERY PLAN", SQL_JSON, -1};
+    return (p->explain_flags & SQL_EXPLAIN_JSON) != 0 ? &json : &text;
+}
+
 static const struct sql_query *bind_query(struct sql_arena *a,
                                           const struct sql_statement *statement,
                                           const struct sql_bind_options *options)
 {
-    static const struct sql_column plan_column = {"QUERY PLAN", SQL_TEXT, -1};
     struct sql_context *c = a->context;
     struct sql_binder b = {.arena = a};
     struct sql_rules rules = {0};
@@ -168,7 +218,8 @@ static const struct sql_query *bind_query(struct sql_arena *a,
     }
     struct sql_program *p = b.program;
     const struct sql_origin *origins = p->explain ? NULL : sql_origins_find(p);
-    sql_optimize(p);
+    sql_use_state_views(p);
+    optimize(p, options);
     sql_plan_check(p, b.parameters, b.parameter_count);
     struct sql_column *columns = sql_new(a, p->outputs.count, sizeof *columns);
     for (uint32_t i = 0; i < p->outputs.count; i++) {
@@ -177,7 +228,7 @@ static const struct sql_query *bind_query(struct sql_arena *a,
     }
     struct sql_query *query = sql_take(a, sizeof *query);
     *query = (struct sql_query){
-        .columns = p->explain ? &plan_column : columns,
+        .columns = p->explain ? plan_column_of(p) : columns,
         .origins = origins,
         .column_count = p->explain ? 1 : p->outputs.count,
         .parameter_types = b.parameters,
@@ -290,6 +341,9 @@ static bool next_plan_lines(struct sql_cursor *cursor, struct sql_batch *out)
         struct io *io = cursor->run.context->settings->io;
         uint64_t start_us = io != NULL ? io_monotonic_us(io) : 0;
         size_t count = cursor->run.program->analyze ? 1 : 0;
+        if ((cursor->run.program->explain_flags & SQL_EXPLAIN_NO_TIMES) == 0) {
+            cursor->run.clock = io;
+        }
         while (count > 0) {
             count = sql_pull(cursor->root);
         }

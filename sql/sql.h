@@ -15,6 +15,7 @@
 #include "sql/parser/sql_parser.h"
 
 struct sql_outer_with;
+struct sql_statistics;
 struct tsdb_view;
 
 struct sql_statement {
@@ -24,6 +25,7 @@ struct sql_statement {
     struct sql_list appended;  /* struct sql_node: further columns, computed after each row */
     bool explain;
     bool analyze;
+    unsigned explain_flags; /* enum sql_explain_flag */
 };
 
 /* Parses EXPLAIN and its options, if the text goes on so. */
@@ -48,6 +50,7 @@ struct sql_bind_options {
     /* More queries of the statement follow, so a parameter that this one lacks stays SQL_NONE. */
     bool is_part;
     struct sql_outer_with *outer_with; /* the last item that the query can read; may be NULL */
+    struct sql_statistics *statistics; /* NULL: the sizes of tables are guessed */
 };
 
 struct sql_program;

@@ -30,16 +30,52 @@
 
 /* --- rows --- */
 
+/* Sets the series from 'at' on while they are in the order of the table. Returns where that ends. */
+static size_t find_run(struct write_batch *w, size_t at)
+{
+    const struct series_set *set = w->table->series;
+    const struct series *first = series_set_find(set, w->series[at].hash, w->series[at].key);
+    size_t end = series_set_count(set);
+    size_t position = first != NULL ? series_set_position(set, first->id) : end;
+    for (; at < w->series_count && position < end; at++, position++) {
+        struct write_series *s = &w->series[at];
+        struct series *series = series_set_at(set, position);
+        if (!s->used || !bytes_equal(series->key, s->key)) {
+            break;
+        }
+        if (position + SERIES_PREFETCH_DISTANCE < end) {
+            series_prefetch(series_set_at(set, position + SERIES_PREFETCH_DISTANCE), s->key.size);
+        }
+        s->series = series;
+    }
+    return at;
+}
+
+/* A collector mostly repeats its series in the order in which it has created them, and those need
+ * no hash table. Returns how many of the first series it has set. */
+static size_t find_runs(struct write_batch *w)
+{
+    enum { RUN_SERIES_MIN = 256 }; /* pay for the search of a position */
+    size_t at = 0;
+    for (size_t due = 0; due <= at + RUN_SERIES_MIN && at + RUN_SERIES_MIN < w->series_count;
+         due += RUN_SERIES_MIN) {
+        at = find_run(w, at);
+    }
+    return at;
+}
+
 /* How much the series that the batch would make add to the dictionary. Which of
  * them are new is found here. */
 static enum err_code find_series(struct tsdb *db, struct write_batch *w, struct err *e)
 {
     uint64_t count = 0;
     uint64_t size = 0;
-    for (size_t i = 0; i < w->series_count; i++) {
+    for (size_t i = find_runs(w); i < w->series_count; i++) {
         struct write_series *s = &w->series[i];
-        if (i + SERIES_PREFETCH_DISTANCE < w->series_count) {
-            series_set_prefetch(w->table->series, s[SERIES_PREFETCH_DISTANCE].hash);
+        if (i + ((size_t)2 * SERIES_PREFETCH_DISTANCE) < w->series_count) {
+            const struct write_series *ahead = s + SERIES_PREFETCH_DISTANCE;
+            series_set_prefetch(w->table->series, ahead[SERIES_PREFETCH_DISTANCE].hash);
+            series_set_prefetch_series(w->table->series, ahead->hash, ahead->key.size);
         }
         s->series = s->used ? series_set_find(w->table->series, s->hash, s->key) : NULL;
         if (s->used && s->series == NULL) {

@@ -34,7 +34,8 @@ struct tsdb {
     struct versions versions;
     struct last_rows *last_rows; /* readers' alone */
     struct part_cache *part_cache;
-    struct cold_store *cold; /* borrowed; may be NULL */
+    struct part_cache *column_cache; /* of store/column_cache.h */
+    struct cold_store *cold;         /* borrowed; may be NULL */
     struct tier_files *tier_files;
     struct key_cache *key_cache;
     struct sessions *sessions;

@@ -65,6 +65,9 @@ static void store_runs(struct tsdb *db, const struct write_batch *w, uint64_t in
     while (from < end) {
         size_t to = write_batch_run_end(w, from, end);
         size_t stage = to - from > STAGE_ROWS ? to - from : STAGE_ROWS;
+        if (to + 4 * stage < end) {
+            series_prefetch(write_batch_series(w, to + 4 * stage)->series, 0);
+        }
         if (to + 3 * stage < end) {
             prefetch_row(memory, w, to + 3 * stage, MEMTABLE_SERIES);
             prefetch_row(memory, w, to + 2 * stage, MEMTABLE_CHUNK);

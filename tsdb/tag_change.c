@@ -8,12 +8,25 @@
 #include "tsdb/changes/change_capture.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
+#include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/row_insert.h"
 
 struct change {
     struct scan_request request; /* which series */
     struct tag_values values;
 };
+
+/* Around the ids of the series that have changed. */
+struct changed_ids {
+    uint64_t first;
+    uint64_t last;
+};
+
+static void add_id(struct changed_ids *ids, uint64_t id)
+{
+    ids->first = id < ids->first ? id : ids->first;
+    ids->last = id > ids->last ? id : ids->last;
+}
 
 static void close_change(struct change *c)
 {
@@ -65,6 +78,7 @@ static uint64_t visit(struct tsdb *db, const struct change *c, uint64_t index,
     struct series_set *set = c->request.table->series;
     struct series_search search;
     struct buf tags = {0};
+    struct changed_ids ids = {UINT64_MAX, 0};
     uint64_t found = 0;
     *size = 0;
     series_search_init_current(&search, &c->request);
@@ -77,11 +91,13 @@ static uint64_t visit(struct tsdb *db, const struct change *c, uint64_t index,
                 change_capture_tags(db, c->request.table, series_tags(s, UINT64_MAX),
                                     buf_bytes(&tags));
                 visitor(db, set, s, index, buf_bytes(&tags));
+                add_id(&ids, s->id);
             }
         }
     }
     series_search_deinit(&search);
     buf_deinit(&tags);
+    rollup_note_tags(db, c->request.table->id, ids.first, ids.last, index);
     return found;
 }
 
@@ -100,6 +116,7 @@ void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const
 {
     struct series_set *set = values->table->series;
     struct buf tags = {0};
+    struct changed_ids ids = {UINT64_MAX, 0};
     int64_t size = 0;
     for (size_t i = 0; i < key_count; i++) {
         struct series *s = series_set_find(set, series_key_hash(keys[i]), keys[i]);
@@ -107,9 +124,11 @@ void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const
             size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
             change_capture_tags(db, values->table, series_tags(s, UINT64_MAX), buf_bytes(&tags));
             set_tags(db, set, s, index, buf_bytes(&tags));
+            add_id(&ids, s->id);
         }
     }
     buf_deinit(&tags);
+    rollup_note_tags(db, values->table->id, ids.first, ids.last, index);
     end_change(db, set, index, size);
 }
 

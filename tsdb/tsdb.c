@@ -241,8 +241,10 @@ enum err_code tsdb_open(const struct tsdb_options *options, struct tsdb **out, s
     db->last_rows = last_rows_new();
     db->cold = options->cold;
     db->part_cache = part_cache_new(LIMIT_PART_CACHE_SIZE_MAX);
-    db->key_cache = key_cache_new(options->key_cache_size > 0 ? (size_t)options->key_cache_size
-                                                              : KEY_CACHE_SIZE_DEFAULT);
+    size_t keys_size =
+        options->key_cache_size > 0 ? (size_t)options->key_cache_size : KEY_CACHE_SIZE_DEFAULT;
+    db->key_cache = key_cache_new(keys_size);
+    db->column_cache = part_cache_new(keys_size / 2);
     db->tier_files = tier_files_open();
     db->archive = archive_state_open();
     db->last_backup = last_backup_open();
@@ -277,6 +279,7 @@ void tsdb_close(struct tsdb *db)
     versions_deinit(&db->versions);
     last_rows_close(db->last_rows);
     part_cache_close(db->part_cache);
+    part_cache_close(db->column_cache);
     key_cache_close(db->key_cache);
     tier_files_close(db->tier_files);
     gap_recall_end(db);

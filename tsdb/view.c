@@ -6,6 +6,7 @@
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/temporary_catalog.h"
 #include "tsdb/changes/change_log.h"
+#include "tsdb/changes/slots.h"
 #include "tsdb/db.h"
 #include "tsdb/tier/tier_state.h"
 
@@ -15,6 +16,7 @@ struct tsdb_view *tsdb_view_pin(struct tsdb *db)
     v->version = versions_pin_reader(&db->versions);
     v->last_rows = db->last_rows;
     v->key_cache = db->key_cache;
+    v->column_cache = db->column_cache;
     v->slots = change_log_slots(db);
     v->index = tsdb_applied_index(db);
     v->series_id_next = db->series_id_next;
@@ -24,6 +26,16 @@ struct tsdb_view *tsdb_view_pin(struct tsdb *db)
     v->sections_hash = db->sections_hash;
     v->configuration_hash = hash128(buf_bytes(&db->configuration));
     return v;
+}
+
+struct tsdb_view *view_pin_again(const struct tsdb_view *v)
+{
+    CHECK(v->own == NULL);
+    struct tsdb_view *again = mem_dup(v, sizeof *v);
+    (void)atomic_fetch_add_explicit(&v->version->pins, 1, memory_order_relaxed);
+    (void)atomic_fetch_add_explicit(&v->version->readers, 1, memory_order_relaxed);
+    again->slots = v->slots != NULL ? mem_dup(v->slots, sizeof *v->slots) : NULL;
+    return again;
 }
 
 uint64_t tsdb_view_index(const struct tsdb_view *v)
@@ -59,6 +71,7 @@ void view_borrow(struct tsdb_view *v, struct version *version, const struct tsdb
     *v = (struct tsdb_view){.version = version,
                             .last_rows = from->last_rows,
                             .key_cache = from->key_cache,
+                            .column_cache = from->column_cache,
                             .slots = from->slots,
                             .index = from->index,
                             .own = from->own,

@@ -10,10 +10,11 @@
 #include "tsdb/version.h"
 
 struct tsdb_view {
-    struct version *version;     /* pinned */
-    struct last_rows *last_rows; /* of the tsdb: all views share them */
-    struct key_cache *key_cache; /* the same */
-    struct slots *slots;         /* a copy (changes/slots.h); NULL: there are none */
+    struct version *version;         /* pinned */
+    struct last_rows *last_rows;     /* of the tsdb: all views share them */
+    struct key_cache *key_cache;     /* the same */
+    struct part_cache *column_cache; /* the same; may be NULL */
+    struct slots *slots;             /* a copy (changes/slots.h); NULL: there are none */
     uint64_t index;
     /* Of an overlay (transaction/overlay.h): the transaction's rows, and its last step. */
     const struct memory *own;
@@ -31,6 +32,8 @@ struct tsdb_view {
     atomic_bool stopped; /* nobody waits for its hash any more */
 };
 
+/* Any thread. Another pin of what a pinned view shows. */
+struct tsdb_view *view_pin_again(const struct tsdb_view *v);
 /* Makes *v and *version show what 'from' shows. They borrow all, and are never unpinned. */
 void view_borrow(struct tsdb_view *v, struct version *version, const struct tsdb_view *from);
 /* The view that has the rows of *t, which is 'v' unless the table is temporary. In that case *t

@@ -22,6 +22,11 @@ enum table_time row_selection_time_of(const Tidemark__V1__TableDefinition *table
     return table->columns[0]->sql_type_oid != 0 ? TABLE_TIME_DATE : TABLE_TIME_INTEGER;
 }
 
+enum err_code row_selection_read_ns(const char *text, int64_t *out, struct err *e)
+{
+    return time_text_parse(&time_format, bytes_str(text), 9, out, e);
+}
+
 static bool read_integer(const char *text, int64_t *out)
 {
     bool is_negative = text[0] == '-';

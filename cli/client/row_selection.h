@@ -30,6 +30,9 @@
          .help = "end of the time range, exclusive"},                                              \
         ROW_SELECTION_TAGS_FLAG
 
+/* A value of --from or --until, in nanoseconds. Errors as time_text_parse(). */
+MUST_CHECK enum err_code row_selection_read_ns(const char *text, int64_t *out, struct err *e);
+
 /* What can be seen without the table. ERR_INVALID names the flag. */
 MUST_CHECK enum err_code row_selection_check(const struct flag_set *flags, struct err *e);
 /* Appends the fields. */

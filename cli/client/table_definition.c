@@ -130,31 +130,16 @@ const char *table_kind_name(const Tidemark__V1__TableDefinition *t)
     return (size_t)t->kind < sizeof names / sizeof names[0] ? names[t->kind] : "relation";
 }
 
-bool table_has_time(const Tidemark__V1__TableDefinition *t)
-{
-    return t->kind <= TIDEMARK__V1__TABLE_KIND__TABLE_KIND_HYPERTABLE;
-}
-
-bool table_replaces_rows(const Tidemark__V1__TableDefinition *t)
-{
-    return t->kind == TIDEMARK__V1__TABLE_KIND__TABLE_KIND_TIME_SERIES;
-}
-
-bool table_stores_rows(const Tidemark__V1__TableDefinition *t)
-{
-    return t->kind <= TIDEMARK__V1__TABLE_KIND__TABLE_KIND_ORDINARY;
-}
-
 enum err_code table_refer_to_sql(const Tidemark__V1__TableDefinition *t, const char *advice,
                                  struct err *e)
 {
-    if (t->kind == TIDEMARK__V1__TABLE_KIND__TABLE_KIND_TIME_SERIES) {
+    if (table_replaces_rows(t)) {
         return err_set(e, ERR_STATE,
                        "'%s.%s' has constraints, defaults or column types that only SQL can check: "
                        "%s",
                        t->database, t->table, advice);
     }
-    bool is_ordinary = t->kind == TIDEMARK__V1__TABLE_KIND__TABLE_KIND_ORDINARY;
+    bool is_ordinary = table_stores_rows(t) && !table_has_time(t);
     return err_set(e, ERR_STATE, "'%s.%s' is %s %s: %s", t->database, t->table,
                    is_ordinary ? "an" : "a", table_kind_name(t), advice);
 }

@@ -5,7 +5,7 @@
 
 #include "base/err.h"
 #include "cli/cli.h"
-#include "proto/tidemark/v1/admin.pb-c.h"
+#include "proto/definition_kind.h"
 
 /* Calls ListTables page by page and joins the pages. The caller frees *out with
  * tidemark__v1__list_tables_response__free_unpacked(). */
@@ -25,10 +25,6 @@ MUST_CHECK enum err_code table_lookup(struct cli *cli, const struct cli_table *n
 void table_lookup_deinit(struct table_lookup *l);
 
 const char *table_kind_name(const Tidemark__V1__TableDefinition *t);
-/* False for an ordinary table, a view and a sequence. */
-bool table_has_time(const Tidemark__V1__TableDefinition *t);
-bool table_replaces_rows(const Tidemark__V1__TableDefinition *t); /* of the same key */
-bool table_stores_rows(const Tidemark__V1__TableDefinition *t);   /* unlike a view or a sequence */
 /* ERR_STATE, for a table that needs SQL. The message says why, and ends with the advice. */
 MUST_CHECK enum err_code table_refer_to_sql(const Tidemark__V1__TableDefinition *t,
                                             const char *advice, struct err *e);

@@ -288,7 +288,7 @@ static bool shows_kinds(const struct cli *cli, const Tidemark__V1__ListTablesRes
 {
     bool shows = cli->format != FORMAT_CSV;
     for (size_t i = 0; i < answer->n_tables; i++) {
-        shows |= answer->tables[i]->kind != TIDEMARK__V1__TABLE_KIND__TABLE_KIND_TIME_SERIES;
+        shows |= !table_replaces_rows(answer->tables[i]);
     }
     return shows;
 }
@@ -333,7 +333,7 @@ static enum cli_exit run_table_list(struct cli *cli)
         const Tidemark__V1__TableDefinition *t = answer->tables[i];
         record_str(w, t->database);
         record_str(w, t->table);
-        record_uint(w, t->kind == TIDEMARK__V1__TABLE_KIND__TABLE_KIND_SEQUENCE ? 0 : t->n_columns);
+        record_uint(w, table_has_columns(t) ? t->n_columns : 0);
         record_uint(w, t->n_tags);
         if (table_has_time(t)) {
             record_uint(w, precision_of(t));

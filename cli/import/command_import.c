@@ -36,13 +36,7 @@ static enum err_code read_dialect(const struct flag_set *flags, struct csv_optio
                                   struct err *e)
 {
     const char *separator = flag_text(flags, "separator");
-    if (strcmp(separator, "tab") == 0 || strcmp(separator, "\t") == 0 ||
-        strcmp(separator, "\\t") == 0) {
-        o->separator = '\t';
-    } else if (strlen(separator) == 1 && separator[0] >= ' ' && separator[0] <= '~' &&
-               separator[0] != '"') {
-        o->separator = separator[0];
-    } else if (strcmp(separator, "auto") != 0) {
+    if (!csv_options_read_separator(separator, &o->separator)) {
         return err_set(e, ERR_INVALID, "--separator: '%s' is neither one character nor tab",
                        separator);
     }

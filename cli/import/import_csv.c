@@ -6,14 +6,14 @@
 
 #include "base/mem.h"
 #include "cli/client/table_definition.h"
-#include "cli/import/import_batch.h"
 #include "cli/import/import_input.h"
-#include "cli/import/import_plan.h"
 #include "cli/import/import_preview.h"
 #include "cli/import/import_report.h"
 #include "cli/import/import_sender.h"
-#include "cli/import/row_set.h"
 #include "csv/csv_source.h"
+#include "csv/import_batch.h"
+#include "csv/import_plan.h"
+#include "csv/row_set.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 
@@ -520,8 +520,11 @@ enum err_code import_csv_run(struct cli *cli, const struct cli_table *table,
     m->cli = cli;
     m->name = table;
     m->options = *options;
-    m->request = (struct import_request){table->database, table->table, constants, count,
-                                         options->time_format};
+    m->request = (struct import_request){.database = table->database,
+                                         .table = table->table,
+                                         .constants = constants,
+                                         .constant_count = count,
+                                         .time_format = options->time_format};
     enum err_code code = import_input_open(&m->input, cli_argument(cli, 0), e);
     m->report.size = m->input.size;
     if (code == ERR_OK) {

@@ -4,9 +4,9 @@
 #ifndef TIDEMARK_CLI_IMPORT_IMPORT_PREVIEW_H
 #define TIDEMARK_CLI_IMPORT_IMPORT_PREVIEW_H
 
-#include "cli/import/import_plan.h"
 #include "cli/text/record_writer.h"
 #include "csv/csv_source.h"
+#include "csv/import_plan.h"
 
 enum { IMPORT_PREVIEW_ROWS = 10 };
 

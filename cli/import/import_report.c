@@ -59,6 +59,12 @@ static void show(struct import_rejects *r, uint64_t line, const char *reason)
 
 bool import_rejects_add(struct import_rejects *r, uint64_t line, const char *reason)
 {
+    struct buf described = {0};
+    if (r->describe != NULL) {
+        r->describe(r->context, line, &described);
+        buf_printf(&described, ": %s%c", reason, 0);
+        reason = (const char *)described.data;
+    }
     r->count++;
     if (r->file != NULL) {
         record_uint(r->writer, line);
@@ -66,6 +72,7 @@ bool import_rejects_add(struct import_rejects *r, uint64_t line, const char *rea
     } else {
         show(r, line, reason);
     }
+    buf_deinit(&described);
     return r->count <= r->count_max;
 }
 

@@ -13,9 +13,9 @@
 
 #include "base/err.h"
 #include "cli/cli.h"
-#include "cli/import/row_set.h"
 #include "cli/text/record_writer.h"
 #include "cli/text/text_sink.h"
+#include "csv/row_set.h"
 
 enum { IMPORT_REJECTS_SHOWN = 20, IMPORT_PROGRESS_SIZE = 160, IMPORT_PROGRESS_EVERY_MS = 100 };
 enum { IMPORT_TAG_SHOWN_SIZE = 64 };
@@ -27,6 +27,9 @@ struct import_rejects {
     FILE *file;         /* owned; NULL: none was named */
     struct text_sink sink;
     struct record_writer *writer;
+    /* For lines that are in no file: appends what identifies one. It goes before the reason. */
+    void (*describe)(void *context, uint64_t line, struct buf *out);
+    void *context;
 };
 
 /* 'path' NULL: no file. ERR_IO: it can't be made. */

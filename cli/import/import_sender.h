@@ -15,6 +15,7 @@
 
 #include "cli/client/cluster_client.h"
 #include "cli/import/import_report.h"
+#include "csv/import_batch.h"
 
 enum { IMPORT_PATIENCE_MS = 60 * 1000 }; /* without --timeout */
 
@@ -31,18 +32,6 @@ struct import_sender_options {
     enum import_method method;
     unsigned in_flight;   /* writes that are open at once */
     uint64_t patience_ms; /* it gives up if no write is acknowledged for so long */
-};
-
-/* One request. Of lines, only the message and the first line are known. */
-struct import_part {
-    struct bytes message; /* without an id */
-    uint64_t line_first, line_last;
-    size_t row_count;
-    /* Each array has an item for each row, or is NULL. */
-    const uint64_t *lines;      /* where the node may refuse single rows */
-    const uint64_t *numbers;    /* of records of JSON, in the file */
-    const uint64_t *row_hashes; /* of series and time, where rows replace each other */
-    const uint64_t *keys;       /* as in import_window.h */
 };
 
 struct import_sender;

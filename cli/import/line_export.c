@@ -26,16 +26,9 @@ struct source {
     const char *target; /* NULL: the source's own database name */
 };
 
-struct mapping {
-    struct bytes database;
-    struct bytes policy; /* empty: all */
-    const char *target;
-    bool used;
-};
-
 struct line_export {
     const char *database; /* of the command line */
-    struct mapping *mappings;
+    struct line_mapping *mappings;
     size_t mapping_count;
     size_t mapping_capacity;
     struct source *sources;
@@ -65,7 +58,7 @@ void line_export_close(struct line_export *x)
     }
 }
 
-enum err_code line_export_map(struct line_export *x, const char *mapping, struct err *e)
+enum err_code line_mapping_read(const char *mapping, struct line_mapping *out, struct err *e)
 {
     const char *equals = strrchr(mapping, '=');
     size_t size = equals == NULL ? 0 : (size_t)(equals - mapping);
@@ -75,10 +68,20 @@ enum err_code line_export_map(struct line_export *x, const char *mapping, struct
                        "'%.100s' is not of the form DATABASE=NAME or DATABASE/POLICY=NAME",
                        mapping);
     }
-    struct mapping m = {.database = bytes_of(mapping, slash < size ? slash : size),
-                        .target = equals + 1};
+    struct line_mapping m = {.database = bytes_of(mapping, slash < size ? slash : size),
+                             .target = equals + 1};
     if (slash < size) {
         m.policy = bytes_of(mapping + slash + 1, size - slash - 1);
+    }
+    *out = m;
+    return ERR_OK;
+}
+
+enum err_code line_export_map(struct line_export *x, const char *mapping, struct err *e)
+{
+    struct line_mapping m;
+    if (line_mapping_read(mapping, &m, e) != ERR_OK) {
+        return ERR_INVALID;
     }
     x->mappings = mem_grow(x->mappings, &x->mapping_capacity, x->mapping_count + 1, sizeof m);
     x->mappings[x->mapping_count++] = m;
@@ -123,7 +126,7 @@ static const char *mapped_target(struct line_export *x, const struct source *s)
     const char *of_database = NULL;
     const char *of_policy = NULL;
     for (size_t i = 0; i < x->mapping_count; i++) {
-        struct mapping *m = &x->mappings[i];
+        struct line_mapping *m = &x->mappings[i];
         if (bytes_equal(m->database, bytes_str(s->database)) &&
             (m->policy.size == 0 || bytes_equal(m->policy, bytes_str(s->policy)))) {
             m->used = true;

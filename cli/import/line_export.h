@@ -34,9 +34,20 @@ struct line_target {
     bool first;            /* the first rows of this source */
 };
 
+struct line_mapping {
+    struct bytes database;
+    struct bytes policy; /* empty: all */
+    const char *target;
+    bool used;
+};
+
+/* Borrows "DATABASE=NAME" or "DATABASE/POLICY=NAME". ERR_INVALID. */
+MUST_CHECK enum err_code line_mapping_read(const char *mapping, struct line_mapping *out,
+                                           struct err *e);
+
 struct line_export *line_export_open(const char *database); /* borrowed */
 void line_export_close(struct line_export *x);              /* NULL is fine */
-/* Borrows "DATABASE=NAME" or "DATABASE/POLICY=NAME". ERR_INVALID. */
+/* As line_mapping_read(). */
 MUST_CHECK enum err_code line_export_map(struct line_export *x, const char *mapping, struct err *e);
 
 enum line_export_kind {

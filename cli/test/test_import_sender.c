@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <stdio.h>
 
-#include "cli/import/import_batch.h"
 #include "cli/import/import_sender.h"
 #include "cli/test/fake_server.h"
+#include "csv/import_batch.h"
 #include "testkit/test.h"
 
 static struct import_column column = {

@@ -219,14 +219,17 @@ uint64_t cursor_u64(struct cursor *c)
 uint64_t cursor_varint(struct cursor *c)
 {
     uint64_t v = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        uint8_t byte = cursor_u8(c);
+    size_t size = c->bad ? 0 : c->size;
+    for (unsigned i = 0, shift = 0; i < size && shift < 64; i++, shift += 7) {
+        uint8_t byte = c->data[i];
         if (shift == 63 && byte > 1) {
             break; /* more than 64 bits */
         }
         v |= (uint64_t)(byte & 0x7f) << shift;
         if ((byte & 0x80) == 0) {
-            return c->bad ? 0 : v;
+            c->data += i + 1;
+            c->size -= i + 1;
+            return v;
         }
     }
     c->bad = true;

@@ -61,8 +61,24 @@ static size_t skip_ascii(const uint8_t *p, size_t size)
     return i;
 }
 
+/* For 16 bytes or more. It has no branch on their values. */
+static bool is_ascii(struct bytes text)
+{
+    uint64_t words[2];
+    memcpy(words, text.data + text.size - sizeof words, sizeof words);
+    uint64_t bits = words[0] | words[1];
+    for (size_t i = 0; i + sizeof words < text.size; i += sizeof words) {
+        memcpy(words, text.data + i, sizeof words);
+        bits |= words[0] | words[1];
+    }
+    return (bits & UINT64_C(0x8080808080808080)) == 0;
+}
+
 bool utf8_is_valid(struct bytes text)
 {
+    if (text.size >= 2 * sizeof(uint64_t) && is_ascii(text)) {
+        return true;
+    }
     size_t at = skip_ascii(text.data, text.size);
     while (at < text.size) {
         size_t size = utf8_size(bytes_of(text.data + at, text.size - at));

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/mem.h"
 
 enum { ESCAPE_SIZE = 3 };
 
@@ -29,13 +30,13 @@ const char *http_pairs_find(const struct http_pairs *pairs, const char *name)
 }
 
 /* Appends 'text' and a zero at *dst. */
-static bool decode(struct bytes text, char **dst)
+static bool decode(struct bytes text, uint8_t plus, char **dst)
 {
     char *out = *dst;
     for (size_t i = 0; i < text.size; i++) {
         uint8_t c = text.data[i];
         if (c == '+') {
-            c = ' ';
+            c = plus;
         } else if (c == '%') {
             int high = text.size - i < ESCAPE_SIZE ? -1 : bytes_hex_digit(text.data[i + 1]);
             int low = high < 0 ? -1 : bytes_hex_digit(text.data[i + 2]);
@@ -73,7 +74,7 @@ bool http_pairs_decode(struct bytes text, char *dst, struct http_pairs *out, siz
             continue;
         }
         struct bytes name = cut(&value, '=');
-        if (!decode(name, &end) || !decode(value, &end)) {
+        if (!decode(name, ' ', &end) || !decode(value, ' ', &end)) {
             return false;
         }
         out->count++;
@@ -81,4 +82,15 @@ bool http_pairs_decode(struct bytes text, char *dst, struct http_pairs *out, siz
     *written = (size_t)(end - dst);
     CHECK(*written <= http_pairs_room(text.size));
     return true;
+}
+
+char *http_pairs_unescape(struct bytes text)
+{
+    char *plain = mem_alloc(text.size + 1);
+    char *end = plain;
+    if (!decode(text, '+', &end)) {
+        mem_free(plain);
+        return NULL;
+    }
+    return plain;
 }

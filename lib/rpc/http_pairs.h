@@ -10,11 +10,16 @@
 
 #include "base/bytes.h"
 
+struct http_request;
+
 /* Zero is none. */
 struct http_pairs {
     const char *first;
     size_t count;
 };
+
+/* The parameters of a request's query (http_server.h). */
+const struct http_pairs *http_request_parameters(const struct http_request *r);
 
 /* The first value of that name; NULL: there is none. */
 const char *http_pairs_find(const struct http_pairs *pairs, const char *name);
@@ -31,5 +36,8 @@ static inline size_t http_pairs_room(size_t text_size)
  * without '=' has the value "". Writes to 'dst' and returns the bytes written. False:
  * a broken escape, or one for a zero. */
 bool http_pairs_decode(struct bytes text, char *dst, struct http_pairs *out, size_t *written);
+/* The same for a segment of a path, where a plus is a plus. The caller frees it. NULL in place of
+ * false. */
+char *http_pairs_unescape(struct bytes text);
 
 #endif

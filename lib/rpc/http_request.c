@@ -53,6 +53,9 @@ void http_request_free(struct http_request *r)
     if (r->server != NULL) {
         LIST_REMOVE(r, entry);
     }
+    if (r->stream != NULL) {
+        http_stream_close(r->stream);
+    }
     http_gunzip_close(r->gunzip);
     http_head_deinit(&r->head);
     release_body(r);
@@ -96,11 +99,12 @@ struct http_refusal http_request_judge(struct http_request *r)
     if (coding == NULL || strcasecmp(coding, "identity") == 0) {
         return fine;
     }
-    if (strcasecmp(coding, "gzip") != 0) {
+    if (strcasecmp(coding, "gzip") == 0) {
+        r->gunzip = http_gunzip_open();
+    } else if (!r->route->unpacks_body) {
         return (struct http_refusal){HTTP_UNSUPPORTED_MEDIA_TYPE,
                                      "only the content encoding gzip is supported"};
     }
-    r->gunzip = http_gunzip_open();
     return fine;
 }
 
@@ -155,6 +159,9 @@ void http_request_lose(struct http_request *r)
         return;
     }
     r->server->stats.requests_lost++;
+    if (r->stream != NULL) {
+        http_stream_flush(r->stream);
+    }
     if (r->cancelled != NULL) {
         r->cancelled(r, r->user);
     }
@@ -172,6 +179,15 @@ const char *http_request_path(const struct http_request *r)
     return r->head.path;
 }
 
+char *http_request_segment(const struct http_request *r, size_t n)
+{
+    const char *slash = strchr(r->head.path, '/');
+    for (size_t i = 0; i < n && slash != NULL; i++) {
+        slash = strchr(slash + 1, '/');
+    }
+    return slash == NULL ? NULL : http_pairs_unescape(bytes_of(slash + 1, strcspn(slash + 1, "/")));
+}
+
 const struct guard_pass *http_request_pass(const struct http_request *r)
 {
     return &r->pass;
@@ -185,6 +201,11 @@ const char *http_request_header(const struct http_request *r, const char *name)
 const char *http_request_parameter(const struct http_request *r, const char *name)
 {
     return http_pairs_find(&r->head.parameters, name);
+}
+
+const struct http_pairs *http_request_parameters(const struct http_request *r)
+{
+    return &r->head.parameters;
 }
 
 /* The scripting clients of Windows begin their User-Agent as browsers do. */
@@ -250,6 +271,9 @@ void http_request_answer(struct http_request *r, enum http_status status, const 
     if (r->server != NULL) {
         CHECK(r->server->stats.requests_open > 0);
         r->server->stats.requests_open--;
+    }
+    if (r->stream != NULL) {
+        http_stream_flush(r->stream);
     }
     if (r->conn != NULL) {
         struct http_answer answer = {

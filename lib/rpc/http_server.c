@@ -84,8 +84,17 @@ static bool is_served_by(const struct http_route *route, const char *method)
 
 static bool has_path(const struct http_route *route, const char *path)
 {
-    size_t size = strcspn(route->path, "*");
-    return strncmp(route->path, path, size) == 0 && (route->path[size] == '*' || path[size] == 0);
+    for (const char *p = route->path; *p != '\0'; p++) {
+        if (p[0] == '*' && p[1] == '\0') {
+            return true;
+        }
+        size_t size = *p == '*' ? strcspn(path, "/") : (size_t)(*p == *path);
+        if (size == 0) {
+            return false;
+        }
+        path += size;
+    }
+    return *path == '\0';
 }
 
 struct http_refusal http_server_route(const struct http_server *s, struct http_request *r)
@@ -169,7 +178,8 @@ void http_server_stats(const struct http_server *s, struct http_server_stats *ou
     LIST_FOREACH(client, &s->net.clients, entry)
     {
         const struct http_conn *c = (const struct http_conn *)client;
-        out->answers_open += c->state == HTTP_CONN_ANSWER || c->state == HTTP_CONN_LINGER ? 1 : 0;
+        bool is_on_its_way = c->state == HTTP_CONN_ANSWER || c->state == HTTP_CONN_LINGER;
+        out->answers_open += is_on_its_way && !c->streams ? 1 : 0; /* a stream may have stalled */
         out->output_size += c->out.size;
     }
 }

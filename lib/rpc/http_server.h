@@ -54,13 +54,16 @@ struct tls_session;
 struct uv_loop_s;
 
 struct http_route {
-    const char *method;   /* "POST"; "GET" answers HEAD, too */
-    const char *path;     /* "/write"; a final '*' stands for any rest */
+    const char *method; /* "POST"; "GET" answers HEAD, too */
+    /* "/write". A final '*' stands for any rest, and another one for a segment that is not empty. */
+    const char *path;
     size_t body_size_max; /* unpacked; 0: there must be none */
     /* The request is whole. 'body' is valid until the answer. */
     void (*handle)(struct http_request *r, struct bytes body, void *context);
     void *context;
     const void *rule; /* for the guard */
+    /* The handler gets a body in any other content encoding than gzip as it came. */
+    bool unpacks_body;
 };
 
 /* Where a field says "0: n", 0 stands for n. */
@@ -114,6 +117,9 @@ void http_server_close(struct http_server *s);
 
 const char *http_request_method(const struct http_request *r); /* "HEAD" as it came */
 const char *http_request_path(const struct http_request *r);
+/* Segment 'n' of the path, from 0, unescaped. NULL: there is none, or it has a broken escape or one
+ * for a zero. Otherwise the caller frees it. */
+char *http_request_segment(const struct http_request *r, size_t n);
 const struct guard_pass *http_request_pass(const struct http_request *r);
 /* The first header of that lower-case name, NULL if none. */
 const char *http_request_header(const struct http_request *r, const char *name);

@@ -51,10 +51,9 @@ static void put_date(struct buf *out, int64_t wall_us)
                second / 3600, second / 60 % 60, second % 60);
 }
 
-void http_conn_answer(struct http_conn *c, const struct http_answer *a)
+static void put_head(struct http_conn *c, const struct http_answer *a)
 {
     struct buf *out = &c->out;
-    c->request = NULL;
     buf_printf(out, "HTTP/1.1 %d %s\r\n", (int)a->status, http_status_text(a->status));
     if (c->server->options.io != NULL) {
         put_date(out, io_wall_us(c->server->options.io));
@@ -62,7 +61,7 @@ void http_conn_answer(struct http_conn *c, const struct http_answer *a)
     if (a->type != NULL) {
         buf_printf(out, "Content-Type: %s\r\n", a->type);
     }
-    if (a->status != HTTP_NO_CONTENT && a->status != HTTP_NOT_MODIFIED) {
+    if (!c->streams && a->status != HTTP_NO_CONTENT && a->status != HTTP_NOT_MODIFIED) {
         buf_printf(out, "Content-Length: %zu\r\n", a->body.size);
     }
     if (!c->keep_alive) {
@@ -70,8 +69,29 @@ void http_conn_answer(struct http_conn *c, const struct http_answer *a)
     }
     buf_put_bytes(out, a->headers);
     buf_put(out, "\r\n", 2);
+}
+
+void http_conn_send_piece(struct http_conn *c, const struct http_answer *a)
+{
+    CHECK(c->state == HTTP_CONN_OPEN);
+    if (!c->streams) {
+        c->streams = true;
+        c->keep_alive = false;
+        put_head(c, a);
+    }
+    buf_put_bytes(&c->out, a->body);
+    c->due_ms = net_loop_now_ms(&c->server->loop) + c->server->options.transfer_ms;
+    net_conn_mark(&c->net.conn);
+}
+
+void http_conn_answer(struct http_conn *c, const struct http_answer *a)
+{
+    c->request = NULL;
+    if (!c->streams) {
+        put_head(c, a);
+    }
     if (!a->without_body) {
-        buf_put_bytes(out, a->body);
+        buf_put_bytes(&c->out, a->body);
     }
     set_state(c, HTTP_CONN_ANSWER, c->server->options.transfer_ms);
     net_conn_mark(&c->net.conn);
@@ -458,6 +478,10 @@ static void on_fill(struct net_conn *net, struct buf *out)
         c->out_taken = 0;
         if (c->out.capacity > KEEP_CAPACITY_MAX) {
             buf_deinit(&c->out);
+        }
+        if (c->state == HTTP_CONN_OPEN && c->request->stream != NULL) {
+            c->due_ms = c->streams ? NEVER : c->due_ms;
+            http_stream_wake(c->request->stream);
         }
         if (c->state != HTTP_CONN_ANSWER) {
             return;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The inside of the HTTP server, shared by its three sources only:
+/* The inside of the HTTP server, shared by its sources only:
  *
  *   http_server.c       the server: options, listening, routes, time
  *   http_server_conn.c  one connection: requests in, one at a time, and answers out
  *   http_request.c      one request: its body, what a handler asks and answers
+ *   http_stream.c       the pieces of an answer that another thread produces
  *
  * A request belongs to its connection until a handler has it, then to the handler. */
 #ifndef TIDEMARK_RPC_HTTP_SERVER_PARTS_H
@@ -20,6 +21,7 @@
 #include "rpc/net_server.h"
 
 struct http_conn;
+struct http_stream;
 
 struct http_request {
     struct http_server *server; /* NULL: closed */
@@ -28,6 +30,7 @@ struct http_request {
     struct http_head head;
     struct guard_pass pass;
     struct http_gunzip *gunzip; /* owned, while a packed body comes */
+    struct http_stream *stream; /* owned; may be NULL */
     struct buf body;
     size_t counted; /* bytes of it in the server's input_size */
     bool open;      /* a handler has it */
@@ -64,6 +67,7 @@ struct http_conn {
     bool unread;      /* refused before all of the request had come */
     bool paused;      /* not reading */
     bool input_ended; /* the client sends no more */
+    bool streams;     /* the head of the last answer is sent, without a length */
     struct buf out;
     size_t out_taken;  /* bytes of it given to the network */
     uint64_t due_ms;   /* when patience ends; UINT64_MAX: never */
@@ -105,12 +109,21 @@ struct http_refusal http_server_route(const struct http_server *s, struct http_r
 
 extern const struct net_server_protocol http_conn_protocol;
 void http_conn_answer(struct http_conn *c, const struct http_answer *a);
+/* Sends a part of the body while the request stays open, and before the first one the head. */
+void http_conn_send_piece(struct http_conn *c, const struct http_answer *a);
 /* Asks the guard again, if its request waits for it. */
 void http_conn_recheck(struct http_conn *c);
 /* Refuses its open request, if the guard no longer allows it. */
 void http_conn_review(struct http_conn *c);
 /* Cancels its request, then closes. Not from inside a handler. */
 void http_conn_end(struct http_conn *c);
+
+/* --- http_stream.c --- */
+
+/* Gives the connection what has been written: now, or soon if it has sent all before. */
+void http_stream_flush(struct http_stream *s);
+void http_stream_wake(struct http_stream *s);
+void http_stream_close(struct http_stream *s);
 
 /* --- http_request.c --- */
 

@@ -18,6 +18,7 @@ struct s3_http {
 struct transfer {
     const struct s3_http_request *request;
     struct io *io;
+    CURL *curl;
     struct cursor unsent;
     struct buf *out;
     size_t out_start;
@@ -100,6 +101,13 @@ static int rewind_body(void *context, curl_off_t offset, int origin)
 static size_t take_body(char *data, size_t size, size_t count, void *context)
 {
     struct transfer *t = context;
+    long status = 0;
+    (void)libcurl.easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
+    if (t->request->take != NULL && status == 200) {
+        bool is_taken = t->request->take(t->request->taker, bytes_of(data, size * count));
+        t->moved_us = io_monotonic_us(t->io); /* the taker's time is no silence of the peer */
+        return is_taken ? size * count : 0;
+    }
     if (t->out->size - t->out_start + (size * count) > t->request->size_max) {
         return 0;
     }
@@ -121,7 +129,8 @@ static int watch(void *context, curl_off_t to_receive, curl_off_t received, curl
         t->moved_us = now_us;
     }
     t->has_stalled = (now_us - t->moved_us) / 1000 > r->stall_ms;
-    return t->has_stalled || (now_us - t->started_us > SLOW_US && r->is_cancelled(r->context));
+    return t->has_stalled || (now_us - t->started_us > SLOW_US && r->is_cancelled != NULL &&
+                              r->is_cancelled(r->context));
 }
 
 static void set_options(struct transfer *t, CURL *curl)
@@ -183,8 +192,9 @@ static enum err_code fail(const struct transfer *t, CURLcode result, const char 
     if (result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE) {
         return err_set(e, ERR_INVALID,
                        "%s's certificate cannot be verified (%s); check the endpoint, or name its "
-                       "CA's file in AWS_CA_BUNDLE",
-                       peer, why);
+                       "CA's file in %s",
+                       peer, why,
+                       t->request->ca_option != NULL ? t->request->ca_option : "AWS_CA_BUNDLE");
     }
     if (result == CURLE_URL_MALFORMAT) {
         return err_set(e, ERR_INVALID, "the endpoint of %s is invalid: %s", peer, why);
@@ -200,9 +210,10 @@ static enum err_code prepare(struct s3_http *h, struct err *e)
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     (void)pthread_once(&once, load_libcurl);
     if (!libcurl.is_loaded) {
-        return err_set(e, ERR_INVALID,
-                       "buckets need libcurl 7.84 or later, and libcurl.so.4 cannot be loaded; "
-                       "install it and start the program again");
+        return err_set(
+            e, ERR_INVALID,
+            "HTTP requests need libcurl 7.84 or later, and libcurl.so.4 cannot be loaded; "
+            "install it and start the program again");
     }
     if (h->curl == NULL) {
         h->curl = libcurl.easy_init();
@@ -237,6 +248,7 @@ enum err_code s3_http_send(struct s3_http *h, const struct s3_http_request *requ
     struct curl_slist *headers = list_headers(request->headers);
     struct transfer t = {.request = request,
                          .io = h->io,
+                         .curl = h->curl,
                          .unsent = cursor_of(request->body),
                          .out = out,
                          .out_start = out->size};

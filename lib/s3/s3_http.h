@@ -15,12 +15,18 @@ struct s3_http_request {
     struct bytes headers;  /* lines "name:value", each with a zero byte after it */
     struct bytes body;     /* of PUT and POST */
     const char *ca_bundle; /* "": the system's */
+    const char *ca_option; /* for messages: where the user names that file; NULL: AWS_CA_BUNDLE */
     bool is_direct;        /* it uses no proxy */
     size_t size_max;       /* of the response's body */
     uint64_t stall_ms;     /* it fails when no byte has moved for so long */
-    /* Is asked once the request has taken half a second, so a cancelled job can still clean up. */
+    /* Is asked once the request has taken half a second, so a cancelled job can still clean up.
+     * May be NULL. */
     bool (*is_cancelled)(const void *context);
     const void *context;
+    /* If set, it gets the body of a response with the status 200 piece by piece, without a limit.
+     * False ends the request with ERR_INVALID. */
+    bool (*take)(void *taker, struct bytes piece);
+    void *taker;
 };
 
 /* Makes no connection. The caller owns the result. */

@@ -4,7 +4,7 @@ root: true
 extends: eslint:recommended
 env: {browser: true, es6: true}
 parserOptions: {ecmaVersion: 2020, sourceType: module}
-globals: {Chart: readonly, CodeMirror: readonly}
+globals: {BigInt: readonly, Chart: readonly, CodeMirror: readonly, TextDecoderStream: readonly}
 rules:
   curly: error
   eqeqeq: error

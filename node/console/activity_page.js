@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The Activity page: the connections of all nodes, and pg_stat_statements of this node.
-import { isAbort, poll, read, readRecords, recordsOf } from './api.js';
+// The Activity page: the connections and the statements of all nodes.
+import { execute, isAbort, poll, read, readRecords, recordsOf } from './api.js';
 import { quoteText } from './catalog.js';
 import { announce, blank, button, byId, element, failure, fill, loading, notice, table, tableRow } from './dom.js';
 import { SECOND, clip, count, duration } from './format.js';
@@ -8,8 +8,9 @@ import { SECOND, clip, count, duration } from './format.js';
 const CONNECTIONS = `SELECT node, pid, usename, datname, application_name, client_addr, state, query, query_start,
   extract(epoch FROM now() - state_change) * 1000 AS ms
 FROM pg_stat_cluster_activity WHERE pid <> pg_backend_pid() ORDER BY node, pid`;
-const STATEMENTS = `SELECT query, usename, calls, total_time, mean_time, rows
-FROM pg_stat_statements WHERE userid IS NOT NULL ORDER BY total_time DESC LIMIT 100`;
+const STATEMENTS = `SELECT query, usename, string_agg(DISTINCT node, ', ') AS nodes, sum(calls) AS calls, sum(total_time) AS total_time,
+  sum(total_time) / sum(calls) AS mean_time, sum(rows) AS rows
+FROM pg_stat_cluster_statements GROUP BY query, usename ORDER BY total_time DESC LIMIT 100`;
 const STATEMENTS_SHOWN = 20;
 const PATIENCE_MS = 2 * SECOND;
 
@@ -21,7 +22,7 @@ const OWN_STATEMENTS = new Set([CONNECTIONS, STATEMENTS].map(sql => {
 
 const CONNECTION_COLUMNS = [['Node'], ['PID', 'number'], ['User'], ['Database'], ['Client'], ['State'], ['For', 'number'],
   ['Statement', 'statement'], [element('span.unseen', 'Actions')]];
-const STATEMENT_COLUMNS = [['Statement', 'statement'], ['User'], ['Calls', 'number'], ['Total', 'number'],
+const STATEMENT_COLUMNS = [['Statement', 'statement'], ['User'], ['Nodes'], ['Calls', 'number'], ['Total', 'number'],
   ['Mean', 'number'], ['Rows', 'number']];
 const TIME_CELL = 6;
 
@@ -33,8 +34,8 @@ const oneLine = sql => clip((sql || '').replace(/[ \t\n]+/g, ' '), 400);
 async function cancel(connection, control) {
   control.disabled = true;
   try {
-    await read(`SELECT pg_cancel_backend(pid) FROM pg_stat_cluster_activity
-WHERE pid = ${Number(connection.pid)} AND query_start::text = ${quoteText(connection.query_start)}`);
+    await execute(`SELECT pg_cancel_backend(pid) FROM pg_stat_cluster_activity
+WHERE pid = ${Number(connection.pid)} AND query_start::text = ${quoteText(connection.query_start)}`, { stale: true, read_only: true });
   } catch (error) {
     control.replaceWith(failure('Not cancelled', error));
   }
@@ -79,7 +80,7 @@ function drawConnections(response) {
 function drawStatements(all) {
   const statements = all.filter(each => !OWN_STATEMENTS.has(each.query)).slice(0, STATEMENTS_SHOWN);
   updateTable(byId('statements'), STATEMENT_COLUMNS, statements.map(each => tableRow(STATEMENT_COLUMNS, [
-    oneLine(each.query), each.usename, count(each.calls), duration(Number(each.total_time)),
+    oneLine(each.query), each.usename, each.nodes, count(each.calls), duration(Number(each.total_time)),
     duration(Number(each.mean_time)), count(each.rows),
   ])), 'No statement has run yet.');
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Cluster page. It reads only /api/v1/nodes, which needs no leader.
-import { getStatus, poll } from './api.js';
-import { announce, blank, byId, element, failure, fill, loading, notice, table, tableRow } from './dom.js';
-import { HOUR, MINUTE, SECOND, compareNames, count, counted, duration, size, timeText } from './format.js';
+import { getNodes, poll } from './api.js';
+import { announce, blank, byId, element, failure, fill, link, loading, notice, table, tableRow } from './dom.js';
+import { HOUR, MINUTE, SECOND, compareNames, count, counted, duration, size } from './format.js';
+import { withGaps } from './lines.js';
 import { Plot } from './plot.js';
+import { currentZone, wallText } from './zone.js';
 
 const RATE_SPAN_MIN = MINUTE / 2, RATE_SPAN_MAX = 5 * MINUTE;
 const ROLE_TONES = { leader: 'accent', standalone: 'accent', follower: '', spare: '' };
@@ -68,9 +70,9 @@ function lastBackup(nodes) {
       ? 'Run "tidemark backup" on a schedule.' : 'The cluster records its backups after "tidemark upgrade finalize".');
   }
   const age = Math.max(Date.now() - last.time_ms, 0);
-  const time = timeText(last.time_ms - last.time_ms % SECOND);
+  const time = wallText(last.time_ms - last.time_ms % SECOND, currentZone());
   return notice(age > BACKUP_AGE_MAX ? 'warn' : 'good', `Last backup ${age < MINUTE ? 'less than a minute' : duration(age)} ago`,
-    `${size(last.bytes)} in ${last.place}, ${last.verified ? 'verified' : 'not verified'}, at ${time} UTC.`);
+    `${size(last.bytes)} in ${last.place}, ${last.verified ? 'verified' : 'not verified'}, at ${time} ${currentZone()}.`);
 }
 
 function nodeCard(node, committed, sharedWarnings) {
@@ -91,7 +93,8 @@ function nodeCard(node, committed, sharedWarnings) {
   ];
   return element('div.card',
     element('div.row.head', element('h2', name), element(`span.badge.${tone}`, node.role),
-      kind && kind !== 'voter' && kind !== node.role && element('span.badge', kind), element('span.muted.end', address)),
+      kind && kind !== 'voter' && kind !== node.role && element('span.badge', kind), element('span.muted.end', address),
+      link('Console', node.console_url && `${node.console_url}#cluster`)),
     facts ? element('dl', facts.map(([term, value]) => element('div', element('dt', term), element('dd', value))))
       : notice(downTone, '', 'This node does not answer. Start it again, and it catches up by itself.'),
     facts && warningsOf(node).filter(warning => !sharedWarnings.includes(warning)).map(warning => notice('warn', '', warning)));
@@ -135,12 +138,13 @@ function drawRate(nodes) {
   }
   fill(byId('rate'), parts.length > 0 && count(sum(parts)));
   plot = plot || new Plot(byId('rate-chart'), { label: 'Rows written per second', empty: 'Measuring…', isRate: true });
-  plot.show(rates.length > 0 ? [{ label: 'rows per second', points: rates }] : [],
-    { from: Math.min(now - RATE_SPAN_MIN, ...rates.map(point => point.x)), to: now });
+  plot.show(rates.length > 0 ? [{ label: 'rows per second', points: withGaps(rates, 0) }] : [],
+    { from: Math.min(now - RATE_SPAN_MIN, ...rates.map(point => point.x)), to: now }, currentZone());
+  fill(byId('rate-zone'), `times in ${currentZone()}`);
 }
 
 async function refresh(signal) {
-  const cluster = await getStatus('nodes').catch(error => ({ error }));
+  const cluster = await getNodes().catch(error => ({ error }));
   if (signal.aborted) {
     return;
   }
@@ -156,7 +160,9 @@ async function refresh(signal) {
   const shared = warningsOfAll(nodes.filter(isUp));
   fill(byId('shared-warnings'), shared.map(warning => notice('warn', 'A warning of all running nodes', warning)));
   announce(byId('last-backup'), lastBackup(nodes.filter(isUp)));
-  fill(byId('nodes'), nodes.map(node => nodeCard(node, committed, shared)));
+  if (!byId('nodes').querySelector('a:active, a:focus-visible')) { // a new card would swallow the click
+    fill(byId('nodes'), nodes.map(node => nodeCard(node, committed, shared)));
+  }
   fill(byId('repairs'), repairTable(nodes));
   drawRate(nodes.filter(isUp));
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Builds the page. Names, values and errors are hostile, so a string only ever becomes a text node.
+import * as storage from './storage.js';
 
 // Control characters, and those that are invisible or change the direction of text.
 // eslint-disable-next-line no-control-regex
@@ -53,11 +54,16 @@ export function expander(classes, label, target, load) {
   return node;
 }
 
-// 'choices' are pairs of a value and its label.
+// 'choices' are pairs of a value and its label. Equal ones stay, so that a refresh does not close an open list.
 export function setOptions(select, choices, chosen) {
-  fill(select, choices.map(([value, label]) => Object.assign(element('option', label), { value })));
+  const options = choices.map(([value, label]) => Object.assign(element('option', label), { value }));
+  if (options.length !== select.children.length || options.some((option, i) => !option.isEqualNode(select.children[i]))) {
+    fill(select, options);
+  }
   select.value = chosen;
 }
+
+export const on = (id, type, listener) => byId(id).addEventListener(type, listener);
 
 export const codeBlock = text =>
   element('pre.block', text.split('\n').flatMap(line => [line, document.createTextNode('\n')]));
@@ -66,8 +72,17 @@ export const loading = text => element('p.loading', text);
 export const notice = (tone, title, ...lines) =>
   element(`div.notice.${tone}`, title && element('strong', title), lines.map(line => line && element('p', line)));
 
+// Another node has named the address, so it must not be a script.
+export const link = (label, url) => /^https?:\/\//.test(url) && Object.assign(element('a', label), { href: url });
+
+// Links to the same page on the other nodes that this tab has seen. Null: there are none.
+export function otherConsoles() {
+  const links = (storage.load('consoles') || []).map(([name, url]) => link(name, url + location.hash)).filter(Boolean);
+  return links.length > 0 ? element('span.links', 'Other consoles:', links) : null;
+}
+
 export const failure = (title, error, retry) =>
-  notice('bad', title, error.message, error.hint, retry && button('', 'Try again', retry));
+  notice('bad', title, error.message, error.hint, error.status === 0 && otherConsoles(), retry && button('', 'Try again', retry));
 
 // Leaves an equal message alone, so that a screen reader does not repeat it.
 export function announce(parent, message) {

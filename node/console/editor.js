@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The SQL editor: highlighting, completion, and the mark at an error's position.
-import { loadColumns, quoteName } from './catalog.js';
+import { quoteName } from './catalog.js';
 import { HIDDEN_CHARACTERS, element, visible } from './dom.js';
 
 const words = text => text.trim().split(/\s+/);
@@ -36,24 +36,27 @@ const isPlain = name => /^[a-z_][a-z0-9_]*$/.test(name) && !KEYWORDS.includes(na
 const nameChoice = name => ({ text: isPlain(name) ? name : quoteName(name), displayText: visible(name), name });
 const wordChoice = word => ({ text: word, name: word });
 
+// A CodeMirror with the console's keys. 'hint' returns the completions.
+export const newEditorView = (parent, { mode, label, hint, onRun }) => CodeMirror(parent, {
+  mode,
+  theme: 'console',
+  lineNumbers: true,
+  lineWrapping: true,
+  inputStyle: 'textarea',
+  screenReaderLabel: label,
+  specialChars: HIDDEN_CHARACTERS,
+  specialCharPlaceholder: character => element('span.cm-invalidchar', character),
+  hintOptions: { hint, completeSingle: false },
+  extraKeys: { 'Ctrl-Enter': onRun, 'Cmd-Enter': onRun, 'Ctrl-Space': 'autocomplete', Tab: false, 'Shift-Tab': false },
+});
+
 export class Editor {
-  // 'tables' returns the tables of the chosen database.
-  constructor(parent, { tables, onRun }) {
-    this.tables = tables;
-    this.columns = new WeakMap(); // of a table: a promise of its column names
+  // 'databases' returns those of catalog.js, and 'chosen' the name of the chosen one.
+  constructor(parent, { databases, chosen, onRun }) {
+    this.databases = databases;
+    this.chosen = chosen;
     this.mark = null;
-    this.view = CodeMirror(parent, {
-      mode: MODE,
-      theme: 'console',
-      lineNumbers: true,
-      lineWrapping: true,
-      inputStyle: 'textarea',
-      screenReaderLabel: 'SQL editor',
-      specialChars: HIDDEN_CHARACTERS,
-      specialCharPlaceholder: character => element('span.cm-invalidchar', character),
-      hintOptions: { hint: () => this.complete(), completeSingle: false },
-      extraKeys: { 'Ctrl-Enter': onRun, 'Cmd-Enter': onRun, 'Ctrl-Space': 'autocomplete', Tab: false, 'Shift-Tab': false },
-    });
+    this.view = newEditorView(parent, { mode: MODE, label: 'SQL editor', hint: () => this.complete(), onRun });
     this.view.on('change', () => this.clearMark());
     this.view.on('inputRead', (view, change) => {
       if (change.origin === '+input' && !view.state.completionActive && this.wordAtCursor().length >= 2) {
@@ -103,23 +106,37 @@ export class Editor {
     return isInText ? '' : /[\p{L}\p{N}_]*$/u.exec(before)[0];
   }
 
-  columnNames(table) {
-    if (!this.columns.has(table)) {
-      this.columns.set(table, loadColumns(table).then(columns => columns.map(column => column.name), () => []));
-    }
-    return this.columns.get(table);
+  // The name before the dot that precedes the word at the cursor, or null.
+  qualifier() {
+    const cursor = this.view.getCursor();
+    const before = this.view.getLine(cursor.line).slice(Math.max(cursor.ch - 400, 0), cursor.ch);
+    const [, quoted, plain] = /(?:"((?:[^"]|"")+)"|([\p{L}\p{N}_]+))\.[\p{L}\p{N}_]*$/u.exec(before) || [];
+    return quoted ? quoted.replaceAll('""', '"') : plain ? plain.toLowerCase() : null;
   }
 
-  // Offers the columns of the tables that the text names, then tables, keywords and functions.
-  async complete() {
+  // After the name of a database, offers its tables. Otherwise offers the columns of the tables that the text names,
+  // and then tables, databases, keywords and functions.
+  choices() {
     const text = this.text.toLowerCase();
-    const named = this.tables().filter(table => text.includes(table.name.toLowerCase())).slice(0, 5);
-    const columns = await Promise.all(named.map(table => this.columnNames(table)));
-    const word = this.wordAtCursor().toLowerCase();
-    const choices = [
-      ...[...new Set([...columns.flat(), ...this.tables().map(table => table.name)])].map(nameChoice),
+    const isNamed = ({ name }) => text.includes(name.toLowerCase());
+    const namesOf = list => [...new Set(list.map(({ name }) => name))].map(nameChoice);
+    const tablesOf = name => this.databases().filter(each => each.name === name).flatMap(each => each.tables);
+    const qualifier = this.qualifier();
+    if (qualifier === 'public' || this.databases().some(({ name }) => name === qualifier)) {
+      return namesOf(tablesOf(qualifier === 'public' ? this.chosen() : qualifier));
+    }
+    const named = [...tablesOf(this.chosen()), ...this.databases().filter(isNamed).flatMap(each => each.tables)].filter(isNamed);
+    const qualified = named.filter(({ name }) => name === qualifier);
+    const columns = (qualified.length > 0 ? qualified : named).flatMap(table => table.columns);
+    return qualifier !== null ? namesOf(columns) : [
+      ...namesOf([...columns, ...tablesOf(this.chosen()), ...this.databases()]),
       ...[...KEYWORDS.map(keyword => keyword.toUpperCase()), ...FUNCTIONS, ...TYPES].map(wordChoice),
-    ].filter(choice => choice.name.toLowerCase().startsWith(word));
+    ];
+  }
+
+  complete() {
+    const word = this.wordAtCursor().toLowerCase();
+    const choices = this.choices().filter(choice => choice.name.toLowerCase().startsWith(word));
     // After a whole word, Enter must start a new line.
     const isWhole = choices.some(choice => choice.text.toLowerCase() === word);
     const to = this.view.getCursor();

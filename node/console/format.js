@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Numbers and times as text, and back. Times are milliseconds since 1970, and are shown in UTC.
+// Numbers and times as text, and back. Times are milliseconds since 1970.
 
 export const SECOND = 1000, MINUTE = 60 * SECOND, HOUR = 60 * MINUTE, DAY = 24 * HOUR;
+export const WEEK_ORIGIN = Date.UTC(2000, 0, 3); // a Monday, from which time_bucket() counts too
 
 export const isNumberType = type => /^(smallint|integer|bigint|real|double precision|numeric)$/.test(type);
 export const isTimeType = type => /^(timestamp.* zone|date)$/.test(type);
+export const hasZone = type => type === 'timestamp with time zone';
 
 export const count = number => Math.round(Number(number)).toLocaleString('en-US');
 export const counted = (number, one, many = `${one}s`) => `${count(number)} ${Number(number) === 1 ? one : many}`;

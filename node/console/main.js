@@ -1,18 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // Starts the console, and shows the page that the URL's fragment names.
 import * as activity from './activity_page.js';
-import { getStatus, session } from './api.js';
+import { readAddress } from './address.js';
+import { getNodes, getStatus, session } from './api.js';
 import * as cluster from './cluster_page.js';
-import { byId, failure, fill, loading } from './dom.js';
-import { clearHistory } from './history.js';
+import { byId, failure, fill, loading, on, setOptions } from './dom.js';
 import { askForLogin } from './login.js';
+import * as metrics from './metrics_page.js';
 import * as query from './query_page.js';
+import { clearStorage } from './storage.js';
 import * as tables from './tables_page.js';
+import * as upload from './upload_page.js';
+import { chooseZone, currentZone, zoneNames } from './zone.js';
 
-// A page has show(signal, parameters). The signal aborts when the user leaves the page.
-const PAGES = new Map(Object.entries({ query, cluster, tables, activity }));
+// A page has show(signal, state, isResumed), and perhaps changeZone(). The signal aborts when the user leaves the page.
+const PAGES = new Map(Object.entries({ query, metrics, upload, cluster, tables, activity }));
 
 let visit = null; // the AbortController of the page on display; null: none is
+let hasEntered = performance.getEntriesByType('navigation').some(entry => entry.type === 'reload');
 
 function showSection(id) {
   if (visit) {
@@ -22,7 +27,7 @@ function showSection(id) {
   for (const section of document.querySelectorAll('main > section')) {
     section.hidden = section.id !== id;
   }
-  byId('navigation').hidden = !visit;
+  byId('navigation').hidden = byId('zone').hidden = !visit;
   document.title = 'Tidemark';
   for (const link of byId('navigation').children) {
     if (link.hash === `#${id}`) {
@@ -34,18 +39,26 @@ function showSection(id) {
   }
 }
 
-function showPage() {
-  const [, name, parameters] = /^#?([^?]*)\??(.*)$/s.exec(location.hash);
-  const id = PAGES.has(name) ? name : 'query';
-  history.replaceState(null, '', `#${id}`); // a statement in a link stays out of the browser's history
+function showPage(isResumed) {
+  const { page, state } = readAddress();
+  const id = PAGES.has(page) ? page : 'query';
+  if (id !== page) {
+    history.replaceState(null, '', `#${id}`);
+  }
+  if (state.has('zone')) {
+    chooseZone(state.get('zone'));
+  }
+  setOptions(byId('zone'), zoneNames().map(name => [name, name]), currentZone());
   showSection(id);
-  PAGES.get(id).show(visit.signal, new URLSearchParams(parameters));
+  PAGES.get(id).show(visit.signal, state, isResumed);
 }
 
 function enter(status, user) {
   fill(byId('identity'), `${user ? `${user} on ` : ''}${status.self.name} · ${status.version}`);
   byId('log-out').hidden = !user;
-  showPage();
+  showPage(hasEntered);
+  hasEntered = true;
+  getNodes().catch(() => null); // without it, an error only lacks the links to the other consoles
 }
 
 async function logIn(reason) {
@@ -53,6 +66,7 @@ async function logIn(reason) {
   byId('log-out').hidden = true;
   fill(byId('identity'));
   query.clearResult();
+  metrics.clearResult();
   const { status, user } = await askForLogin(reason);
   enter(status, user);
 }
@@ -70,11 +84,19 @@ async function start() {
   }
 }
 
-window.addEventListener('hashchange', () => visit && showPage());
+window.addEventListener('hashchange', () => visit && showPage(false));
 session.addEventListener('unauthorized', () => visit &&
   logIn(`${query.hasAlteredUser() ? 'ALTER USER succeeded. ' : ''}The node asks for a new login.`));
-byId('log-out').addEventListener('click', () => {
-  clearHistory();
+on('zone', 'change', event => {
+  chooseZone(event.target.value);
+  const page = PAGES.get(readAddress().page);
+  if (page.changeZone) {
+    page.changeZone();
+  }
+});
+on('log-out', 'click', () => {
+  addEventListener('pagehide', clearStorage); // a response that is under way may still save something
+  history.replaceState(null, '', '#query');
   location.reload();
 });
 start();

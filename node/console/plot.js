@@ -1,51 +1,58 @@
 // SPDX-License-Identifier: Apache-2.0
-// A chart of lines over time. A line is {label, points}, with points {x, y} in the order of x.
+// A chart of lines (lines.js) over time.
 import { blank, button, element, fill, visible } from './dom.js';
-import { DAY, MINUTE, SECOND, clip, compareNames, isNumberType, isTimeType, parseTime, roundStep, timeText } from './format.js';
+import { clip } from './format.js';
+import { timeTicks } from './time_axis.js';
+import { wallText, withZone } from './zone.js';
 
-export const LINES_MAX = 100;
-const DOTS_MAX = 40; // a line with more points has no dots
+const DOTS_MAX = 40; // a line with more points has a dot only where a point stands alone
 const TICK_WIDTH = 110;
 const DRAG_MIN = 8;
+const RATE_AXIS = { min: 0, suggestedMax: 5 };
 
 const style = name => getComputedStyle(document.body).getPropertyValue(name).trim();
 
-// The first time column is the x axis. Each number column gives a line for each combination of the
-// other columns' values. Returns [] for a result that cannot be drawn.
-export function linesOf({ columns, types, rows }) {
-  const places = test => types.flatMap((type, i) => test(type) ? [i] : []);
-  const [time] = places(isTimeType);
-  const values = places(isNumberType);
-  const tags = places(type => !isTimeType(type) && !isNumberType(type));
-  const groups = new Map();
-  for (const row of time === undefined ? [] : rows) {
-    const key = JSON.stringify(tags.map(i => row[i]));
-    groups.set(key, groups.get(key) || []).get(key).push(row);
-  }
-  return [...groups.values()].flatMap(group => values.map(value => ({
-    label: [
-      ...tags.map(i => group[0][i] === null ? 'null' : group[0][i] || '(empty)'),
-      ...(values.length > 1 || tags.length === 0 ? [columns[value]] : []),
-    ].join(' · '),
-    points: group.map(row => ({ x: parseTime(row[time]), y: parseFloat(row[value]) }))
-      .filter(point => Number.isFinite(point.x) && Number.isFinite(point.y))
-      .sort((a, b) => a.x - b.x),
-  }))).filter(line => line.points.length > 0).sort((a, b) => compareNames(a.label, b.label));
+const isValue = point => point !== undefined && point.y !== null;
+const hasSpread = point => isValue(point) && Number.isFinite(point.low) && Number.isFinite(point.high);
+
+// The runs of points between the breaks of a line.
+function runsOf(points) {
+  const runs = [[]];
+  points.forEach(point => hasSpread(point) ? runs[runs.length - 1].push(point) : runs.push([]));
+  return runs.filter(run => run.some(point => point.low < point.high));
 }
 
-// Chart.js has no time axis without a date library, so a linear axis gets round times as its ticks.
-function placeTicks(axis) {
-  const step = roundStep(axis.max - axis.min, Math.max(axis.chart.width / TICK_WIDTH, 3));
-  axis.ticks = [];
-  for (let value = Math.ceil(axis.min / step) * step; value <= axis.max; value += step) {
-    axis.ticks.push({ value, step });
+// Shades each line from the lowest to the highest value of its buckets. The outline keeps a narrow spike visible.
+function drawSpreads({ ctx, chartArea, scales, data }) {
+  ctx.save();
+  ctx.beginPath();
+  ctx.rect(chartArea.left, chartArea.top, chartArea.width, chartArea.height);
+  ctx.clip();
+  for (const dataset of data.datasets.filter(each => !each.hidden)) {
+    ctx.fillStyle = ctx.strokeStyle = dataset.borderColor;
+    for (const run of runsOf(dataset.data)) {
+      ctx.beginPath();
+      [...run.map(point => [point.x, point.high]), ...run.map(point => [point.x, point.low]).reverse()]
+        .forEach(([x, y]) => ctx.lineTo(scales.x.getPixelForValue(x), scales.y.getPixelForValue(y)));
+      ctx.closePath();
+      ctx.globalAlpha = 0.13;
+      ctx.fill();
+      ctx.globalAlpha = 0.35;
+      ctx.stroke();
+    }
   }
+  ctx.restore();
 }
 
-function tickText(value, index, ticks) {
-  const [date, time] = new Date(value).toISOString().split('T');
-  const { step } = ticks[index];
-  return value % DAY === 0 ? date : time.slice(0, step >= MINUTE ? 5 : step >= SECOND ? 8 : 12);
+function includeSpreads(axis) {
+  const { data, options } = axis.chart;
+  const { min, max } = options.scales.x;
+  for (const point of data.datasets.filter(each => !each.hidden).flatMap(each => each.data)) {
+    if (hasSpread(point) && point.x >= min && point.x <= max) {
+      axis.min = Math.min(axis.min, point.low);
+      axis.max = Math.max(axis.max, point.high);
+    }
+  }
 }
 
 function valueText(value) {
@@ -53,7 +60,15 @@ function valueText(value) {
   return value.toLocaleString('en-US', { maximumSignificantDigits: 12, notation: isExtreme ? 'scientific' : 'standard' });
 }
 
-function chartOptions(isRate) {
+const tickText = value => Math.abs(value) >= 1e6 && Math.abs(value) < 1e15
+  ? value.toLocaleString('en-US', { maximumSignificantDigits: 12, notation: 'compact' }) : valueText(value);
+const pointText = ({ y, low, high }) => valueText(y) + (low < high ? ` (${valueText(low)} to ${valueText(high)})` : '');
+
+// Chart.js has no time axis without a date library, so a linear axis gets times as its ticks.
+function chartOptions(isRate, zone) {
+  const placeTicks = scale => {
+    scale.ticks = timeTicks(scale.min, scale.max, Math.max(scale.chart.width / TICK_WIDTH, 4.1), zone());
+  };
   const axis = ticks => ({
     type: 'linear',
     grid: { color: () => style('--line'), drawBorder: false, tickLength: 0 },
@@ -65,16 +80,16 @@ function chartOptions(isRate) {
     maintainAspectRatio: false,
     interaction: { mode: 'nearest', intersect: false },
     scales: {
-      x: { ...axis({ callback: tickText, maxRotation: 0 }), afterBuildTicks: placeTicks },
-      y: { ...axis({ callback: valueText, maxTicksLimit: 6 }), ...(isRate && { min: 0, suggestedMax: 5 }) },
+      x: { ...axis({ callback: (value, i, ticks) => ticks[i].text, maxRotation: 0 }), afterBuildTicks: placeTicks },
+      y: { ...axis({ callback: tickText, maxTicksLimit: 6 }), afterDataLimits: includeSpreads, ...(isRate && RATE_AXIS) },
     },
     plugins: {
       legend: { display: false },
       tooltip: {
-        filter: (item, index) => index < 8,
+        filter: (item, index) => index < 8 && isValue(item.raw),
         callbacks: {
-          title: ([item]) => item ? `${timeText(item.raw.x)} UTC` : '',
-          label: item => ` ${item.dataset.label}: ${valueText(item.raw.y)}`,
+          title: ([item]) => item ? withZone(wallText(item.raw.x, zone()), zone()) : '',
+          label: item => ` ${item.dataset.label}: ${pointText(item.raw)}`,
         },
       },
     },
@@ -83,8 +98,8 @@ function chartOptions(isRate) {
 
 export class Plot {
   // A rate has one line, and its axis starts at zero.
-  // onZoom({from, to}) is called when the user has dragged across the chart.
-  constructor(parent, { label, empty, isRate = false, onZoom = null }) {
+  // onZoom({from, to}) is called when the user has dragged across the chart, and onHide(labels) after a click on the legend.
+  constructor(parent, { label, empty, isRate = false, onZoom = null, onHide = null }) {
     const canvas = element('canvas');
     canvas.setAttribute('role', 'img');
     canvas.setAttribute('aria-label', label);
@@ -93,20 +108,31 @@ export class Plot {
     this.legend = Object.assign(element('div.legend'), { hidden: isRate });
     fill(parent, this.area, this.legend);
     Chart.defaults.font.family = style('font-family');
-    this.chart = new Chart(canvas, { type: 'line', data: { datasets: [] }, options: chartOptions(isRate) });
+    this.onHide = onHide;
+    this.zone = null;
+    this.chart = new Chart(canvas, {
+      type: 'line',
+      data: { datasets: [] },
+      options: chartOptions(isRate, () => this.zone),
+      plugins: [{ id: 'spreads', beforeDatasetsDraw: drawSpreads }],
+    });
     matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => this.paint());
     if (onZoom) {
       this.watchDrags(onZoom);
     }
   }
 
-  show(lines, range) {
-    this.chart.data.datasets = lines.slice(0, LINES_MAX).map(line => ({
-      label: clip(visible(line.label), 80),
-      data: line.points,
+  // 'hidden' has the labels of the lines that the user has switched off.
+  show(lines, range, zone, hidden = []) {
+    this.zone = zone;
+    this.chart.data.datasets = lines.map(({ label, points }) => ({
+      name: label,
+      label: clip(visible(label), 80),
+      data: points,
+      hidden: hidden.includes(label),
       borderWidth: 1.5,
       borderJoinStyle: 'round',
-      pointRadius: line.points.length <= DOTS_MAX ? 2 : 0,
+      pointRadius: points.map((_, i) => points.length <= DOTS_MAX || !(isValue(points[i - 1]) || isValue(points[i + 1])) ? 2 : 0),
     }));
     this.empty.hidden = lines.length > 0;
     this.chart.options.scales.y.display = lines.length > 0;
@@ -135,6 +161,7 @@ export class Plot {
       dataset.hidden = !dataset.hidden;
       entry.setAttribute('aria-pressed', !dataset.hidden);
       this.chart.update();
+      this.onHide(this.chart.data.datasets.filter(each => each.hidden).map(each => each.name));
     });
     entry.setAttribute('aria-pressed', !dataset.hidden);
     return entry;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Tables page: sizes, retention, series and definitions, and what uses the node's disk.
+import { stateOf } from './address.js';
 import { isAbort, readRecords } from './api.js';
 import { loadDatabases, showTable } from './catalog.js';
 import { button, byId, codeBlock, element, expander, failure, fill, loading, table, tableRow } from './dom.js';
 import { count, counted, DAY, duration, size } from './format.js';
 import { firstRowsGuide } from './guide.js';
-import { chartTable } from './query_page.js';
 
 const COLUMNS = [['Table', 'subject'], ['Rows (estimate)', 'number'], ['Size', 'number'], ['Series', 'number'], ['Widest tag'],
   ['Retention'], ['Lag', 'number'], [element('span.unseen', 'Actions'), 'number']];
@@ -29,8 +29,7 @@ async function definition(subject) {
 }
 
 function openChart(subject) {
-  window.addEventListener('hashchange', () => chartTable(subject), { once: true });
-  location.hash = 'query';
+  location.hash = `query?${stateOf({ database: subject.database, table: subject.name })}`;
 }
 
 function retentionOf(subject, sizes) {
@@ -55,18 +54,20 @@ function rowsOf(subject, sizes, series) {
     series && series.widest_tag && [series.widest_tag, element('span.muted', ` · ${counted(series.tag_values, 'value')}`)],
     retentionOf(subject, sizes),
     sizes && lagOf(sizes),
-    button('quiet', series ? 'Chart' : 'Rows', () => openChart(subject)),
+    button('quiet', subject.isSeries ? 'Chart' : 'Rows', () => openChart(subject)),
   ]), details];
 }
 
 async function databaseCard({ name, tables }, cardinality, signal) {
   const read = query => readRecords(query, { database: name, signal });
   const sizes = new Map([...await read(SIZES), ...await read(BUCKETS)].map(row => [row.relname, row]));
+  const retentions = new Map((await read('SHOW TABLES')).map(row => [row.table_name, row.retention]));
   const series = new Map(cardinality.filter(row => row.database_name === name).map(row => [row.table_name, row]));
   const bytes = [...sizes.values()].reduce((total, row) => total + Number(row.bytes), 0);
   return element('div.card',
     element('div.row.head', element('h2', name), element('span.muted', `${counted(tables.length, 'table')} · ${size(bytes)}`)),
-    table('Tables', COLUMNS, tables.flatMap(each => rowsOf(each, sizes.get(each.name), series.get(each.name)))));
+    table('Tables', COLUMNS, tables.flatMap(each =>
+      rowsOf({ ...each, retention: retentions.get(each.name) }, sizes.get(each.name), series.get(each.name)))));
 }
 
 async function showDisk(signal) {

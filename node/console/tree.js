@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The tree of databases, tables and columns beside the editor.
-import { isTime, loadColumns } from './catalog.js';
 import { blank, button, element, expander, fill, visible } from './dom.js';
 
 async function columnList(table) {
-  const kindOf = column => column.isTag ? 'tag' : isTime(column) ? 'time' : column.type;
-  return element('ul', (await loadColumns(table)).map(column =>
-    element('li', element('span', column.name), element('span.muted', kindOf(column)))));
+  const kindOf = column => table.isSeries && table.tags.includes(column.name) ? 'tag' : column === table.time ? 'time' : column.type;
+  return element('ul', table.columns.map(column => element('li', element('span', column.name), element('span.muted', kindOf(column)))));
 }
 
 function tableItem(table, isChosen, onChoose) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Serves the files of the web console (node/console/), which are part of the program. They hold no
  * data, so they need no login. */
+#include <stdio.h>
+
 #include "node/console/console_files.h"
 #include "node/http/http_handlers.h"
 
@@ -61,10 +63,11 @@ void http_console_entrance(struct http_request *r, struct bytes body, void *cont
     http_request_answer(r, HTTP_FOUND, NULL, (struct bytes){0});
 }
 
-void http_console_announce(const struct service *s, const char *listen)
+void http_console_announce(struct service *s, const char *listen)
 {
     char address[SERVICE_ADDRESS_SIZE];
     service_name_address(s, listen, http_server_port(s->http), address);
-    log_info(s->log, "node", "console", "url=%s://%s" CONSOLE_PATH,
-             s->tls != NULL ? "https" : "http", address);
+    (void)snprintf(s->console_url, sizeof s->console_url, "%s://%s" CONSOLE_PATH,
+                   s->tls != NULL ? "https" : "http", address);
+    log_info(s->log, "node", "console", "url=%s", s->console_url);
 }

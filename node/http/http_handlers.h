@@ -16,12 +16,46 @@ void http_influx_query(struct http_request *r, struct bytes body, void *context)
 void http_influx_list_buckets(struct http_request *r, struct bytes body, void *context);
 void http_influx_create_bucket(struct http_request *r, struct bytes body, void *context);
 void http_influx_list_orgs(struct http_request *r, struct bytes body, void *context);
+void http_influx_refuse_flux(struct http_request *r, struct bytes body, void *context);
+
+void http_prometheus_read(struct http_request *r, struct bytes body, void *context);
+
+void http_remote_read(struct http_request *r, struct bytes body, void *context);
 
 void http_sql(struct http_request *r, struct bytes body, void *context);
+void http_sql_stream(struct http_request *r, struct bytes body, void *context);
 void http_console_file(struct http_request *r, struct bytes body, void *context);
 void http_console_entrance(struct http_request *r, struct bytes body, void *context);
 /* Adds the headers that confine a response in a browser. */
 void http_console_protect(struct http_request *r);
-void http_console_announce(const struct service *s, const char *listen);
+void http_console_announce(struct service *s, const char *listen);
+
+/* --- http_language.c gives a request to a query language (sql/session/sql_language.h). It shares
+ * the queue, the threads and the limits of POST /api/v1/sql. --- */
+
+struct sql_language;
+struct sql_language_call;
+
+struct http_language_options {
+    const struct sql_language *language;
+    const char *database; /* of the session; copied. NULL: the default one */
+    struct bytes body;    /* of the request */
+    bool body_is_form;    /* its fields are parameters too */
+    const void *argument; /* for the language; borrowed until the end */
+    /* NULL: the call's response is sent. Otherwise this is called once in its place, perhaps before
+     * http_language_run() returns. The owner then answers the request, which may be cancelled and is
+     * watched by nobody. */
+    void (*done)(void *owner, const struct sql_language_call *call);
+    void *owner;
+};
+
+/* The service must be ready (service_http_is_ready()). */
+void http_language_run(struct service *s, struct http_request *r,
+                       const struct http_language_options *options);
+/* Sends the response of a call. */
+void http_language_answer(struct http_request *r, const struct sql_language_call *call);
+
+/* Why the request may not join the queue: it is full, or the client has left. */
+struct http_refusal http_language_admit(const struct service *s, struct http_request *r);
 
 #endif

@@ -7,7 +7,9 @@
  *                             └── next statement ──┘
  *
  * The read makes this node's catalog current before a statement is planned (influx_plan.h). A
- * request that only lists databases skips it, so that it works without a leader. */
+ * request that only lists databases skips it, so that it works without a leader.
+ *
+ * A request with any other statement of InfluxQL goes to a SQL session (sql/influxql/influxql.h). */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -16,6 +18,7 @@
 #include "node/http/influx_bucket.h"
 #include "node/http/influx_plan.h"
 #include "rpc/http_pairs.h"
+#include "sql/influxql/influxql.h"
 #include "tsdb/access/access.h"
 
 enum { STATEMENTS_MAX = 100 };
@@ -279,6 +282,47 @@ static const char *parameter(const struct http_request *r, const struct http_pai
     return value != NULL ? value : http_pairs_find(form, name);
 }
 
+static bool needs_session(const struct http_request *r, const char *statements)
+{
+    const char *accept = http_request_header(r, "accept");
+    struct bytes text = bytes_str(statements != NULL ? statements : "");
+    bool lists_as_csv = text.size > 0 && accept != NULL && influxql_wants_csv(accept);
+    while (influx_query_has_more(&text)) {
+        struct influx_query s;
+        struct err e;
+        if (!influx_query_is_next(text)) {
+            return true;
+        }
+        if (influx_query_read(&text, &s, &e) != ERR_OK) {
+            return false;
+        }
+        lists_as_csv &= !influx_plan_changes(&s);
+    }
+    return lists_as_csv;
+}
+
+/* The session is in the request's database, so that the settings of that database apply. If this node
+ * does not know the database, each statement looks for it in a current catalog. */
+static void run_in_session(struct service *s, struct http_request *r, struct bytes form,
+                           const char *database)
+{
+    static const enum influxql_sender senders[] = {INFLUXQL_FROM_BROWSER, INFLUXQL_WITHOUT_POST,
+                                                   INFLUXQL_WITH_POST};
+    bool posts = strcmp(http_request_method(r), "POST") == 0;
+    size_t sender = posts ? INFLUXQL_WITH_POST : INFLUXQL_WITHOUT_POST;
+    struct catalog *c = catalog_of(s);
+    bool is_known = c != NULL && database != NULL && catalog_has_database(c, bytes_str(database));
+    catalog_unref(c);
+    http_language_run(s, r,
+                      &(struct http_language_options){
+                          .language = &influxql_language,
+                          .database = is_known ? database : NULL,
+                          .body = form,
+                          .body_is_form = true,
+                          .argument = &senders[is_from_browser(r) ? INFLUXQL_FROM_BROWSER : sender],
+                      });
+}
+
 void http_influx_query(struct http_request *r, struct bytes body, void *context)
 {
     if (!service_http_is_ready(context, r)) {
@@ -290,6 +334,12 @@ void http_influx_query(struct http_request *r, struct bytes body, void *context)
     if (body.size > 0 && !http_pairs_decode(body, form_text, &form, &written)) {
         form = (struct http_pairs){0};
     }
+    if (needs_session(r, parameter(r, &form, "q"))) {
+        run_in_session(context, r, form.count > 0 ? body : bytes_str(""),
+                       parameter(r, &form, "db"));
+        mem_free(form_text);
+        return;
+    }
     struct query *q = begin(context, r);
     struct err e = {.code = ERR_OK};
     (void)parse(q, parameter(r, &form, "q"), parameter(r, &form, "db"), &e);
@@ -298,6 +348,14 @@ void http_influx_query(struct http_request *r, struct bytes body, void *context)
 }
 
 /* --- /api/v2 --- */
+
+void http_influx_refuse_flux(struct http_request *r, struct bytes body, void *context)
+{
+    (void)body;
+    (void)context;
+    http_request_refuse(r, HTTP_BAD_REQUEST,
+                        "Flux is not supported: send InfluxQL to /query, or use SQL");
+}
 
 void http_influx_create_bucket(struct http_request *r, struct bytes body, void *context)
 {

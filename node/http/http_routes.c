@@ -12,6 +12,7 @@ struct route {
     struct request_rule rule;
     void (*handle)(struct http_request *r, struct bytes body, void *context);
     size_t body_size_max;
+    bool unpacks_body;
     bool of_console; /* it is not served without the console */
 };
 
@@ -27,13 +28,28 @@ static const struct route routes[] = {
      .body_size_max = INGEST_BODY_SIZE_MAX},
     {ROUTE("POST", "/api/v1/json", ingest_json_post, NEED_HANDLER, .changes = true, .batch = true),
      .body_size_max = INGEST_BODY_SIZE_MAX},
+    {ROUTE("POST", "/prometheus/*/api/v1/write", ingest_remote_write_post, NEED_HANDLER,
+           .changes = true, .batch = true),
+     .body_size_max = INGEST_BODY_SIZE_MAX, .unpacks_body = true},
+    {ROUTE("POST", "/prometheus/*/api/v1/otlp/v1/metrics", ingest_otlp_post, NEED_HANDLER,
+           .changes = true, .batch = true),
+     .body_size_max = INGEST_BODY_SIZE_MAX, .unpacks_body = true},
     {ROUTE("GET", "/query", http_influx_query, NEED_HANDLER, .changes = true)},
     {ROUTE("POST", "/query", http_influx_query, NEED_HANDLER, .changes = true),
      .body_size_max = FORM_SIZE_MAX},
     {ROUTE("GET", "/api/v2/buckets", http_influx_list_buckets, NEED_HANDLER, .stale = true)},
     {ROUTE("POST", "/api/v2/buckets", http_influx_create_bucket, NEED_HANDLER, .changes = true),
      .body_size_max = FORM_SIZE_MAX},
+    {ROUTE("POST", "/api/v2/query", http_influx_refuse_flux, NEED_LOGIN),
+     .body_size_max = FORM_SIZE_MAX},
     {ROUTE("GET", "/api/v2/orgs", http_influx_list_orgs, NEED_LOGIN)},
+
+    /* After the routes that write under the same path. */
+    {ROUTE("POST", "/prometheus/*/api/v1/read", http_remote_read, NEED_HANDLER),
+     .body_size_max = SQL_LIMIT_HTTP_BODY_SIZE, .unpacks_body = true},
+    {ROUTE("GET", "/prometheus/*/api/v1/*", http_prometheus_read, NEED_HANDLER)},
+    {ROUTE("POST", "/prometheus/*/api/v1/*", http_prometheus_read, NEED_HANDLER),
+     .body_size_max = SQL_LIMIT_HTTP_BODY_SIZE},
 
     {ROUTE("GET", "/livez", http_probe_livez, NEED_NOTHING)},
     {ROUTE("GET", "/readyz", http_probe_readyz, NEED_NOTHING)},
@@ -50,6 +66,15 @@ static const struct route routes[] = {
     {ROUTE("POST", "/api/v1/sql", http_sql, NEED_HANDLER, .changes = true,
            .always_checks_host = true),
      .body_size_max = SQL_LIMIT_HTTP_BODY_SIZE, .of_console = true},
+    {ROUTE("POST", "/api/v1/sql/stream", http_sql_stream, NEED_HANDLER, .changes = true,
+           .always_checks_host = true),
+     .body_size_max = SQL_LIMIT_HTTP_BODY_SIZE, .of_console = true},
+    {ROUTE("POST", "/api/v1/csv", ingest_csv_post, NEED_HANDLER, .changes = true,
+           .always_checks_host = true),
+     .body_size_max = INGEST_BODY_SIZE_MAX, .of_console = true},
+    {ROUTE("POST", "/api/v1/preview", ingest_preview_post, NEED_HANDLER, .changes = true,
+           .always_checks_host = true),
+     .body_size_max = INGEST_PREVIEW_SIZE_MAX, .of_console = true},
     {ROUTE("GET", "/console/*", http_console_file, NEED_NOTHING, .always_checks_host = true),
      .of_console = true},
     {ROUTE("GET", "/console", http_console_entrance, NEED_NOTHING), .of_console = true},
@@ -63,8 +88,9 @@ static void add_routes(struct service *s, const struct service_options *options)
     s->routes = mem_array(count_max, sizeof *s->routes);
     for (const struct route *r = routes; r < routes + count_max; r++) {
         if (!r->of_console || !options->without_console) {
-            s->routes[count++] = (struct http_route){
-                r->rule.method, r->rule.path, r->body_size_max, r->handle, s, &r->rule};
+            s->routes[count++] =
+                (struct http_route){r->rule.method, r->rule.path,   r->body_size_max, r->handle, s,
+                                    &r->rule,       r->unpacks_body};
         }
     }
     http_server_add(s->http, s->routes, count);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* POST /api/v1/sql: checks the request's head, and gives each request a thread in its turn. */
+/* POST /api/v1/sql and /api/v1/sql/stream: checks the request's head, and gives each request a thread in its turn. */
 #include <strings.h>
 
 #include "node/http/http_handlers.h"
 #include "node/sql/sql_http_query.h"
-#include "node/sql/sql_server.h"
+#include "rpc/http_stream.h"
 
 static const char json_type[] = "application/json";
 
@@ -43,26 +43,11 @@ static struct http_refusal judge(const struct service *s, struct http_request *r
         return (struct http_refusal){HTTP_FORBIDDEN,
                                      "SQL is off on this node; start it without --listen-sql off"};
     }
-    if (!http_request_end_with_input(r)) { /* it may have left while its login was checked */
-        return (struct http_refusal){
-            HTTP_BAD_REQUEST, "the client has closed its sending side, which cancels the request"};
-    }
-    struct http_server_stats stats;
-    http_server_stats(s->http, &stats);
-    struct actor actor = http_request_pass(r)->actor;
-    if (sql_task_queue_is_full(&s->sql_calls, s->sql, actor) ||
-        (stats.output_size > service_limit(s, LIMIT_ANSWERS_SIZE) &&
-         !sql_server_is_admin(s->sql, actor))) {
-        return (struct http_refusal){
-            HTTP_UNAVAILABLE,
-            "too many SQL requests are in progress; retry later, or use the SQL port"};
-    }
-    return (struct http_refusal){0};
+    return http_language_admit(s, r);
 }
 
-void http_sql(struct http_request *r, struct bytes body, void *context)
+static void start(struct service *s, struct http_request *r, struct bytes body, bool streams)
 {
-    struct service *s = context;
     http_console_protect(r);
     http_request_put_header(r, "Cache-Control", "no-store");
     if (!service_http_is_ready(s, r)) {
@@ -77,9 +62,20 @@ void http_sql(struct http_request *r, struct bytes body, void *context)
         .body = body,
         .actor = http_request_pass(r)->actor,
         .client = service_http_client(r),
+        .stream = streams ? http_stream_open(r, "application/x-ndjson") : NULL,
         .done = on_done,
         .owner = r,
     });
     http_request_watch(r, on_cancelled, task);
     sql_task_enqueue(task, &s->sql_calls, s->sql);
+}
+
+void http_sql(struct http_request *r, struct bytes body, void *context)
+{
+    start(context, r, body, false);
+}
+
+void http_sql_stream(struct http_request *r, struct bytes body, void *context)
+{
+    start(context, r, body, true);
 }

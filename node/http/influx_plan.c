@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/http/influx_plan.h"
 
-#include <inttypes.h>
-
 #include "base/check.h"
 #include "base/text/json_text.h"
 #include "proto/cluster_version.h"
@@ -222,23 +220,6 @@ static void show_databases(const struct catalog *c, struct influx_plan *plan)
     buf_printf(json, "]}]");
 }
 
-/* In the form that InfluxDB prints: 720h0m0s, 1m30s, 0s. */
-static void put_duration(struct buf *json, uint64_t ms)
-{
-    uint64_t minutes = ms / 60000;
-    if (minutes >= 60) {
-        buf_printf(json, "%" PRIu64 "h", minutes / 60);
-    }
-    if (minutes > 0) {
-        buf_printf(json, "%" PRIu64 "m", minutes % 60);
-    }
-    buf_printf(json, "%" PRIu64, ms / 1000 % 60);
-    if (ms % 1000 != 0) {
-        buf_printf(json, ".%03" PRIu64, ms % 1000);
-    }
-    buf_printf(json, "s");
-}
-
 /* Clients expect all five columns. Shard duration and replication have InfluxDB's defaults. */
 static void show_policy(const struct database *d, struct buf *json)
 {
@@ -246,8 +227,8 @@ static void show_policy(const struct database *d, struct buf *json)
                      "\"replicaN\",\"default\"],\"values\":[[");
     json_text_put(json, bytes_str(database_policy(d)));
     buf_printf(json, ",\"");
-    put_duration(json, d->retention_ms);
-    buf_printf(json, "\",\"168h0m0s\",1,true]]}]");
+    influx_query_put_duration(json, d->retention_ms);
+    buf_printf(json, "\",\"" INFLUX_SHARD_DURATION "\",1,true]]}]");
 }
 
 static enum err_code plan_for_existing(const struct catalog *c, const struct database *d,

@@ -14,7 +14,7 @@
  *   INSERTING     after the last batch, a SQL session stores the lines of tables that are not plain
  *   CATCHING_UP   the node waits until it has applied all that the leader has committed
  *
- * JSON takes the same path (tsdb/lines/line_source.h). Any other protocol goes from CATCHING_UP to INSERTING.
+ * JSON and metrics take the same path (tsdb/lines/line_source.h). Any other protocol goes from CATCHING_UP to INSERTING.
  *
  * A node that lags, or replays its log, parses with an old catalog and old settings. So it
  * neither refuses a line nor creates anything until it has caught up once. A write also names
@@ -36,6 +36,7 @@
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/lines/line_outage.h"
 #include "tsdb/lines/line_pieces.h"
+#include "tsdb/lines/line_source.h"
 #include "tsdb/store/parsed_write.h"
 #include "tsdb/transaction/cold_overlap.h"
 #include "tsdb/tsdb_series.h"
@@ -79,6 +80,7 @@ struct ingest {
     struct write_losses batch_losses; /* of this one, since it was last read */
     bool fails_for_expired;           /* HTTP answers 400 if rows have expired */
     unsigned rounds;
+    bool is_prepared;
     bool caught_up;       /* the lines are read with all that was acknowledged before they came */
     struct err err;       /* of the writes: one that a new catalog can't help, if there is any */
     bool lacks_cold_rows; /* that is the reason of 'err' */
@@ -130,6 +132,7 @@ static void answer(struct ingest *in)
         .losses = in->losses,
         .fails_for_expired = in->fails_for_expired,
         .database = catalog_find_database(in->catalog, in->options.database),
+        .catalog = in->catalog,
     };
     in->request.protocol->answer(&in->call, &report);
 }
@@ -299,12 +302,16 @@ static void end_batch(struct ingest *in)
     keep_spans(in);
     in->options.end = 0;
     in->rounds = 0;
+    if (in->request.protocol->progress != NULL && in->span_count == 0 && call_is_open(&in->call)) {
+        in->request.protocol->progress(in->request.state, in->options.before.size,
+                                       in->options.before.lines);
+    }
     if (in->options.before.size < in->request.text.size) {
         read_text(in);
     } else if (in->outage.code != ERR_OK) {
         (void)err_wrap(&in->outage, "only the current lines are stored, so repeat the request");
         fail(in, &in->outage);
-    } else if (in->span_count > 0) {
+    } else if (in->span_count > 0 || in->request.needs_session) {
         call_defer(&in->call, insert_records);
     } else {
         answer(in);
@@ -468,8 +475,18 @@ static void work_read(struct job *job)
     }
     ingest_refusals_keep(&in->refusals, in->refusals_before);
     in->err = (struct err){.code = ERR_OK};
+    if (!in->is_prepared) {
+        if (in->request.protocol->prepare(&in->request, in->catalog, &in->err) != ERR_OK) {
+            return;
+        }
+        in->is_prepared = true;
+        in->options.source = in->request.source;
+    }
     if (in->access != NULL && in->request.protocol->check_rights(
                                   in->access, in->call.actor, &in->request, &in->err) != ERR_OK) {
+        return;
+    }
+    if (in->request.is_gated) {
         return;
     }
     if (in->outage.code != ERR_OK && !in->is_repeatable) {
@@ -513,7 +530,7 @@ static void done_read(struct job *job)
     }
     line_pieces_close(in->pieces);
     in->pieces = NULL;
-    if (!in->caught_up && !is_simple(in)) {
+    if (in->is_prepared && !in->caught_up && !is_simple(in)) {
         catch_up(&in->call.job);
         return;
     }
@@ -522,7 +539,11 @@ static void done_read(struct job *job)
         fail(in, &in->err);
         return;
     }
-    go_on(&in->call.job);
+    if (!in->request.is_gated) {
+        go_on(&in->call.job);
+    } else if (job_ended(&in->call.job) != NULL) {
+        in->request.protocol->gate(&in->call);
+    }
 }
 
 /* Pieces repeat the work for each series, so they pay only while the other cores are idle. */
@@ -531,7 +552,7 @@ static void submit_reading(struct ingest *in)
     const struct service *s = in->call.service;
     const struct member_host *host = member_host(in->call.member);
     bool is_first = in->rounds == 0 && in->options.before.size == 0 && in->outage.code == ERR_OK;
-    if (is_first && s->line_requests == 1) {
+    if (is_first && in->is_prepared && s->line_requests == 1) {
         in->pieces = line_pieces_open(in->catalog, &in->options, in->request.text, s->core_count);
     }
     size_t count = in->pieces == NULL ? 1 : line_pieces_count(in->pieces);
@@ -576,6 +597,36 @@ static void read_text(struct ingest *in)
     }
 }
 
+struct ingest_request *ingest_request_of(struct call *c)
+{
+    return &((struct ingest *)c)->request;
+}
+
+void ingest_resume(struct call *c)
+{
+    struct ingest *in = (struct ingest *)c;
+    in->request.is_gated = false;
+    in->options.source = in->request.source;
+    read_text(in);
+}
+
+enum err_code ingest_check_sources(const struct access *a, struct actor actor,
+                                   const struct ingest_request *r, struct err *e)
+{
+    struct bytes none = bytes_str("");
+    if ((access_rights(a, actor, r->database, none) & ACCESS_INSERT) != 0) {
+        return ERR_OK;
+    }
+    if (!access_may_see(a, actor, r->database, none)) {
+        return access_need(a, actor, ACCESS_INSERT, r->database, none, e);
+    }
+    enum err_code code = ERR_OK;
+    for (const struct line_source *s = r->source; s != NULL && code == ERR_OK; s = s->following) {
+        code = access_need(a, actor, ACCESS_INSERT, r->database, s->table, e);
+    }
+    return code;
+}
+
 void ingest_start(struct service *s, const struct ingest_request *request)
 {
     struct ingest *in = mem_zalloc(sizeof *in);
@@ -584,6 +635,7 @@ void ingest_start(struct service *s, const struct ingest_request *request)
     in->call.partial_effect = request->protocol->check_rights != NULL;
     in->call.cancelled = cancel_writes;
     in->request = *request;
+    in->is_prepared = request->protocol->prepare == NULL;
     ingest_refusals_share(&in->refusals, request->group_count, request->group_shift);
     in->options = (struct line_options){.database = request->database,
                                         .unit_ns = request->unit_ns,

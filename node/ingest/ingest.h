@@ -12,8 +12,11 @@
 
 /* Unpacked. It becomes several write requests. */
 enum { INGEST_BODY_SIZE_MAX = 8 * LIMIT_MESSAGE_SIZE_MAX };
+enum { INGEST_PREVIEW_SIZE_MAX = LIMIT_MESSAGE_SIZE_MAX };
 
+struct http_stream;
 struct ingest_request;
+struct json_request;
 
 /* It is valid during the call of answer(). */
 struct ingest_report {
@@ -25,9 +28,17 @@ struct ingest_report {
     struct write_losses losses;
     bool fails_for_expired;          /* the cluster wants expired rows reported as an error */
     const struct database *database; /* NULL: it does not exist */
+    const struct catalog *catalog;
 };
 
 struct ingest_protocol {
+    /* May be NULL. It runs first, in the pool, and may replace the text and the source. The catalog
+     * may be old. An error fails the request. */
+    enum err_code (*prepare)(struct ingest_request *request, const struct catalog *catalog,
+                             struct err *e);
+    /* Called once after check_rights(), if prepare() has set 'is_gated'. The call is the protocol's
+     * until it ends it or calls ingest_resume(). */
+    void (*gate)(struct call *c);
     /* ERR_PERMISSION unless all records are allowed. It runs in the pool, before any change. With
      * it, the records of plain tables become writes without a session. NULL: all records go to
      * parse(), and the session checks their rights as they come. */
@@ -40,7 +51,9 @@ struct ingest_protocol {
     /* One of the two is called, and ends the call. */
     void (*answer)(struct call *c, const struct ingest_report *report);
     void (*fail)(struct call *c, const struct err *e);
-    void (*release)(void *state); /* may be NULL */
+    /* These two may be NULL. */
+    void (*progress)(void *state, size_t size_read, uint64_t record_count); /* after each batch */
+    void (*release)(void *state);
 };
 
 struct ingest_request {
@@ -56,13 +69,21 @@ struct ingest_request {
     void *state;                      /* the protocol's */
     size_t group_count;               /* these two as in ingest_refusals.h */
     unsigned group_shift;
+    bool is_gated;
+    bool needs_session; /* parse() is called also without spans */
 };
 
 /* The service is ready. */
 void ingest_start(struct service *s, const struct ingest_request *request);
+struct ingest_request *ingest_request_of(struct call *c);
+/* After gate(), which may have changed the source and the text. */
+void ingest_resume(struct call *c);
 
 /* --- for the entrances --- */
 
+/* The rights for the tables of the request's sources, as node/access/line_rights.h has them. */
+MUST_CHECK enum err_code ingest_check_sources(const struct access *a, struct actor actor,
+                                              const struct ingest_request *r, struct err *e);
 /* Ends a gRPC call with a tidemark.v1.WriteLinesResponse. 'put_position' writes the fields of a
  * RefusedLine other than its reason. 'absent_tag' may be NULL. */
 void ingest_reply(struct call *c, const struct ingest_report *report,
@@ -72,11 +93,26 @@ void ingest_reply(struct call *c, const struct ingest_report *report,
 void ingest_lines_reply(struct call *c, const struct ingest_report *report);
 /* Adds the HTTP headers that count the losses. */
 void ingest_put_losses(struct call *c, const struct ingest_report *report);
+/* The lines of a response to an upload (docs/reference/http-files.md). Progress is left out while the
+ * client has not read the last line. The answer adds the losses to the notes, and ends the call. */
+void ingest_upload_progress(struct http_stream *stream, size_t size_read, uint64_t row_count);
+void ingest_upload_answer(struct call *c, const struct ingest_report *report, struct buf *notes,
+                          uint64_t (*line_of)(uint64_t position));
 const char *ingest_parameter(struct http_request *r, const char *name); /* "": it is missing */
+/* All of a request to /api/v1/json but its document. The request needs its deinit in any case. */
+MUST_CHECK enum err_code ingest_json_read_parameters(struct http_request *http,
+                                                     struct json_request *r, struct err *e);
 
 /* The handlers of Data.WriteRows, Data.WriteJson and POST /api/v1/json. */
 void ingest_rows_serve(struct grpc_call *grpc, struct bytes message, void *service);
 void ingest_json_serve(struct grpc_call *grpc, struct bytes message, void *service);
 void ingest_json_post(struct http_request *http, struct bytes body, void *service);
+/* Those of write and otlp/v1/metrics under /prometheus/DATABASE/api/v1/, and of OTLP over gRPC. */
+void ingest_otlp_post(struct http_request *http, struct bytes body, void *service);
+void ingest_otlp_serve(struct grpc_call *grpc, struct bytes message, void *service);
+void ingest_remote_write_post(struct http_request *http, struct bytes body, void *service);
+/* Those of POST /api/v1/csv and POST /api/v1/preview. */
+void ingest_csv_post(struct http_request *http, struct bytes body, void *service);
+void ingest_preview_post(struct http_request *http, struct bytes body, void *service);
 
 #endif

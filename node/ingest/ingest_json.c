@@ -10,7 +10,7 @@
 #include "node/ingest/json_points.h"
 #include "proto/ingest/data_format.h"
 #include "proto/tidemark/v1/data.fields.h"
-#include "tsdb/access/access.h"
+#include "rpc/http_stream.h"
 #include "tsdb/catalog/catalog.h"
 
 enum { HTTP_REFUSALS_MAX = 1000, MESSAGE_SIZE = ERR_TEXT_SIZE + 160 };
@@ -22,6 +22,7 @@ struct json_call {
     struct json_request request;
     struct json_records *records;
     struct json_points points;
+    struct http_stream *stream; /* not NULL: the client wants the response of an upload */
 };
 
 static void release(void *state)
@@ -31,18 +32,6 @@ static void release(void *state)
     json_records_close(j->records);
     json_request_deinit(&j->request);
     mem_free(j);
-}
-
-/* As node/access/line_rights.h. */
-static enum err_code check_rights(const struct access *a, struct actor actor,
-                                  const struct ingest_request *r, struct err *e)
-{
-    struct bytes none = bytes_str("");
-    if ((access_rights(a, actor, r->database, none) & ACCESS_INSERT) != 0) {
-        return ERR_OK;
-    }
-    bool may_see = access_may_see(a, actor, r->database, none);
-    return access_need(a, actor, ACCESS_INSERT, r->database, may_see ? r->source->table : none, e);
 }
 
 static enum err_code parse(struct ingest_records *r, const struct ingest_request *request,
@@ -130,8 +119,38 @@ static void warn_of_absent_tag(struct call *c, const struct ingest_report *repor
     }
 }
 
+static uint64_t line_of(uint64_t position)
+{
+    return json_position_of(position).line;
+}
+
+static void answer_upload(struct call *c, const struct ingest_report *report)
+{
+    const struct bytes *name = absent_tag(report);
+    struct buf notes = {0};
+    if (name != NULL) {
+        buf_printf(&notes, "warning: no record has the tag '%.*s'\n", (int)name->size,
+                   (const char *)name->data);
+    }
+    ingest_upload_answer(c, report, &notes, line_of);
+    buf_deinit(&notes);
+}
+
+static void show_progress(void *state, size_t size_read, uint64_t record_count)
+{
+    const struct json_call *j = state;
+    if (j->stream != NULL) {
+        ingest_upload_progress(j->stream, size_read, record_count);
+    }
+}
+
 static void answer(struct call *c, const struct ingest_report *report)
 {
+    const struct json_call *j = report->request->state;
+    if (j->stream != NULL) {
+        answer_upload(c, report);
+        return;
+    }
     if (c->grpc != NULL) {
         ingest_reply(c, report, absent_tag(report), put_position);
         return;
@@ -151,10 +170,11 @@ static void fail(struct call *c, const struct err *e)
     call_fail_write(c, e->code, e->text, NULL);
 }
 
-static const struct ingest_protocol protocol = {.check_rights = check_rights,
+static const struct ingest_protocol protocol = {.check_rights = ingest_check_sources,
                                                 .parse = parse,
                                                 .answer = answer,
                                                 .fail = fail,
+                                                .progress = show_progress,
                                                 .release = release};
 
 /* --- requests --- */
@@ -202,23 +222,31 @@ static enum err_code check_format(struct bytes body, struct err *e)
     return text == NULL ? ERR_OK : err_set(e, ERR_INVALID, "%s", text);
 }
 
-static enum err_code read_http(struct http_request *http, struct bytes body, struct json_request *r,
-                               struct err *e)
+enum err_code ingest_json_read_parameters(struct http_request *http, struct json_request *r,
+                                          struct err *e)
 {
     *r = (struct json_request){.database = bytes_str(ingest_parameter(http, "db")),
                                .table = bytes_str(ingest_parameter(http, "table")),
                                .time_field = bytes_str(ingest_parameter(http, "time")),
                                .time_unit = bytes_str(ingest_parameter(http, "precision")),
                                .time_zone = bytes_str(ingest_parameter(http, "time_zone"))};
-    enum err_code code = check_format(body, e);
+    enum err_code code = ERR_OK;
     for (const char *p = ingest_parameter(http, "tags"); *p != '\0' && code == ERR_OK;) {
         size_t size = strcspn(p, ",");
         struct bytes name = ascii_trim_spaces(bytes_of(p, size));
         code = name.size > 0 ? json_request_add_tag_name(r, name, e) : ERR_OK;
         p += size + (p[size] == ',' ? 1 : 0);
     }
-    return code == ERR_OK ? json_request_add_document(r, (struct json_document){.text = body}, e)
-                          : code;
+    return code;
+}
+
+static enum err_code read_http(struct http_request *http, struct bytes body, struct json_request *r,
+                               struct err *e)
+{
+    if (check_format(body, e) != ERR_OK || ingest_json_read_parameters(http, r, e) != ERR_OK) {
+        return e->code;
+    }
+    return json_request_add_document(r, (struct json_document){.text = body}, e);
 }
 
 void ingest_json_post(struct http_request *http, struct bytes body, void *service)
@@ -228,6 +256,9 @@ void ingest_json_post(struct http_request *http, struct bytes body, void *servic
     }
     struct json_call *j = mem_zalloc(sizeof *j);
     struct err e;
+    if (strcmp(ingest_parameter(http, "progress"), "true") == 0) {
+        j->stream = http_stream_open(http, "application/x-ndjson");
+    }
     if (read_http(http, body, &j->request, &e) != ERR_OK ||
         start(service, j, (struct ingest_request){.http = http, .text = body}, &e) != ERR_OK) {
         release(j);

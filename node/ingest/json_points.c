@@ -69,7 +69,13 @@ static enum line_step next(void *self, struct line_point *point, struct err *e)
 void json_points_init(struct json_points *p, struct json_records *records, struct bytes table)
 {
     *p = (struct json_points){
-        .source = {table, json_records_time_name(records), start, next, keep, stop, p},
+        .source = {.table = table,
+                   .time_name = json_records_time_name(records),
+                   .start = start,
+                   .next = next,
+                   .keep = keep,
+                   .stop = stop,
+                   .self = p},
         .records = records,
     };
 }

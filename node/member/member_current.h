@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 struct member;
+struct tsdb_view;
 
 enum { MEMBER_CUT_OFF_MS = 5000 }; /* far longer than an election takes */
 
@@ -18,6 +19,10 @@ bool member_has_joined_before(const struct member *m);
 /* The node cannot pass writes to a leader: it is not a member, or it has had no leader for
  * MEMBER_CUT_OFF_MS. Or it cannot apply them, because it waits for the object store. */
 bool member_is_cut_off(const struct member *m);
+
+/* While the apply lane is busy with a large change: the state at the applied index, which is the one
+ * before that change. It is borrowed until the loop goes on. Otherwise NULL. */
+const struct tsdb_view *member_view_before_change(const struct member *m);
 
 /* The node has stopped applying, because its checkpoint needs a part that the store does not give. */
 bool member_waits_for_store(const struct member *m);

@@ -173,8 +173,37 @@ uint16_t service_sql_port(const struct service *s)
     return s->sql == NULL ? 0 : sql_server_port(s->sql);
 }
 
+void service_pause(struct service *s, struct service_pause *p)
+{
+    CHECK(!s->draining);
+    CHECK(!p->call->job_out);
+    p->call->job_out = true;
+    p->next = s->pauses;
+    s->pauses = p;
+}
+
+static void end_pauses(struct service *s, uint64_t now_us)
+{
+    struct service_pause *next = s->pauses;
+    s->pauses = NULL;
+    while (next != NULL) {
+        struct service_pause *p = next;
+        next = p->next;
+        if (p->until_us > now_us && call_is_open(p->call)) {
+            p->next = s->pauses;
+            s->pauses = p;
+            continue;
+        }
+        (void)call_job_ended(p->call);
+        if (!call_is_over(p->call)) {
+            p->done(p->call);
+        }
+    }
+}
+
 void service_tick(struct service *s)
 {
+    end_pauses(s, io_monotonic_us(s->io));
     service_access_tick(s);
     struct member_status status = service_member_status(s);
     scan_runner_tick(&s->scans, s->member);
@@ -188,6 +217,7 @@ void service_tick(struct service *s)
 void service_drain(struct service *s, unsigned grace_ms, void (*done)(void *context), void *context)
 {
     s->draining = true;
+    end_pauses(s, UINT64_MAX);
     grpc_health_shut_down(s->health);
     grpc_reflection_shut_down(s->reflection);
     service_end_watches(s);
@@ -226,6 +256,7 @@ void service_close_server(struct service *s)
         s->server = NULL;
         http_server_close(s->http);
         s->http = NULL;
+        end_pauses(s, UINT64_MAX);
         sql_server_close(s->sql);
         s->sql = NULL;
         grpc_health_close(s->health);

@@ -58,6 +58,24 @@ struct log_figures {
     uint64_t segment_size;
 };
 
+enum { SERVICE_DESCRIPTIONS_MAX = 16384 };
+
+/* What the requests of node/ingest/metric_request.h share. */
+struct metric_intake {
+    atomic_size_t held_size; /* of those that are decoded */
+    /* Hashes of rows of metadata that were stored, each at its remainder. */
+    _Atomic uint64_t descriptions[SERVICE_DESCRIPTIONS_MAX];
+    uint64_t stored_count, dropped_count, duplicate_count, exemplar_count;
+};
+
+/* The owner's, for service_pause(). */
+struct service_pause {
+    struct service_pause *next;
+    struct call *call;
+    uint64_t until_us; /* monotonic */
+    void (*done)(struct call *c);
+};
+
 struct service {
     const struct log *log;
     struct io *io;
@@ -75,13 +93,16 @@ struct service {
     struct sql_server *sql;                 /* NULL: closed */
     bool sql_is_off;                        /* its sessions only serve node/ingest/ */
     char sql_address[SERVICE_ADDRESS_SIZE]; /* as clients reach it; "": there is no port */
-    struct sql_task_queue sql_calls;        /* of POST /api/v1/sql */
-    struct sql_task_queue ingest_tasks;     /* apart, so that slow queries hold up no writes */
+    char console_url[SERVICE_ADDRESS_SIZE + sizeof "https:///console/"]; /* "": there is none */
+    struct sql_task_queue sql_calls;                                     /* of POST /api/v1/sql */
+    struct sql_task_queue ingest_tasks; /* apart, so that slow queries hold up no writes */
     struct watcher *watchers;
     struct service_access access;
     struct scan_runner scans;
     size_t line_requests;            /* open writes in the line protocol */
     uint64_t policy_warning_next_us; /* monotonic; until then policy-ignored is not logged */
+    struct metric_intake intake;
+    struct service_pause *pauses;
     size_t core_count;
     bool hashing;         /* a state hash is being computed */
     uint64_t memory_size; /* that this process may use; 0: unknown */
@@ -137,6 +158,9 @@ void call_fail_write(struct call *c, enum err_code code, const char *text, const
 
 /* Whether the member can serve a call. False: it has sent an error. */
 bool service_is_ready(struct service *s, struct grpc_call *grpc);
+/* Calls done() on the first tick from that time on, or when the service drains, unless the call has
+ * ended by then. The service must not be draining. */
+void service_pause(struct service *s, struct service_pause *p);
 /* What a limit of memory for clients is on this machine. */
 size_t service_limit(const struct service *s, size_t limit);
 /* "": this node knows none. */
@@ -172,6 +196,7 @@ extern const struct service_method service_status_methods[];
 void service_end_streams(struct service *s);
 void service_slots_metrics(const struct service *s, struct buf *out);
 void service_series_metrics(const struct service *s, struct buf *out);
+void service_intake_metrics(const struct service *s, struct buf *out);
 void service_rollup_metrics(const struct service *s, struct buf *out);
 /* False: the AlterTableRequest sets no retention of a view, and the call is left to the caller. */
 bool service_take_view_retention(struct service *s, struct grpc_call *grpc, struct bytes message);

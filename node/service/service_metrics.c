@@ -447,7 +447,8 @@ static const struct metric sql_metrics[] = {
     {"tidemark_sql_errors_total", METRICS_COUNTER, "Errors sent to SQL clients.", OF_SQL(errors),
      false},
     {"tidemark_sql_helper_threads_total", METRICS_COUNTER,
-     "Threads started to run a part of a query in parallel.", OF_SQL(helper_threads), false},
+     "Times that a thread was asked to run a part of a query in parallel.", OF_SQL(helper_threads),
+     false},
     {"tidemark_sql_memory_bytes", METRICS_GAUGE, "Memory that SQL statements hold.", OF_SQL(memory),
      false},
     {"tidemark_sql_spill_bytes", METRICS_GAUGE, "Disk space that spill files hold.",
@@ -664,6 +665,7 @@ static void on_figures(struct figures *f)
         put_tier(&text, s->member);
         service_slots_metrics(s, &text);
         service_series_metrics(s, &text);
+        service_intake_metrics(s, &text);
         service_rollup_metrics(s, &text);
     }
     http_request_answer(scrape->request, HTTP_OK, METRICS_TEXT_TYPE, buf_bytes(&text));

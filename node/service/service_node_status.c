@@ -407,6 +407,7 @@ Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, s
     describe_program(a, r);
     describe_health(a, service, &s, r);
     r->sql_address = copy_text(a, service->sql_address);
+    r->console_url = copy_text(a, service->console_url);
     r->has_users = service->access.gate.users_seen;
     r->start_counter = s.start_counter;
     r->writes = s.writes;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The metrics of series and their limits. */
+/* The metrics of series and their limits, and of the samples that Prometheus's protocols bring. */
 #include "node/service/metrics_text.h"
 #include "node/service/service_internal.h"
 #include "tsdb/catalog/series.h"
@@ -48,4 +48,19 @@ void service_series_metrics(const struct service *s, struct buf *out)
     put_value(out, "tidemark_index_memory_limit_bytes", METRICS_GAUGE,
               "The memory that this node has for those indexes.", tsdb_key_cache_limit(db));
     catalog_unref(c);
+}
+
+void service_intake_metrics(const struct service *s, struct buf *out)
+{
+    put_value(out, "tidemark_metric_samples_stored_total", METRICS_COUNTER,
+              "Samples of remote write and OTLP that this node has acknowledged as stored.",
+              s->intake.stored_count);
+    put_value(out, "tidemark_metric_samples_dropped_total", METRICS_COUNTER,
+              "Samples of remote write and OTLP that were invalid, expired or beyond a limit.",
+              s->intake.dropped_count);
+    put_value(out, "tidemark_metric_samples_duplicate_total", METRICS_COUNTER,
+              "Samples that were discarded because the other sender of a pair is stored.",
+              s->intake.duplicate_count);
+    put_value(out, "tidemark_metric_exemplars_dropped_total", METRICS_COUNTER,
+              "Exemplars that were sent. None is stored.", s->intake.exemplar_count);
 }

@@ -14,6 +14,7 @@
 #include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/settings/settings.h"
+#include "tsdb/view.h"
 
 enum { GIVE_UP_CHECK_MS = 50 };
 
@@ -116,14 +117,34 @@ static void work_pin(struct job *job)
     c->request->view = tsdb_view_pin(member_tsdb(c->gateway->member));
 }
 
-static void done_pin(struct job *job)
+static void hand_over_view(struct sql_channel *c)
 {
-    struct sql_channel *c = job->context;
     if (atomic_fetch_add(&c->view_count, 1) == 0) {
         c->view_index = tsdb_view_index(c->request->view);
     }
-    publish(c->gateway);
     answer(c, ERR_OK, "");
+}
+
+static void done_pin(struct job *job)
+{
+    struct sql_channel *c = job->context;
+    publish(c->gateway);
+    hand_over_view(c);
+}
+
+/* The member has found the applied index recent enough for the read. Nobody is told of the change
+ * before the loop has taken it from the lane, except through what is published. */
+static bool pin_before_change(struct sql_channel *c)
+{
+    const struct sql_gateway *g = c->gateway;
+    const struct tsdb_view *v = member_view_before_change(g->member);
+    if (v == NULL || v->version->catalog != g->catalog || v->version->settings != g->settings ||
+        v->version->access != g->access) {
+        return false;
+    }
+    c->request->view = view_pin_again(v);
+    hand_over_view(c);
+    return true;
 }
 
 static void pin(struct sql_channel *c)
@@ -137,6 +158,9 @@ static void pin(struct sql_channel *c)
         return;
     }
     member_view_opened(m);
+    if (pin_before_change(c)) {
+        return;
+    }
     set_state(c, CHANNEL_WORKING);
     c->job = (struct job){.lane = LANE_APPLY, .work = work_pin, .done = done_pin, .context = c};
     const struct member_host *host = member_host(m);
@@ -434,6 +458,7 @@ bool sql_channel_submit(struct sql_channel *c, struct sql_request *r)
 {
     struct sql_gateway *g = c->gateway;
     c->request = r;
+    (void)atomic_fetch_add_explicit(&c->request_count, 1, memory_order_relaxed);
     atomic_store_explicit(&c->abandoned, false, memory_order_relaxed);
     pthread_mutex_lock(&g->mutex);
     bool open = !g->closed;

@@ -37,7 +37,8 @@ struct sql_channel {
     struct sql_request *request; /* the caller's, until it is answered */
     _Atomic enum sql_channel_state state;
     atomic_bool abandoned;
-    struct sql_channel *next; /* QUEUED */
+    atomic_uint request_count; /* so far; it may wrap around */
+    struct sql_channel *next;  /* QUEUED */
 
     atomic_size_t view_count; /* pinned now */
     uint64_t view_index;      /* no pinned view is older */

@@ -2,109 +2,278 @@
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): gettid() */
 #include "node/sql/sql_helper_threads.h"
 
-#include <pthread.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/mem.h"
 #include "io/fatal_signal.h"
 #include "sql/limits.h"
 #include "tsdb/cold/cold_wait.h"
 
-enum { ROUND_HELPERS_MAX = 8, EAGER_HELPER_COUNT = 3 };
-enum { PARALLEL_ROWS_MIN = 128 * 1024 }; /* take a few times as long as starting a thread */
+enum { EAGER_HELPER_COUNT = 3 };
+enum { PARALLEL_ROWS_MIN = 128 * 1024 }; /* take a few times as long as dividing a scan */
 
-struct round {
-    struct sql_helper_threads *threads;
-    pid_t statement_thread;
+struct sql_round {
     void (*job)(void *argument, size_t index);
     void *argument;
     size_t count;
     const char *statement; /* the kind, for the log of a crash */
     struct cold_wait wait; /* of the statement's thread */
-    atomic_size_t next;
+    id_t statement_thread;
+    atomic_size_t next; /* the first job that nobody has taken */
+
+    TAILQ_ENTRY(sql_round) entry;
+    int niceness;
+    size_t working_count; /* helpers that have begun, and not finished */
+    pthread_cond_t finished;
 };
 
-static void work(struct round *r)
+/*   DISMISSED ◄── IDLE ◄──► ASKED ──► WORKING
+ *                  ▲─────────────────────┘ */
+enum state { IDLE, ASKED, WORKING, DISMISSED };
+
+static const unsigned allowed[] = {
+    [IDLE] = 1U << ASKED | 1U << DISMISSED,
+    [ASKED] = 1U << WORKING | 1U << IDLE,
+    [WORKING] = 1U << IDLE,
+    [DISMISSED] = 0,
+};
+
+struct sql_helper {
+    struct sql_helper_threads *pool;
+    enum state state;
+    struct sql_round *round; /* ASKED, WORKING */
+    pthread_t thread;
+    id_t id; /* the kernel's; known before it works */
+    int niceness;
+    pthread_cond_t woken;
+    struct sql_helper *predecessor; /* dismissed in its favour, and not joined yet */
+};
+
+static void set_state(struct sql_helper *h, enum state next)
+{
+    CHECK((allowed[h->state] & 1U << next) != 0);
+    h->state = next;
+}
+
+static void work(struct sql_round *r)
 {
     for (size_t i = r->next++; i < r->count; i = r->next++) {
         r->job(r->argument, i);
     }
 }
 
-/* There are as many places as helpers, and a helper frees its place before it counts as spare. */
-static atomic_uint_least64_t *register_helper(const struct round *r)
+static void join_helper(struct sql_helper *h)
 {
-    uint64_t ids = (uint64_t)r->statement_thread << 32 | (uint32_t)gettid();
-    for (size_t i = 0;; i = (i + 1) % SQL_HELPER_THREADS_MAX) {
-        uint_least64_t none = 0;
-        if (atomic_compare_exchange_strong(&r->threads->running[i], &none, ids)) {
-            return &r->threads->running[i];
+    int rv = pthread_join(h->thread, NULL);
+    CHECK(rv == 0);
+    pthread_cond_destroy(&h->woken);
+    mem_free(h);
+}
+
+/* --- with the mutex held --- */
+
+static void ask(struct sql_helper *h, struct sql_round *r)
+{
+    CHECK(h->pool->spare > 0);
+    set_state(h, ASKED);
+    h->round = r;
+    h->pool->spare--;
+    h->pool->asked_count++;
+}
+
+static void release(struct sql_helper *h)
+{
+    set_state(h, IDLE);
+    h->round = NULL;
+    h->pool->spare++;
+}
+
+static void dismiss(struct sql_helper *h)
+{
+    set_state(h, DISMISSED);
+    pthread_cond_signal(&h->woken);
+}
+
+static void take_priority(struct sql_helper *h)
+{
+    if (h->niceness < h->round->niceness) {
+        h->niceness = h->round->niceness;
+        (void)setpriority(PRIO_PROCESS, h->id, h->niceness);
+    }
+}
+
+static void help(struct sql_helper *h)
+{
+    struct sql_helper_threads *t = h->pool;
+    struct sql_round *r = h->round;
+    set_state(h, WORKING);
+    take_priority(h);
+    r->working_count++;
+    pthread_mutex_unlock(&t->mutex);
+
+    fatal_signal_set_statement(r->statement);
+    struct cold_wait before = cold_wait_set(r->wait);
+    work(r);
+    (void)cold_wait_set(before);
+    fatal_signal_set_statement(NULL);
+
+    pthread_mutex_lock(&t->mutex);
+    release(h);
+    if (--r->working_count == 0) {
+        pthread_cond_signal(&r->finished);
+    }
+}
+
+static void look_for_round(struct sql_helper *h)
+{
+    struct sql_round *r;
+    TAILQ_FOREACH(r, &h->pool->rounds, entry)
+    {
+        if (r->next < r->count && r->niceness == h->niceness) {
+            ask(h, r);
+            return;
         }
     }
 }
 
-static void *help(void *argument)
+static void *run_helper(void *argument)
 {
-    struct round *r = argument;
-    fatal_signal_set_statement(r->statement);
-    (void)cold_wait_set(r->wait);
-    atomic_uint_least64_t *place = register_helper(r);
-    work(r);
-    *place = 0;
+    struct sql_helper *h = argument;
+    struct sql_helper_threads *t = h->pool;
+    pthread_mutex_lock(&t->mutex);
+    h->id = (id_t)gettid();
+    while (h->state != DISMISSED || h->predecessor != NULL) {
+        struct sql_helper *predecessor = h->predecessor;
+        if (h->state == ASKED) {
+            help(h);
+            look_for_round(h);
+        } else if (predecessor != NULL) {
+            h->predecessor = NULL;
+            pthread_mutex_unlock(&t->mutex);
+            join_helper(predecessor);
+            pthread_mutex_lock(&t->mutex);
+        } else {
+            pthread_cond_wait(&h->woken, &t->mutex);
+        }
+    }
+    pthread_mutex_unlock(&t->mutex);
     return NULL;
 }
 
-static bool start_helper(struct sql_helper_threads *t, struct round *r, pthread_t *thread)
+/* The thread inherits the caller's priority. NULL: the system refuses it. */
+static struct sql_helper *start_helper(struct sql_helper_threads *t, int niceness)
 {
+    struct sql_helper *h = mem_alloc(sizeof *h);
+    *h = (struct sql_helper){.pool = t, .niceness = niceness};
     pthread_attr_t attributes;
-    int rv = pthread_attr_init(&attributes);
+    int rv = pthread_cond_init(&h->woken, NULL);
+    rv |= pthread_attr_init(&attributes);
     rv |= pthread_attr_setstacksize(&attributes, SQL_LIMIT_STACK_SIZE);
     CHECK(rv == 0);
-    bool started = t->spare-- > 0 && pthread_create(thread, &attributes, help, r) == 0;
-    if (started) {
-        t->started_count++;
-    } else {
-        t->spare++;
-    }
+    rv = pthread_create(&h->thread, &attributes, run_helper, h);
     pthread_attr_destroy(&attributes);
-    return started;
+    if (rv != 0) {
+        pthread_cond_destroy(&h->woken);
+        mem_free(h);
+        return NULL;
+    }
+    return h;
+}
+
+/* An idle thread with that priority, which is the caller's. In a full pool, a new thread replaces an
+ * idle one. NULL: there is none. */
+static struct sql_helper *find_helper(struct sql_helper_threads *t, int niceness)
+{
+    size_t place = t->thread_count;
+    for (size_t i = 0; i < t->thread_count; i++) {
+        if (t->threads[i]->state == IDLE && t->threads[i]->niceness == niceness) {
+            return t->threads[i];
+        }
+        if (t->threads[i]->state == IDLE && t->thread_count == t->thread_count_max) {
+            place = i;
+        }
+    }
+    CHECK(place < t->thread_count_max);
+    struct sql_helper *h = start_helper(t, niceness);
+    if (h == NULL) {
+        return NULL;
+    }
+    if (place < t->thread_count) {
+        h->predecessor = t->threads[place];
+        dismiss(h->predecessor);
+    } else {
+        t->thread_count++;
+    }
+    t->threads[place] = h;
+    return h;
+}
+
+/* --- the statement's side --- */
+
+static void open_round(struct sql_helper_threads *t, struct sql_round *r)
+{
+    int rv = pthread_cond_init(&r->finished, NULL);
+    CHECK(rv == 0);
+    pthread_mutex_lock(&t->mutex);
+    r->niceness = getpriority(PRIO_PROCESS, r->statement_thread);
+    TAILQ_INSERT_TAIL(&t->rounds, r, entry);
+    for (size_t asked = 1; asked < r->count && t->spare > 0; asked++) {
+        struct sql_helper *h = find_helper(t, r->niceness);
+        if (h == NULL) {
+            break;
+        }
+        ask(h, r);
+        pthread_cond_signal(&h->woken);
+    }
+    pthread_mutex_unlock(&t->mutex);
+}
+
+static void close_round(struct sql_helper_threads *t, struct sql_round *r)
+{
+    pthread_mutex_lock(&t->mutex);
+    for (size_t i = 0; i < t->thread_count; i++) {
+        if (t->threads[i]->state == ASKED && t->threads[i]->round == r) {
+            release(t->threads[i]);
+        }
+    }
+    while (r->working_count > 0) {
+        pthread_cond_wait(&r->finished, &t->mutex);
+    }
+    TAILQ_REMOVE(&t->rounds, r, entry);
+    pthread_mutex_unlock(&t->mutex);
+    pthread_cond_destroy(&r->finished);
 }
 
 static void run(void *threads, size_t count, void (*job)(void *argument, size_t index),
                 void *argument)
 {
-    struct sql_helper_threads *t = threads;
-    struct round r = {.threads = t,
-                      .statement_thread = gettid(),
-                      .job = job,
-                      .argument = argument,
-                      .count = count,
-                      .statement = fatal_signal_statement(),
-                      .wait = cold_wait_get(),
-                      .next = 1};
-    pthread_t helpers[ROUND_HELPERS_MAX];
-    size_t started = 0;
-    while (started + 1 < count && started < ROUND_HELPERS_MAX &&
-           start_helper(t, &r, &helpers[started])) {
-        started++;
+    if (count == 0) {
+        return;
     }
-    if (count > 0) {
-        job(argument, 0);
-    }
+    struct sql_round r = {.job = job,
+                          .argument = argument,
+                          .count = count,
+                          .statement = fatal_signal_statement(),
+                          .wait = cold_wait_get(),
+                          .statement_thread = (id_t)gettid(),
+                          .next = 1};
+    open_round(threads, &r);
+    job(argument, 0);
     work(&r);
-    while (started > 0) {
-        int rv = pthread_join(helpers[--started], NULL);
-        CHECK(rv == 0);
-        t->spare++;
-    }
+    close_round(threads, &r);
 }
 
 void sql_helper_threads_init(struct sql_helper_threads *t, size_t count)
 {
     count = count < SQL_HELPER_THREADS_MAX ? count : SQL_HELPER_THREADS_MAX;
     *t = (struct sql_helper_threads){.helpers = {run, t, count + 1, PARALLEL_ROWS_MIN},
-                                     .spare = (long)count};
+                                     .spare = count,
+                                     .thread_count_max = 2 * count};
+    TAILQ_INIT(&t->rounds);
+    int rv = pthread_mutex_init(&t->mutex, NULL);
+    CHECK(rv == 0);
 }
 
 void sql_helper_threads_init_eager(struct sql_helper_threads *t)
@@ -113,13 +282,34 @@ void sql_helper_threads_init_eager(struct sql_helper_threads *t)
     t->helpers.rows_min = 1;
 }
 
+void sql_helper_threads_deinit(struct sql_helper_threads *t)
+{
+    pthread_mutex_lock(&t->mutex);
+    CHECK(TAILQ_EMPTY(&t->rounds));
+    for (size_t i = 0; i < t->thread_count; i++) {
+        dismiss(t->threads[i]);
+    }
+    pthread_mutex_unlock(&t->mutex);
+    for (size_t i = 0; i < t->thread_count; i++) {
+        join_helper(t->threads[i]);
+    }
+    pthread_mutex_destroy(&t->mutex);
+}
+
 void sql_helper_threads_follow(struct sql_helper_threads *t, id_t statement_thread)
 {
-    for (size_t i = 0; i < SQL_HELPER_THREADS_MAX; i++) {
-        uint64_t ids = t->running[i];
-        if (ids != 0 && ids >> 32 == statement_thread) {
-            (void)setpriority(PRIO_PROCESS, (uint32_t)ids,
-                              getpriority(PRIO_PROCESS, statement_thread));
+    pthread_mutex_lock(&t->mutex);
+    struct sql_round *r;
+    TAILQ_FOREACH(r, &t->rounds, entry)
+    {
+        if (r->statement_thread == statement_thread) {
+            r->niceness = getpriority(PRIO_PROCESS, statement_thread);
         }
     }
+    for (size_t i = 0; i < t->thread_count; i++) {
+        if (t->threads[i]->state == WORKING) {
+            take_priority(t->threads[i]);
+        }
+    }
+    pthread_mutex_unlock(&t->mutex);
 }

@@ -1,30 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs the parts of a query in parallel, for the statements of a node (struct sql_helpers).
+/* The pool of threads that run parts of queries, for all statements of a node (struct sql_helpers).
  *
- * A statement starts its helpers for one round, and works beside them. A helper has the priority of
- * its statement. If other statements have taken all helpers, or no thread can be started, the
- * statement does all parts itself. Any thread. */
+ * A statement offers a round of jobs, and works on them beside its helpers. It never waits for a
+ * helper that has not begun. So it does all jobs itself if the pool is busy, or if no thread can be
+ * started. A helper that has finished joins the oldest round that still has jobs.
+ *
+ * A helper has the priority of its statement. A thread cannot raise its priority again, so the pool
+ * keeps threads of both priorities. They start when they are first needed. Any thread. */
 #ifndef TIDEMARK_NODE_SQL_SQL_HELPER_THREADS_H
 #define TIDEMARK_NODE_SQL_SQL_HELPER_THREADS_H
 
+#include <pthread.h>
+#include <sys/queue.h>
 #include <sys/types.h>
 
 #include "sql/core/sql_context.h"
 
 enum { SQL_HELPER_THREADS_MAX = 256 };
 
+struct sql_helper;
+struct sql_round;
+
 struct sql_helper_threads {
-    struct sql_helpers helpers; /* for the sessions */
-    atomic_long spare;          /* threads that may still be started */
-    atomic_uint_least64_t started_count;
-    /* The thread ids of a statement, in the upper half, and of one of its helpers; 0: free. */
-    atomic_uint_least64_t running[SQL_HELPER_THREADS_MAX];
+    struct sql_helpers helpers;        /* for the sessions */
+    atomic_uint_least64_t asked_count; /* times that a thread was given a round */
+
+    pthread_mutex_t mutex; /* guards the rest, and the helpers and rounds */
+    size_t spare;          /* threads that may still be given a round */
+    size_t thread_count;
+    size_t thread_count_max;
+    struct sql_helper *threads[2 * SQL_HELPER_THREADS_MAX];
+    TAILQ_HEAD(, sql_round) rounds; /* oldest first */
 };
 
-/* At most 'count' helpers run at a time. The struct must not move, and needs no release. */
+/* At most 'count' helpers work at a time. The struct must not move. */
 void sql_helper_threads_init(struct sql_helper_threads *t, size_t count);
 /* For tests: the smallest queries get several helpers too, on any number of cores. */
 void sql_helper_threads_init_eager(struct sql_helper_threads *t);
+/* Ends the threads. No round may be running. */
+void sql_helper_threads_deinit(struct sql_helper_threads *t);
 /* Gives the running helpers of a statement's thread the priority that this thread has now. */
 void sql_helper_threads_follow(struct sql_helper_threads *t, id_t statement_thread);
 

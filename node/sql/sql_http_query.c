@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sql/sql_http_query.h"
 
+#include <stdio.h>
+
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/sql/sql_http_request.h"
 #include "node/sql/sql_http_response.h"
+#include "rpc/http_stream.h"
+#include "sql/session/sql_language.h"
 #include "sql/session/sql_single_statement.h"
 
 struct sql_http_query {
@@ -28,6 +32,20 @@ static void finish(struct sql_task *task)
     q->options.done(q->options.owner, q->status, buf_bytes(&q->response));
     buf_deinit(&q->response);
     mem_free(q);
+}
+
+static bool send_piece(void *query, struct bytes line)
+{
+    enum { PATIENCE_MS = 100 };
+    struct sql_http_query *q = query;
+    enum http_stream_state state = HTTP_STREAM_BUSY;
+    while (state == HTTP_STREAM_BUSY && sql_task_interruption(&q->task) == NULL) {
+        state = http_stream_wait(q->options.stream, PATIENCE_MS);
+    }
+    if (state == HTTP_STREAM_READY) {
+        http_stream_write(q->options.stream, line);
+    }
+    return state == HTTP_STREAM_READY;
 }
 
 static struct sql_session *open_session(struct sql_http_query *q, struct sql_http_request *request,
@@ -62,7 +80,16 @@ static bool query(struct sql_session *session, const struct sql_http_request *re
 static void run_statements(struct sql_http_query *q, struct sql_http_request *request,
                            struct sql_http_response *response)
 {
+    if (q->options.stream != NULL) {
+        request->read_only = request->no_effects = true;
+        request->row_limit = request->has_row_limit ? request->row_limit : UINT64_MAX;
+        response->send_piece = send_piece;
+        response->owner = q;
+    }
     struct sql_session *session = open_session(q, request, response);
+    if (session != NULL && request->no_effects) {
+        sql_session_refuse_effects(session);
+    }
     bool ok = session != NULL && query(session, request);
     const struct sql_ending *why = q->task.ending;
     if (ok && sql_session_status(session) != 'I') {
@@ -103,5 +130,86 @@ struct sql_task *sql_http_query_open(const struct sql_http_query_options *option
     q->options = *options;
     sql_task_init(&q->task,
                   &(struct sql_task_options){options->actor, options->client, run, finish});
+    return &q->task;
+}
+
+/* --- other languages --- */
+
+struct language_query {
+    struct sql_task task; /* first */
+    struct sql_http_language_options options;
+    bool has_responded;
+    char state[SQLSTATE_SIZE]; /* of the last error that the session has reported */
+    char message[SQL_ERROR_TEXT_SIZE];
+};
+
+static void note_report(void *query, const struct sql_report *report)
+{
+    struct language_query *q = query;
+    if (report->is_error) {
+        (void)snprintf(q->state, sizeof q->state, "%s", report->state);
+        (void)snprintf(q->message, sizeof q->message, "%s", report->message);
+        sql_protocol_count_error(q->task.counters, report->state);
+    }
+}
+
+static void count_statement(void *query, const char *tag)
+{
+    (void)tag;
+    ((struct language_query *)query)->task.counters->statements++;
+}
+
+static void ignore_parameter(void *query, const char *name, const char *value)
+{
+    (void)query;
+    (void)name;
+    (void)value;
+}
+
+static void run_language(struct sql_task *task)
+{
+    struct language_query *q = (struct language_query *)task;
+    struct sql_language_call *call = q->options.call;
+    const struct sql_startup_parameter parameters[] = {
+        {"database", q->options.database}, {"application_name", q->options.language->name}};
+    const struct sql_client client = {.self = q,
+                                      .complete = count_statement,
+                                      .report = note_report,
+                                      .parameter = ignore_parameter};
+    call->session = sql_task_open_session(task, &client, parameters, SQL_COUNT(parameters));
+    if (call->session != NULL) {
+        q->options.language->respond(call);
+        /* If the task was ended, that is the cause of an error. But the client must learn that a
+         * change may have taken effect. */
+        q->has_responded = task->ending == NULL || q->state[0] == '\0' ||
+                           sqlstate_is(q->state, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN);
+    }
+    call->session = NULL;
+    sql_task_close_session(task);
+}
+
+static void finish_language(struct sql_task *task)
+{
+    struct language_query *q = (struct language_query *)task;
+    struct sql_language_call *call = q->options.call;
+    if (!q->has_responded) {
+        const struct sql_ending *why = task->ending;
+        const char *state = why != NULL ? why->state : q->state;
+        buf_reset(&call->body);
+        call->status = call->status_of(state);
+        call->content_type = "application/json";
+        call->content_encoding = NULL;
+        q->options.language->refuse(call, state, why != NULL ? why->message : q->message);
+    }
+    q->options.done(q->options.owner);
+    mem_free(q);
+}
+
+struct sql_task *sql_http_query_open_language(const struct sql_http_language_options *options)
+{
+    struct language_query *q = mem_zalloc(sizeof *q);
+    q->options = *options;
+    sql_task_init(&q->task, &(struct sql_task_options){options->actor, options->client,
+                                                       run_language, finish_language});
     return &q->task;
 }

@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One request of POST /api/v1/sql, as a task (sql_task.h). Its session ends with the request, so an
- * open transaction is rolled back. */
+/* One request of POST /api/v1/sql or of another query language, as a task (sql_task.h). Its session
+ * ends with the request, so an open transaction is rolled back. */
 #ifndef TIDEMARK_NODE_SQL_SQL_HTTP_QUERY_H
 #define TIDEMARK_NODE_SQL_SQL_HTTP_QUERY_H
 
 #include "node/sql/sql_task.h"
 #include "rpc/http_status.h"
 
+struct http_stream;
+
 struct sql_http_query_options {
     struct bytes body; /* borrowed until done() */
     struct actor actor;
     struct sql_endpoint client;
+    /* Not NULL: the request has one statement without effects, whose rows all go here in pieces. */
+    struct http_stream *stream;
     /* Called once, on the loop. The query and 'response' are freed when it returns. */
     void (*done)(void *owner, enum http_status status, struct bytes response);
     void *owner;
@@ -18,5 +22,22 @@ struct sql_http_query_options {
 
 /* The task frees itself after done(). */
 struct sql_task *sql_http_query_open(const struct sql_http_query_options *options);
+
+struct sql_language;
+struct sql_language_call;
+
+/* The pointers are borrowed until done(). */
+struct sql_http_language_options {
+    const struct sql_language *language;
+    struct sql_language_call *call;
+    const char *database; /* "": the default one */
+    struct actor actor;
+    struct sql_endpoint client;
+    void (*done)(void *owner); /* called once, on the loop, when the call has its response */
+    void *owner;
+};
+
+/* The task frees itself after done(). */
+struct sql_task *sql_http_query_open_language(const struct sql_http_language_options *options);
 
 #endif

@@ -17,11 +17,12 @@ enum key {
     KEY_LIMIT,
     KEY_STALE,
     KEY_READ_ONLY,
+    KEY_NO_EFFECTS,
     KEY_UNKNOWN
 };
 
-static const char *const key_names[] = {"sql",   "parameters", "database",
-                                        "limit", "stale",      "read_only"};
+static const char *const key_names[] = {"sql",   "parameters", "database",  "limit",
+                                        "stale", "read_only",  "no_effects"};
 
 static enum key find_key(struct bytes quoted)
 {
@@ -98,6 +99,9 @@ static enum err_code read_value(enum key key, struct bytes value, struct sql_htt
     if (key == KEY_SQL || key == KEY_DATABASE) {
         return read_text(value, key == KEY_SQL ? &out->sql : &out->database, e);
     }
+    if (key == KEY_NO_EFFECTS) {
+        return read_switch(value, &out->no_effects, e);
+    }
     return key == KEY_LIMIT
                ? read_limit(value, &out->row_limit, e)
                : read_switch(value, key == KEY_STALE ? &out->stale : &out->read_only, e);
@@ -111,11 +115,12 @@ static enum err_code read_members(struct bytes object, struct sql_http_request *
     for (struct json_members m = {.text = object}; json_reader_next(&m);) {
         enum key key = find_key(m.key);
         if (key == KEY_UNKNOWN) {
-            return err_set(e, ERR_INVALID,
-                           "unknown key %.*s; the keys are sql, parameters, database, limit, stale "
-                           "and read_only",
-                           (int)(m.key.size < SHOWN_SIZE_MAX ? m.key.size : SHOWN_SIZE_MAX),
-                           (const char *)m.key.data);
+            return err_set(
+                e, ERR_INVALID,
+                "unknown key %.*s; the keys are sql, parameters, database, limit, stale, "
+                "read_only and no_effects",
+                (int)(m.key.size < SHOWN_SIZE_MAX ? m.key.size : SHOWN_SIZE_MAX),
+                (const char *)m.key.data);
         }
         if (seen[key]) {
             return err_set(e, ERR_INVALID, "the key \"%s\" is repeated", key_names[key]);
@@ -126,8 +131,10 @@ static enum err_code read_members(struct bytes object, struct sql_http_request *
             (void)err_wrap(e, "\"%s\"", key_names[key]);
             return ERR_INVALID;
         }
+        out->has_row_limit = out->has_row_limit || (key == KEY_LIMIT && !is_null);
         has_sql = has_sql || (key == KEY_SQL && !is_null);
     }
+    out->read_only = out->read_only || out->no_effects;
     return has_sql ? ERR_OK : err_set(e, ERR_INVALID, "the key \"sql\" is missing, as in " EXAMPLE);
 }
 

@@ -21,7 +21,9 @@ struct sql_http_request {
     size_t argument_count;
     struct buf values;
     uint64_t row_limit;
+    bool has_row_limit;
     bool stale, read_only;
+    bool no_effects; /* it implies read_only */
 };
 
 /* ERR_INVALID, with a message for the client. '*out' needs its deinit in either case. */

@@ -9,6 +9,8 @@
 #include "sql/core/sql_guard.h"
 #include "sql/types/sql_text.h"
 
+enum { PIECE_SIZE = 256 * LIMIT_KIB };
+
 /* The first prefix of the SQLSTATE that fits counts. */
 static const struct {
     const char *prefix;
@@ -26,7 +28,7 @@ static const struct {
     {"", HTTP_BAD_REQUEST},
 };
 
-static enum http_status status_of(const char *state)
+enum http_status sql_http_response_status(const char *state)
 {
     size_t i = 0;
     while (!sqlstate_is(state, statuses[i].prefix)) {
@@ -39,6 +41,13 @@ static void put_item(struct buf *list, const char *text)
 {
     struct json_writer j = json_resume(list, true);
     json_str(&j, text);
+}
+
+static void put_list(struct buf *out, const char *key, const struct buf *items)
+{
+    buf_printf(out, "\"%s\":[", key);
+    buf_put_bytes(out, buf_bytes(items));
+    buf_put_bytes(out, bytes_str("],"));
 }
 
 static void put_member(struct json_writer *j, const char *key, const char *text)
@@ -66,7 +75,7 @@ static void set_error(struct sql_http_response *r, const struct sql_report *erro
     buf_reset(&r->error);
     struct json_writer j = json_resume(&r->error, false);
     json_put_str(&j, "error", error->message);
-    put_member(&j, "code", http_status_error_code(status_of(r->state)));
+    put_member(&j, "code", http_status_error_code(sql_http_response_status(r->state)));
     put_member(&j, "message", error->message);
     put_member(&j, "sqlstate", r->state);
     put_member(&j, "detail", error->detail);
@@ -147,17 +156,36 @@ struct adding {
     const struct sql_context *context;
     const struct sql_shape *shape;
     const struct sql_vector *columns;
-    size_t count;
+    size_t next, count;
 };
+
+static bool has_piece(const struct sql_http_response *r)
+{
+    return r->send_piece != NULL && r->rows.size >= PIECE_SIZE;
+}
+
+static bool send_piece(struct sql_http_response *r)
+{
+    struct buf line = {0};
+    buf_put_u8(&line, '{');
+    put_list(&line, "columns", &r->columns);
+    put_list(&line, "types", &r->types);
+    put_list(&line, "rows", &r->rows);
+    buf_put_bytes(&line, bytes_str("\"more\":true}\n"));
+    buf_reset(&r->rows);
+    bool ok = r->send_piece(r->owner, buf_bytes(&line));
+    buf_deinit(&line);
+    return ok;
+}
 
 static void add_rows(void *argument)
 {
-    const struct adding *job = argument;
+    struct adding *job = argument;
     struct sql_http_response *r = job->response;
-    for (size_t row = 0; row < job->count && !r->truncated; row++) {
+    for (; job->next < job->count && !r->truncated && !has_piece(r); job->next++) {
         size_t size = r->rows.size;
         if (r->row_count < r->row_limit &&
-            put_row(r, job->context, job->shape, job->columns, row)) {
+            put_row(r, job->context, job->shape, job->columns, job->next)) {
             r->row_count++;
         } else {
             r->rows.size = size;
@@ -170,13 +198,24 @@ static bool rows(void *self, const struct sql_context *c, const struct sql_shape
                  const struct sql_vector *columns, size_t count)
 {
     struct sql_http_response *r = self;
-    struct adding job = {r, c, shape, columns, count};
-    if (!sql_guard_run((struct sql_context *)(uintptr_t)c, add_rows, &job)) {
-        buf_reset(&r->rows); /* it ends in the middle of a row */
-        r->row_count = 0;
+    struct adding job = {r, c, shape, columns, 0, count};
+    while (job.next < count && !r->truncated) {
+        if (!sql_guard_run((struct sql_context *)(uintptr_t)c, add_rows, &job)) {
+            buf_reset(&r->rows); /* it ends in the middle of a row */
+            r->row_count = 0;
+            return false;
+        }
+        if (!charge(r) || (has_piece(r) && !send_piece(r))) {
+            return false;
+        }
+    }
+    if (r->truncated && r->row_limit == UINT64_MAX) {
+        sql_http_response_fail(r, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                               "a row is too large for a response over HTTP",
+                               "Use psql or 'tidemark sql'.");
         return false;
     }
-    return charge(r);
+    return true;
 }
 
 static bool is_last_result_cut(void *self, uint64_t *rows_kept)
@@ -237,7 +276,8 @@ struct sql_client sql_http_response_client(struct sql_http_response *r)
 {
     return (struct sql_client){
         .self = r,
-        .row_limit = r->row_limit + 1, /* the extra row shows that the result goes on */
+        /* The extra row shows that the result goes on. */
+        .row_limit = r->row_limit == UINT64_MAX ? 0 : r->row_limit + 1,
         .describe = describe,
         .rows = rows,
         .is_last_result_cut = is_last_result_cut,
@@ -249,13 +289,6 @@ struct sql_client sql_http_response_client(struct sql_http_response *r)
 }
 
 /* --- the body --- */
-
-static void put_list(struct buf *out, const char *key, const struct buf *items)
-{
-    buf_printf(out, "\"%s\":[", key);
-    buf_put_bytes(out, buf_bytes(items));
-    buf_put_bytes(out, bytes_str("],"));
-}
 
 static void put_omission(struct buf *notices, uint64_t count, const char *what)
 {
@@ -291,7 +324,7 @@ enum http_status sql_http_response_put(const struct sql_http_response *r, struct
     out->size--; /* the last comma */
     buf_put_bytes(out, bytes_str("}\n"));
     buf_deinit(&notices);
-    return failed ? status_of(r->state) : HTTP_OK;
+    return failed ? sql_http_response_status(r->state) : HTTP_OK;
 }
 
 void sql_http_response_deinit(struct sql_http_response *r)

@@ -12,8 +12,12 @@
 /* Starts as zeros. */
 struct sql_http_response {
     /* Set by the owner. */
-    uint64_t row_limit;
+    uint64_t row_limit;           /* UINT64_MAX: none */
     struct sql_memory_pool *pool; /* may be NULL */
+    /* Not NULL: whenever the rows fill a piece, this gets them as a line of JSON, and they are dropped.
+     * False: the statement must fail. */
+    bool (*send_piece)(void *owner, struct bytes line);
+    void *owner;
 
     struct buf columns, types, rows; /* of the last result; JSON values with commas between them */
     struct buf commands, notices;    /* the same */
@@ -32,6 +36,7 @@ struct sql_client sql_http_response_client(struct sql_http_response *r);
 /* Sets the error, in place of an earlier one. 'hint' may be NULL. */
 void sql_http_response_fail(struct sql_http_response *r, const char *state, const char *message,
                             const char *hint);
+enum http_status sql_http_response_status(const char *state); /* of an error */
 /* Appends the body. */
 enum http_status sql_http_response_put(const struct sql_http_response *r, struct buf *out);
 void sql_http_response_deinit(struct sql_http_response *r);

@@ -2,36 +2,26 @@
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): gettid() */
 #include "node/sql/sql_server.h"
 
-#include <poll.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "io/fatal_signal.h"
 #include "node/member/commit/member_disk_space.h"
 #include "node/member/locks/member_locks.h"
-#include "node/sql/sql_gateway.h"
-#include "node/sql/sql_helper_threads.h"
-#include "node/sql/sql_protocol.h"
-#include "node/sql/sql_task.h"
-#include "rpc/net_listener.h"
+#include "node/sql/sql_connections.h"
 #include "rpc/pg_message.h"
 #include "sql/access/sql_usage.h"
 #include "sql/core/sql_activity_wire.h"
-#include "sql/core/sql_spill_space.h"
 #include "sql/session/sql_row_ids.h"
 #include "tsdb/access/access_limits.h"
 
 enum {
     SWEEP_MS = 50,
     SPARE_SHARE = 8,
-    LONG_STATEMENT_MS = 200,
-    LONG_STATEMENT_NICENESS = 10, /* a tenth of the processor time of another thread */
-    STARTING_WAIT_MS = 1000,      /* for a client that comes together with the node */
+    STARTING_WAIT_MS = 1000, /* for a client that comes together with the node */
 };
 
-static const struct sql_ending shutting_down = {
+const struct sql_ending sql_shutting_down = {
     SQLSTATE_ADMIN_SHUTDOWN, "terminating connection because the node is shutting down",
     "Connect to another node."};
 static const struct sql_ending starting_up = {SQLSTATE_CANNOT_CONNECT_NOW,
@@ -42,85 +32,15 @@ static const struct sql_ending too_many = {
 static const struct sql_ending no_thread = {
     SQLSTATE_INSUFFICIENT_RESOURCES, "the node cannot start a thread for this connection",
     "Close idle connections, or raise the node's limits on processes and address space."};
-static const struct sql_ending blocks_snapshot = {
-    SQLSTATE_SERIALIZATION_FAILURE,
-    "terminating connection because this node must install a snapshot from a peer",
-    "Connect again, and repeat the transaction."};
-static const struct sql_ending locks_lost = {
-    SQLSTATE_SERIALIZATION_FAILURE,
-    "terminating connection because its advisory locks were lost when the leader changed or did "
-    "not answer",
-    "Connect again, and take the locks again."};
-static const struct sql_ending old_view = {
-    SQLSTATE_SNAPSHOT_TOO_OLD,
-    "terminating connection because its snapshot is old and holds too much memory",
-    "Keep transactions short, read results faster, or request less data."};
-static const struct sql_ending spills_too_much = {
-    SQLSTATE_DISK_FULL,
-    "terminating connection because the log needs the disk space of its spill files",
-    "Free disk space on this node, read results faster, or request less data."};
 static const struct sql_ending terminated = {
     SQLSTATE_ADMIN_SHUTDOWN, "terminating connection due to administrator command", NULL};
-static const struct sql_ending client_gone = {SQLSTATE_CONNECTION_FAILURE,
-                                              "the client has closed the connection", NULL};
 
-struct connection {
-    LIST_ENTRY(connection) entry;
-    struct sql_server *server;
-    int fd; /* -1 with a task */
-    uint32_t process_id, secret;
-    struct sql_protocol *protocol; /* a connection has either this */
-    struct sql_task *task;         /* or this, borrowed */
-    struct sql_channel channel;
-    struct sql_node_backend backend;
-    bool admitted;                    /* counts toward the limit */
-    struct sql_usage *usage;          /* NULL: it counts for no user */
-    atomic_uint_least64_t spill_held; /* bytes */
-
-    pthread_t thread;
-    atomic_int thread_id; /* the kernel's; 0: not known yet */
-    bool demoted;
-    bool continues;          /* the thread has returned, and another is to take over */
-    struct connection *next; /* among those whose thread has returned */
-};
-
-struct sql_server {
-    struct sql_server_options options;
-    struct net_loop loop;
-    struct net_listener listener;
-    struct net_wake wake;
-    struct net_timer sweep_timer;
-    uint16_t port;
-    struct sql_gateway gateway;
-    struct sql_memory_pool memory;
-    struct sql_spill_space spill;
-    struct sql_activities *activities;
-    struct sql_usages *usages;
-    struct sql_row_ids *row_ids;
-    struct sql_helper_threads helpers;
-    struct sql_id_pool ids;
-    struct sql_protocol_counters counters;
-
-    pthread_mutex_t mutex; /* guards changes of 'connections', and 'returned' */
-    LIST_HEAD(, connection) connections;
-    struct connection *returned;
-    size_t connection_count;
-    atomic_size_t admitted_count;
-    uint64_t accepted_count;
-    uint64_t process_count;
-    atomic_uint_least64_t refused_count;
-
-    uint64_t drain_ms;        /* since when it drains; 0: it does not */
-    uint64_t install_wait_ms; /* since when a snapshot waits for views to close; 0: none does */
-    uint64_t eviction_index;  /* the applied index at the last eviction of an old view */
-};
-
-static uint64_t now_ms(const struct sql_server *s)
+uint64_t sql_server_now_ms(const struct sql_server *s)
 {
     return io_monotonic_us(s->options.io) / 1000;
 }
 
-static void end_connection(struct connection *c, const struct sql_ending *why, bool interrupt)
+void sql_connection_end(struct connection *c, const struct sql_ending *why, bool interrupt)
 {
     if (c->protocol != NULL) {
         sql_protocol_end(c->protocol, why, interrupt);
@@ -157,8 +77,9 @@ static const struct sql_ending *await_node(void *owner)
 {
     struct connection *c = owner;
     struct sql_server *s = c->server;
-    for (uint64_t end_ms = now_ms(s) + STARTING_WAIT_MS; !sql_gateway_is_ready(&s->gateway);) {
-        if (now_ms(s) >= end_ms || sql_protocol_interruption(c->protocol) != NULL) {
+    for (uint64_t end_ms = sql_server_now_ms(s) + STARTING_WAIT_MS;
+         !sql_gateway_is_ready(&s->gateway);) {
+        if (sql_server_now_ms(s) >= end_ms || sql_protocol_interruption(c->protocol) != NULL) {
             return &starting_up;
         }
         pause_ms(c, SWEEP_MS);
@@ -218,7 +139,7 @@ static bool signal_connection(void *owner, int32_t process_id, bool terminate)
         c = LIST_NEXT(c, entry);
     }
     if (c != NULL && terminate) {
-        end_connection(c, &terminated, true);
+        sql_connection_end(c, &terminated, true);
     } else if (c != NULL && c->task != NULL) {
         sql_task_cancel(c->task);
     } else if (c != NULL) {
@@ -228,6 +149,14 @@ static bool signal_connection(void *owner, int32_t process_id, bool terminate)
     return c != NULL || sql_activities_mark(s->activities, process_id);
 }
 
+static void offer_core(void *backend)
+{
+    static _Thread_local struct sql_yield yield;
+    struct connection *c = ((struct sql_node_backend *)backend)->owner;
+    uint64_t task = (uint64_t)c->process_id << 32 | c->channel.request_count;
+    (void)sql_yield_if_due(&yield, &c->server->writes, task, c->server->options.io);
+}
+
 static const char *interruption(void *owner)
 {
     struct connection *c = owner;
@@ -235,25 +164,22 @@ static const char *interruption(void *owner)
                            : sql_protocol_interruption(c->protocol);
 }
 
-static void *run_thread(void *argument)
+static void serve_connection(void *argument)
 {
     struct connection *c = argument;
     struct sql_server *s = c->server;
     c->thread_id = gettid();
-    void *signal_stack = fatal_signal_stack_open();
     if (c->task != NULL) {
         c->task->options.run(c->task);
     } else {
         c->continues = sql_protocol_run(c->protocol);
     }
-    fatal_signal_stack_close(signal_stack);
     c->thread_id = 0;
     pthread_mutex_lock(&s->mutex);
     c->next = s->returned;
     s->returned = c;
     pthread_mutex_unlock(&s->mutex);
     net_wake_send(&s->wake);
-    return NULL;
 }
 
 /* --- connections --- */
@@ -281,14 +207,9 @@ static void remove_connection(struct connection *c)
 
 static void start_thread(struct connection *c)
 {
-    pthread_attr_t attributes;
-    int rv = pthread_attr_init(&attributes);
-    rv |= pthread_attr_setstacksize(&attributes, SQL_LIMIT_STACK_SIZE);
-    CHECK(rv == 0);
     c->demoted = false;
-    rv = pthread_create(&c->thread, &attributes, run_thread, c);
-    pthread_attr_destroy(&attributes);
-    if (rv != 0) {
+    c->thread = sql_threads_run(&c->server->threads, c);
+    if (c->thread == NULL) {
         c->server->refused_count++;
         if (c->task != NULL) {
             sql_task_end(c->task, &no_thread);
@@ -297,12 +218,6 @@ static void start_thread(struct connection *c)
         }
         remove_connection(c);
     }
-}
-
-static void join_thread(struct connection *c)
-{
-    int rv = pthread_join(c->thread, NULL);
-    CHECK(rv == 0);
 }
 
 static void on_wake(void *owner)
@@ -314,10 +229,15 @@ static void on_wake(void *owner)
     pthread_mutex_unlock(&s->mutex);
     for (struct connection *c = first, *next; c != NULL; c = next) {
         next = c->next;
-        join_thread(c);
+        if (c->demoted) { /* a thread cannot get its priority back */
+            sql_thread_join(c->thread);
+        } else {
+            sql_threads_keep(&s->threads, c->thread);
+        }
         (c->continues ? start_thread : remove_connection)(c);
     }
     sql_gateway_serve(&s->gateway);
+    sql_writes_note(&s->writes, s->gateway.published_index, sql_server_now_ms(s));
 }
 
 static uint32_t new_process_id(struct sql_server *s)
@@ -352,6 +272,7 @@ static struct sql_backend backend_of(struct connection *c)
     struct sql_server *s = c->server;
     struct sql_backend backend = sql_node_backend_calls(&c->backend, &s->memory);
     backend.log = s->options.log;
+    backend.offer_core = offer_core;
     backend.helpers = &s->helpers.helpers;
     backend.spill = s->spill.size_max > 0 ? &s->spill : NULL;
     backend.spill_held = &c->spill_held;
@@ -401,7 +322,7 @@ static const struct sql_ending *judge_newcomer(struct sql_server *s, const struc
         s->refused_count++;
         return &too_many;
     }
-    return s->drain_ms != 0 ? &shutting_down : NULL;
+    return s->drain_ms != 0 ? &sql_shutting_down : NULL;
 }
 
 static void add_connection(struct connection *c)
@@ -494,145 +415,6 @@ static void on_incoming(struct net_listener *l, int status)
     }
 }
 
-/* --- watching --- */
-
-static uint64_t running_ms(struct connection *c, uint64_t now)
-{
-    return c->task != NULL ? sql_task_running_ms(c->task, now)
-                           : sql_protocol_watch(c->protocol, now);
-}
-
-static void watch_long_statement(struct connection *c)
-{
-    struct pollfd socket = {.fd = c->fd, .events = POLLRDHUP};
-    if (c->server->drain_ms == 0 && poll(&socket, 1, 0) > 0) {
-        end_connection(c, &client_gone, true);
-    }
-    id_t id = (id_t)c->thread_id;
-    if (!c->demoted && id != 0 && c->channel.state == CHANNEL_IDLE) {
-        c->demoted = true;
-        (void)setpriority(PRIO_PROCESS, id,
-                          getpriority(PRIO_PROCESS, id) + LONG_STATEMENT_NICENESS);
-        if (c->protocol != NULL) {
-            sql_protocol_yield(c->protocol);
-        }
-    }
-    if (c->demoted) {
-        sql_helper_threads_follow(&c->server->helpers, id);
-    }
-}
-
-/* A view keeps the rows that were in memory when it was pinned, even after a checkpoint has written
- * them. That memory is counted again with the next entry, so each index has one eviction. */
-static void evict_oldest_view(struct sql_server *s, struct member *m)
-{
-    if (!member_views_are_large(m) || member_applied_index(m) == s->eviction_index) {
-        return;
-    }
-    s->eviction_index = member_applied_index(m);
-    uint64_t index_min = member_status(m).checkpoint_index;
-    struct connection *oldest = NULL;
-    struct connection *c;
-    LIST_FOREACH(c, &s->connections, entry)
-    {
-        if (c->channel.view_count > 0 && c->channel.view_index < index_min) {
-            index_min = c->channel.view_index;
-            oldest = c;
-        }
-    }
-    if (oldest != NULL) {
-        end_connection(oldest, &old_view, true);
-    }
-}
-
-/* The node acknowledges nothing until a snapshot that it has received is installed. */
-static bool is_install_overdue(struct sql_server *s, uint64_t now)
-{
-    if (s->gateway.member == NULL || member_may_view(s->gateway.member)) {
-        s->install_wait_ms = 0;
-        return false;
-    }
-    if (s->install_wait_ms == 0) {
-        s->install_wait_ms = now;
-    }
-    return now >= s->install_wait_ms + SQL_LIMIT_INSTALL_MS;
-}
-
-/* The client must not go on in the belief that it is alone. */
-static void end_connections_without_lease(void *owner)
-{
-    struct sql_server *s = owner;
-    struct connection *c;
-    LIST_FOREACH(c, &s->connections, entry)
-    {
-        uint64_t lease = c->backend.bound_lease;
-        if (lease != 0 && lease != s->gateway.lease) {
-            end_connection(c, &locks_lost, true);
-        }
-    }
-}
-
-/* A statement stops spilling at the reserve. But it may hold its files while writes fill the disk. */
-static void keep_space_for_log(struct sql_server *s, const struct member *m)
-{
-    s->spill.reserve = member_disk_space_reserve(m);
-    struct connection *c;
-    LIST_FOREACH(c, &s->connections, entry)
-    {
-        if (c->spill_held > 0 && member_disk_space_is_tight(m)) {
-            end_connection(c, &spills_too_much, true);
-        }
-    }
-}
-
-static bool watch_member(struct sql_server *s, struct member *m)
-{
-    if (member_state(m) >= MEMBER_STOPPING) {
-        sql_server_drain(s);
-        sql_gateway_close(&s->gateway);
-        return false;
-    }
-    if (atomic_exchange(&s->counters.damage_seen, false)) {
-        member_damage_seen(m);
-    }
-    evict_oldest_view(s, m);
-    keep_space_for_log(s, m);
-    end_connections_without_lease(s); /* one that got its grant just before the loss */
-    return true;
-}
-
-static void on_sweep(void *owner)
-{
-    struct sql_server *s = owner;
-    bool running = s->gateway.member == NULL || watch_member(s, s->gateway.member);
-    sql_gateway_serve(&s->gateway);
-    sql_gateway_watch(&s->gateway);
-    uint64_t now = now_ms(s);
-    bool overdue = is_install_overdue(s, now);
-    /* Clients without a login must not keep the users out. */
-    bool crowded =
-        s->connection_count >= s->options.connections_max && sql_gateway_has_users(&s->gateway);
-    struct connection *c;
-    LIST_FOREACH(c, &s->connections, entry)
-    {
-        sql_channel_sweep(&c->channel);
-        if (crowded && c->protocol != NULL) {
-            sql_protocol_shorten_deadline(c->protocol, now);
-        }
-        if (!running || (s->drain_ms != 0 && now >= s->drain_ms + SQL_LIMIT_DRAIN_MS)) {
-            end_connection(c, &shutting_down, true);
-        } else if (overdue && c->channel.view_count > 0) {
-            end_connection(c, &blocks_snapshot, true);
-        } else if (running_ms(c, now) >= LONG_STATEMENT_MS) {
-            watch_long_statement(c);
-        }
-    }
-    if (s->connection_count == 0) {
-        s->install_wait_ms = 0;
-        net_timer_stop(&s->sweep_timer);
-    }
-}
-
 /* --- the server --- */
 
 static void on_closed(void *owner)
@@ -643,6 +425,7 @@ static void on_closed(void *owner)
     sql_activities_close(s->activities);
     sql_usages_close(s->usages);
     sql_row_ids_close(s->row_ids);
+    sql_spare_blocks_close(s->memory.spares);
     mem_free(s);
 }
 
@@ -650,6 +433,8 @@ struct sql_server *sql_server_open(const struct sql_server_options *options)
 {
     struct sql_server *s = mem_zalloc(sizeof *s);
     s->options = *options;
+    s->threads.work = serve_connection;
+    s->memory.spares = sql_spare_blocks_open();
     s->memory.limit = options->memory_size_max;
     s->spill.io = options->io;
     if (options->spill_size_max > 0 &&
@@ -670,10 +455,10 @@ struct sql_server *sql_server_open(const struct sql_server_options *options)
     s->activities = sql_activities_open(io_wall_us(options->io) * 1000, signal_connection, s);
     net_loop_init(&s->loop, options->loop, on_closed, s);
     net_wake_init(&s->wake, &s->loop, on_wake, s);
-    net_timer_init(&s->sweep_timer, &s->loop, on_sweep, s);
+    net_timer_init(&s->sweep_timer, &s->loop, sql_server_sweep, s);
     sql_gateway_init(&s->gateway, &s->wake, options->cluster_status, options->owner);
     s->gateway.gate = options->gate;
-    s->gateway.lease_lost = end_connections_without_lease;
+    s->gateway.lease_lost = sql_server_end_lock_holders;
     s->gateway.lease_owner = s;
     return s;
 }
@@ -725,7 +510,7 @@ struct sql_server_stats sql_server_stats(const struct sql_server *s)
         .spill_written = s->spill.written,
         .spill_files = s->spill.file_count,
         .spill_refused = s->spill.refused,
-        .helper_threads = s->helpers.started_count,
+        .helper_threads = s->helpers.asked_count,
         .accepted = s->accepted_count,
         .refused = s->refused_count,
         .statements = s->counters.statements,
@@ -738,7 +523,7 @@ static void end_connections(struct sql_server *s, bool interrupt)
     struct connection *c;
     LIST_FOREACH(c, &s->connections, entry)
     {
-        end_connection(c, &shutting_down, interrupt);
+        sql_connection_end(c, &sql_shutting_down, interrupt);
     }
 }
 
@@ -747,7 +532,7 @@ void sql_server_drain(struct sql_server *s)
     if (s->drain_ms != 0) {
         return;
     }
-    s->drain_ms = now_ms(s) + 1;
+    s->drain_ms = sql_server_now_ms(s) + 1;
     if (s->port != 0) {
         net_listener_close(&s->listener);
     }
@@ -770,9 +555,11 @@ void sql_server_close(struct sql_server *s)
     end_connections(s, true);
     for (struct connection *c = LIST_FIRST(&s->connections), *next; c != NULL; c = next) {
         next = LIST_NEXT(c, entry);
-        join_thread(c);
+        sql_thread_join(c->thread);
         remove_connection(c);
     }
+    sql_threads_deinit(&s->threads);
+    sql_helper_threads_deinit(&s->helpers);
     sql_gateway_deinit(&s->gateway);
     net_wake_close(&s->wake);
     net_timer_close(&s->sweep_timer, NULL);

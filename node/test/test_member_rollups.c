@@ -24,7 +24,7 @@ static void add_view(struct solo *s)
     view->id = catalog_table_id_next(c);
     view->declared.query = declarations_keep_text(view, "SELECT");
     REQUIRE_OK(rollup_define(view, c, catalog_table(c, 0),
-                             &(struct rollup_wish){{WIDTH_MS, 0}, &count, 1}, &e));
+                             &(struct rollup_wish){{WIDTH_MS, 0}, &count, 1, 0, false}, &e));
     REQUIRE_OK(table_finish(view, &e));
     table_encode(view, &encoded);
     definition_step_put(&body, &(struct definition_step){.added = buf_bytes(&encoded)});

@@ -65,14 +65,15 @@ TEST(service_query, nothing_is_changed_by_get_from_a_browser)
     live_service_close(&f);
 }
 
-TEST(service_query, other_statements_are_refused)
+TEST(service_query, malformed_requests_are_refused)
 {
     struct live_service f;
     struct buf answer = {0};
     live_service_open(&f);
     uint16_t port = f.node.http_port;
     EXPECT_INT(http_ask(port, "GET /query?q=SELECT%201", &answer), 400);
-    EXPECT_CONTAINS(http_ask_body(&answer), "{\"error\":\"only CREATE DATABASE");
+    EXPECT_CONTAINS(http_ask_body(&answer),
+                    "{\"error\":\"error parsing query: found EOF, expected FROM");
     EXPECT_INT(http_ask(port, "GET /query", &answer), 400);
     EXPECT_INT(http_send(port, "POST /query", bytes_str("q=%zz"), &answer), 400);
     EXPECT_INT(http_ask(port, "POST /query?q=CREATE%20DATABASE%20%22a/b%22", &answer), 400);

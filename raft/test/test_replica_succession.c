@@ -117,7 +117,7 @@ TEST(replica_succession, a_dead_leader_is_replaced_at_once)
 
 TEST(replica_succession, a_first_candidate_with_a_short_log_costs_no_timeout)
 {
-    expect_gaps((struct loss){.voters = 3, .dead = true, .uneven = true}, 100, 200);
+    expect_gaps((struct loss){.voters = 3, .dead = true, .uneven = true}, 60, 100);
     expect_gaps((struct loss){.voters = 5, .dead = true, .uneven = true}, 150, 300);
 }
 

@@ -40,7 +40,7 @@ endif()
 if(NOT CMAKE_C_COMPILER_LAUNCHER)
     find_program(TIDEMARK_CCACHE ccache)
     if(TIDEMARK_CCACHE)
-        set(CMAKE_C_COMPILER_LAUNCHER "${CMAKE_COMMAND}" -E env ${cache_root} "${TIDEMARK_CCACHE}")
+        set(CMAKE_C_COMPILER_LAUNCHER env ${cache_root} "${TIDEMARK_CCACHE}")
     endif()
 endif()
 
@@ -99,7 +99,8 @@ elseif(NOT TIDEMARK_SANITIZE STREQUAL "")
     message(FATAL_ERROR "TIDEMARK_SANITIZE is '${TIDEMARK_SANITIZE}': use address, thread or nothing")
 endif()
 if(sanitizers)
-    add_compile_options(${sanitizers} -fno-sanitize-recover=all)
+    # Their reports need only line numbers, and full debug information is slow to write and link.
+    add_compile_options(${sanitizers} -fno-sanitize-recover=all -g1)
     add_link_options(${sanitizers})
 endif()
 

@@ -215,6 +215,7 @@ static const struct sql_rule views[] = {
     {"pg_stat_database_conflicts", LOGIN},
     {"pg_stat_bgwriter", LOGIN},
     {"pg_stat_cluster_activity", SELF_OR_ADMIN},
+    {"pg_stat_cluster_statements", SELF_OR_ADMIN},
     {"pg_stat_disk", LOGIN},
 };
 

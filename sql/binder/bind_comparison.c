@@ -288,6 +288,22 @@ static struct sql_expr *bind_in(struct sql_binder *b, const struct sql_node *nod
     return quantify(b, node, left, sql_resolve(b, "array of", items, NULL, node->position));
 }
 
+/* Converts the column of the subquery and not its array, so that the planner can join on it. */
+static void widen_column(struct sql_binder *b, struct sql_subquery *subquery,
+                         const struct sql_node *node, enum sql_type other)
+{
+    enum sql_type own = subquery->column->type;
+    enum sql_type type = sql_operand_type(other, own);
+    if (b->notes == NULL && type != own && type > SQL_UNKNOWN && type < SQL_JSON &&
+        comparison_of(node->text != NULL ? node->text : "=") != 0) {
+        struct sql_expr *value = sql_coerce(b, subquery->column, type, SQL_CAST_IMPLICIT);
+        struct sql_result r = sql_project(b, subquery->plan, sql_list_of(b->program, value, NULL),
+                                          (struct sql_list){0});
+        subquery->plan = r.plan;
+        subquery->column = r.columns.items[0];
+    }
+}
+
 /* The rows of the subquery become an array, of records if there are several columns. */
 static struct sql_expr *quantify_subquery(struct sql_binder *b, struct sql_scope *scope,
                                           const struct sql_node *node, struct sql_expr *left)
@@ -325,6 +341,7 @@ static struct sql_expr *quantify_subquery(struct sql_binder *b, struct sql_scope
         subquery->plan = result.plan;
         subquery->column = result.columns.items[0];
     }
+    widen_column(b, subquery, node, left->type);
     if (subquery->column->type >= SQL_ARRAY) {
         sql_fail_at(b->context, node->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                     "ANY and ALL over a column of arrays are not supported");

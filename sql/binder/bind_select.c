@@ -223,6 +223,10 @@ static struct sql_plan *plan_limit(struct sql_binder *b, struct sql_scope *outer
     struct sql_plan *sort =
         input->kind == SQL_PLAN_PROJECT && order.count > 0 ? input->left : input;
     struct sql_plan *plan = sql_plan_new(b->program, SQL_PLAN_LIMIT, input, NULL);
+    /* OFFSET 0 hides a view's rows from its reader's conditions, and so from their estimates. */
+    for (uint32_t i = 0; i < input->columns.count; i++) {
+        sql_info(b->program, input->columns.items[i])->definer = NULL;
+    }
     plan->limit = bind_count(b, outer, s->limit, "LIMIT");
     plan->offset = bind_count(b, outer, s->offset, "OFFSET");
     plan->order = s->with_ties ? order : (struct sql_list){0};

@@ -110,9 +110,6 @@ static struct sql_expr *convert(struct sql_binder *b, struct sql_expr *e, enum s
         sql_locate(b->context, e->position);
         converted->constant.null = true;
     }
-    if (b->literals != NULL && e->type == SQL_UNKNOWN && !converted->constant.null) {
-        sql_list_add(b->arena, b->literals, converted);
-    }
     b->has_mutable_constant |= e->type != SQL_UNKNOWN && !sql_cast_is_immutable(e->type, type);
     sql_adjust_time_cast(b, e, converted);
     return converted;

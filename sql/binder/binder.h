@@ -86,7 +86,6 @@ struct sql_binder {
     struct sql_outer_with *outer_with; /* the same */
     const struct sql_select *top;
     const struct sql_select *tested; /* the query of the EXISTS that is being bound; may be NULL */
-    struct sql_list *literals; /* takes the quoted literals as they get their types; may be NULL */
     const struct table *home;  /* whose stored text is being bound; NULL: the text is the user's */
     struct sql_notes *notes;   /* sql_notes.h; may be NULL */
     uint32_t view_count;       /* of the views that are being bound */

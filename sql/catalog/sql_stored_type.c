@@ -8,6 +8,7 @@
 #include "sql/types/sql_text.h"
 #include "sql/types/sql_time.h"
 #include "sql/types/sql_uuid.h"
+#include "tsdb/catalog/series.h"
 #include "tsdb/catalog/time_unit.h"
 
 enum { INTEGER_DIGITS_MAX = 18, MICROSECOND_DIGITS = 6, INTERVAL_SIZE = 16, UTF8_SIZE_MAX = 4 };
@@ -173,18 +174,18 @@ static sql_wide word_of_time(const struct sql_stored_type *s, int64_t code)
 static bool scale_up(struct sql_arena *a, const struct sql_numeric *x, int32_t scale,
                      enum sql_rounding rounding, int64_t *out)
 {
-    if (x->kind != SQL_NUMERIC_FINITE ||
-        (x->count > 0 && sql_numeric_magnitude(x) + scale > INTEGER_DIGITS_MAX)) {
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE ||
+        (sql_numeric_limb_count(x) > 0 && sql_numeric_magnitude(x) + scale > INTEGER_DIGITS_MAX)) {
         return false;
     }
-    if (x->scale != scale) {
+    if (sql_numeric_scale(x) != scale) {
         x = sql_numeric_round(a, x, scale, rounding);
     }
     *out = 0;
-    for (uint32_t i = x->count; i-- > 0;) {
-        *out = (*out * 1000000000) + x->limbs[i];
+    for (uint32_t i = sql_numeric_limb_count(x); i-- > 0;) {
+        *out = (*out * 1000000000) + sql_numeric_limb(x, i);
     }
-    if (x->negative) {
+    if (sql_numeric_is_negative(x)) {
         *out = -*out;
     }
     return true;
@@ -211,7 +212,7 @@ bool sql_stored_assign(struct sql_arena *a, const struct sql_stored_type *s, uni
     if (s->type == SQL_BPCHAR && s->modifier < 0) {
         *value = sql_text_ref(a, sql_unpadded(*value->text));
     }
-    if (sql_stored_scale(s) >= 0 && value->numeric->kind == SQL_NUMERIC_NAN) {
+    if (sql_stored_scale(s) >= 0 && sql_numeric_kind(value->numeric) == SQL_NUMERIC_NAN) {
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED,
                  "NaN is not supported in a numeric column of up to %d digits", INTEGER_DIGITS_MAX);
         sql_hint(c, "Store null, or declare the column as numeric without a precision.");
@@ -357,6 +358,21 @@ struct sql_word_range sql_stored_words_of(struct sql_arena *a, const struct sql_
         scale_up(a, value.numeric, sql_stored_scale(s), SQL_ROUND_FLOOR, &floor)) {
         return (struct sql_word_range){ceiling, (sql_wide)floor + 1};
     }
-    sql_wide outside = value.numeric->negative ? INT64_MIN : (sql_wide)INT64_MAX + 1;
+    sql_wide outside = sql_numeric_is_negative(value.numeric) ? INT64_MIN : (sql_wide)INT64_MAX + 1;
     return (struct sql_word_range){outside, outside};
+}
+
+void sql_read_tags(struct sql_arena *a, const struct table *t, struct bytes tags,
+                   struct sql_datum *out)
+{
+    for (size_t i = 0; i < t->tag_count; i++) {
+        struct sql_stored_type type = sql_stored_type_of(t, table_tag_index(t, i));
+        struct sql_stored_value stored = {0};
+        out[i] = (struct sql_datum){.null = true};
+        if (tags_find(tags, t->tags[i].id, &stored.bytes)) {
+            stored.word =
+                value_is_long(type.stored) ? 0 : value_word_of_tag(type.stored, stored.bytes);
+            out[i] = sql_stored_decode(a, &type, stored);
+        }
+    }
 }

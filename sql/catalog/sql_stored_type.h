@@ -76,6 +76,9 @@ struct sql_stored_value sql_stored_encode(struct sql_arena *a, const struct sql_
 /* For any field. Bytes that are no value of the type fail with XX001 and give a null. */
 struct sql_datum sql_stored_decode(struct sql_arena *a, const struct sql_stored_type *s,
                                    struct sql_stored_value stored);
+/* One datum for each tag of the table. Texts are borrowed from 'tags'. */
+void sql_read_tags(struct sql_arena *a, const struct table *t, struct bytes tags,
+                   struct sql_datum *out);
 /* For any field: appends the text form, with the settings of the arena's context. */
 bool sql_stored_format(struct sql_arena *a, const struct sql_stored_type *s,
                        struct sql_stored_value stored, struct buf *out);

@@ -128,9 +128,6 @@ void sql_add_tag_names(struct sql_arena *a, const struct table *t, bool only_pri
 /* The first stored time that SQL shows as 'time' or later, and the last as 'time' or earlier. */
 int64_t sql_first_stored_time(const struct table *t, int64_t time);
 int64_t sql_last_stored_time(const struct table *t, int64_t time);
-/* One datum for each tag of the table. Texts are borrowed from 'tags'. */
-void sql_read_tags(struct sql_arena *a, const struct table *t, struct bytes tags,
-                   struct sql_datum *out);
 
 struct sql_stored_value sql_written_value(const struct write_column *c, size_t row);
 struct found_row;

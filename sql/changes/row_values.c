@@ -139,10 +139,10 @@ static bool put_unsigned(struct sql_row_writer *w, struct row_field *f, const st
 {
     x = sql_numeric_round(sql_row_writer_scratch(w), x, 0, SQL_ROUND_HALF_AWAY);
     uint64_t word = 0;
-    bool overflow = x->kind != SQL_NUMERIC_FINITE || x->negative;
-    for (uint32_t i = x->count; i > 0 && !overflow; i--) {
+    bool overflow = sql_numeric_kind(x) != SQL_NUMERIC_FINITE || sql_numeric_is_negative(x);
+    for (uint32_t i = sql_numeric_limb_count(x); i > 0 && !overflow; i--) {
         overflow = __builtin_mul_overflow(word, UINT64_C(1000000000), &word) ||
-                   __builtin_add_overflow(word, x->limbs[i - 1], &word);
+                   __builtin_add_overflow(word, sql_numeric_limb(x, i - 1), &word);
     }
     return overflow || !value_word_is_valid(f->stored, word)
                ? sql_fail(w->context, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,

@@ -87,21 +87,6 @@ bool sql_tag_encoder_put(struct sql_tag_encoder *t, size_t place, enum sql_type 
     return ok;
 }
 
-void sql_read_tags(struct sql_arena *a, const struct table *t, struct bytes tags,
-                   struct sql_datum *out)
-{
-    for (size_t i = 0; i < t->tag_count; i++) {
-        struct sql_stored_type type = sql_stored_type_of(t, table_tag_index(t, i));
-        struct sql_stored_value stored = {0};
-        out[i] = (struct sql_datum){.null = true};
-        if (tags_find(tags, t->tags[i].id, &stored.bytes)) {
-            stored.word =
-                value_is_long(type.stored) ? 0 : value_word_of_tag(type.stored, stored.bytes);
-            out[i] = sql_stored_decode(a, &type, stored);
-        }
-    }
-}
-
 void sql_set_series_tags(struct sql_execution *x, const struct sql_targets *assigned,
                          const struct write_series *series)
 {

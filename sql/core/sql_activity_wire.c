@@ -2,6 +2,9 @@
 #include "sql/core/sql_activity_wire.h"
 
 #include "base/utf8.h"
+#include "sql/core/sql_statement_stats.h"
+
+enum { STATEMENT_TEXT_SIZE_MAX = LIMIT_KIB }; /* so that all statements fit in a message */
 
 struct selection {
     struct sql_activity_request request;
@@ -44,6 +47,31 @@ static void select_record(void *context, const struct sql_activity_record *r)
     }
 }
 
+static uint64_t microseconds(double ms)
+{
+    return ms > 0 && ms < 1e15 ? (uint64_t)(ms * 1000) : 0;
+}
+
+static void select_statement(void *context, const struct sql_statement_record *r)
+{
+    const struct selection *s = context;
+    if (s->request.user[0] != 0 && strcmp(r->user, s->request.user) != 0) {
+        return;
+    }
+    const uint64_t numbers[] = {r->calls, r->rows, microseconds(r->total_ms),
+                                microseconds(r->max_ms)};
+    for (size_t i = 0; i < SQL_COUNT(numbers); i++) {
+        buf_put_varint(s->response, numbers[i]);
+    }
+    struct bytes text = bytes_of(r->text, strnlen(r->text, STATEMENT_TEXT_SIZE_MAX));
+    while (text.size > 0 && (text.data[text.size] & 0xc0) == 0x80) { /* inside a character */
+        text.size--;
+    }
+    buf_put_str(s->response, r->user);
+    buf_put_str(s->response, r->database);
+    buf_put_blob(s->response, text);
+}
+
 void sql_activity_respond(struct sql_activities *all, struct bytes request, struct buf *response)
 {
     char user[SQL_LIMIT_NAME_SIZE + 1];
@@ -51,10 +79,14 @@ void sql_activity_respond(struct sql_activities *all, struct bytes request, stru
     uint8_t action = cursor_u8(&in);
     uint64_t process_id = cursor_varint(&in);
     cursor_str(&in, user, sizeof user);
-    if (!cursor_done(&in) || action > SQL_ACTIVITY_TERMINATE || process_id > INT32_MAX) {
+    if (!cursor_done(&in) || action > SQL_ACTIVITY_STATEMENTS || process_id > INT32_MAX) {
         return;
     }
     struct selection s = {{(enum sql_activity_action)action, (int32_t)process_id, user}, response};
+    if (action == SQL_ACTIVITY_STATEMENTS) {
+        sql_statement_stats_visit(sql_activities_statements(all), select_statement, &s);
+        return;
+    }
     size_t size = response->size;
     sql_activities_visit(all, select_record, &s);
     if (action != SQL_ACTIVITY_LIST && response->size > size &&
@@ -97,4 +129,24 @@ struct sql_activity_record *sql_activity_record_next(struct cursor *in, struct s
     }
     r->lock_wait = lock[0] != 0 ? sql_string(a, bytes_str(lock)) : NULL;
     return r;
+}
+
+struct sql_statement_record *sql_activity_statement_next(struct cursor *in, struct sql_arena *a)
+{
+    if (in->size == 0 || in->bad) {
+        return NULL;
+    }
+    struct sql_statement_record *r = sql_new(a, 1, sizeof *r);
+    r->calls = cursor_varint(in) & INT64_MAX;
+    r->rows = cursor_varint(in) & INT64_MAX;
+    r->total_ms = (double)cursor_varint(in) / 1000;
+    r->max_ms = (double)cursor_varint(in) / 1000;
+    const char **const texts[] = {&r->user, &r->database, &r->text};
+    for (size_t i = 0; i < SQL_COUNT(texts); i++) {
+        char text[STATEMENT_TEXT_SIZE_MAX + 1];
+        read_text(in, text, sizeof text);
+        *texts[i] = sql_string(a, bytes_str(text));
+    }
+    in->bad = in->bad || r->calls == 0;
+    return in->bad ? NULL : r;
 }

@@ -1,19 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How a node lists and interrupts the connections of another one.
+/* How a node lists and interrupts the connections of another one, and lists its statements.
  *
  *   request:   action u8 | process id varint | user str
  *   response:  record ...
  *   record:    process id, client port, transaction id, xmin: varints | six times: u64 | state u8
  *              | client address, user, database, application, query, kind of lock: strs
+ *   statement: calls, rows, total and longest microseconds: varints | user, database, text: strs
  *
- * The response has the connections that the request selects, or that it has interrupted. A node
- * trusts its peers to name the right user. Any thread. */
+ * The response has the connections that the request selects, or that it has interrupted, or else
+ * the statements. A node trusts its peers to name the right user. Any thread. */
 #ifndef TIDEMARK_SQL_CORE_SQL_ACTIVITY_WIRE_H
 #define TIDEMARK_SQL_CORE_SQL_ACTIVITY_WIRE_H
 
 #include "sql/core/sql_activity.h"
 
-enum sql_activity_action { SQL_ACTIVITY_LIST, SQL_ACTIVITY_CANCEL, SQL_ACTIVITY_TERMINATE };
+enum sql_activity_action {
+    SQL_ACTIVITY_LIST,
+    SQL_ACTIVITY_CANCEL,
+    SQL_ACTIVITY_TERMINATE,
+    SQL_ACTIVITY_STATEMENTS
+};
 
 struct sql_activity_request {
     enum sql_activity_action action;
@@ -26,5 +32,10 @@ void sql_activity_request_put(struct buf *out, const struct sql_activity_request
 void sql_activity_respond(struct sql_activities *all, struct bytes request, struct buf *response);
 /* The next record of a response, in the arena. NULL: there is none, or in->bad is set. */
 struct sql_activity_record *sql_activity_record_next(struct cursor *in, struct sql_arena *a);
+
+struct sql_statement_record;
+
+/* The same for a statement. It has no id, minimum or squares, and only the first KiB of its text. */
+struct sql_statement_record *sql_activity_statement_next(struct cursor *in, struct sql_arena *a);
 
 #endif

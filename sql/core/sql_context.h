@@ -69,8 +69,9 @@ struct sql_error {
 struct sql_memory_pool {
     atomic_size_t used;
     atomic_size_t limit;
-    struct sql_memory_pool *parent; /* of a user's: the node's, in which its memory counts too */
-    atomic_size_t reserve;          /* that it gets even if the parent is full */
+    struct sql_memory_pool *parent;  /* of a user's: the node's, in which its memory counts too */
+    atomic_size_t reserve;           /* that it gets even if the parent is full */
+    struct sql_spare_blocks *spares; /* of the node's; may be NULL */
 };
 
 /* Records that something grows or shrinks. Returns the pool that has no room for it, or NULL. */
@@ -123,6 +124,7 @@ struct sql_settings {
     int64_t statement_start;       /* of statement_timestamp(); 0: the same as 'now' */
     uint64_t random_seed;          /* of random(); should differ between statements */
     bool push_down_off;            /* read while binding: scans return all rows, in no order */
+    bool rewrites_off;             /* the same: joins and subqueries run as they are written */
     size_t memory_limit;           /* 0: SQL_LIMIT_STATEMENT_MEMORY */
     struct sql_memory_pool *pool;  /* may be NULL */
     size_t work_memory;            /* above which an operator spills; 0: SQL_LIMIT_WORK_MEMORY */
@@ -229,6 +231,7 @@ void sql_account(struct sql_context *c, size_t before, size_t after);
 void *sql_resize(struct sql_context *c, void *block, size_t size);
 /* The same, but outside a guard it returns NULL if the size does not fit, and the block stays. */
 void *sql_try_resize(struct sql_context *c, void *block, size_t size);
+void sql_clear(void *data, size_t size); /* sets it to zeros, and charges that piece by piece */
 void sql_free(struct sql_context *c, void *block); /* NULL is fine */
 void sql_free_blocks(struct sql_context *c);       /* for sql_context_deinit() */
 

@@ -108,6 +108,17 @@ void sql_statement_stats_reset(struct sql_statement_stats *s)
     pthread_mutex_unlock(&s->mutex);
 }
 
+void sql_statement_stats_visit(struct sql_statement_stats *s,
+                               void (*visit)(void *context, const struct sql_statement_record *r),
+                               void *context)
+{
+    pthread_mutex_lock(&s->mutex);
+    for (size_t i = 0; i < s->count; i++) {
+        visit(context, &s->slots[i].record);
+    }
+    pthread_mutex_unlock(&s->mutex);
+}
+
 struct sql_list sql_statement_stats_read(struct sql_statement_stats *s, struct sql_arena *a)
 {
     struct sql_list records = {0};

@@ -37,6 +37,10 @@ struct sql_statement_stats *sql_statement_stats_open(void);
 void sql_statement_stats_close(struct sql_statement_stats *s);
 void sql_statement_stats_add(struct sql_statement_stats *s, const struct sql_statement_run *run);
 void sql_statement_stats_reset(struct sql_statement_stats *s);
+/* visit() borrows each record, and must not call this module. */
+void sql_statement_stats_visit(struct sql_statement_stats *s,
+                               void (*visit)(void *context, const struct sql_statement_record *r),
+                               void *context);
 /* Copies of all records, in the arena. */
 struct sql_list sql_statement_stats_read(struct sql_statement_stats *s, struct sql_arena *a);
 

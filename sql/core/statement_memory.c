@@ -4,8 +4,9 @@
 #include "base/mem.h"
 #include "base/pages.h"
 #include "sql/core/sql_guard.h"
+#include "sql/core/sql_spare_blocks.h"
 
-enum { ALIGNMENT = 8, ARENA_BLOCK_SIZE_FIRST = 4 * 1024, COPIED_SIZE_MAX = 24 * LIMIT_MIB };
+enum { ALIGNMENT = 8, ARENA_BLOCK_SIZE_FIRST = 4 * 1024, MIDDLING_SIZE_MAX = 24 * LIMIT_MIB };
 
 /* Precedes the data of every allocation. */
 struct sql_block {
@@ -45,6 +46,22 @@ static void add_to_pools(struct sql_memory_pool *pool, size_t change)
     }
 }
 
+static const struct sql_memory_pool *root_of(const struct sql_memory_pool *pool)
+{
+    return pool->parent != NULL ? pool->parent : pool;
+}
+
+/* Spare blocks take only what the statements leave of the first half of their memory. */
+static void trim_spares(const struct sql_memory_pool *pool)
+{
+    const struct sql_memory_pool *root = root_of(pool);
+    size_t used = root->used;
+    size_t half = root->limit / 2;
+    if (root->spares != NULL) {
+        sql_spare_blocks_trim(root->spares, used < half ? half - used : 0);
+    }
+}
+
 const struct sql_memory_pool *sql_pool_resize(struct sql_memory_pool *pool, size_t before,
                                               size_t after)
 {
@@ -62,6 +79,7 @@ const struct sql_memory_pool *sql_pool_resize(struct sql_memory_pool *pool, size
         atomic_fetch_sub(&pool->used, change);
         return pool->parent;
     }
+    trim_spares(pool);
     return NULL;
 }
 
@@ -146,6 +164,31 @@ static void take_or_leave(struct sql_context *c, size_t size)
 
 /* --- blocks --- */
 
+/* NULL: blocks of that size are not kept. */
+static struct sql_spare_blocks *spares_of(const struct sql_context *c, size_t size)
+{
+    bool is_kept = size % MEM_LARGE_SIZE == 0 && c->settings->pool != NULL;
+    return is_kept ? root_of(c->settings->pool)->spares : NULL;
+}
+
+static struct sql_block *take_large(const struct sql_context *c, size_t size)
+{
+    struct sql_spare_blocks *spares = spares_of(c, size);
+    struct sql_block *b = spares != NULL ? sql_spare_blocks_take(spares, size) : NULL;
+    return b != NULL ? b : mem_large(size);
+}
+
+static void give_back(const struct sql_context *c, struct sql_block *b)
+{
+    struct sql_spare_blocks *spares = spares_of(c, b->size);
+    if (spares == NULL) {
+        mem_free(b);
+        return;
+    }
+    sql_spare_blocks_put(spares, b, b->size);
+    trim_spares(c->settings->pool);
+}
+
 static void link_block(struct sql_context *c, struct sql_block *b, size_t size)
 {
     *b = (struct sql_block){.next = c->blocks, .size = size};
@@ -169,7 +212,7 @@ static void free_block(struct sql_context *c, struct sql_block *b)
 {
     unlink_block(c, b);
     sql_account(c, b->size, 0);
-    mem_free(b);
+    give_back(c, b);
 }
 
 void sql_free_blocks(struct sql_context *c)
@@ -179,20 +222,34 @@ void sql_free_blocks(struct sql_context *c)
     }
 }
 
-/* A block that grows in place keeps its small pages. One of middling size is therefore copied to
- * large pages, while memory is plentiful. */
+/* A block that grows in place keeps its small pages. It is therefore copied to large pages, while
+ * memory is plentiful. Rounding up wastes the largest share of a middling block. */
 static bool takes_large_pages(const struct sql_context *c, size_t size)
 {
-    return size > MEM_LARGE_SIZE / 2 && size <= COPIED_SIZE_MAX && size < sql_memory_left(c) / 8;
+    return size > MEM_LARGE_SIZE / 2 &&
+           size < sql_memory_left(c) / (size <= MIDDLING_SIZE_MAX ? 8 : 4);
 }
 
-static struct sql_block *copy_to_large_pages(struct sql_block *b, size_t size)
+static size_t piece_size(size_t at, size_t end)
 {
-    struct sql_block *copy = mem_large(size);
-    if (b != NULL) {
-        memcpy(copy, b, b->size < size ? b->size : size);
-        mem_free(b);
+    return end - at < WORK_METER_PERIOD ? end - at : WORK_METER_PERIOD;
+}
+
+static struct sql_block *copy_to_large_pages(const struct sql_context *c, struct sql_block *b,
+                                             size_t size)
+{
+    struct sql_block *copy = take_large(c, size);
+    if (b == NULL) {
+        return copy;
     }
+    size_t end = b->size < size ? b->size : size;
+    bool was_paused = sql_guard_pause(); /* the context has neither block */
+    for (size_t at = 0; at < end; at += WORK_METER_PERIOD) {
+        sql_charge(piece_size(at, end));
+        memcpy((uint8_t *)copy + at, (uint8_t *)b + at, piece_size(at, end));
+    }
+    sql_guard_resume(was_paused);
+    give_back(c, b);
     return copy;
 }
 
@@ -221,7 +278,7 @@ static void *resize(struct sql_context *c, void *data, size_t size, bool may_ref
         unlink_block(c, b);
     }
     if (is_large) {
-        b = copy_to_large_pages(b, size);
+        b = copy_to_large_pages(c, b, size);
     } else {
         b = mem_resize(b, size);
         pages_prefer_large_for_block(b, size);
@@ -238,6 +295,14 @@ void *sql_resize(struct sql_context *c, void *block, size_t size)
 void *sql_try_resize(struct sql_context *c, void *block, size_t size)
 {
     return resize(c, block, size, true);
+}
+
+void sql_clear(void *data, size_t size)
+{
+    for (size_t at = 0; at < size; at += WORK_METER_PERIOD) {
+        sql_charge(piece_size(at, size));
+        memset((uint8_t *)data + at, 0, piece_size(at, size));
+    }
 }
 
 void sql_free(struct sql_context *c, void *block)
@@ -281,7 +346,7 @@ static void add_block(struct sql_arena *a, size_t room_min)
     size_t size = sizeof(struct sql_block) + room_min;
     size = usual > size ? usual : size;
     take_or_leave(a->context, size);
-    struct sql_block *b = size == MEM_LARGE_SIZE ? mem_large(size) : mem_alloc(size);
+    struct sql_block *b = size == MEM_LARGE_SIZE ? take_large(a->context, size) : mem_alloc(size);
     pages_prefer_large(b, size);
     link_block(a->context, b, size);
     b->older = a->newest;

@@ -188,6 +188,9 @@ struct sql_list sql_describe_options(struct sql_arena *a, const struct table *t)
     if (offset != NULL) {
         add_option(a, &options, "start_offset", bytes_str(offset));
     }
+    if (rollup_has_states(&t->declared.rollup) && t->declared.rollup.parent_id == 0) {
+        add_option(a, &options, "computed_by", bytes_str("sql"));
+    }
     if (table_has_row_ids(t)) {
         return options;
     }

@@ -4,7 +4,7 @@
  * are cheap and cannot fail are evaluated for all rows, which needs no branches. */
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
-#include "sql/executor/executor.h"
+#include "sql/executor/repeats.h"
 #include "sql/planner/effects.h"
 #include "sql/types/sql_loops.h"
 
@@ -208,12 +208,15 @@ static struct sql_vector eval_compare(struct sql_operator *op, const struct sql_
         }
     }
     unsigned holds = e->comparison;
+    bool is_done = storage <= SQL_AS_REAL;
     if (storage == SQL_AS_INTEGER) {
         sql_loop_compare_integers(holds, a, b, s.count, o.values);
     } else if (storage == SQL_AS_REAL) {
         sql_loop_compare_reals(holds, a, b, s.count, o.values);
+    } else if (storage == SQL_AS_NUMERIC) {
+        is_done = sql_loop_compare_numerics(holds, a, b, s.count, o.values);
     }
-    for (size_t i = 0; storage > SQL_AS_REAL && i < s.count; i++) {
+    for (size_t i = 0; !is_done && i < s.count; i++) {
         if (i > 0 && repeats_previous(pair, 2, i)) {
             o.values[i] = o.values[i - 1];
         } else {
@@ -254,7 +257,8 @@ static bool is_eager(const struct sql_run *run, const struct sql_expr *e)
         return true;
     }
     bool compares_words = e->kind == SQL_EXPR_COMPARE &&
-                          sql_type_storage(sql_expr_at(e->args, 0)->type) <= SQL_AS_REAL;
+                          (sql_type_storage(sql_expr_at(e->args, 0)->type) <= SQL_AS_REAL ||
+                           sql_expr_at(e->args, 0)->type == SQL_NUMERIC);
     bool is_logic = e->kind == SQL_EXPR_AND || e->kind == SQL_EXPR_OR || e->kind == SQL_EXPR_NOT ||
                     e->kind == SQL_EXPR_IS_NULL;
     return (compares_words || is_logic) && are_eager(run, e, 0);
@@ -449,8 +453,8 @@ static struct sql_vector eval_coalesce(struct sql_operator *op, const struct sql
     return output_finish(o, s.count);
 }
 
-static struct sql_vector eval_rows(struct sql_operator *op, const struct sql_expr *e,
-                                   struct sql_selection s)
+struct sql_vector sql_eval_each_row(struct sql_operator *op, const struct sql_expr *e,
+                                    struct sql_selection s)
 {
     static struct sql_vector (*const evaluators[])(struct sql_operator *, const struct sql_expr *,
                                                    struct sql_selection) = {
@@ -489,7 +493,7 @@ struct sql_datum sql_eval_single(struct sql_operator *op, const struct sql_expr 
     if (state->known) {
         return state->constant;
     }
-    struct sql_datum datum = sql_datum_at(eval_rows(op, e, sql_all_rows(1)), 0);
+    struct sql_datum datum = sql_datum_at(sql_eval_each_row(op, e, sql_all_rows(1)), 0);
     unsigned varies = SQL_VARIES | (run->program->has_effects ? SQL_HAS_OBSERVER : 0);
     if ((e->traits & varies) == 0) {
         if (!datum.null) {
@@ -511,9 +515,13 @@ struct sql_vector sql_eval(struct sql_operator *op, const struct sql_expr *e,
     if (s.count == 0) {
         return sql_repeat(&op->scratch, (struct sql_datum){0}, 0);
     }
-    return (e->traits & SQL_VARIES_BY_ROW) != 0
-               ? eval_rows(op, e, s)
-               : sql_repeat(&op->scratch, sql_eval_single(op, e), s.count);
+    if ((e->traits & SQL_VARIES_BY_ROW) == 0) {
+        return sql_repeat(&op->scratch, sql_eval_single(op, e), s.count);
+    }
+    struct sql_vector v;
+    return sql_eval_repeats(op, e, s, &v) || sql_eval_by_day(op, e, s, &v)
+               ? v
+               : sql_eval_each_row(op, e, s);
 }
 
 /* The pairs of an outer join come in batches, even if its inputs are paced. */

@@ -17,12 +17,14 @@
 
 struct tsdb_view;
 struct sql_store;
+struct sql_key_set;
 
 /* The state of one expression. */
 struct sql_expr_state {
     struct sql_site site;
     bool known; /* the expression is constant, and 'constant' is its value */
     struct sql_datum constant;
+    struct sql_day_result *days; /* see day_results.c; may be NULL */
 };
 
 /* What EXPLAIN ANALYZE reports of a plan node. */
@@ -34,13 +36,15 @@ struct sql_counts {
     const struct table *view; /* the materialized view that it has used; may be NULL */
     uint64_t stored_buckets;
     uint64_t computed_buckets;
-    uint64_t spilled; /* bytes written to disk */
+    uint64_t spilled;    /* bytes written to disk */
+    uint64_t elapsed_us; /* with that of its inputs */
 };
 
 /* What an operator tells the scans below it. */
 struct sql_notice {
     const struct sql_rows *keys; /* of a join: those of its key source, each once; NULL: unknown */
-    bool has_enough;             /* of a scan with a key order: the sort has the rows it needs */
+    const struct sql_key_set *sets; /* of a hash join, by key: see filtered_keys; may be NULL */
+    bool has_enough;                /* of a scan with a key order: the sort has the rows it needs */
 };
 
 /* What a vector holds, according to the code that stored it. */
@@ -57,6 +61,7 @@ struct sql_run {
     const struct sql_datum *parameters;
     const struct sql_vector *supplied; /* see sql_cursor_supply() */
     size_t supplied_count;
+    struct io *clock; /* not NULL: the operators are timed */
     struct sql_arena arena;
     struct sql_vector *columns;      /* by column id */
     struct sql_vector_shape *shapes; /* the same */
@@ -98,10 +103,12 @@ struct sql_operator_type {
 };
 
 extern const struct sql_operator_type sql_scan_operator;
+extern const struct sql_operator_type sql_stored_states_operator;
 extern const struct sql_operator_type sql_virtual_operator;
 extern const struct sql_operator_type sql_values_operator;
 extern const struct sql_operator_type sql_supplied_operator;
 extern const struct sql_operator_type sql_filter_operator;
+extern const struct sql_operator_type sql_key_filter_operator;
 extern const struct sql_operator_type sql_project_operator;
 extern const struct sql_operator_type sql_expand_operator;
 extern const struct sql_operator_type sql_aggregate_operator;
@@ -176,6 +183,9 @@ static inline struct sql_selection sql_all_rows(size_t count)
 /* One value for each selected row. */
 struct sql_vector sql_eval(struct sql_operator *op, const struct sql_expr *e,
                            struct sql_selection s);
+/* The same for an expression with arguments and at least one row, without a search for repeats. */
+struct sql_vector sql_eval_each_row(struct sql_operator *op, const struct sql_expr *e,
+                                    struct sql_selection s);
 /* Of an expression without columns. */
 struct sql_datum sql_eval_single(struct sql_operator *op, const struct sql_expr *e);
 /* The rows for which all conditions are true. 'rows' is NULL only if there is no condition. */
@@ -234,8 +244,20 @@ bool sql_batch_check(const struct sql_operator *op, size_t count);
 
 /* --- key_table.c: numbers the distinct rows, from 0. Nulls equal each other. --- */
 
+/* See key_array.h. */
+struct sql_key_array {
+    uint32_t *numbers; /* 1 + the number of the key origin + i; 0: none. NULL: there is no array */
+    size_t size;
+    uint64_t origin;
+    uint32_t null_number; /* the same */
+    bool has_bounds;
+    int64_t least, greatest; /* of all keys, also while there is no array */
+};
+
+/* It has an array or entries. */
 struct sql_key_table {
     struct sql_rows keys;
+    struct sql_key_array array;
     uint64_t *entries; /* the upper half of the hash, and 1 + the number; 0: free */
     size_t capacity;
 };
@@ -302,6 +324,17 @@ void sql_run_finder_init(struct sql_run_finder *f, struct sql_operator *op, stru
                          struct sql_list buckets);
 /* Of the current batch, which has rows. Two runs may have equal keys. */
 struct sql_runs sql_find_runs(struct sql_run_finder *f, size_t count);
+
+/* --- join/key_sets.c --- */
+
+struct word_set;
+/* The integers that pass a filter, and their share of their range. NULL: they are not known. */
+const struct word_set *sql_key_filter_words(const struct sql_run *run,
+                                            const struct sql_key_filter *filter, double *share);
+
+/* --- sample_test.c --- */
+
+size_t sql_count_matches(const struct sql_program *p, const struct sql_sample_test *test);
 
 /* --- explain.c, explain_expression.c --- */
 

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* EXPLAIN: prints a plan as an indented tree, in the layout of PostgreSQL. */
+/* EXPLAIN: prints a plan as an indented tree, in the layout of PostgreSQL, or as JSON with
+ * its keys. A detail of a node is a line of the tree, and a key with a string in JSON. */
 #include <inttypes.h>
 
+#include "base/text/json_text.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/executor/executor.h"
 #include "tsdb/query/query.h"
@@ -10,33 +12,51 @@ struct printer {
     struct sql_run *run;
     struct sql_rows *lines;
     struct buf line;
+    const char *label; /* of the detail that the line holds, or NULL */
+    bool is_json;
+    struct buf json;
+    size_t input_count;         /* of the current node, printed so far */
     int indent;                 /* of the details of the current node */
     struct sql_list subqueries; /* those that were printed */
 };
 
-static void print_plan(struct printer *p, const struct sql_plan *plan, int indent);
+static void print_plan(struct printer *p, const struct sql_plan *plan, int indent,
+                       const char *relationship);
+
+/* Begins a member of the current node that is not its first. */
+static struct buf *put_key(struct printer *p, const char *key)
+{
+    buf_printf(&p->json, ",\n%*s\"%s\": ", p->indent, "", key);
+    return &p->json;
+}
 
 static void end_line(struct printer *p)
 {
     struct bytes text = buf_bytes(&p->line);
-    sql_rows_add(p->lines, &(struct sql_datum){.value.text = &text});
+    if (p->is_json) {
+        json_text_put(put_key(p, p->label), text);
+    } else {
+        sql_rows_add(p->lines, &(struct sql_datum){.value.text = &text});
+    }
+    p->label = NULL;
     buf_reset(&p->line);
 }
 
 /* Starts the line of a detail, or continues it after a separator. */
 static struct buf *next_item(struct printer *p, const char *label, const char *separator)
 {
-    if (p->line.size == 0) {
-        buf_printf(&p->line, "%*s%s: ", p->indent, "", label);
-    } else {
+    if (p->label != NULL) {
         buf_printf(&p->line, "%s", separator);
+    } else if (!p->is_json) {
+        buf_printf(&p->line, "%*s%s: ", p->indent, "", label);
     }
+    p->label = label;
     return &p->line;
 }
 
 static void end_items(struct printer *p)
 {
-    if (p->line.size > 0) {
+    if (p->label != NULL) {
         end_line(p);
     }
 }
@@ -149,7 +169,8 @@ static void print_keys(struct printer *p, const struct sql_scan *scan)
     end_items(p);
     for (uint32_t i = 0; i < scan->keys.count; i++) {
         const struct sql_key_access *key = scan->keys.items[i];
-        buf_printf(next_item(p, "Index", ""), "%s for ", key->constraint->name);
+        buf_printf(next_item(p, i > 0 && p->is_json ? "Second index" : "Index", ""), "%s for ",
+                   key->constraint->name);
         for (uint32_t j = 0; j < key->tests.count; j++) {
             buf_printf(&p->line, "%s", j > 0 ? " AND " : "");
             print_test(p, scan, key->tests.items[j], &p->line);
@@ -167,13 +188,27 @@ static void print_keys(struct printer *p, const struct sql_scan *scan)
 static void print_view(struct printer *p, const struct sql_plan *plan)
 {
     struct sql_counts counts = p->run->counts[plan->id];
-    const struct table *view = counts.view != NULL ? counts.view : plan->scan.rollup.view;
+    const struct sql_rollup_read *read = &plan->scan.rollup;
+    const struct table *view = read->states != NULL ? read->states->view : read->view;
+    view = counts.view != NULL ? counts.view : view;
+    for (uint32_t i = 0; i < read->unused_views.count; i++) {
+        buf_printf(next_item(p, "View not used", ""), "%s",
+                   (const char *)read->unused_views.items[i]);
+        end_line(p);
+    }
+    if (read->states != NULL && !read->states->is_stored) {
+        buf_printf(next_item(p, "Rows", ""), "those that no clean bucket covers");
+        end_line(p);
+        return;
+    }
     if (view == NULL) {
         return;
     }
     bool is_visible = sql_class_may_see(p->run->context, view);
     buf_printf(next_item(p, "Materialized view", ""), "%s", is_visible ? view->name : "(hidden)");
-    if (p->run->program->analyze) {
+    if (p->run->program->analyze && read->states != NULL) {
+        buf_printf(&p->line, "  (buckets: %" PRIu64 " stored)", counts.stored_buckets);
+    } else if (p->run->program->analyze) {
         buf_printf(&p->line, "  (buckets: %" PRIu64 " stored, %" PRIu64 " computed)",
                    counts.stored_buckets, counts.computed_buckets);
     }
@@ -216,6 +251,11 @@ static void print_join_keys(struct printer *p, const struct sql_plan *plan)
     right.count = left.count;
     print_list(p, "Left keys", left, ", ");
     print_list(p, "Right keys", right, ", ");
+    if (plan->build != SQL_KEYS_OF_NONE) {
+        buf_printf(next_item(p, "Read first", ""), "%s",
+                   plan->build == SQL_KEYS_OF_LEFT ? "left" : "right");
+        end_line(p);
+    }
     if (plan->merge.asof != 0) {
         sql_print_expression(p->run, plan->values.items[left.count], next_item(p, "Nearest", ""));
         buf_printf(&p->line, " %s ", sql_comparison_name(plan->merge.asof));
@@ -243,6 +283,11 @@ static void print_details(struct printer *p, const struct sql_plan *plan)
         sql_print_expression(p->run, call->call, next_item(p, "Functions", ", "));
     }
     end_items(p);
+    for (uint32_t i = 0; i < plan->key_filters.count; i++) {
+        const struct sql_key_filter *filter = plan->key_filters.items[i];
+        sql_print_expression(p->run, filter->column, next_item(p, "Keys from joins", ", "));
+    }
+    end_items(p);
     print_list(p, "Condition", plan->conditions, " AND ");
     print_order(p, plan->kind == SQL_PLAN_LIMIT ? "With ties of" : "Order", plan->left,
                 plan->order);
@@ -261,7 +306,14 @@ static const char *method_of(const struct sql_plan *join)
     return join->values.count > 0 ? "Hash" : "Nested Loop";
 }
 
-static void print_title(struct printer *p, const struct sql_plan *plan)
+static const char *side_of(const struct sql_plan *join)
+{
+    static const char *const sides[] = {"Inner", "Left", "Right", "Full"};
+    static const char *const tests[] = {"", "Semi", "Anti", "Mark"};
+    return join->test != SQL_TEST_NONE ? tests[join->test] : sides[join->join];
+}
+
+static const char *name_of(const struct sql_plan *plan)
 {
     static const char *const names[SQL_PLAN_KIND_END] = {[SQL_PLAN_SCAN] = "Scan",
                                                          [SQL_PLAN_VIRTUAL] = "Catalog Scan",
@@ -285,22 +337,36 @@ static void print_title(struct printer *p, const struct sql_plan *plan)
                                                          [SQL_PLAN_WINDOW] = "Window",
                                                          [SQL_PLAN_TOP] = "Top of Groups",
                                                          [SQL_PLAN_GAP_FILL] = "Gap Fill"};
-    static const char *const sides[] = {"", "Left ", "Right ", "Full "};
-    if (plan->kind == SQL_PLAN_JOIN) {
-        buf_printf(&p->line, "%s %s", method_of(plan), sides[plan->join]);
-    }
-    if (plan->with != NULL) {
-        buf_printf(&p->line, "%s %s", names[SQL_PLAN_SHARED], plan->with->name);
-        return;
-    }
-    buf_printf(&p->line, "%s", names[plan->kind] != NULL ? names[plan->kind] : "Step");
+    const char *name = names[plan->with != NULL ? SQL_PLAN_SHARED : plan->kind];
+    return name != NULL ? name : "Step";
+}
+
+/* The table that a node reads, or NULL. */
+static const char *relation_of(const struct sql_plan *plan)
+{
     if (plan->kind == SQL_PLAN_SCAN) {
-        buf_printf(&p->line, " on %s", plan->scan.table->name);
-    } else if (plan->kind == SQL_PLAN_VIRTUAL) {
-        buf_printf(&p->line, " on %s", plan->virtual->name);
-    } else if (plan->shared != NULL) {
-        buf_printf(&p->line, " %s", plan->shared->name);
+        return plan->scan.table->name;
     }
+    return plan->kind == SQL_PLAN_VIRTUAL ? plan->virtual->name : NULL;
+}
+
+/* The same for a query of WITH. */
+static const char *query_of(const struct sql_plan *plan)
+{
+    if (plan->with != NULL) {
+        return plan->with->name;
+    }
+    return plan->shared != NULL ? plan->shared->name : NULL;
+}
+
+static bool shows(const struct printer *p, enum sql_explain_flag unless)
+{
+    return (p->run->program->explain_flags & unless) == 0;
+}
+
+static double milliseconds(uint64_t us)
+{
+    return (double)us / 1000;
 }
 
 static void print_counts(struct printer *p, const struct sql_plan *plan)
@@ -324,17 +390,115 @@ static void print_counts(struct printer *p, const struct sql_plan *plan)
     buf_printf(&p->line, " loops=%" PRIu64 ")", counts.loops);
 }
 
+/* Like the counts, these are sums over all loops. */
+static void print_measures(struct printer *p, const struct sql_plan *plan)
+{
+    struct sql_counts counts = p->run->counts[plan->id];
+    if (shows(p, SQL_EXPLAIN_NO_ESTIMATES)) {
+        buf_printf(&p->line, " (estimated rows=%.0f)",
+                   plan->rows * (double)(counts.loops > 0 ? counts.loops : 1));
+    }
+    if (shows(p, SQL_EXPLAIN_NO_TIMES) && counts.loops > 0) {
+        buf_printf(&p->line, " (time=%.3f ms)", milliseconds(counts.elapsed_us));
+    }
+}
+
+static void print_title(struct printer *p, const struct sql_plan *plan, int indent)
+{
+    buf_printf(&p->line, "%*s%s", indent, "", indent > 0 ? "->  " : "");
+    if (plan->kind == SQL_PLAN_JOIN) {
+        buf_printf(&p->line, "%s ", method_of(plan));
+        if (plan->join != SQL_JOIN_INNER || plan->test != SQL_TEST_NONE) {
+            buf_printf(&p->line, "%s ", side_of(plan));
+        }
+    }
+    buf_printf(&p->line, "%s", name_of(plan));
+    if (relation_of(plan) != NULL) {
+        buf_printf(&p->line, " on %s", relation_of(plan));
+    } else if (query_of(plan) != NULL) {
+        buf_printf(&p->line, " %s", query_of(plan));
+    }
+    if (p->run->program->analyze) {
+        print_counts(p, plan);
+        print_measures(p, plan);
+    }
+    end_line(p);
+}
+
+static void put_string(struct printer *p, const char *key, const char *text)
+{
+    if (text != NULL) {
+        json_text_put(put_key(p, key), bytes_str(text));
+    }
+}
+
+/* As in PostgreSQL, rows and times are those of one loop. */
+static void put_counts(struct printer *p, const struct sql_plan *plan)
+{
+    struct sql_counts counts = p->run->counts[plan->id];
+    double loops = (double)(counts.loops > 0 ? counts.loops : 1);
+    if (shows(p, SQL_EXPLAIN_NO_TIMES)) {
+        buf_printf(put_key(p, "Actual Total Time"), "%.3f",
+                   milliseconds(counts.elapsed_us) / loops);
+    }
+    buf_printf(put_key(p, "Actual Rows"), "%.*f", counts.loops > 1 ? 2 : 0,
+               (double)counts.rows / loops);
+    buf_printf(put_key(p, "Actual Loops"), "%" PRIu64, counts.loops);
+    if (counts.spilled > 0) {
+        buf_printf(put_key(p, "Disk Usage"), "%" PRIu64,
+                   (counts.spilled + LIMIT_KIB - 1) / LIMIT_KIB);
+    }
+}
+
+static void put_title(struct printer *p, const struct sql_plan *plan, const char *relationship)
+{
+    bool is_join = plan->kind == SQL_PLAN_JOIN;
+    buf_printf(&p->json, "{\n%*s\"Node Type\": \"%s%s%s\"", p->indent, "",
+               is_join ? method_of(plan) : "", is_join ? " " : "", name_of(plan));
+    put_string(p, "Parent Relationship", relationship);
+    put_string(p, "Join Type", is_join ? side_of(plan) : NULL);
+    put_string(p, "Relation Name", relation_of(plan));
+    put_string(p, "CTE Name", query_of(plan));
+    if (shows(p, SQL_EXPLAIN_NO_ESTIMATES) && plan->is_estimated) {
+        buf_printf(put_key(p, "Plan Rows"), "%.0f", plan->rows);
+    }
+    if (p->run->program->analyze) {
+        put_counts(p, plan);
+    }
+}
+
+/* 'number' is that of a subquery, or 0. */
+static void print_input(struct printer *p, const struct sql_plan *input, const char *relationship,
+                        uint32_t number)
+{
+    int indent = p->indent;
+    size_t count = p->input_count;
+    if (!p->is_json) {
+        if (number > 0) {
+            buf_printf(&p->line, "%*sSubquery %" PRIu32, indent, "", number);
+            end_line(p);
+        }
+        print_plan(p, input, indent + (number > 0 ? 2 : 0), relationship);
+    } else {
+        buf_printf(count == 0 ? put_key(p, "Plans") : &p->json, "%s\n%*s", count == 0 ? "[" : ",",
+                   indent + 2, "");
+        print_plan(p, input, indent + 2, relationship);
+        if (number > 0) {
+            buf_printf(put_key(p, "Subplan Name"), "\"Subquery %" PRIu32 "\"", number);
+        }
+        buf_printf(&p->json, "\n%*s}", indent + 2, "");
+    }
+    p->indent = indent;
+    p->input_count = count + 1;
+}
+
 static void print_subqueries(void *context, struct sql_expr **at)
 {
     struct printer *p = context;
     struct sql_expr *e = *at;
-    int indent = p->indent;
     if (e->kind == SQL_EXPR_SUBQUERY && sql_expr_find(p->subqueries, e) == SIZE_MAX) {
         sql_list_add(&p->run->arena, &p->subqueries, e);
-        buf_printf(&p->line, "%*sSubquery %" PRIu32, indent, "", e->subquery->number);
-        end_line(p);
-        print_plan(p, e->subquery->plan, indent + 2);
-        p->indent = indent;
+        print_input(p, e->subquery->plan, "SubPlan", e->subquery->number);
     }
     for (uint32_t i = 0; i < e->args.count && (e->traits & SQL_HAS_SUBQUERY) != 0; i++) {
         struct sql_expr *arg = e->args.items[i];
@@ -351,7 +515,9 @@ static bool only_renames(const struct sql_plan *plan)
     return renames;
 }
 
-static void print_plan(struct printer *p, const struct sql_plan *plan, int indent)
+/* In JSON the object of the node stays open. */
+static void print_plan(struct printer *p, const struct sql_plan *plan, int indent,
+                       const char *relationship)
 {
     while (only_renames(plan)) {
         plan = plan->left;
@@ -359,14 +525,13 @@ static void print_plan(struct printer *p, const struct sql_plan *plan, int inden
     if (!sql_continue(p->run->context)) {
         return;
     }
-    buf_printf(&p->line, "%*s%s", indent, "", indent > 0 ? "->  " : "");
-    print_title(p, plan);
-    if (p->run->program->analyze) {
-        print_counts(p, plan);
+    p->indent = indent + (indent > 0 && !p->is_json ? 6 : 2);
+    p->input_count = 0;
+    if (p->is_json) {
+        put_title(p, plan, relationship);
+    } else {
+        print_title(p, plan, indent);
     }
-    end_line(p);
-    indent += indent > 0 ? 6 : 2;
-    p->indent = indent;
     if (plan->kind == SQL_PLAN_SCAN) {
         print_scan(p, plan);
     } else {
@@ -374,25 +539,56 @@ static void print_plan(struct printer *p, const struct sql_plan *plan, int inden
     }
     struct sql_plan copy = *plan; /* the visitor takes no constant */
     sql_plan_visit(&copy, print_subqueries, p);
-    const struct sql_plan *inputs[] = {plan->kind == SQL_PLAN_WITH ? plan->shared->plan : NULL,
-                                       plan->left, plan->right};
-    for (size_t i = 0; i < SQL_COUNT(inputs); i++) {
-        if (inputs[i] != NULL) {
-            print_plan(p, inputs[i], indent);
-        }
+    if (plan->kind == SQL_PLAN_WITH) {
+        print_input(p, plan->shared->plan, "InitPlan", 0);
     }
+    if (plan->left != NULL) {
+        print_input(p, plan->left, "Outer", 0);
+    }
+    if (plan->right != NULL) {
+        print_input(p, plan->right, "Inner", 0);
+    }
+    if (p->is_json && p->input_count > 0) {
+        buf_printf(&p->json, "\n%*s]", p->indent, "");
+    }
+}
+
+static void print_document(struct printer *p, uint64_t elapsed_us, size_t memory_kb)
+{
+    const struct sql_program *program = p->run->program;
+    bool is_whole = shows(p, SQL_EXPLAIN_ONLY_NODES);
+    buf_printf(&p->json, "%s", is_whole ? "[\n  {\n    \"Plan\": " : "");
+    print_plan(p, program->root, 4, NULL);
+    buf_printf(&p->json, "\n    }");
+    p->indent = 4;
+    if (program->analyze) {
+        buf_printf(put_key(p, "Peak Memory Usage"), "%zu", memory_kb);
+        buf_printf(put_key(p, "Planning Time"), "%.3f", milliseconds(program->planning_us));
+        buf_printf(put_key(p, "Execution Time"), "%.3f", milliseconds(elapsed_us));
+    }
+    buf_printf(&p->json, "%s", is_whole ? "\n  }\n]" : "");
+    struct bytes text = buf_bytes(&p->json);
+    sql_rows_add(p->lines, &(struct sql_datum){.value.text = &text});
 }
 
 void sql_explain(struct sql_run *run, uint64_t elapsed_us, struct sql_rows *lines)
 {
     struct printer p = {.run = run, .lines = lines};
-    size_t memory_size = run->context->memory_peak;
-    print_plan(&p, run->program->root, 0);
-    if (run->program->analyze) {
-        buf_printf(&p.line, "Peak Memory: %zu kB", (memory_size + 1023) / 1024);
+    p.is_json = (run->program->explain_flags & SQL_EXPLAIN_JSON) != 0;
+    size_t memory_kb = (run->context->memory_peak + LIMIT_KIB - 1) / LIMIT_KIB;
+    if (p.is_json) {
+        print_document(&p, elapsed_us, memory_kb);
+    } else {
+        print_plan(&p, run->program->root, 0, NULL);
+    }
+    if (run->program->analyze && !p.is_json) {
+        buf_printf(&p.line, "Peak Memory: %zu kB", memory_kb);
         end_line(&p);
-        buf_printf(&p.line, "Execution Time: %.3f ms", (double)elapsed_us / 1000);
+        buf_printf(&p.line, "Planning Time: %.3f ms", milliseconds(run->program->planning_us));
+        end_line(&p);
+        buf_printf(&p.line, "Execution Time: %.3f ms", milliseconds(elapsed_us));
         end_line(&p);
     }
     buf_deinit(&p.line);
+    buf_deinit(&p.json);
 }

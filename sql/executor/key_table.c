@@ -3,9 +3,11 @@
  *
  * A batch is looked up in short loops, whose reads of memory do not wait for each other: hash each
  * column, find an entry with that hash, and compare each column. Only new keys and collisions are
- * then handled row by row. Keys that are numbers have two shortcuts before that. */
+ * then handled row by row. Keys that are numbers have two shortcuts before that, and of
+ * repeated texts only the first is looked up. Integers that lie close together use key_array.h. */
 #include "sql/core/sql_guard.h"
-#include "sql/executor/executor.h"
+#include "sql/executor/key_array.h"
+#include "sql/executor/repeats.h"
 #include "sql/types/sql_loops.h"
 
 enum {
@@ -34,6 +36,7 @@ struct lookup {
 void sql_key_table_deinit(struct sql_key_table *t)
 {
     sql_free(t->keys.arena.context, t->entries);
+    sql_free(t->keys.arena.context, t->array.numbers);
     sql_rows_deinit(&t->keys);
     *t = (struct sql_key_table){0};
 }
@@ -43,27 +46,38 @@ void sql_key_table_clear(struct sql_key_table *t)
     if (t->entries != NULL) {
         sql_charge(t->capacity);
         memset(t->entries, 0, t->capacity * sizeof *t->entries);
+    }
+    if (t->entries != NULL || t->array.numbers != NULL) {
         sql_clear_rows(&t->keys);
     }
+    sql_key_array_clear(&t->array);
+}
+
+static void move_entries(uint64_t *old, size_t count, uint64_t *entries, size_t capacity)
+{
+    /* Moving the used entries together first avoids a branch that cannot be predicted. */
+    size_t used = 0;
+    for (size_t i = 0; i < count; i++) {
+        old[used] = old[i];
+        used += (size_t)(old[used] != 0);
+    }
+    for (size_t i = 0; i < used; i++) {
+        size_t at = (old[i] >> 32) & (capacity - 1);
+        while (entries[at] != 0) {
+            at = (at + 1) & (capacity - 1);
+        }
+        entries[at] = old[i];
+    }
+    sql_charge(count * SQL_WORK_STEP);
 }
 
 static void grow(struct sql_key_table *t)
 {
     size_t capacity = t->capacity > 0 ? 2 * t->capacity : 16;
-    uint64_t *entries = memset(sql_resize(t->keys.arena.context, NULL, capacity * sizeof *entries),
-                               0, capacity * sizeof *entries);
-    /* Moving the used entries together first avoids a branch that cannot be predicted. */
-    size_t used = 0;
-    for (size_t i = 0; i < t->capacity; i++) {
-        t->entries[used] = t->entries[i];
-        used += (size_t)(t->entries[used] != 0);
-    }
-    for (size_t i = 0; i < used; i++) {
-        size_t at = (t->entries[i] >> 32) & (capacity - 1);
-        while (entries[at] != 0) {
-            at = (at + 1) & (capacity - 1);
-        }
-        entries[at] = t->entries[i];
+    uint64_t *entries = sql_resize(t->keys.arena.context, NULL, capacity * sizeof *entries);
+    sql_clear(entries, capacity * sizeof *entries);
+    for (size_t i = 0; i < t->capacity; i += SQL_LIMIT_BATCH_ROWS) {
+        move_entries(t->entries + i, sql_batch_size(t->capacity - i), entries, capacity);
     }
     sql_free(t->keys.arena.context, t->entries);
     t->entries = entries;
@@ -115,6 +129,26 @@ static uint64_t word_of_real(union sql_value value)
     return __builtin_expect(is_special, 0) ? size != 0 : (uint64_t)value.integer;
 }
 
+/* Texts that a join has stored are scattered. Those that repeat mostly share their address. */
+static void hash_texts(struct lookup *l, enum sql_type type, const union sql_value *values)
+{
+    enum { SLOT_BITS = 7 };
+    const struct bytes *known[1 << SLOT_BITS] = {0};
+    uint64_t words[1 << SLOT_BITS] = {0};
+    for (size_t i = 0; i < l->count; i++) {
+        if (i + PREFETCH_DISTANCE < l->count) {
+            __builtin_prefetch(values[l->rows[i + PREFETCH_DISTANCE]].text);
+        }
+        union sql_value key = values[l->rows[i]];
+        size_t slot = mix(0, (uint64_t)key.integer) >> (64 - SLOT_BITS);
+        if (known[slot] != key.text) {
+            known[slot] = key.text;
+            words[slot] = sql_hash(type, key);
+        }
+        l->hashes[i] = mix(l->hashes[i], words[slot]);
+    }
+}
+
 static void hash_column(struct lookup *l, size_t k)
 {
     enum sql_type type = l->table->keys.columns[k].type;
@@ -129,6 +163,10 @@ static void hash_column(struct lookup *l, size_t k)
         for (size_t i = 0; storage == SQL_AS_REAL && i < count; i++) {
             l->hashes[i] = mix(l->hashes[i], word_of_real(values[i]));
         }
+        return;
+    }
+    if (v.nulls == NULL && storage == SQL_AS_TEXT && count > PREFETCH_DISTANCE) {
+        hash_texts(l, type, v.values);
         return;
     }
     struct sql_datum previous = {.null = true};
@@ -182,6 +220,15 @@ static bool are_equal(enum sql_type type, struct sql_datum a, struct sql_datum b
         return a.null && b.null;
     }
     return a.value.integer == b.value.integer || sql_compare(type, a.value, b.value) == 0;
+}
+
+static void prefetch_texts(const struct lookup *l, size_t k)
+{
+    const struct sql_rows_column *c = &l->table->keys.columns[k];
+    size_t count = sql_type_storage(c->type) == SQL_AS_TEXT ? l->count : 0;
+    for (size_t i = 0; i < count; i++) {
+        __builtin_prefetch(c->values[l->numbers[i] < COLLIDED ? l->numbers[i] : 0].text);
+    }
 }
 
 static void compare_column(struct lookup *l, size_t k)
@@ -266,6 +313,7 @@ static void find_batch(struct lookup *l, bool add)
     hash_rows(l);
     find_candidates(l);
     for (size_t k = 0; k < stored->width && stored->count > 0; k++) {
+        prefetch_texts(l, k);
         compare_column(l, k);
     }
     l->added_count = 0;
@@ -365,30 +413,113 @@ static void find_rows(struct lookup *l, bool add, uint32_t *numbers)
     }
 }
 
+static struct sql_vector skip_rows(struct sql_vector v, size_t first)
+{
+    return (struct sql_vector){v.values + first, v.nulls != NULL ? v.nulls + first : NULL};
+}
+
+static bool find_repeated(struct lookup *l, size_t count, bool add, uint32_t *numbers)
+{
+    const struct sql_rows *stored = &l->table->keys;
+    bool has_text = false;
+    for (size_t k = 0; k < stored->width; k++) {
+        has_text |= sql_type_storage(stored->columns[k].type) == SQL_AS_TEXT;
+    }
+    size_t first = l->rows[0];
+    struct sql_vector keys[SQL_REPEATS_WIDTH_MAX];
+    struct sql_repeats r;
+    if (!has_text || stored->width > SQL_REPEATS_WIDTH_MAX) {
+        return false;
+    }
+    for (size_t k = 0; k < stored->width; k++) {
+        keys[k] = skip_rows(l->keys[k], first);
+    }
+    if (!sql_find_repeats(keys, stored->width, count, &r)) {
+        return false;
+    }
+    l->is_dense = false;
+    l->count = r.count;
+    for (size_t i = 0; i < r.count; i++) {
+        l->rows[i] = (uint32_t)first + r.firsts[i];
+    }
+    find_batch(l, add);
+    for (size_t i = 0; i < count; i++) {
+        numbers[first + i] = l->numbers[r.places[i]];
+    }
+    return true;
+}
+
+static void find_hashed(struct lookup *l, size_t first, size_t count, bool add, uint32_t *numbers)
+{
+    select_rows(l, first, count);
+    bool has_runs = !l->is_dense;
+    if (!has_runs && find_repeated(l, count, add, numbers)) {
+        return;
+    }
+    find_rows(l, add, numbers);
+    for (size_t i = 0; has_runs && i < l->count; i++) {
+        size_t end = i + 1 < l->count ? l->rows[i + 1] : first + count;
+        for (size_t row = l->rows[i]; row < end; row++) {
+            numbers[row] = l->numbers[i];
+        }
+    }
+}
+
+/* --- the two forms --- */
+
+/* For a table without entries. Its keys, if any, were in an array. */
+static void make_entries(struct sql_key_table *t)
+{
+    size_t capacity = 16;
+    while (capacity < 2 * t->keys.count) {
+        capacity *= 2;
+    }
+    size_t size = capacity * sizeof *t->entries;
+    t->entries = memset(sql_resize(t->keys.arena.context, NULL, size), 0, size);
+    t->capacity = capacity;
+    for (size_t i = 0; i < t->keys.count; i++) {
+        const struct sql_rows_column *c = &t->keys.columns[0];
+        uint64_t tag = mix(0, c->nulls[i] != 0 ? INT64_MAX : (uint64_t)c->values[i].integer) >> 32;
+        size_t at = tag & (capacity - 1);
+        while (t->entries[at] != 0) {
+            at = (at + 1) & (capacity - 1);
+        }
+        t->entries[at] = tag << 32 | (i + 1);
+    }
+}
+
+static void choose_form(struct sql_key_table *t, const struct sql_vector *keys, size_t first,
+                        size_t count)
+{
+    if (t->keys.width == 1 && sql_type_storage(t->keys.columns[0].type) == SQL_AS_INTEGER &&
+        sql_key_array_prepare(t, skip_rows(keys[0], first), count)) {
+        sql_free(t->keys.arena.context, t->entries);
+        t->entries = NULL;
+        t->capacity = 0;
+    } else if (t->capacity == 0) {
+        make_entries(t);
+    }
+}
+
+/* Threads may share a table as long as none adds to it. */
 void sql_key_table_find(struct sql_key_table *t, const struct sql_vector *keys, size_t count,
                         bool add, uint32_t *numbers)
 {
     struct lookup l;
     l.table = t;
     l.keys = keys;
-    if (t->capacity == 0 && count > 0 && !add) { /* threads may share such lookups */
-        memset(numbers, 0xff, count * sizeof *numbers);
-        return;
-    }
-    if (t->capacity == 0 && count > 0) {
-        grow(t);
-    }
     for (size_t first = 0; first < count; first += SQL_LIMIT_BATCH_ROWS) {
         size_t step = sql_batch_size(count - first);
         sql_charge(step);
-        select_rows(&l, first, step);
-        bool has_runs = !l.is_dense;
-        find_rows(&l, add, numbers);
-        for (size_t i = 0; has_runs && i < l.count; i++) {
-            size_t end = i + 1 < l.count ? l.rows[i + 1] : first + step;
-            for (size_t row = l.rows[i]; row < end; row++) {
-                numbers[row] = l.numbers[i];
-            }
+        if (add) {
+            choose_form(t, keys, first, step);
+        }
+        if (t->array.numbers != NULL) {
+            sql_key_array_find(t, skip_rows(keys[0], first), step, add, numbers + first);
+        } else if (t->capacity > 0) {
+            find_hashed(&l, first, step, add, numbers);
+        } else {
+            memset(numbers + first, 0xff, step * sizeof *numbers);
         }
     }
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The life of operators, and the helpers that they share. */
 #include "base/mem.h"
+#include "io/io.h"
 #include "sql/executor/executor.h"
 
 static const struct sql_operator_type *const types[SQL_PLAN_KIND_END] = {
@@ -19,8 +20,14 @@ static const struct sql_operator_type *const types[SQL_PLAN_KIND_END] = {
 
 static const struct sql_operator_type *type_of(const struct sql_plan *plan)
 {
+    if (plan->scan.rollup.states != NULL && plan->scan.rollup.states->is_stored) {
+        return &sql_stored_states_operator;
+    }
     if (plan->merge.is_used) {
         return &sql_merge_join_operator;
+    }
+    if (plan->key_filters.count > 0) {
+        return &sql_key_filter_operator;
     }
     return plan->correlation.slots.count > 0 ? &sql_lateral_join_operator : types[plan->kind];
 }
@@ -76,7 +83,12 @@ static size_t pull_batch(struct sql_operator *op)
     }
     sql_arena_reset(&op->scratch);
     sql_batch_begin(op);
+    struct io *clock = op->run->clock;
+    uint64_t start_us = clock != NULL ? io_monotonic_us(clock) : 0;
     size_t count = type_of(op->plan)->next(op);
+    if (clock != NULL) {
+        op->run->counts[op->plan->id].elapsed_us += io_monotonic_us(clock) - start_us;
+    }
     count = count > 0 && !sql_failed(op->run->context) && sql_batch_check(op, count) ? count : 0;
     op->started = true;
     op->ended = count == 0;

@@ -3,14 +3,15 @@
 #include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
 
-enum { SEARCH_COUNT_MIN = 8 };
+enum { SEARCH_COUNT_MIN = 8, SLOTS_PER_ITEM = 3, SHORT_LIST_COUNT_MAX = 32 };
 
 enum truth { NO, YES, MAYBE };
 
-/* A constant array with its items in order, for binary search. */
-struct sorted_items {
-    uint32_t *order;
-    size_t count; /* without nulls */
+/* A hash table of the items of a constant array. */
+struct hashed_items {
+    uint32_t *slots; /* 1 + the position of an item; 0: free */
+    size_t slot_count;
+    bool has_null;
 };
 
 static bool has_null_field(enum sql_type type, union sql_value value)
@@ -71,64 +72,61 @@ static enum truth scan_items(const struct sql_expr *e, struct sql_invocation *v,
     return result;
 }
 
+static bool is_membership(const struct sql_expr *e)
+{
+    return e->comparison == (e->kind == SQL_EXPR_ANY ? SQL_EQUAL : SQL_LESS | SQL_GREATER);
+}
+
+/* The slot of an equal item, or else a free one. */
+static uint32_t *find_slot(const struct hashed_items *h, const struct sql_array *array,
+                           union sql_value value)
+{
+    uint64_t hash = sql_hash(array->element, value) * UINT64_C(0x9e3779b97f4a7c15);
+    size_t at = (hash >> 32) * h->slot_count >> 32;
+    while (h->slots[at] != 0 &&
+           sql_compare(array->element, value, array->values[h->slots[at] - 1]) != 0) {
+        at = at + 1 < h->slot_count ? at + 1 : 0;
+    }
+    return &h->slots[at];
+}
+
 /* Returns NULL if a search cannot decide the expression. */
-static const struct sorted_items *sort_items(struct sql_operator *op, const struct sql_expr *e,
+static const struct hashed_items *hash_items(struct sql_operator *op, const struct sql_expr *e,
                                              const struct sql_array *array)
 {
     struct sql_site *site = &op->run->states[e->id].site;
-    bool membership =
-        e->comparison == (e->kind == SQL_EXPR_ANY ? SQL_EQUAL : SQL_LESS | SQL_GREATER);
-    if (!membership || array->count < SEARCH_COUNT_MIN ||
+    if (!is_membership(e) || array->count < SEARCH_COUNT_MIN ||
         (sql_expr_at(e->args, 1)->traits & SQL_VARIES) != 0) {
         return NULL;
     }
-    struct sorted_items *sorted = site->cache;
-    if (sorted != NULL) {
-        return sorted->order != NULL ? sorted : NULL;
+    struct hashed_items *known = site->cache;
+    if (known != NULL) {
+        return known->slots != NULL ? known : NULL;
     }
-    site->cache = sorted = sql_new(&op->run->arena, 1, sizeof *sorted);
-    uint32_t *order = sql_take(&op->run->arena, array->count * sizeof *order);
+    site->cache = known = sql_new(&op->run->arena, 1, sizeof *known);
+    struct hashed_items h = {.slot_count = SLOTS_PER_ITEM * array->count};
+    h.slots = sql_new(&op->run->arena, h.slot_count, sizeof *h.slots);
     for (uint32_t i = 0; i < array->count; i++) {
         if (array->nulls[i] != 0) {
-            continue;
-        }
-        if (has_null_field(array->element, array->values[i])) {
+            h.has_null = true;
+        } else if (has_null_field(array->element, array->values[i])) {
             return NULL;
+        } else {
+            *find_slot(&h, array, array->values[i]) = i + 1;
         }
-        order[sorted->count++] = i;
     }
-    struct sql_rows_column column = {
-        .type = array->element, .values = array->values, .nulls = array->nulls};
-    struct sql_rows rows = {.arena = {.context = op->run->context},
-                            .columns = &column,
-                            .width = 1,
-                            .count = array->count};
-    struct sql_sort_key key = {0};
-    void *keys[] = {&key};
-    sql_sort_rows(&(struct sql_ordering){&rows, 0, {keys, 1, 1}}, order, sorted->count);
-    sorted->order = order;
-    return sorted;
+    *known = h;
+    return known;
 }
 
-static enum truth search_items(const struct sql_expr *e, const struct sorted_items *sorted,
+static enum truth search_items(const struct sql_expr *e, const struct hashed_items *h,
                                union sql_value left, const struct sql_array *array)
 {
-    size_t low = 0;
-    for (size_t high = sorted->count; low < high;) {
-        size_t middle = low + ((high - low) / 2);
-        int order = sql_compare(array->element, left, array->values[sorted->order[middle]]);
-        if (order == 0) {
-            return e->kind == SQL_EXPR_ANY ? YES : NO;
-        }
-        if (order > 0) {
-            low = middle + 1;
-        }
-        high = order > 0 ? high : middle;
-    }
-    if (sorted->count < array->count) {
+    bool is_found = *find_slot(h, array, left) != 0;
+    if (h->has_null && !is_found) {
         return MAYBE;
     }
-    return e->kind == SQL_EXPR_ANY ? NO : YES;
+    return is_found == (e->kind == SQL_EXPR_ANY) ? YES : NO;
 }
 
 static enum truth decide(struct sql_operator *op, const struct sql_expr *e,
@@ -141,10 +139,59 @@ static enum truth decide(struct sql_operator *op, const struct sql_expr *e,
     if (left.null && items->count > 0) {
         return MAYBE;
     }
-    const struct sorted_items *sorted =
-        left.null || has_null_field(items->element, left.value) ? NULL : sort_items(op, e, items);
-    return sorted != NULL ? search_items(e, sorted, left.value, items)
+    const struct hashed_items *hashed =
+        left.null || has_null_field(items->element, left.value) ? NULL : hash_items(op, e, items);
+    return hashed != NULL ? search_items(e, hashed, left.value, items)
                           : scan_items(e, v, left, items);
+}
+
+/* --- IN and NOT IN with a short list of integers or texts --- */
+
+static bool is_short_list(const struct sql_expr *e, struct sql_datum list)
+{
+    if (e->function != NULL || !is_membership(e) || list.null ||
+        (sql_expr_at(e->args, 1)->traits & SQL_VARIES_BY_ROW) != 0) {
+        return false;
+    }
+    const struct sql_array *a = list.value.array;
+    enum sql_storage storage = sql_type_storage(a->element);
+    return a->count > 0 && a->count <= SHORT_LIST_COUNT_MAX &&
+           memchr(a->nulls, 1, a->count) == NULL &&
+           (storage == SQL_AS_INTEGER ||
+            (storage == SQL_AS_TEXT && sql_orders_as_bytes(a->element)));
+}
+
+/* Equal texts have equal marks, and most others do not. */
+static int64_t mark_of(struct bytes text)
+{
+    return text.size == 0 ? 0
+                          : (int64_t)text.size << 16 | text.data[0] << 8 | text.data[text.size - 1];
+}
+
+static void search_short_list(const struct sql_array *list, struct sql_vector left, size_t count,
+                              bool is_negated, union sql_value *results)
+{
+    bool has_texts = sql_type_storage(list->element) == SQL_AS_TEXT;
+    int64_t marks[SHORT_LIST_COUNT_MAX];
+    for (size_t k = 0; k < list->count; k++) {
+        marks[k] = has_texts ? mark_of(*list->values[k].text) : list->values[k].integer;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (sql_is_null(left, i)) {
+            continue;
+        }
+        union sql_value value = left.values[i];
+        int64_t mark = has_texts ? mark_of(*value.text) : value.integer;
+        uint32_t hits = 0;
+        for (size_t k = 0; k < list->count; k++) {
+            hits |= (uint32_t)(marks[k] == mark) << k;
+        }
+        while (has_texts && hits != 0 &&
+               sql_compare(list->element, value, list->values[__builtin_ctz(hits)]) != 0) {
+            hits &= hits - 1;
+        }
+        results[i].integer = (hits != 0) != is_negated;
+    }
 }
 
 struct sql_vector sql_eval_quantified(struct sql_operator *op, const struct sql_expr *e,
@@ -153,6 +200,10 @@ struct sql_vector sql_eval_quantified(struct sql_operator *op, const struct sql_
     struct sql_vector left = sql_eval(op, e->args.items[0], s);
     struct sql_vector arrays = sql_eval(op, e->args.items[1], s);
     union sql_value *values = sql_new(&op->scratch, s.count, sizeof *values);
+    if (!sql_failed(op->run->context) && is_short_list(e, sql_datum_at(arrays, 0))) {
+        search_short_list(arrays.values[0].array, left, s.count, e->kind == SQL_EXPR_ALL, values);
+        return (struct sql_vector){values, left.nulls};
+    }
     uint8_t *nulls = sql_new(&op->scratch, s.count, 1);
     const enum sql_type types[] = {sql_expr_at(e->args, 0)->type,
                                    sql_type_element(sql_expr_at(e->args, 1)->type)};

@@ -90,8 +90,8 @@ static uint32_t *find_keys(struct match *m, enum side side, const struct sql_vec
     if (m->is_full) {
         spill_unknown(m, side, rows, numbers, count);
     } else if (add) {
-        size_t size =
-            sql_rows_size(&m->keys.keys) + ((m->keys.capacity + m->capacity) * sizeof(uint64_t));
+        size_t size = sql_rows_size(&m->keys.keys) + (m->keys.array.size * sizeof(uint32_t)) +
+                      ((m->keys.capacity + m->capacity) * sizeof(uint64_t));
         m->is_full = sql_spill_wanted(c, size, m->depth);
     }
     return numbers;

@@ -5,10 +5,9 @@
 #include "sql/core/sql_guard.h"
 #include "sql/executor/spill/sql_spill.h"
 #include "sql/types/sql_skipped_times.h"
-#include "tsdb/query/scan.h"
 
 enum {
-    SLICE_COUNT_MAX = 8,
+    SLICE_COUNT_MAX = SCAN_PARTITIONS_MAX,
     /* An operator that may be left reads one such part alone. That bounds the wasted work. */
     SERIAL_PART = 32,
 };
@@ -17,6 +16,7 @@ enum {
 struct attempt {
     const struct sql_reducer *reducer;
     struct sql_operator *op;
+    bool reads_right;
     struct sql_slice *copies;
     size_t size_max;
     atomic_bool is_dropped;
@@ -37,6 +37,16 @@ struct slice {
 };
 
 /* --- the chain --- */
+
+static struct sql_operator *input_of(const struct sql_operator *op, bool is_right)
+{
+    return is_right ? op->right : op->left;
+}
+
+static size_t pull_input(struct sql_operator *op, bool is_right)
+{
+    return is_right ? sql_pull_right(op) : sql_pull_left(op);
+}
 
 struct inspection {
     const struct sql_run *run;
@@ -59,6 +69,14 @@ static void inspect(void *context, struct sql_expr **at)
     }
 }
 
+static bool reads_states(const struct sql_plan *plan)
+{
+    while (plan->kind == SQL_PLAN_FILTER) {
+        plan = plan->left;
+    }
+    return plan->scan.rollup.states != NULL && plan->scan.rollup.states->is_stored;
+}
+
 /* The input of a link that may be divided, or NULL. */
 static struct sql_operator *divided_input(const struct sql_operator *op)
 {
@@ -68,37 +86,62 @@ static struct sql_operator *divided_input(const struct sql_operator *op)
         op->plan->correlation.slots.count == 0) {
         return sql_join_divided_input(op);
     }
-    return by_row ? op->left : NULL;
+    return by_row || (kind == SQL_PLAN_APPEND && reads_states(op->plan->left)) ? op->left : NULL;
 }
 
 /* The scan at the end of the chain, or NULL. */
-static struct tsdb_scan *find_scan(const struct sql_operator *link)
+static struct sql_operator *find_scan(struct sql_operator *link)
 {
     while (link != NULL && link->plan->kind != SQL_PLAN_SCAN) {
         link = divided_input(link);
     }
-    return link != NULL ? sql_scan_divisible(link) : NULL;
+    return link;
 }
 
-static bool is_safe(const struct sql_operator *op)
+static const struct sql_divisible *methods_of(const struct sql_operator *scan)
+{
+    return reads_states(scan->plan) ? &sql_divisible_states : &sql_divisible_rows;
+}
+
+static bool is_safe(const struct sql_operator *op, const struct sql_operator *input)
 {
     struct inspection x = {op->run, true};
     for (const struct sql_operator *link = op; link->plan->kind != SQL_PLAN_SCAN;
-         link = link == op ? op->left : divided_input(link)) {
+         link = link == op ? input : divided_input(link)) {
         sql_plan_visit((struct sql_plan *)(uintptr_t)link->plan, inspect, &x);
     }
     return x.is_safe;
 }
 
-static struct sql_operator *copy_chain(struct sql_operator *link, struct sql_run *run,
-                                       struct tsdb_scan *fork)
+static struct sql_operator *open_copy(struct sql_run *run, const struct sql_plan *plan)
 {
-    struct sql_operator *copy = sql_operator_open(run, link->plan);
-    run->counts[link->plan->id].loops--;
+    struct sql_operator *copy = sql_operator_open(run, plan);
+    run->counts[plan->id].loops--;
+    return copy;
+}
+
+static bool needs_last_copy(const struct sql_operator *link)
+{
+    bool needs = false;
+    for (; link != NULL; link = divided_input(link)) {
+        needs |= link->plan->kind == SQL_PLAN_JOIN && sql_join_needs_last_fork(link);
+    }
+    return needs;
+}
+
+/* A copy within the run of the chain itself is the last one. */
+static struct sql_operator *copy_chain(struct sql_operator *link, struct sql_run *run,
+                                       struct slice fork)
+{
+    struct sql_operator *copy = open_copy(run, link->plan);
+    if (link->plan->kind == SQL_PLAN_APPEND) { /* only the original reads the right input */
+        copy->right = open_copy(run, link->plan->right);
+        copy->right->ended = true;
+    }
     if (link->plan->kind == SQL_PLAN_SCAN) {
-        sql_scan_fork(link, copy, fork);
+        methods_of(link)->fork(link, copy, fork.first, fork.end);
     } else if (link->plan->kind == SQL_PLAN_JOIN) {
-        sql_join_fork(link, copy, copy_chain(divided_input(link), run, fork));
+        sql_join_fork(link, copy, copy_chain(divided_input(link), run, fork), run == link->run);
     } else {
         copy->left = copy_chain(divided_input(link), run, fork);
     }
@@ -128,7 +171,7 @@ static const char *refuse_setting(void *session, const char *name)
 }
 
 static void slice_init(struct sql_slice *slice, struct attempt *a, size_t memory_limit,
-                       struct tsdb_scan *fork)
+                       struct slice fork)
 {
     const struct sql_run *run = a->op->run;
     const struct sql_context *c = run->context;
@@ -148,12 +191,17 @@ static void slice_init(struct sql_slice *slice, struct attempt *a, size_t memory
     slice->context.all_digits = c->all_digits;
     sql_run_init(&slice->run, &slice->context, run->program, run->view, run->parameters);
     slice->run.slots = run->slots;
+    memcpy(slice->run.notices, run->notices, run->program->plan_count * sizeof *run->notices);
     for (uint32_t i = 0; i < run->program->site_count; i++) {
         slice->run.states[i].known = run->states[i].known;
         slice->run.states[i].constant = run->states[i].constant;
     }
     slice->op = sql_operator_open(&slice->run, a->op->plan);
-    slice->op->left = copy_chain(a->op->left, &slice->run, fork);
+    *(a->reads_right ? &slice->op->right : &slice->op->left) =
+        copy_chain(input_of(a->op, a->reads_right), &slice->run, fork);
+    if (a->reducer->fork != NULL) {
+        a->reducer->fork(a->op, slice->op);
+    }
 }
 
 static void slice_deinit(struct sql_slice *slice)
@@ -188,7 +236,7 @@ static void read_input(void *argument)
     const struct reading *r = argument;
     struct attempt *a = r->attempt;
     while (!atomic_load_explicit(&a->is_dropped, memory_order_relaxed)) {
-        size_t count = sql_pull_left(r->op);
+        size_t count = pull_input(r->op, a->reads_right);
         if (count == 0) {
             return;
         }
@@ -220,8 +268,9 @@ static void merge_copies(struct sql_slices *s, struct sql_operator *op, const st
         struct sql_slice *slice = &s->copies[i];
         for (uint32_t id = 0; id < op->run->program->plan_count; id++) {
             op->run->counts[id].rows += slice->run.counts[id].rows;
+            op->run->counts[id].stored_buckets += slice->run.counts[id].stored_buckets;
         }
-        if (slice->run.counts[op->plan->left->id].rows > 0) {
+        if (slice->run.counts[input_of(op, s->reads_right)->plan->id].rows > 0) {
             r->merge(op, slice->op);
         }
         if (sql_failed(&slice->context) && !sql_failed(c)) {
@@ -236,12 +285,14 @@ static void divide(struct sql_slices *s, struct sql_operator *op, const struct s
                    struct slice open, size_t count)
 {
     struct sql_context *c = op->run->context;
-    struct tsdb_scan *scan = find_scan(op->left);
+    struct sql_operator *input = input_of(op, s->reads_right);
+    struct sql_operator *scan = find_scan(input);
     size_t memory_limit = (sql_memory_left(c) / count) + 1;
     size_t budget = sql_spill_budget(c, 0, 0) / count;
     budget = budget < memory_limit / 2 ? budget : memory_limit / 2;
     struct attempt a = {.reducer = r,
                         .op = op,
+                        .reads_right = s->reads_right,
                         .copies = mem_array(count - 1, sizeof *a.copies),
                         .size_max = r->size_max > 0 && r->size_max < budget ? r->size_max : budget};
     size_t size = open.end - open.first;
@@ -250,11 +301,11 @@ static void divide(struct sql_slices *s, struct sql_operator *op, const struct s
     s->copies = a.copies;
     s->copy_count = count - 1;
     for (size_t i = 1; i < count; i++) {
-        slice_init(&a.copies[i - 1], &a, memory_limit,
-                   tsdb_scan_fork(scan, open.first + (size * i / count),
-                                  open.first + (size * (i + 1) / count)));
+        slice_init(
+            &a.copies[i - 1], &a, memory_limit,
+            (struct slice){open.first + (size * i / count), open.first + (size * (i + 1) / count)});
     }
-    tsdb_scan_trim(scan, own_end);
+    methods_of(scan)->trim(scan, own_end);
     c->settings->helpers->run(c->settings->helpers->threads, count, read_slice, &a);
     for (size_t i = 0; i < s->copy_count; i++) {
         a.copies[i].attempt = NULL;
@@ -262,8 +313,9 @@ static void divide(struct sql_slices *s, struct sql_operator *op, const struct s
     if (a.is_dropped) {
         drop_copies(s);
     }
-    if (a.is_dropped && !sql_failed(c)) {
-        s->rest = copy_chain(op->left, op->run, tsdb_scan_fork(scan, own_end, open.end));
+    if (!sql_failed(c) && (a.is_dropped || needs_last_copy(input))) {
+        size_t first = a.is_dropped ? own_end : open.end;
+        s->rest = copy_chain(input, op->run, (struct slice){first, open.end});
     }
     sql_guard_resume(was_paused);
     if (c->abandoned && sql_failed(c)) {
@@ -277,27 +329,35 @@ static void divide(struct sql_slices *s, struct sql_operator *op, const struct s
 static void consider(struct sql_slices *s, struct sql_operator *op, const struct sql_reducer *r)
 {
     const struct sql_helpers *helpers = op->run->context->settings->helpers;
-    const struct tsdb_scan *scan = helpers != NULL ? find_scan(op->left) : NULL;
-    struct scan_progress at = scan != NULL ? tsdb_scan_progress(scan) : (struct scan_progress){0};
+    struct sql_operator *input = input_of(op, s->reads_right);
+    struct sql_operator *scan = helpers != NULL ? find_scan(input) : NULL;
+    s->is_decided =
+        scan == NULL || helpers->core_count < 2 || methods_of(scan)->progress(scan).end == 0;
+    if (s->is_decided) {
+        return;
+    }
+    size_t count = helpers->core_count < SLICE_COUNT_MAX ? helpers->core_count : SLICE_COUNT_MAX;
+    if (!r->may_be_left && methods_of(scan)->cut != NULL) {
+        methods_of(scan)->cut(scan, count, helpers->rows_min);
+    }
+    struct scan_progress at = methods_of(scan)->progress(scan);
     size_t left = at.end - at.next;
-    s->is_decided = scan == NULL || left == 0 || helpers->core_count < 2;
-    if (s->is_decided || at.next == 0 || (r->may_be_left && at.next < at.end / SERIAL_PART) ||
-        at.work / at.next * left < helpers->rows_min) {
+    if (left == 0 || (r->may_be_left && at.next < at.end / SERIAL_PART) ||
+        at.work_left < helpers->rows_min) {
         return;
     }
     s->is_decided = true;
-    size_t count = helpers->core_count < SLICE_COUNT_MAX ? helpers->core_count : SLICE_COUNT_MAX;
-    if (is_safe(op)) {
+    if (is_safe(op, input)) {
         divide(s, op, r, (struct slice){at.next, at.end}, count <= left ? count : left + 1);
     }
 }
 
 size_t sql_slices_pull(struct sql_slices *s, struct sql_operator *op, const struct sql_reducer *r)
 {
-    if (!s->is_decided && op->left != NULL && !sql_failed(op->run->context)) {
+    if (!s->is_decided && input_of(op, s->reads_right) != NULL && !sql_failed(op->run->context)) {
         consider(s, op, r);
     }
-    size_t count = sql_pull_left(op);
+    size_t count = pull_input(op, s->reads_right);
     return count == 0 && s->rest != NULL ? sql_pull(s->rest) : count;
 }
 

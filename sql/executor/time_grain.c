@@ -103,7 +103,7 @@ static bool add_epoch(struct sql_operator *op, const struct sql_expr *seconds, s
     int64_t width = SQL_SECOND;
     if (seconds != NULL) {
         struct sql_datum datum = sql_eval_single(op, seconds);
-        if (datum.null || datum.value.numeric->scale > 6 ||
+        if (datum.null || sql_numeric_scale(datum.value.numeric) > 6 ||
             sql_numeric_magnitude(datum.value.numeric) > 9 ||
             !sql_numeric_integer(sql_numeric_multiply(&op->scratch, datum.value.numeric,
                                                       sql_numeric_of(&op->scratch, SQL_SECOND, 0)),

@@ -2,6 +2,7 @@
 /* The general aggregates: counts, sums, averages, extremes, first and last, and concatenations. */
 #include <math.h>
 
+#include "sql/functions/sql_numeric_sum.h"
 #include "sql/functions/sql_space.h"
 #include "sql/functions/sql_state_format.h"
 #include "sql/types/sql_time.h"
@@ -48,11 +49,16 @@ static bool count_finish(struct sql_call *call, void *state)
 
 struct sum {
     int64_t count;
-    union sql_value total;
-    int64_t carry; /* of integers: the sum is carry * 2^64 + total */
+    union {
+        struct {
+            union sql_value total;
+            int64_t carry; /* of integers: the sum is carry * 2^64 + total */
+        };
+        struct sql_numeric_sum numerics;
+    };
 };
 
-struct sum_of_objects {
+struct sum_of_intervals {
     struct sum sum;
     struct sql_space space;
 };
@@ -119,26 +125,18 @@ static bool sum_reals(struct sql_call *call, struct sum *s, const union sql_valu
                     "value out of range: overflow");
 }
 
-static bool sum_objects(struct sql_call *call, struct sum *s, const union sql_value *values,
-                        size_t count)
+static bool sum_intervals(struct sql_call *call, struct sum *s, const union sql_value *values,
+                          size_t count)
 {
-    struct sql_arena scratch = {.context = call->context};
-    union sql_value total = s->count > 0 ? s->total : values[0];
-    struct sql_interval interval;
+    struct sql_interval total = *(s->count > 0 ? s->total : values[0]).interval;
     for (size_t i = s->count > 0 ? 0 : 1; i < count; i++) {
-        if (call->types[0] == SQL_NUMERIC) {
-            total.numeric = sql_numeric_add(&scratch, total.numeric, values[i].numeric);
-        } else {
-            const struct sql_interval *a = total.interval;
-            const struct sql_interval *b = values[i].interval;
-            interval = sql_interval_make(call->context, (int64_t)a->months + b->months,
-                                         (int64_t)a->days + b->days,
-                                         sql_interval_nanos(a) + sql_interval_nanos(b));
-            total.interval = &interval;
-        }
+        const struct sql_interval *more = values[i].interval;
+        total = sql_interval_make(call->context, (int64_t)total.months + more->months,
+                                  (int64_t)total.days + more->days,
+                                  sql_interval_nanos(&total) + sql_interval_nanos(more));
     }
-    s->total = sql_space_keep(call, &((struct sum_of_objects *)s)->space, call->types[0], total);
-    sql_arena_deinit(&scratch);
+    s->total = sql_space_keep(call, &((struct sum_of_intervals *)s)->space, SQL_INTERVAL,
+                              (union sql_value){.interval = &total});
     return !sql_failed(call->context);
 }
 
@@ -150,9 +148,11 @@ static bool sum_many(struct sql_call *call, void *state, const union sql_value *
     bool ok = false;
     if (type == SQL_FLOAT8 || type == SQL_FLOAT4) {
         ok = sum_reals(call, s, values, count);
+    } else if (type == SQL_NUMERIC) {
+        ok = sql_numeric_sum_add(call, &s->numerics, values, count);
     } else {
-        ok =
-            type <= SQL_INT8 ? sum_integers(s, values, count) : sum_objects(call, s, values, count);
+        ok = type <= SQL_INT8 ? sum_integers(s, values, count)
+                              : sum_intervals(call, s, values, count);
     }
     s->count += (int64_t)count;
     return ok;
@@ -161,6 +161,22 @@ static bool sum_many(struct sql_call *call, void *state, const union sql_value *
 static bool sum_step(struct sql_call *call, void *state)
 {
     return sum_many(call, state, call->args, 1);
+}
+
+/* Returns the first row from 'row' on that needs more than the usual step. */
+static size_t sum_short_numerics(struct sql_states states, const union sql_value *values,
+                                 size_t row, size_t count)
+{
+    for (; row < count; row++) {
+        struct sum *s = sql_state_of(states, row);
+        if (s->count == 0 && sql_numeric_is_short(values[row].numeric)) {
+            s->numerics.recent = values[row];
+        } else if (!sql_numeric_sum_try(&s->numerics, values[row])) {
+            break;
+        }
+        s->count++;
+    }
+    return row;
 }
 
 /* The loops leave the first value of a state and all special cases to sum_many(). */
@@ -189,6 +205,9 @@ static bool sum_rows(struct sql_call *call, struct sql_states states,
             s->total.integer = total;
             s->count++;
         }
+        if (call->types[0] == SQL_NUMERIC) {
+            i = sum_short_numerics(states, values, i, count);
+        }
         if (i < count && !sum_many(call, sql_state_of(states, i), values + i, 1)) {
             return false;
         }
@@ -202,6 +221,10 @@ static bool sum_merge(struct sql_call *call, void *state, const void *later)
     const struct sum *other = later;
     if (other->count == 0) {
         return true;
+    }
+    if (call->types[0] == SQL_NUMERIC) {
+        s->count += other->count;
+        return sql_numeric_sum_merge(call, &s->numerics, &other->numerics);
     }
     bool ok = sum_many(call, s, &other->total, 1);
     s->count += other->count - 1;
@@ -219,6 +242,8 @@ static bool sum_finish(struct sql_call *call, void *state)
     }
     if (call->types[0] <= SQL_INT8 && type == SQL_NUMERIC) {
         call->result.numeric = sql_numeric_of(call->arena, integer_sum(s), 0);
+    } else if (type == SQL_NUMERIC) {
+        call->result.numeric = sql_numeric_sum_total(call->arena, &s->numerics);
     } else {
         call->result = sql_copy(call->arena, type, s->total);
     }
@@ -327,6 +352,11 @@ static bool extreme_rows(struct sql_call *call, struct sql_states states,
             }
         } else if (c->present && storage == SQL_AS_INTEGER) {
             c->value = extreme_integer(sign, c->value, values + i, 1);
+        } else if (c->present && storage == SQL_AS_NUMERIC &&
+                   sql_numeric_is_short(values[i].numeric)) {
+            if (sql_numeric_compare(values[i].numeric, c->value.numeric) == sign) {
+                c->value = values[i];
+            }
         } else if (storage <= SQL_AS_REAL) {
             c->present = true;
             c->value = values[i];
@@ -496,6 +526,11 @@ static void sum_encode(struct sql_call *call, const void *state, struct buf *out
     buf_put_varint(out, (uint64_t)s->count);
     if (call->types[0] <= SQL_INT8) {
         sql_put_signed(out, integer_sum(s));
+    } else if (call->types[0] == SQL_NUMERIC) {
+        struct sql_arena scratch = {.context = call->context};
+        sql_put_value(out, SQL_NUMERIC,
+                      (union sql_value){.numeric = sql_numeric_sum_total(&scratch, &s->numerics)});
+        sql_arena_deinit(&scratch);
     } else {
         sql_put_value(out, call->types[0], s->total);
     }
@@ -514,8 +549,9 @@ static void sum_decode(struct sql_call *call, void *state, struct cursor *in)
     }
     struct sql_arena scratch = {.context = call->context};
     other.total = sql_read_value(in, &scratch, call->types[0]);
-    if (!in->bad) {
-        sum_merge(call, s, &other);
+    if (!in->bad && other.count > 0) {
+        sum_many(call, s, &other.total, 1);
+        s->count += other.count - 1;
     }
     sql_arena_deinit(&scratch);
 }
@@ -557,6 +593,10 @@ static void sum_restore(struct sql_call *call, void *state, const struct sql_dat
             sql_state_fail_parts(call);
         }
         set_integer_sum(s, total);
+    } else if (call->result_type == SQL_NUMERIC) {
+        union sql_value total = s->total;
+        s->numerics = (struct sql_numeric_sum){0};
+        sql_numeric_sum_add(call, &s->numerics, &total, 1);
     }
 }
 
@@ -656,14 +696,14 @@ static const struct sql_aggregate counting = {sizeof(int64_t), count_step, count
                                               &count_codec,    false};
 static const struct sql_aggregate of_words = {sizeof(struct sum), sum_step,  sum_finish, sum_many,
                                               sum_rows,           sum_merge, &sum_codec, false};
-static const struct sql_aggregate of_objects = {sizeof(struct sum_of_objects),
-                                                sum_step,
-                                                sum_finish,
-                                                sum_many,
-                                                sum_rows,
-                                                sum_merge,
-                                                &sum_codec,
-                                                false};
+static const struct sql_aggregate of_intervals = {sizeof(struct sum_of_intervals),
+                                                  sum_step,
+                                                  sum_finish,
+                                                  sum_many,
+                                                  sum_rows,
+                                                  sum_merge,
+                                                  &sum_codec,
+                                                  false};
 static const struct sql_aggregate extreme = {sizeof(struct choice), extreme_step, choice_finish,
                                              extreme_many,          extreme_rows, extreme_merge,
                                              &choice_codec,         false};
@@ -707,10 +747,10 @@ static const struct sql_function functions[] = {
     SUM(SQL_INT2, SQL_INT8, SQL_NUMERIC, of_words),
     SUM(SQL_INT4, SQL_INT8, SQL_NUMERIC, of_words),
     SUM(SQL_INT8, SQL_NUMERIC, SQL_NUMERIC, of_words),
-    SUM(SQL_NUMERIC, SQL_NUMERIC, SQL_NUMERIC, of_objects),
+    SUM(SQL_NUMERIC, SQL_NUMERIC, SQL_NUMERIC, of_words),
     SUM(SQL_FLOAT4, SQL_FLOAT4, SQL_FLOAT8, of_words),
     SUM(SQL_FLOAT8, SQL_FLOAT8, SQL_FLOAT8, of_words),
-    SUM(SQL_INTERVAL, SQL_INTERVAL, SQL_INTERVAL, of_objects),
+    SUM(SQL_INTERVAL, SQL_INTERVAL, SQL_INTERVAL, of_intervals),
     {"min", SQL_ANYELEMENT, {SQL_ANYELEMENT}, .variant = -1, .aggregate = &extreme},
     {"max", SQL_ANYELEMENT, {SQL_ANYELEMENT}, .variant = 1, .aggregate = &extreme},
     {"min", SQL_TEXT, {SQL_TEXT}, .variant = -1, .aggregate = &extreme},

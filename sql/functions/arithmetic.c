@@ -85,16 +85,23 @@ static bool real_kernel(struct sql_call *call, const union sql_value *const *arg
     return true;
 }
 
-static bool numeric_operator(struct sql_call *call)
+static bool numeric_kernel(struct sql_call *call, const union sql_value *const *args, size_t count,
+                           union sql_value *results)
 {
     static const char symbols[] = "+-*/%";
     static const struct sql_numeric *(*const operations[])(
         struct sql_arena *, const struct sql_numeric *,
         const struct sql_numeric *) = {sql_numeric_add, sql_numeric_subtract, sql_numeric_multiply,
                                        sql_numeric_divide, sql_numeric_modulo};
+    char symbol = call->function->name[0];
+    if (count > 1 && symbol != '/' && symbol != '%' &&
+        sql_loop_compute_numerics(symbol, args[0], args[1], count, results)) {
+        return true;
+    }
     size_t index = strcspn(symbols, call->function->name);
-    call->result.numeric =
-        operations[index](call->arena, call->args[0].numeric, call->args[1].numeric);
+    for (size_t i = 0; i < count && !sql_failed(call->context); i++) {
+        results[i].numeric = operations[index](call->arena, args[0][i].numeric, args[1][i].numeric);
+    }
     return !sql_failed(call->context);
 }
 
@@ -151,8 +158,8 @@ static const struct sql_function functions[] = {
     INTEGER(SQL_INT4),
     INTEGER(SQL_INT8),
     INTEGER(SQL_INT2),
-    ARITHMETIC(SQL_NUMERIC, .call = numeric_operator),
-    {"%", SQL_NUMERIC, {SQL_NUMERIC, SQL_NUMERIC}, .call = numeric_operator},
+    ARITHMETIC(SQL_NUMERIC, .kernel = numeric_kernel),
+    {"%", SQL_NUMERIC, {SQL_NUMERIC, SQL_NUMERIC}, .kernel = numeric_kernel},
     ARITHMETIC(SQL_FLOAT8, .kernel = real_kernel),
     ARITHMETIC(SQL_FLOAT4, .kernel = real_kernel),
 };

@@ -326,6 +326,11 @@ static bool histogram_step(struct sql_call *call, void *state)
                         "histogram() needs a lower bound below the upper one, and 1 to %d buckets",
                         BUCKETS_MAX);
     }
+    if (isnan(call->args[0].real)) {
+        return sql_fail(call->context, SQLSTATE_INVALID_ARGUMENT_FOR_WIDTH_BUCKET_FUNCTION,
+                        "histogram() has no bucket for NaN: correct the rows whose value = 'NaN', "
+                        "or leave them out with FILTER");
+    }
     return adopt_buckets(call, h, first, last, (size_t)count + 2) && width_bucket(call) &&
            sql_check_integer(call->context, SQL_INT4,
                              ++h->counts->values[call->result.integer].integer);

@@ -14,7 +14,7 @@ static bool give(struct sql_call *call, const struct sql_numeric *result)
 
 static const struct sql_numeric *size_of(struct sql_arena *a, const struct sql_numeric *x)
 {
-    return x->negative ? sql_numeric_negate(a, x) : x;
+    return sql_numeric_is_negative(x) ? sql_numeric_negate(a, x) : x;
 }
 
 static bool absolute(struct sql_call *call)
@@ -25,10 +25,11 @@ static bool absolute(struct sql_call *call)
 static bool sign(struct sql_call *call)
 {
     const struct sql_numeric *x = call->args[0].numeric;
-    int size = x->kind == SQL_NUMERIC_INFINITE || x->count > 0;
-    return give(call, x->kind == SQL_NUMERIC_NAN
-                          ? x
-                          : sql_numeric_of(call->arena, x->negative ? -size : size, 0));
+    int size = sql_numeric_kind(x) == SQL_NUMERIC_INFINITE || sql_numeric_limb_count(x) > 0;
+    return give(call,
+                sql_numeric_kind(x) == SQL_NUMERIC_NAN
+                    ? x
+                    : sql_numeric_of(call->arena, sql_numeric_is_negative(x) ? -size : size, 0));
 }
 
 /* 'variant' is the enum sql_rounding. */
@@ -84,20 +85,23 @@ static bool common_divisor(struct sql_call *call)
     struct sql_arena *a = call->arena;
     const struct sql_numeric *x = size_of(a, call->args[0].numeric);
     const struct sql_numeric *y = size_of(a, call->args[1].numeric);
-    if (x->kind != SQL_NUMERIC_FINITE || y->kind != SQL_NUMERIC_FINITE) {
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE || sql_numeric_kind(y) != SQL_NUMERIC_FINITE) {
         return give(call, sql_numeric_of_real(a, NAN, 1));
     }
     const struct sql_numeric *result = x;
-    for (const struct sql_numeric *rest = y; rest->count > 0;) {
+    for (const struct sql_numeric *rest = y; sql_numeric_limb_count(rest) > 0;) {
         const struct sql_numeric *next = sql_numeric_modulo(a, result, rest);
         result = rest;
         rest = next;
     }
-    if (call->function->variant != 0 && result->count > 0) {
+    if (call->function->variant != 0 && sql_numeric_limb_count(result) > 0) {
         result =
             sql_numeric_multiply(a, sql_numeric_divide_to(a, x, result, 0, SQL_ROUND_TRUNCATE), y);
     }
-    return give(call, sql_numeric_round(a, result, x->scale > y->scale ? x->scale : y->scale,
+    return give(call, sql_numeric_round(a, result,
+                                        sql_numeric_scale(x) > sql_numeric_scale(y)
+                                            ? sql_numeric_scale(x)
+                                            : sql_numeric_scale(y),
                                         SQL_ROUND_TRUNCATE));
 }
 
@@ -116,13 +120,13 @@ static bool factorial(struct sql_call *call)
 
 static bool scale(struct sql_call *call)
 {
-    call->result_null = call->args[0].numeric->kind != SQL_NUMERIC_FINITE;
-    return sql_return_integer(call, call->args[0].numeric->scale);
+    call->result_null = sql_numeric_kind(call->args[0].numeric) != SQL_NUMERIC_FINITE;
+    return sql_return_integer(call, sql_numeric_scale(call->args[0].numeric));
 }
 
 static bool least_scale(struct sql_call *call)
 {
-    call->result_null = call->args[0].numeric->kind != SQL_NUMERIC_FINITE;
+    call->result_null = sql_numeric_kind(call->args[0].numeric) != SQL_NUMERIC_FINITE;
     return sql_return_integer(call, sql_numeric_least_scale(call->args[0].numeric));
 }
 
@@ -141,8 +145,9 @@ static bool width_bucket(struct sql_call *call)
     const struct sql_numeric *last = call->args[2].numeric;
     int64_t count = call->args[3].integer;
     int direction = sql_numeric_compare(last, first);
-    if (count <= 0 || x->kind == SQL_NUMERIC_NAN || first->kind != SQL_NUMERIC_FINITE ||
-        last->kind != SQL_NUMERIC_FINITE || direction == 0) {
+    if (count <= 0 || sql_numeric_kind(x) == SQL_NUMERIC_NAN ||
+        sql_numeric_kind(first) != SQL_NUMERIC_FINITE ||
+        sql_numeric_kind(last) != SQL_NUMERIC_FINITE || direction == 0) {
         return sql_fail(call->context, SQLSTATE_INVALID_ARGUMENT_FOR_WIDTH_BUCKET_FUNCTION,
                         "width_bucket() needs a number, two different finite bounds and a "
                         "positive count");

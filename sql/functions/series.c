@@ -22,7 +22,7 @@ static bool numeric_series(struct sql_call *call)
 {
     struct sql_arena *a = call->arena;
     for (size_t i = 0; i < call->count; i++) {
-        if (call->args[i].numeric->kind != SQL_NUMERIC_FINITE) {
+        if (sql_numeric_kind(call->args[i].numeric) != SQL_NUMERIC_FINITE) {
             return sql_fail(call->context, SQLSTATE_INVALID_PARAMETER_VALUE,
                             "the bounds and the step of a series cannot be NaN or infinity");
         }
@@ -34,9 +34,10 @@ static bool numeric_series(struct sql_call *call)
         value = sql_numeric_add(a, value,
                                 sql_numeric_multiply(a, step, sql_numeric_of(a, call->index, 0)));
     }
-    call->done = sql_numeric_compare(value, call->args[1].numeric) == (step->negative ? -1 : 1);
+    call->done = sql_numeric_compare(value, call->args[1].numeric) ==
+                 (sql_numeric_is_negative(step) ? -1 : 1);
     call->result.numeric = value;
-    return check_step(call, step->count > 0);
+    return check_step(call, sql_numeric_limb_count(step) > 0);
 }
 
 /* Each time is the previous one plus the step, so 31 January leads to 29 February and 29 March. */

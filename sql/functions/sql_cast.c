@@ -66,13 +66,13 @@ static bool from_numeric(struct sql_arena *a, enum sql_type from, enum sql_type 
     const struct sql_numeric *x = v->numeric;
     if (to >= SQL_FLOAT4) {
         v->real = sql_numeric_real(x);
-        if (x->count > 0 && (isinf(v->real) || v->real == 0)) {
+        if (sql_numeric_limb_count(x) > 0 && (isinf(v->real) || v->real == 0)) {
             return sql_fail(a->context, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
                             "value out of range for type %s", sql_type_name(to));
         }
         return to == SQL_FLOAT8 || from_real(a, from, to, v);
     }
-    if (x->kind != SQL_NUMERIC_FINITE) {
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE) {
         return sql_fail(a->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
                         "cannot convert NaN or infinity to %s", sql_type_name(to));
     }
@@ -265,8 +265,8 @@ static bool limit_numeric(struct sql_arena *a, int32_t modifier, union sql_value
     int32_t scale = sql_numeric_limit_of(modifier).scale;
     const struct sql_numeric *x = sql_numeric_round(a, value->numeric, scale, SQL_ROUND_HALF_AWAY);
     value->numeric = x;
-    if (x->kind == SQL_NUMERIC_INFINITE ||
-        (x->count > 0 && sql_numeric_magnitude(x) > precision - scale)) {
+    if (sql_numeric_kind(x) == SQL_NUMERIC_INFINITE ||
+        (sql_numeric_limb_count(x) > 0 && sql_numeric_magnitude(x) > precision - scale)) {
         return sql_fail(a->context, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
                         "numeric field overflow: the value does not fit numeric(%d,%d)", precision,
                         scale);
@@ -370,6 +370,10 @@ static bool cast_kernel(struct sql_call *call, const union sql_value *const *arg
         return true;
     }
     if (convert == from_integer && to == SQL_FLOAT8 && sql_loop_to_reals(args[0], count, results)) {
+        return true;
+    }
+    if (convert == from_integer && to == SQL_NUMERIC && call->modifier < 0 &&
+        sql_loop_to_numerics(args[0], 0, count, results)) {
         return true;
     }
     if (convert == from_real && (to == SQL_INT4 || to == SQL_INT8) &&

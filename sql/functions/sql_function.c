@@ -56,6 +56,7 @@ static const struct sql_function_set *const sets[] = {
     &sql_tier_functions,
     &sql_uuid_functions,
     &sql_server_functions,
+    &sql_promql_functions,
 };
 /* clang-format on */
 

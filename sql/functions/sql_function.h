@@ -164,6 +164,8 @@ extern const struct sql_function_set sql_advisory_functions;
 extern const struct sql_function_set sql_slot_functions;
 extern const struct sql_function_set sql_change_functions;
 
+/* In promql/. */
+extern const struct sql_function_set sql_promql_functions;
 /* In tables/. */
 extern const struct sql_function_set sql_sequence_functions;
 /* In hypertables/. */

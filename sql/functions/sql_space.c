@@ -24,8 +24,8 @@ union sql_value sql_space_keep(struct sql_call *call, struct sql_space *s, enum 
         *text = bytes_of(memcpy(text + 1, value.text->data, value.text->size), value.text->size);
         return (union sql_value){.text = text};
     }
-    if (storage == SQL_AS_NUMERIC) {
-        size_t size = sizeof *value.numeric + (value.numeric->count * sizeof(uint32_t));
+    if (storage == SQL_AS_NUMERIC && !sql_numeric_is_short(value.numeric)) {
+        size_t size = sql_numeric_size(value.numeric);
         return (union sql_value){.numeric = memmove(reserve(call, s, size), value.numeric, size)};
     }
     if (storage == SQL_AS_INTERVAL) {

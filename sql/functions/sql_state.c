@@ -240,7 +240,7 @@ sql_state_function(struct sql_arena *a, const struct sql_state_call *call, enum 
 {
     static const char *const steps[] = {"partial", "combine", "final", "finish", "restore"};
     char name[2 * SQL_LIMIT_NAME_SIZE];
-    (void)snprintf(name, sizeof name, "%s %s", steps[step], call->function->name);
+    (void)snprintf(name, sizeof name, "%s_%s", steps[step], call->function->name);
     bool gives_result = step == SQL_STATE_FINAL || step == SQL_STATE_FINISH;
     struct derived *d = sql_new(a, 1, sizeof *d);
     d->original = *call;

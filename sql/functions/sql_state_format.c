@@ -66,16 +66,16 @@ static void put_text(struct buf *out, enum sql_type type, union sql_value value)
 
 static void put_numeric(struct buf *out, const struct sql_numeric *x)
 {
-    if (x->kind != SQL_NUMERIC_FINITE) {
-        uint8_t infinity = x->negative ? MINUS_INFINITY : PLUS_INFINITY;
-        buf_put_u8(out, x->kind == SQL_NUMERIC_NAN ? NOT_A_NUMBER : infinity);
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE) {
+        uint8_t infinity = sql_numeric_is_negative(x) ? MINUS_INFINITY : PLUS_INFINITY;
+        buf_put_u8(out, sql_numeric_kind(x) == SQL_NUMERIC_NAN ? NOT_A_NUMBER : infinity);
         return;
     }
-    buf_put_u8(out, x->negative ? NEGATIVE : POSITIVE);
-    buf_put_varint(out, (uint64_t)x->scale);
-    buf_put_varint(out, x->count);
-    for (uint32_t i = 0; i < x->count; i++) {
-        buf_put_u32(out, x->limbs[i]);
+    buf_put_u8(out, sql_numeric_is_negative(x) ? NEGATIVE : POSITIVE);
+    buf_put_varint(out, (uint64_t)sql_numeric_scale(x));
+    buf_put_varint(out, sql_numeric_limb_count(x));
+    for (uint32_t i = 0; i < sql_numeric_limb_count(x); i++) {
+        buf_put_u32(out, sql_numeric_limb(x, i));
     }
 }
 
@@ -211,16 +211,17 @@ static const struct sql_numeric *read_numeric(struct cursor *in, struct sql_aren
     if (in->bad) {
         return NULL;
     }
-    struct sql_numeric *x = sql_new(a, 1, sizeof *x + (count * sizeof(uint32_t)));
+    struct sql_long_numeric *made = sql_new(a, 1, sizeof *made + (count * sizeof(uint32_t)));
     enum sql_numeric_kind special = class == NOT_A_NUMBER ? SQL_NUMERIC_NAN : SQL_NUMERIC_INFINITE;
-    x->kind = is_finite ? SQL_NUMERIC_FINITE : special;
-    x->negative = class == NEGATIVE || class == MINUS_INFINITY;
-    x->scale = (int32_t)scale;
-    x->count = (uint32_t)count;
+    made->kind = is_finite ? SQL_NUMERIC_FINITE : special;
+    made->negative = class == NEGATIVE || class == MINUS_INFINITY;
+    made->scale = (int32_t)scale;
+    made->count = (uint32_t)count;
     for (size_t i = 0; i < count; i++) {
-        x->limbs[i] = cursor_u32(in);
-        in->bad |= x->limbs[i] >= LIMB_BASE || (i + 1 == count && x->limbs[i] == 0);
+        made->limbs[i] = cursor_u32(in);
+        in->bad |= made->limbs[i] >= LIMB_BASE || (i + 1 == count && made->limbs[i] == 0);
     }
+    const struct sql_numeric *x = (const void *)made;
     in->bad = in->bad || (count > 0 && sql_numeric_magnitude(x) > SQL_LIMIT_NUMERIC_DIGITS);
     return x;
 }
@@ -283,13 +284,13 @@ union sql_value sql_read_value(struct cursor *in, struct sql_arena *a, enum sql_
 bool sql_wide_of_numeric(struct sql_arena *a, const struct sql_numeric *x, sql_wide *out)
 {
     x = sql_numeric_round(a, x, 0, SQL_ROUND_HALF_AWAY);
-    if (x->kind != SQL_NUMERIC_FINITE || sql_numeric_magnitude(x) > WIDE_DIGITS_MAX) {
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE || sql_numeric_magnitude(x) > WIDE_DIGITS_MAX) {
         return false;
     }
     sql_wide magnitude = 0;
-    for (uint32_t i = x->count; i-- > 0;) {
-        magnitude = (magnitude * LIMB_BASE) + x->limbs[i];
+    for (uint32_t i = sql_numeric_limb_count(x); i-- > 0;) {
+        magnitude = (magnitude * LIMB_BASE) + sql_numeric_limb(x, i);
     }
-    *out = x->negative ? -magnitude : magnitude;
+    *out = sql_numeric_is_negative(x) ? -magnitude : magnitude;
     return true;
 }

@@ -137,12 +137,13 @@ static bool finish_exactly(struct sql_call *call, int64_t count, const struct sq
     const struct sql_numeric *x =
         sql_numeric_subtract(a, sql_numeric_multiply(a, sql_numeric_of(a, count, 0), squares),
                              sql_numeric_multiply(a, sum, sum));
-    if (x->kind == SQL_NUMERIC_FINITE && (x->count == 0 || x->negative)) {
+    if (sql_numeric_kind(x) == SQL_NUMERIC_FINITE &&
+        (sql_numeric_limb_count(x) == 0 || sql_numeric_is_negative(x))) {
         x = sql_numeric_of(a, 0, 0);
-    } else if (x->kind == SQL_NUMERIC_FINITE) {
+    } else if (sql_numeric_kind(x) == SQL_NUMERIC_FINITE) {
         x = sql_numeric_divide(a, x, sql_numeric_of(a, (sql_wide)count * degrees, 0));
         if ((call->function->variant & AS_ROOT) != 0) {
-            x = sql_numeric_root_to(a, x, x->scale);
+            x = sql_numeric_root_to(a, x, sql_numeric_scale(x));
         }
     }
     call->result.numeric = x;
@@ -530,7 +531,7 @@ static void numeric_restore(struct sql_call *call, void *state, const struct sql
     const struct sql_numeric *mean = values[MEAN_PART].value.numeric;
     const struct sql_numeric *spread =
         values[SPREAD_PART].null ? sql_numeric_of(a, 0, 0) : values[SPREAD_PART].value.numeric;
-    if (spread->negative) {
+    if (sql_numeric_is_negative(spread)) {
         sql_state_fail_parts(call);
     }
     if ((variant & AS_ROOT) != 0) {

@@ -79,7 +79,9 @@ bool is_number_text(struct bytes text)
 /* An age or a bound of an integer time may be a number of its units, also in quotes. */
 static bool counts_units(const struct table *t, enum sql_type type, union sql_value value)
 {
-    return table_has_integer_time(t) &&
+    bool is_integer =
+        table_is_rollup(t) ? t->declared.rollup.states.has_counted_time : table_has_integer_time(t);
+    return is_integer &&
            (type == SQL_TEXT ? is_number_text(*value.text) : sql_type_category(type) == 'N');
 }
 
@@ -88,6 +90,7 @@ uint64_t retention_of_age(struct sql_arena *a, const struct table *t, enum sql_t
 {
     enum { MS_NANOS = 1000000 };
     struct sql_context *c = a->context;
+    t = table_is_rollup(t) && t->store != NULL ? t->store : t;
     bool counts = counts_units(t, type, age);
     if (!need_time_unit(c, t, "a retention") ||
         !sql_cast(a, type, counts ? SQL_INT8 : SQL_INTERVAL, &age)) {
@@ -197,11 +200,11 @@ static sql_wide first_time_from(struct sql_call *call, size_t index, const struc
                                 bool is_start)
 {
     struct sql_context *c = call->context;
-    if (table_has_counted_time(t)) {
-        return first_count_from(call, index, t, is_start);
-    }
     if (table_is_rollup(t)) {
         t = catalog_table_of_id(c->catalog, t->declared.rollup.source_id);
+    }
+    if (table_has_counted_time(t)) {
+        return first_count_from(call, index, t, is_start);
     }
     struct sql_stored_type s = sql_stored_type_of(t, table_column_index(0));
     union sql_value time = call->args[index];

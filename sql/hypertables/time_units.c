@@ -47,6 +47,10 @@ bool need_time_unit(struct sql_context *c, const struct table *t, const char *wh
     }
     sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
              "%s needs the unit of the integer time of \"%.63s\"", what, t->name);
+    if (t->is_store) {
+        sql_hint(c, "Declare the time_unit of the table, and then create the view again.");
+        return false;
+    }
     sql_hint(c, "Declare what it counts since 1970 with ALTER TABLE ... SET (time_unit = ...), "
                 "as " TIME_UNIT_NAMES ".");
     return false;

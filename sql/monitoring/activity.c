@@ -3,6 +3,7 @@
 #include "sql/catalog/sql_catalog.h"
 #include "sql/catalog/sql_role.h"
 #include "sql/core/sql_activity_wire.h"
+#include "sql/core/sql_statement_stats.h"
 #include "sql/functions/sql_function.h"
 #include "sql/session/sql_figures.h"
 #include "sql/session/sql_statement_kind.h"
@@ -123,6 +124,7 @@ static void fill_sys_activity(struct sql_row *r)
 struct peer_responses {
     const char *own_name; /* NULL: no node serves the statement */
     struct cursor rest;
+    bool has_statements; /* in place of connections */
 };
 
 static void release_buffer(void *buffer)
@@ -153,6 +155,7 @@ static struct peer_responses ask_peers(struct sql_arena *a, struct sql_activity_
     struct peer_responses all = {.rest =
                                      cursor_of(bytes_of(sql_string(a, buf_bytes(out)), out->size))};
     buf_deinit(out);
+    all.has_statements = request.action == SQL_ACTIVITY_STATEMENTS;
     all.own_name = sql_string(a, cursor_blob(&all.rest));
     return all;
 }
@@ -163,16 +166,19 @@ struct peer_response {
     struct sql_list records;
 };
 
-static bool next_response(struct sql_arena *a, struct cursor *in, struct peer_response *out)
+static bool next_response(struct sql_arena *a, struct peer_responses *all,
+                          struct peer_response *out)
 {
+    struct cursor *in = &all->rest;
     if (in->size == 0 || in->bad) {
         return false;
     }
     *out = (struct peer_response){.node = sql_string(a, cursor_blob(in))};
     out->failure = sql_string(a, cursor_blob(in));
     struct cursor records = cursor_of(cursor_blob(in));
-    struct sql_activity_record *record;
-    while ((record = sql_activity_record_next(&records, a)) != NULL) {
+    void *record;
+    while ((record = all->has_statements ? (void *)sql_activity_statement_next(&records, a)
+                                         : (void *)sql_activity_record_next(&records, a)) != NULL) {
         sql_list_add(a, &out->records, record);
     }
     if (records.bad) {
@@ -203,9 +209,43 @@ static void fill_cluster_activity(struct sql_row *r)
     struct peer_responses all =
         ask_peers(r->arena, (struct sql_activity_request){.action = SQL_ACTIVITY_LIST});
     add_node(r, all.own_name, read_records(r->arena));
-    for (struct peer_response p; next_response(r->arena, &all.rest, &p);) {
+    for (struct peer_response p; next_response(r->arena, &all, &p);) {
         warn_of_failure(r->context, &p, "the result lacks the connections of");
         add_node(r, p.node, p.records);
+    }
+}
+
+static void add_statements(struct sql_row *r, const char *node, struct sql_list records)
+{
+    for (uint32_t i = 0; i < records.count; i++) {
+        const struct sql_statement_record *s = records.items[i];
+        if (sql_may_see_user(r->context->settings, s->user)) {
+            sql_row_text(r, "node", node);
+            sql_row_text(r, "usename", s->user);
+            sql_row_text(r, "datname", s->database);
+            sql_row_text(r, "query", s->text);
+            sql_row_integer(r, "calls", (int64_t)s->calls);
+            sql_row_value(r, "total_time", sql_real(s->total_ms));
+            sql_row_value(r, "mean_time", sql_real(s->total_ms / (double)s->calls));
+            sql_row_value(r, "max_time", sql_real(s->max_ms));
+            sql_row_integer(r, "rows", (int64_t)s->rows);
+            sql_row_add(r);
+        }
+    }
+}
+
+static void fill_cluster_statements(struct sql_row *r)
+{
+    const struct sql_activities *own = r->context->settings->activities;
+    struct peer_responses all =
+        ask_peers(r->arena, (struct sql_activity_request){.action = SQL_ACTIVITY_STATEMENTS});
+    if (own != NULL) {
+        add_statements(r, all.own_name,
+                       sql_statement_stats_read(sql_activities_statements(own), r->arena));
+    }
+    for (struct peer_response p; next_response(r->arena, &all, &p);) {
+        warn_of_failure(r->context, &p, "the result lacks the statements of");
+        add_statements(r, p.node, p.records);
     }
 }
 
@@ -217,12 +257,12 @@ static bool signal_peers(struct sql_arena *a, int32_t process_id, bool terminate
                                                                        : SQL_ACTIVITY_CANCEL,
                                                    .process_id = process_id});
     struct peer_response p;
-    for (struct cursor in = all.rest; next_response(a, &in, &p);) {
+    for (struct peer_responses in = all; next_response(a, &in, &p);) {
         if (p.records.count > 0) {
             return true;
         }
     }
-    while (next_response(a, &all.rest, &p)) {
+    while (next_response(a, &all, &p)) {
         warn_of_failure(a->context, &p, "the connection may still run on");
     }
     return false;
@@ -289,6 +329,10 @@ static const struct sql_virtual_table tables[] = {
     {"pg_stat_activity", 12222, 'v', ACTIVITY_COLUMNS, fill_activity},
     {"sys_stat_activity", 12402, 'v', ACTIVITY_COLUMNS, fill_sys_activity},
     {"pg_stat_cluster_activity", 12480, 'v', "node:text " ACTIVITY_COLUMNS, fill_cluster_activity},
+    {"pg_stat_cluster_statements", 12487, 'v',
+     "node:text usename:name datname:name query:text calls:int8 total_time:float8 "
+     "mean_time:float8 max_time:float8 rows:int8",
+     fill_cluster_statements},
     {"pg_stat_ssl", 12249, 'v',
      "pid:int4 ssl:bool=f version:text cipher:text bits:int4 client_dn:text "
      "client_serial:numeric issuer_dn:text",

@@ -171,13 +171,20 @@ static const char *constant_text(struct sql_normalizer *n, const struct sql_node
                                  const struct sql_expr *value)
 {
     enum sql_type item = value->type >= SQL_ARRAY ? sql_type_element(value->type) : value->type;
-    if (item == SQL_REGCLASS) {
+    if (item == SQL_REGCLASS && !n->is_of_table) {
         return relation_text(n, node, value);
     }
-    if (item >= SQL_REGTYPE && item <= SQL_REGROLE) {
+    if (item == SQL_REGCLASS || (item >= SQL_REGTYPE && item <= SQL_REGROLE)) {
         return node->text;
     }
-    return sql_normal_constant_text(n->parser.arena, value);
+    struct sql_settings settings = *context_of(n)->settings;
+    settings.zone = NULL;
+    settings.interval_style = SQL_INTERVAL_POSTGRES;
+    const struct sql_context neutral = {
+        .settings = &settings, .catalog = context_of(n)->catalog, .all_digits = true};
+    struct buf text = {0};
+    sql_format(&neutral, value->type, value->constant.value, &text);
+    return sql_keep_buf(n->parser.arena, &text);
 }
 
 static struct sql_node *constant_node(struct sql_normalizer *n, struct sql_node *node,
@@ -387,6 +394,10 @@ static struct sql_node *normal_value(struct sql_normalizer *n, struct sql_node *
     if (node->kind == SQL_NODE_NAME || node->kind == SQL_NODE_STAR) {
         return normal_name(n, node);
     }
+    if (n->is_of_table) {
+        normal_parts(n, node);
+        return node;
+    }
     if (node->kind == SQL_NODE_NUMBER && note->value != NULL) {
         return constant_node(n, node, note->value);
     }
@@ -421,11 +432,11 @@ static struct sql_node *normal(struct sql_normalizer *n, struct sql_node *node, 
     }
     const struct sql_note *note = note_of(n, node);
     const struct sql_expr *converted = typed_literal(note);
-    if (node->kind == SQL_NODE_STRING || node->kind == SQL_NODE_NULL) {
+    if (node->kind == SQL_NODE_STRING || (node->kind == SQL_NODE_NULL && !n->is_of_table)) {
         return converted != NULL ? constant_node(n, node, converted) : node;
     }
     struct sql_node *result = normal_value(n, node);
-    bool shows = converted != NULL && note->is_implicit &&
+    bool shows = converted != NULL && note->is_implicit && !n->is_of_table &&
                  (casts == CASTS_ALL || (casts == CASTS_OF_OPERAND &&
                                          operand_shows_cast(note->value->type, converted->type)));
     return shows ? cast_of(n, result, converted->type) : result;

@@ -12,6 +12,9 @@ struct sql_normalizer {
     struct sql_parser parser; /* also builds the new nodes */
     struct sql_notes notes;
     const char *database;
+    /* The result is what a table stores: only names and quoted literals change. The caller has
+     * written the names of relations. */
+    bool is_of_table;
     struct sql_renaming renaming; /* zeros: none */
     struct sql_list aliases;      /* of the items of FROM that are in scope */
     struct sql_list dependencies; /* struct dependency */
@@ -29,8 +32,6 @@ static inline bool sql_node_has_query(const struct sql_node *node)
 /* The columns that an expression of the table can read. 'qualifier' may be NULL. */
 struct sql_scope sql_normal_scope(struct sql_binder *b, const struct table *t,
                                   const char *qualifier);
-/* The text of a constant, in a form that no setting affects. */
-const char *sql_normal_constant_text(struct sql_arena *a, const struct sql_expr *constant);
 
 /* --- normal_expression.c. The functions return the node that replaces theirs. --- */
 

@@ -38,18 +38,6 @@ static struct sql_parser parser_of(struct sql_arena *a, const char *text)
     return p;
 }
 
-const char *sql_normal_constant_text(struct sql_arena *a, const struct sql_expr *constant)
-{
-    struct sql_settings settings = *a->context->settings;
-    settings.zone = NULL;
-    settings.interval_style = SQL_INTERVAL_POSTGRES;
-    const struct sql_context neutral = {
-        .settings = &settings, .catalog = a->context->catalog, .all_digits = true};
-    struct buf text = {0};
-    sql_format(&neutral, constant->type, constant->constant.value, &text);
-    return sql_keep_buf(a, &text);
-}
-
 /* --- queries --- */
 
 struct job {

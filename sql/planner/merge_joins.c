@@ -135,7 +135,8 @@ static size_t find_merge(struct sql_program *p, struct source many, struct sourc
 
 void sql_choose_merge(struct sql_program *p, struct sql_plan *join)
 {
-    if (join->values.count == 0 || (join->join == SQL_JOIN_FULL && join->conditions.count > 0)) {
+    if (join->values.count == 0 || join->test != SQL_TEST_NONE ||
+        (join->join == SQL_JOIN_FULL && join->conditions.count > 0)) {
         return;
     }
     struct source left = source_of(p, join->left, join->values);

@@ -368,7 +368,8 @@ static bool push_below_joins(struct join_search *j, struct sql_plan *plan, const
     struct way left = way;
     left.is_padded |= plan->join == SQL_JOIN_RIGHT || plan->join == SQL_JOIN_FULL;
     way.is_padded |= plan->join == SQL_JOIN_LEFT || plan->join == SQL_JOIN_FULL;
-    return push_below_joins(j, plan->left, &left) || push_below_joins(j, plan->right, &way);
+    return push_below_joins(j, plan->left, &left) ||
+           (plan->test == SQL_TEST_NONE && push_below_joins(j, plan->right, &way));
 }
 
 static struct sql_expr *find_bucketed_column(const struct sql_expr *e)

@@ -43,7 +43,10 @@ struct sql_plan *sql_scan_below(struct sql_plan *plan)
     while (plan->kind == SQL_PLAN_PROJECT && !sql_node_acts(plan)) {
         plan = plan->left;
     }
-    return plan->kind == SQL_PLAN_SCAN && plan->scan.aggregates.count == 0 ? plan : NULL;
+    return plan->kind == SQL_PLAN_SCAN && plan->scan.aggregates.count == 0 &&
+                   plan->scan.rollup.states == NULL
+               ? plan
+               : NULL;
 }
 
 struct sql_expr *sql_below_projections(struct sql_program *p, const struct sql_plan *plan,

@@ -62,6 +62,11 @@ bool sql_push_key_order(struct sql_program *p, struct sql_plan *sort);
 
 /* Call it for a join before the joins below it. */
 void sql_push_join_keys(struct sql_program *p, struct sql_plan *join);
+/* Chooses the input that each hash join of the tree reads first, and puts filters by its keys above
+ * the scans of the other. Call it when the order of all nodes is settled. */
+void sql_add_key_filters(struct sql_program *p, struct sql_plan *plan);
+/* Whether a scan finds the rows with a value of that field without reading the others. */
+bool sql_finds_rows_by(const struct table *t, size_t source);
 
 /* --- merge_joins.c --- */
 
@@ -104,6 +109,18 @@ struct sql_expr *sql_bucket_input(const struct sql_expr *bucket); /* its time */
 void sql_read_through(struct sql_program *p, struct sql_plan *plan, const struct table *view);
 /* Whether the node is such a scan, or a filter above one. */
 bool sql_reads_rollup(const struct sql_plan *plan);
+/* Whether the time range of a scan can take the place of a condition. */
+bool sql_is_time_bound(struct sql_program *p, const struct sql_plan *scan, struct sql_expr *e);
+/* For a scan with a struct sql_state_read. Returns the conditions that it did not take. */
+struct sql_list sql_push_state_conditions(struct sql_program *p, struct sql_plan *scan,
+                                          struct sql_list conditions);
+/* Whether it is a bucket of the scan's time, or a bucket of such a bucket. */
+bool sql_is_bucket_of_time(struct sql_program *p, const struct sql_plan *scan,
+                           const struct sql_expr *e);
+/* The nanoseconds of a stored time in a struct sql_bucket. That of an integer counts its own unit. */
+int64_t sql_bucket_unit(const struct table *t);
+/* Whether its result depends on its columns alone (sql_immutable.h). */
+bool sql_expr_is_immutable(struct sql_arena *a, const struct sql_expr *e);
 /* Narrows the times of such a scan by conditions on its buckets. The plan must still test them. */
 void sql_push_bucket_range(struct sql_program *p, struct sql_plan *scan,
                            struct sql_list conditions);

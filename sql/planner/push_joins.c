@@ -1,50 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Passes the keys of a join's smaller input to the scans of its other input. These then leave out
- * the series, times and rows that could have no partner. */
-#include "sql/planner/push_down.h"
-#include "tsdb/catalog/series.h"
+ * the series, times and rows that could have no partner. A filter above such a scan drops more of
+ * them, also if the keys are too many for the scan. */
+#include "sql/planner/joins/join_planning.h"
 
-enum { LISTED_COUNT_MAX = 32, FILTER_SHARE = 8, KEYED_ROWS = 100, OTHER_ROWS = 1000 };
+enum { LISTED_COUNT_MAX = 32 };
 
-#define TIME_SERIES_ROWS UINT64_MAX
-#define GROUP_ROWS (TIME_SERIES_ROWS / 2) /* of time series: more than any ordinary table has */
+static const double small_rows =
+    16384; /* a join stores so many rows before it tries the other input */
+static const double selected_keys_max = 64;   /* so many always go through an index or the tags */
+static const double filtered_rows_min = 2048; /* of a scan that is worth a filter */
 
-/* A guess that only decides which input is read first. */
-static uint64_t guess_rows(const struct sql_plan *plan)
-{
-    if (plan->kind == SQL_PLAN_SCAN) {
-        const struct sql_scan *scan = &plan->scan;
-        if (!table_has_row_ids(scan->table)) {
-            return TIME_SERIES_ROWS;
-        }
-        uint64_t rows = (series_set_count(scan->table->series) + 1) * (uint64_t)ROW_IDS_PER_SERIES;
-        if (scan->keys.count > 0) {
-            return KEYED_ROWS;
-        }
-        return scan->pushed.count > 0 ? rows / FILTER_SHARE : rows;
-    }
-    if (plan->kind == SQL_PLAN_VALUES || plan->kind == SQL_PLAN_LIMIT) {
-        return 1;
-    }
-    uint64_t left = plan->left != NULL ? guess_rows(plan->left) : OTHER_ROWS;
-    uint64_t right = plan->right != NULL ? guess_rows(plan->right) : 0;
-    uint64_t rows = left > right ? left : right;
-    if (plan->kind == SQL_PLAN_AGGREGATE || plan->kind == SQL_PLAN_DISTINCT) {
-        return rows < GROUP_ROWS ? rows : GROUP_ROWS;
-    }
-    if (plan->kind == SQL_PLAN_JOIN && plan->join == SQL_JOIN_INNER && plan->values.count > 0 &&
-        rows != TIME_SERIES_ROWS) {
-        return left < right ? left : right;
-    }
-    return plan->kind == SQL_PLAN_FILTER && rows != TIME_SERIES_ROWS ? rows / FILTER_SHARE : rows;
-}
-
-static bool is_key_field(const struct table *t, size_t source)
+static bool is_key_field(const struct table *t, size_t source, size_t place_max)
 {
     const char *name = table_field(t, (struct stored_index){source}).name;
     for (size_t i = 0; i < t->declared.constraint_count; i++) {
         const struct constraint *k = &t->declared.constraints[i];
-        for (size_t j = 0; j < k->field_count && sql_constraint_finds_rows(k); j++) {
+        for (size_t j = 0; j < k->field_count && j <= place_max && sql_constraint_finds_rows(k);
+             j++) {
             if (strcmp(k->fields[j], name) == 0) {
                 return true;
             }
@@ -53,11 +26,18 @@ static bool is_key_field(const struct table *t, size_t source)
     return false;
 }
 
+bool sql_finds_rows_by(const struct table *t, size_t source)
+{
+    return source == 0 || source >= t->column_count ||
+           (table_has_row_ids(t) && is_key_field(t, source, 0));
+}
+
 /* One key of a join on its way down to the scans. */
 struct passing {
     struct sql_program *program;
     struct sql_pushed test; /* without its source */
     enum sql_type type;
+    bool is_filter; /* else the scans take it */
     bool has_arrived;
 };
 
@@ -72,7 +52,7 @@ static bool can_receive(const struct sql_scan *scan, size_t source, uint8_t comp
         return !value_is_long(t->columns[source].type) && !scan->newest &&
                scan->aggregates.count == 0;
     }
-    return comparison == SQL_EQUAL && (!table_has_row_ids(t) || is_key_field(t, source));
+    return comparison == SQL_EQUAL && (!table_has_row_ids(t) || is_key_field(t, source, SIZE_MAX));
 }
 
 static void receive(struct passing *s, struct sql_plan *scan, const struct sql_expr *column)
@@ -87,6 +67,44 @@ static void receive(struct passing *s, struct sql_plan *scan, const struct sql_e
     }
 }
 
+/* Whether the scan probably selects its rows or series by that key itself. */
+static bool uses_key(const struct passing *s, const struct sql_plan *scan)
+{
+    const struct sql_plan *join = s->test.join;
+    double keys = (join->key_source == SQL_KEYS_OF_LEFT ? join->left : join->right)->rows;
+    const struct sql_key_access *index =
+        scan->scan.keys.count > 0 ? scan->scan.keys.items[0] : NULL;
+    struct sql_list tests = index != NULL ? index->tests : scan->scan.listed;
+    for (uint32_t i = 0; i < tests.count && keys <= selected_keys_max; i++) {
+        const struct sql_pushed *test = tests.items[i];
+        if (test->join == join && test->key == s->test.key &&
+            (index != NULL || test->source >= scan->scan.table->column_count)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* 'at' is the place of a scan, or of the filter that it has got already. */
+static void add_filter(struct passing *s, struct sql_plan **at, const struct sql_expr *column)
+{
+    struct sql_program *p = s->program;
+    struct sql_plan *scan = (*at)->kind == SQL_PLAN_SCAN ? *at : (*at)->left;
+    if (scan->scan.aggregates.count > 0 || sql_estimate_rows(p, scan) < filtered_rows_min ||
+        uses_key(s, scan)) {
+        return;
+    }
+    if (*at == scan) {
+        *at = sql_plan_new(p, SQL_PLAN_FILTER, scan, NULL);
+        (*at)->rows = scan->rows; /* a join compares the rows of its inputs with their estimates */
+    }
+    struct sql_key_filter *filter = sql_take(p->arena, sizeof *filter);
+    *filter = (struct sql_key_filter){s->test.join, s->test.key, column};
+    sql_list_add(p->arena, &(*at)->key_filters, filter);
+    scan->scan.key_filters = (*at)->key_filters;
+    s->has_arrived = true;
+}
+
 /* What a column of one input of a join is equal to in the other input, or NULL. */
 static const struct sql_expr *partner_of(const struct passing *s, const struct sql_plan *join,
                                          const struct sql_expr *column, bool is_right)
@@ -99,7 +117,7 @@ static const struct sql_expr *partner_of(const struct passing *s, const struct s
                : NULL;
 }
 
-static void pass_key(struct passing *s, struct sql_plan *plan, const struct sql_expr *e);
+static void pass_key(struct passing *s, struct sql_plan **at, const struct sql_expr *e);
 
 /* An outer join would pad in place of a dropped row, an ASOF join would take another row of the
  * key, and a lateral input runs again and again. */
@@ -109,35 +127,52 @@ static void pass_through_join(struct passing *s, struct sql_plan *join, const st
     const struct sql_expr *partner = partner_of(s, join, e, is_right);
     bool is_padded =
         join->join != SQL_JOIN_INNER && join->join != (is_right ? SQL_JOIN_RIGHT : SQL_JOIN_LEFT);
-    if (is_padded || (is_right && join->correlation.slots.count > 0) ||
+    if (is_padded || sql_expr_find(join->defined, e) != SIZE_MAX ||
+        (is_right && join->correlation.slots.count > 0) ||
         (is_right && join->merge.asof != 0 && partner == NULL)) {
         return;
     }
-    pass_key(s, is_right ? join->right : join->left, e);
+    pass_key(s, is_right ? &join->right : &join->left, e);
     if (partner != NULL) {
-        pass_key(s, is_right ? join->left : join->right, partner);
+        pass_key(s, is_right ? &join->left : &join->right, partner);
+    }
+}
+
+static void pass_through_append(struct passing *s, struct sql_plan *append,
+                                const struct sql_expr *e)
+{
+    size_t index = sql_expr_find(append->defined, e);
+    if (index < append->values.count) {
+        pass_key(s, &append->left, append->values.items[index]);
+        pass_key(s, &append->right, append->right_values.items[index]);
     }
 }
 
 /* Finds the scans whose column an expression over 'plan' is, if dropping rows of such a scan changes
  * only rows with their value. */
-static void pass_key(struct passing *s, struct sql_plan *plan, const struct sql_expr *e)
+static void pass_key(struct passing *s, struct sql_plan **at, const struct sql_expr *e)
 {
+    struct sql_plan *plan = *at;
     e = sql_stored_column_of(e);
     if (e == NULL || (s->program->has_effects && sql_node_acts(plan))) {
         return;
     }
-    if (plan->kind == SQL_PLAN_SCAN) {
+    if (s->is_filter && (plan->kind == SQL_PLAN_SCAN || plan->key_filters.count > 0)) {
+        add_filter(s, at, e);
+    } else if (plan->kind == SQL_PLAN_SCAN) {
         receive(s, plan, e);
     } else if (plan->kind == SQL_PLAN_JOIN) {
         pass_through_join(s, plan, e);
-    } else if (plan->kind == SQL_PLAN_FILTER || plan->kind == SQL_PLAN_SORT) {
-        pass_key(s, plan->left, e);
+    } else if (plan->kind == SQL_PLAN_FILTER || plan->kind == SQL_PLAN_SORT ||
+               (plan->kind == SQL_PLAN_DISTINCT && sql_expr_find(plan->values, e) != SIZE_MAX)) {
+        pass_key(s, &plan->left, e);
+    } else if (plan->kind == SQL_PLAN_APPEND && s->is_filter) {
+        pass_through_append(s, plan, e);
     } else if (plan->kind == SQL_PLAN_PROJECT ||
                (plan->kind == SQL_PLAN_AGGREGATE && plan->sets.count == 0)) {
         size_t index = sql_expr_find(plan->defined, e);
         if (index < plan->values.count) {
-            pass_key(s, plan->left, plan->values.items[index]);
+            pass_key(s, &plan->left, plan->values.items[index]);
         }
     }
 }
@@ -154,7 +189,7 @@ static void pass_keys(struct sql_program *p, struct sql_plan *join, enum sql_key
             s.test.comparison = sql_mirror_comparison(join->merge.asof);
         }
         if (join->merge.nulls_match == NULL || !join->merge.nulls_match[i]) {
-            pass_key(&s, to_right ? join->right : join->left, keys.items[i]);
+            pass_key(&s, to_right ? &join->right : &join->left, keys.items[i]);
         }
         if (s.has_arrived) {
             join->key_source = from;
@@ -168,14 +203,75 @@ void sql_push_join_keys(struct sql_program *p, struct sql_plan *join)
         !sql_continue(p->arena->context)) {
         return;
     }
-    uint64_t left = guess_rows(join->left);
-    uint64_t right = guess_rows(join->right);
+    double left = sql_estimate_rows(p, join->left);
+    double right = sql_estimate_rows(p, join->right);
+    /* A sample easily misses the recent rows of a time series, while a few keys cost nothing. */
+    if (join->left->kind == SQL_PLAN_SCAN && !table_has_row_ids(join->left->scan.table) &&
+        right <= selected_keys_max && join->join == SQL_JOIN_INNER) {
+        left = right;
+    }
     /* A merge join reads all right rows up to its last left row, so a few left rows save much. */
     if ((left < right || join->merge.is_used) && join->join != SQL_JOIN_RIGHT) {
         pass_keys(p, join, SQL_KEYS_OF_LEFT);
     }
-    if (join->key_source == SQL_KEYS_OF_NONE && right != TIME_SERIES_ROWS &&
+    if (join->key_source == SQL_KEYS_OF_NONE && (right <= left || right <= small_rows) &&
         join->join != SQL_JOIN_LEFT && !join->merge.is_used) {
         pass_keys(p, join, SQL_KEYS_OF_RIGHT);
     }
+}
+
+/* --- filters --- */
+
+/* A whole table probably has all the keys that the other input asks for. */
+static bool has_all_keys(struct sql_program *p, struct sql_plan *input,
+                         const struct sql_expr *asked)
+{
+    return input->kind == SQL_PLAN_SCAN &&
+           input->scan.pushed.count + input->conditions.count == 0 &&
+           2 * sql_estimate_rows(p, input) > sql_distinct_values(p, asked, 1);
+}
+
+static void pass_filters(struct sql_program *p, struct sql_plan *join, bool to_right)
+{
+    struct sql_list keys = to_right ? join->right_values : join->values;
+    for (uint32_t i = 0; i < keys.count && i < SQL_FILTERED_KEYS_MAX; i++) {
+        struct passing s = {.program = p,
+                            .test = {.join = join, .key = i},
+                            .type = sql_expr_at(keys, i)->type,
+                            .is_filter = true};
+        if (!has_all_keys(p, to_right ? join->left : join->right, keys.items[i])) {
+            pass_key(&s, to_right ? &join->right : &join->left, keys.items[i]);
+        }
+        join->filtered_keys |= s.has_arrived ? 1U << i : 0;
+    }
+}
+
+static void choose_first_input(struct sql_program *p, struct sql_plan *join)
+{
+    double left = sql_estimate_rows(p, join->left);
+    double right = sql_estimate_rows(p, join->right);
+    bool is_left =
+        join->key_source == SQL_KEYS_OF_NONE ? left < right : join->key_source == SQL_KEYS_OF_LEFT;
+    if (join->join == SQL_JOIN_INNER || join->join == (is_left ? SQL_JOIN_LEFT : SQL_JOIN_RIGHT)) {
+        pass_filters(p, join, is_left);
+    }
+    if (join->filtered_keys != 0 || left > small_rows || right > small_rows ||
+        (is_left && join->join == SQL_JOIN_RIGHT)) {
+        join->build = is_left ? SQL_KEYS_OF_LEFT : SQL_KEYS_OF_RIGHT;
+    }
+}
+
+void sql_add_key_filters(struct sql_program *p, struct sql_plan *plan)
+{
+    if (plan == NULL || p->arena->context->settings->rewrites_off ||
+        !sql_continue(p->arena->context)) {
+        return;
+    }
+    if (plan->kind == SQL_PLAN_JOIN && plan->values.count > 0 && !plan->merge.is_used &&
+        !sql_tree_is_unstable(p, plan)) {
+        choose_first_input(p, plan);
+    }
+    sql_add_key_filters(p, plan->kind == SQL_PLAN_WITH ? plan->shared->plan : NULL);
+    sql_add_key_filters(p, plan->left);
+    sql_add_key_filters(p, plan->right);
 }

@@ -73,7 +73,7 @@ static uint32_t provide_by_scan(struct sql_program *p, struct sql_plan *plan,
     if (by_time && sql_expr_equal(key_value(r->keys, leading), time)) {
         count = skip_tags(p, plan, r->keys, count);
     }
-    if (count < r->count_min || plan->scan.keys.count > 0) {
+    if (count < r->count_min || plan->scan.keys.count > 0 || plan->scan.rollup.states != NULL) {
         return 0;
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -228,6 +228,7 @@ static void order_subqueries(void *context, struct sql_expr **at)
     if (e->kind == SQL_EXPR_SUBQUERY && !e->subquery->ordered) {
         e->subquery->ordered = true;
         e->subquery->plan = sql_push_order(context, e->subquery->plan);
+        sql_add_key_filters(context, e->subquery->plan);
     }
     for (uint32_t i = 0; i < e->args.count && (e->traits & SQL_HAS_SUBQUERY) != 0; i++) {
         struct sql_expr *arg = e->args.items[i];

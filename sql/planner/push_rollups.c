@@ -5,11 +5,36 @@
  * aggregates in the view's buckets, whatever push_down says, because frozen buckets have no rows.
  * A view on another view reads only its own buckets too. The lower aggregation then sees each of
  * them as one of its own, which CREATE MATERIALIZED VIEW has shown to give the same result. */
+#include "sql/functions/sql_immutable.h"
 #include "sql/planner/push_down.h"
+#include "tsdb/catalog/time_unit.h"
+
+bool sql_expr_is_immutable(struct sql_arena *a, const struct sql_expr *e)
+{
+    enum sql_type *types = sql_new(a, e->args.count, sizeof *types);
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        if (!sql_expr_is_immutable(a, sql_expr_at(e->args, i))) {
+            return false;
+        }
+        types[i] = sql_expr_at(e->args, i)->type;
+    }
+    return e->kind != SQL_EXPR_CALL ||
+           sql_call_is_immutable(e->function, e->type, types, e->args.count);
+}
+
+int64_t sql_bucket_unit(const struct table *t)
+{
+    return table_has_integer_time(t) ? 1 : table_time_unit_ns(t);
+}
+
+static int time_argument_of(const struct sql_function *f)
+{
+    return sql_is_count_bucket(f) ? 1 : sql_bucket_time_argument(f);
+}
 
 bool sql_constant_bucket(struct sql_context *c, const struct sql_expr *e, struct sql_bucket *out)
 {
-    int time = e->kind == SQL_EXPR_CALL ? sql_bucket_time_argument(e->function) : -1;
+    int time = e->kind == SQL_EXPR_CALL ? time_argument_of(e->function) : -1;
     union sql_value args[SQL_SIGNATURE_SIZE] = {{0}};
     if (time < 0 || sql_is_call(e, "date_trunc")) {
         return false;
@@ -23,12 +48,18 @@ bool sql_constant_bucket(struct sql_context *c, const struct sql_expr *e, struct
             args[i] = arg->constant.value;
         }
     }
+    if (e->type == SQL_INT4 || e->type == SQL_INT8) {
+        *out = (struct sql_bucket){.width = args[0].integer, .origin = args[2].integer};
+        return out->width > 0;
+    }
     return sql_bucket_of_call(c, e->function, args, out);
 }
 
 struct sql_expr *sql_bucket_input(const struct sql_expr *bucket)
 {
-    return sql_expr_at(bucket->args, (size_t)sql_bucket_time_argument(bucket->function));
+    struct sql_expr *time = sql_expr_at(bucket->args, (size_t)time_argument_of(bucket->function));
+    return sql_stored_column_of(time) != NULL && time->kind == SQL_EXPR_CALL ? time->args.items[0]
+                                                                             : time;
 }
 
 bool sql_reads_rollup(const struct sql_plan *plan)
@@ -36,7 +67,8 @@ bool sql_reads_rollup(const struct sql_plan *plan)
     if (plan->kind == SQL_PLAN_FILTER) {
         plan = plan->left;
     }
-    return plan->kind == SQL_PLAN_SCAN && plan->scan.rollup.view != NULL;
+    return plan->kind == SQL_PLAN_SCAN && plan->scan.rollup.view != NULL &&
+           plan->scan.rollup.states == NULL;
 }
 
 /* How far a time can lie after the start of its bucket, or after a bucket of that start, and so on.
@@ -55,6 +87,12 @@ static sql_wide reach_of(struct sql_program *p, const struct sql_plan *scan,
     return sql_expr_equal(e, scan->defined.items[0]) ? reach : 0;
 }
 
+bool sql_is_bucket_of_time(struct sql_program *p, const struct sql_plan *scan,
+                           const struct sql_expr *e)
+{
+    return e != NULL && reach_of(p, scan, e) > 0;
+}
+
 /* Whether a key of an aggregation is a bucket of the scan's time, and not one of a tag. */
 static bool is_time_key(struct sql_program *p, const struct sql_plan *aggregation,
                         struct sql_expr *key)
@@ -65,7 +103,7 @@ static bool is_time_key(struct sql_program *p, const struct sql_plan *aggregatio
             key = sql_substitute(p, key, plan->defined, plan->values);
         }
     }
-    return key != NULL && reach_of(p, plan, key) > 0;
+    return sql_is_bucket_of_time(p, plan, key);
 }
 
 void sql_read_through(struct sql_program *p, struct sql_plan *plan, const struct table *view)
@@ -98,4 +136,42 @@ void sql_push_bucket_range(struct sql_program *p, struct sql_plan *scan, struct 
             }
         }
     }
+}
+
+bool sql_is_time_bound(struct sql_program *p, const struct sql_plan *scan, struct sql_expr *e)
+{
+    struct sql_plan probe = {
+        .kind = SQL_PLAN_SCAN, .defined = scan->defined, .scan.table = scan->scan.table};
+    return sql_reads(p, scan, e) == SQL_READS_TIME &&
+           sql_push_conditions(p, &probe, sql_list_of(p, e, NULL)).count == 0;
+}
+
+/* The two scans must divide the times alike. For a query on the table both get the range of its
+ * own bounds. The content of a view and a task have ranges of whole buckets, which no bound may cut. */
+struct sql_list sql_push_state_conditions(struct sql_program *p, struct sql_plan *scan,
+                                          struct sql_list conditions)
+{
+    const struct sql_rollup_read *read = &scan->scan.rollup;
+    unsigned kept_reads = SQL_READS_TIME | (read->states->is_stored ? SQL_READS_VALUE : 0);
+    struct sql_list offered = {0};
+    struct sql_list kept = {0};
+    for (uint32_t i = 0; i < conditions.count; i++) {
+        unsigned reads = sql_reads(p, scan, conditions.items[i]);
+        bool is_kept =
+            (reads & kept_reads) != 0 || (read->states->task != NULL && reads != SQL_READS_VALUE);
+        is_kept = is_kept && sql_expr_find(read->states->bounds, conditions.items[i]) == SIZE_MAX;
+        sql_list_add(p->arena, is_kept ? &kept : &offered, conditions.items[i]);
+    }
+    if (read->view != NULL) {
+        sql_push_bucket_range(p, scan, kept);
+    }
+    struct sql_list left = sql_push_conditions(p, scan, offered);
+    struct sql_list rest = {0};
+    for (uint32_t i = 0; i < conditions.count; i++) { /* one may guard the next against an error */
+        struct sql_expr *e = conditions.items[i];
+        if (sql_expr_find(kept, e) != SIZE_MAX || sql_expr_find(left, e) != SIZE_MAX) {
+            sql_list_add(p->arena, &rest, e);
+        }
+    }
+    return rest;
 }

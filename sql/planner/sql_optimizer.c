@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/planner/sql_optimizer.h"
 
-#include "sql/planner/push_down.h"
+#include "sql/planner/joins/join_planning.h"
 
 static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
                                 struct sql_list conditions);
@@ -77,12 +77,18 @@ static void split_at_join(struct sql_program *p, struct sql_plan *join, struct s
 {
     bool keeps_left = join->join == SQL_JOIN_LEFT || join->join == SQL_JOIN_FULL;
     bool keeps_right = join->join == SQL_JOIN_RIGHT || join->join == SQL_JOIN_FULL;
-    struct sql_list own = join->conditions;
-    join->conditions = (struct sql_list){0};
+    bool is_inner = join->join == SQL_JOIN_INNER && join->test == SQL_TEST_NONE;
+    struct sql_list own = {0};
+    if (!is_inner || !join->is_ordered) {
+        own = join->conditions;
+        join->conditions = (struct sql_list){0};
+    }
     for (uint32_t i = 0; i < conditions.count; i++) {
         struct sql_expr *e = conditions.items[i];
-        struct sql_list *to = join->join == SQL_JOIN_INNER ? &own : &s->above;
-        if (!keeps_right && can_move(e, join->left->columns)) {
+        struct sql_list *to = is_inner ? &own : &s->above;
+        if (join->is_subquery && sql_may_fail(e)) {
+            to = &s->above;
+        } else if (!keeps_right && can_move(e, join->left->columns)) {
             to = &s->left;
         } else if (!keeps_left && can_move(e, join->right->columns)) {
             to = &s->right;
@@ -200,6 +206,31 @@ static void split_conditions(struct sql_program *p, struct sql_plan *plan,
     }
 }
 
+/* Another tree for a join with conditions above it, or NULL. */
+static struct sql_plan *move_joins(struct sql_program *p, struct sql_plan *join,
+                                   struct sql_list conditions)
+{
+    struct sql_plan *lifted = sql_lift_from_lateral(p, join);
+    if (lifted != NULL) {
+        return sql_plan_filter(p, lifted, conditions);
+    }
+    return p->arena->context->settings->rewrites_off ? NULL : sql_order_joins(p, join, conditions);
+}
+
+/* Returns the conditions that the scan does not take over. */
+static struct sql_list push_into_scan(struct sql_program *p, struct sql_plan *scan,
+                                      struct sql_list conditions)
+{
+    if (scan->scan.rollup.states != NULL) {
+        return sql_push_state_conditions(p, scan, conditions);
+    }
+    struct sql_list rest = sql_push_conditions(p, scan, conditions);
+    if (scan->scan.rollup.view != NULL) {
+        sql_push_bucket_range(p, scan, rest);
+    }
+    return rest;
+}
+
 /* Returns the plan that replaces 'plan' with the conditions applied to its output. */
 static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
                                 struct sql_list conditions)
@@ -208,13 +239,16 @@ static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
         return plan;
     }
     sql_plan_visit(plan, rewrite_subqueries, p);
+    if (!plan->is_ordered) {
+        plan->rows = 0; /* it gets the conditions */
+    }
     if (plan->kind == SQL_PLAN_FILTER) {
         sql_list_extend(p->arena, &plan->conditions, conditions);
         return rewrite(p, plan->left, plan->conditions);
     }
-    struct sql_plan *lifted = plan->kind == SQL_PLAN_JOIN ? sql_lift_from_lateral(p, plan) : NULL;
-    if (lifted != NULL) {
-        return rewrite(p, lifted, conditions);
+    struct sql_plan *moved = plan->kind == SQL_PLAN_JOIN ? move_joins(p, plan, conditions) : NULL;
+    if (moved != NULL) {
+        return rewrite(p, moved, (struct sql_list){0});
     }
     if (plan->kind == SQL_PLAN_WITH && plan->shared->references <= 1) {
         return rewrite(p, plan->left, conditions);
@@ -231,13 +265,9 @@ static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
         }
     }
     bool pushes = !p->arena->context->settings->push_down_off;
-    if (plan->kind == SQL_PLAN_SCAN && plan->scan.rollup.view != NULL) {
-        struct sql_list of_buckets = sql_push_conditions(p, plan, conditions);
-        sql_push_bucket_range(p, plan, of_buckets);
-        return sql_plan_filter(p, plan, of_buckets);
-    }
-    if (plan->kind == SQL_PLAN_SCAN && pushes) {
-        return sql_plan_filter(p, plan, sql_push_conditions(p, plan, conditions));
+    if (plan->kind == SQL_PLAN_SCAN &&
+        (pushes || plan->scan.rollup.states != NULL || plan->scan.rollup.view != NULL)) {
+        return sql_plan_filter(p, plan, push_into_scan(p, plan, conditions));
     }
     struct split s = {0};
     split_conditions(p, plan, conditions, &s);
@@ -337,12 +367,19 @@ static void prune(struct pruner *r, struct sql_plan *plan)
 
 void sql_optimize(struct sql_program *p)
 {
+    if (!p->arena->context->settings->rewrites_off && !sql_failed(p->arena->context)) {
+        sql_unnest_subqueries(p);
+    }
     p->root = rewrite(p, p->root, (struct sql_list){0});
     if (sql_failed(p->arena->context)) {
         return;
     }
     if (!p->arena->context->settings->push_down_off) {
         p->root = sql_push_order(p, p->root);
+        sql_add_key_filters(p, p->root);
+    }
+    if (p->explain && (p->analyze || (p->explain_flags & SQL_EXPLAIN_JSON) != 0)) {
+        sql_estimate_all(p, p->root);
     }
     struct pruner r = {p, sql_new(p->arena, p->infos.count, sizeof *r.needed)};
     mark_columns(&r, p->outputs);

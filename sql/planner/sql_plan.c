@@ -123,8 +123,9 @@ bool sql_values_are_same(enum sql_type type, union sql_value x, union sql_value 
         (x.interval->months != y.interval->months || x.interval->days != y.interval->days)) {
         return false;
     }
-    bool same = (type != SQL_NUMERIC || x.numeric->scale == y.numeric->scale) &&
-                sql_compare(type, x, y) == 0;
+    bool same =
+        (type != SQL_NUMERIC || sql_numeric_scale(x.numeric) == sql_numeric_scale(y.numeric)) &&
+        sql_compare(type, x, y) == 0;
     for (size_t i = 0; same && type >= SQL_ARRAY && i < x.array->count; i++) {
         same = x.array->lower == y.array->lower &&
                (x.array->nulls[i] != 0 ||
@@ -197,7 +198,7 @@ bool sql_is_call(const struct sql_expr *e, const char *name)
 }
 
 /* An expression may read a varchar column as text, and a row keeps the types of its fields. */
-static struct sql_expr *with_type(struct sql_program *p, struct sql_expr *value, enum sql_type type)
+struct sql_expr *sql_retype(struct sql_program *p, struct sql_expr *value, enum sql_type type)
 {
     if (value->type == type || value->kind >= SQL_EXPR_CALL) {
         return value->type == type ? value : NULL;
@@ -217,7 +218,7 @@ struct sql_expr *sql_substitute(struct sql_program *p, struct sql_expr *e, struc
         struct sql_expr *value = index != SIZE_MAX ? values.items[index] : NULL;
         return value != NULL && (value->traits & (SQL_HAS_VOLATILE | SQL_HAS_SUBQUERY)) == 0 &&
                        value->size <= SUBSTITUTE_SIZE_MAX
-                   ? with_type(p, value, e->type)
+                   ? sql_retype(p, value, e->type)
                    : NULL;
     }
     if ((e->traits & SQL_HAS_COLUMN) == 0) {
@@ -263,11 +264,22 @@ struct sql_plan *sql_plan_new(struct sql_program *p, enum sql_plan_kind kind, st
     return plan;
 }
 
+void sql_renew_columns(struct sql_program *p, struct sql_plan *plan)
+{
+    plan->columns = (struct sql_list){0};
+    sql_list_extend(p->arena, &plan->columns, plan->left->columns);
+    if (plan->right != NULL && plan->test == SQL_TEST_NONE) {
+        sql_list_extend(p->arena, &plan->columns, plan->right->columns);
+    }
+    sql_list_extend(p->arena, &plan->columns, plan->defined);
+}
+
 struct sql_expr *sql_plan_define(struct sql_program *p, struct sql_plan *plan, const char *name,
                                  enum sql_type type)
 {
     struct sql_expr *column = sql_column_new(p, name, type);
     sql_info(p, column)->source = plan->defined.count;
+    sql_info(p, column)->definer = plan;
     sql_list_add(p->arena, &plan->defined, column);
     sql_list_add(p->arena, &plan->columns, column);
     return column;

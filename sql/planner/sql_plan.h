@@ -12,93 +12,16 @@
 
 #include "base/check.h"
 #include "sql/catalog/sql_catalog.h"
-#include "sql/functions/sql_function.h"
+#include "sql/planner/sql_expr.h"
 #include "sql/types/sql_time.h"
 
-enum sql_expr_kind {
-    SQL_EXPR_CONSTANT,
-    SQL_EXPR_PARAMETER, /* id: from 0 */
-    SQL_EXPR_COLUMN,    /* id */
-    SQL_EXPR_OUTER,     /* id: the slot */
-    SQL_EXPR_CALL,      /* function */
-    SQL_EXPR_COMPARE,   /* comparison, of two arguments of one type */
-    SQL_EXPR_ANY,       /* args[0] against the items of args[1], by function or else comparison */
-    SQL_EXPR_ALL,
-    SQL_EXPR_AND,
-    SQL_EXPR_OR,
-    SQL_EXPR_NOT,
-    SQL_EXPR_IS_NULL,
-    SQL_EXPR_CASE, /* [operand,] when, then, ..., else; an operand is tested for equality */
-    SQL_EXPR_COALESCE,
-    SQL_EXPR_SUBQUERY, /* subquery; the args fill the slots of its correlation */
-};
+struct sql_statistics;
 
-/* A comparison is the set of the outcomes for which it holds. */
-enum { SQL_LESS = 1, SQL_EQUAL = 2, SQL_GREATER = 4 };
-
-static inline const char *sql_comparison_name(uint8_t comparison)
-{
-    static const char *const names[] = {"", "<", "=", "<=", ">", "<>", ">=", ""};
-    return names[comparison % SQL_COUNT(names)];
-}
-
-/* The comparison that holds with the operands exchanged. */
-static inline uint8_t sql_mirror_comparison(uint8_t comparison)
-{
-    return (uint8_t)((comparison & SQL_EQUAL) | (comparison & SQL_LESS) << 2 | comparison >> 2);
-}
-
-/* What an expression or one of its arguments contains. */
-enum sql_trait {
-    SQL_HAS_COLUMN = 1,
-    SQL_HAS_OUTER = 2,
-    SQL_HAS_VOLATILE = 4,
-    SQL_HAS_SUBQUERY = 8,
-    SQL_HAS_AGGREGATE = 16, /* this and the next two: the column of such a result, while binding */
-    SQL_HAS_WINDOW = 32,
-    SQL_HAS_SET = 64,
-    SQL_HAS_EFFECT = 128,   /* without SQL_HAS_VOLATILE: in a subquery that runs only once */
-    SQL_HAS_OBSERVER = 256, /* a function with SQL_SEES_EFFECTS */
-    SQL_VARIES_BY_ROW = SQL_HAS_COLUMN | SQL_HAS_VOLATILE,
-    SQL_VARIES = SQL_VARIES_BY_ROW | SQL_HAS_OUTER,
-};
-
-struct sql_expr {
-    enum sql_expr_kind kind;
-    enum sql_type type;
-    int32_t modifier;
-    uint32_t position;
-    uint32_t id;   /* see the kinds. Of an expression with arguments: its site in the executor. */
-    uint32_t size; /* nodes of the tree, counting shared ones each time */
-    uint16_t traits;
-    uint8_t comparison;
-    struct sql_list args; /* struct sql_expr */
-    union {
-        struct sql_datum constant;
-        const struct sql_function *function;
-        struct sql_subquery *subquery;
-    };
-};
-
-struct sql_correlation {
-    struct sql_list args;  /* struct sql_expr, over the outer row */
-    struct sql_list slots; /* struct sql_expr of kind OUTER, one for each argument */
-    bool dependent;        /* it reads slots or rows that belong to a query further out */
-    bool is_volatile;      /* of a lateral join: its right input calls a volatile function */
-    uint16_t effects; /* SQL_HAS_EFFECT and SQL_HAS_OBSERVER, of the plan that gets the slots */
-};
-
-enum sql_subquery_kind { SQL_SUBQUERY_SCALAR, SQL_SUBQUERY_EXISTS, SQL_SUBQUERY_ARRAY };
-
-struct sql_subquery {
-    enum sql_subquery_kind kind;
-    struct sql_plan *plan;
-    struct sql_expr *column; /* NULL for EXISTS */
-    struct sql_correlation correlation;
-    uint32_t number; /* from 1, once it is optimized */
-    bool ordered;
-    bool repeatable; /* the same arguments give the same result */
-    bool pruned;
+enum sql_explain_flag {
+    SQL_EXPLAIN_JSON = 1,
+    SQL_EXPLAIN_ONLY_NODES = 2, /* with JSON: the value of the key "Plan" */
+    SQL_EXPLAIN_NO_ESTIMATES = 4,
+    SQL_EXPLAIN_NO_TIMES = 8,
 };
 
 struct sql_sort_key {
@@ -168,11 +91,27 @@ struct sql_pushed_aggregate {
     struct sql_expr *time;  /* of FIRST and LAST */
 };
 
+struct rollup_task;
+
+/* Of the two scans that together give the states of a state view (sql/states/state_views.h). */
+struct sql_state_read {
+    const struct table *view;
+    bool is_stored;         /* it gives the clean buckets. The other gives the remaining rows */
+    struct sql_list fields; /* columns of the first: the stored keys, and then the states */
+    size_t key_count;
+    struct sql_list buckets;        /* struct sql_expr: those of a query on the table */
+    struct sql_list bounds;         /* the same: its conditions that make the time range */
+    const struct rollup_task *task; /* not NULL: the series and the times are those of the task */
+};
+
 /* Of a scan that reads the buckets of a materialized view, also the frozen ones. */
 struct sql_rollup_read {
     const struct table *view; /* NULL: it does not */
     struct sql_list buckets;  /* struct sql_expr: those of the view and of the views below it */
     int64_t reach; /* nanoseconds by which a row can be later than the bounds of the time range */
+    /* The next two are also for a scan of the table, where 'view' is NULL. */
+    const struct sql_state_read *states; /* may be NULL */
+    struct sql_list unused_views;        /* texts for EXPLAIN */
 };
 
 /* What a scan of a stored table leaves to the storage engine. The conditions and the order of the
@@ -186,11 +125,12 @@ struct sql_scan {
     uint32_t leading_keys;  /* with a time order: the keys of the series that rank above the time */
     /* With aggregates, a row stands for the rows of one group of series in one span of time. The
      * timestamp column has a time of that span, within which no bucket changes. */
-    struct sql_list aggregates; /* struct sql_pushed_aggregate */
-    struct sql_list tags;       /* the columns that define the groups */
-    struct sql_list buckets;    /* struct sql_expr: see sql_bucket_time() */
-    struct sql_list listed;     /* struct sql_pushed: = ANY on columns, and keys of joins */
-    struct sql_list keys;       /* struct sql_key_access, the best first */
+    struct sql_list aggregates;  /* struct sql_pushed_aggregate */
+    struct sql_list tags;        /* the columns that define the groups */
+    struct sql_list buckets;     /* struct sql_expr: see sql_bucket_time() */
+    struct sql_list listed;      /* struct sql_pushed: = ANY on columns, and keys of joins */
+    struct sql_list keys;        /* struct sql_key_access, the best first */
+    struct sql_list key_filters; /* those of the filter above it */
     struct sql_key_order key_order;
     struct sql_rollup_read rollup;
 };
@@ -224,6 +164,23 @@ enum sql_plan_kind {
 /* Which input of a join is read first, and passes its keys to scans of the other. */
 enum sql_key_source { SQL_KEYS_OF_NONE, SQL_KEYS_OF_LEFT, SQL_KEYS_OF_RIGHT };
 
+/* A join that only tests whether a left row has a partner, and outputs no right column. */
+enum sql_join_test {
+    SQL_TEST_NONE,
+    SQL_TEST_SEMI, /* an inner join: the rows that have one */
+    SQL_TEST_ANTI, /* a left join: those that have none */
+    SQL_TEST_MARK, /* a left join: all rows, with the answer in defined[0] */
+};
+
+enum { SQL_FILTERED_KEYS_MAX = 32 };
+
+/* Lets a filter drop rows that will find no partner in a join above it. */
+struct sql_key_filter {
+    const struct sql_plan *join;
+    uint32_t key;
+    const struct sql_expr *column;
+};
+
 /* Of a join whose inputs are both sorted by its keys, ascending and with nulls last. It is no right
  * join. A left row has at most one partner: the join is ASOF, or the right keys are unique. */
 struct sql_merge {
@@ -256,7 +213,15 @@ struct sql_plan {
     bool all;
     bool is_paced; /* it outputs no row before its reader needs that row (effects.h) */
     enum sql_join_kind join;
+    enum sql_join_test test;
     enum sql_key_source key_source;
+    enum sql_key_source build;   /* the input of a hash join that is expected to be the smaller */
+    uint32_t filtered_keys;      /* a bit for each key of that input that a filter asks for */
+    struct sql_list key_filters; /* of a filter: struct sql_key_filter */
+    double rows;                 /* estimated, for one run; 0: not yet */
+    bool is_ordered;             /* a join whose place, conditions and estimate are final */
+    bool is_subquery;  /* a join that stands for one, which guarded the conditions above */
+    bool is_estimated; /* for EXPLAIN */
     struct sql_merge merge;
     const struct sql_plan *ordered_scan; /* of a sort: see struct sql_key_order; may be NULL */
     struct sql_correlation correlation;
@@ -273,15 +238,28 @@ struct sql_column_info {
     void **untyped;                  /* of a column of type unknown: where its value is */
     const struct sql_column *fields; /* of a record with named fields; ends with a NULL name */
     struct sql_origin origin;        /* of a column of a view */
+    const struct sql_plan *definer;  /* that has it in 'defined'; may be NULL */
+};
+
+/* Conditions to evaluate on the first rows of some samples of a table (joins/sql_statistics.h). */
+struct sql_sample_test {
+    const struct table *table;
+    struct sql_list columns;
+    struct sql_list samples; /* one for each column */
+    struct sql_list conditions;
+    size_t row_count;
 };
 
 /* A bound statement. */
 struct sql_program {
     struct sql_arena *arena;
     struct sql_plan *root;
-    struct sql_list outputs; /* columns */
-    struct sql_list infos;   /* struct sql_column_info, by column id */
-    struct sql_list tables;  /* struct table: the stored tables that it reads */
+    struct sql_list outputs;           /* columns */
+    struct sql_list infos;             /* struct sql_column_info, by column id */
+    struct sql_list tables;            /* struct table: the stored tables that it reads */
+    struct sql_statistics *statistics; /* this and the next: only while it is optimized */
+    /* The rows that pass; SIZE_MAX: unknown. */
+    size_t (*count_matches)(const struct sql_program *p, const struct sql_sample_test *test);
     uint32_t slot_count;
     uint32_t site_count;
     uint32_t plan_count;
@@ -297,6 +275,8 @@ struct sql_program {
     bool locks_rows;
     bool explain;
     bool analyze;
+    unsigned explain_flags; /* enum sql_explain_flag */
+    uint64_t planning_us;
 };
 
 static inline struct sql_expr *sql_expr_at(struct sql_list list, size_t index)
@@ -337,12 +317,16 @@ bool sql_is_call(const struct sql_expr *e, const char *name);
  * a value should not be computed twice. */
 struct sql_expr *sql_substitute(struct sql_program *p, struct sql_expr *e, struct sql_list columns,
                                 struct sql_list values);
+/* A column or a constant as that type, which has its storage. NULL for another expression. */
+struct sql_expr *sql_retype(struct sql_program *p, struct sql_expr *value, enum sql_type type);
 /* Appends the operands of nested ANDs, or the expression itself. */
 void sql_split_conjuncts(struct sql_program *p, struct sql_expr *e, struct sql_list *out);
 
 /* A node that outputs the columns of its inputs, if its kind passes them on. */
 struct sql_plan *sql_plan_new(struct sql_program *p, enum sql_plan_kind kind, struct sql_plan *left,
                               struct sql_plan *right);
+/* Sets the output of such a node anew, after its inputs have changed. */
+void sql_renew_columns(struct sql_program *p, struct sql_plan *plan);
 /* Adds a column to 'defined' and to the output. */
 struct sql_expr *sql_plan_define(struct sql_program *p, struct sql_plan *plan, const char *name,
                                  enum sql_type type);

@@ -108,7 +108,8 @@ static bool is_positive(const struct sql_expr *e)
     if (e->kind != SQL_EXPR_CONSTANT || e->constant.null || e->type != SQL_NUMERIC) {
         return false;
     }
-    return e->constant.value.numeric->count > 0 && !e->constant.value.numeric->negative;
+    return sql_numeric_limb_count(e->constant.value.numeric) > 0 &&
+           !sql_numeric_is_negative(e->constant.value.numeric);
 }
 
 /* Where the clocks go back, a later time may be in an earlier bucket. */

@@ -2,13 +2,19 @@
 #include "sql/planner/view_buckets.h"
 
 #include "sql/planner/push_down.h"
+#include "tsdb/catalog/catalog.h"
 
 /* Beyond every timestamp of SQL, so no calendar matters there. */
 #define CALENDAR_END ((sql_wide)SQL_DAY * 366 * 300000)
 
 struct view_buckets view_buckets_of_scan(struct sql_context *c, const struct sql_rollup_read *read)
 {
-    struct view_buckets b = {.view = read->view};
+    struct view_buckets b = {.view = read->view, .unit = 1};
+    const struct table *source =
+        catalog_table_of_id(c->catalog, read->view->declared.rollup.source_id);
+    if (source != NULL) {
+        b.unit = sql_bucket_unit(source);
+    }
     for (uint32_t i = 0; i < read->buckets.count && i < ROLLUP_LEVELS_MAX; i++) {
         if (sql_constant_bucket(c, read->buckets.items[i], &b.levels[b.level_count])) {
             b.level_count++;
@@ -22,7 +28,7 @@ static void find_range(const struct view_buckets *b, size_t level, sql_wide nano
                        sql_wide range[2])
 {
     const struct rollup_definition *d = &b->view->declared.rollup;
-    sql_wide unit = SQL_SECOND / 1000 / table_units_per_ms(b->view->store);
+    sql_wide unit = b->unit;
     const struct sql_bucket stored = {.width = d->width * unit, .origin = d->origin * unit};
     sql_bucket_range(level < b->level_count ? &b->levels[level] : &stored, nanos, range);
 }
@@ -33,7 +39,7 @@ static void find_range(const struct view_buckets *b, size_t level, sql_wide nano
  * start and 1 for the end. */
 static int64_t edge_of_bucket(const struct view_buckets *b, int64_t time, size_t edge)
 {
-    sql_wide unit = SQL_SECOND / 1000 / table_units_per_ms(b->view->store);
+    sql_wide unit = b->unit;
     sql_wide range[2] = {time * unit, time * unit};
     size_t top = range[0] > -CALENDAR_END && range[0] < CALENDAR_END ? 0 : b->level_count;
     for (size_t level = b->level_count + 1; level-- > top;) {

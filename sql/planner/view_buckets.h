@@ -15,6 +15,7 @@ struct view_buckets {
     const struct table *view;
     struct sql_bucket levels[ROLLUP_LEVELS_MAX]; /* its own, then those of the views below it */
     size_t level_count;
+    int64_t unit; /* of sql_bucket_unit() */
 };
 
 /* Of a scan that reads a view. */

@@ -9,8 +9,8 @@
 #include "sql/access/sql_rights.h"
 #include "sql/changes/rollups/bucket_changes.h"
 #include "sql/core/sql_guard.h"
+#include "sql/states/view_engine.h"
 #include "tsdb/catalog/series.h"
-#include "tsdb/rollup/rollup_compute.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/view.h"
@@ -100,13 +100,17 @@ static void compare(struct discard_search *k, const struct tsdb_view *v, const s
 {
     const struct rollup_definition *d = &view->declared.rollup;
     const struct table *source = catalog_table_of_id(v->version->catalog, d->source_id);
-    k->frozen.compute = rollup_compute_open(v, view, view->id);
-    k->fresh.compute = rollup_compute_open(v, view, d->parent_id);
+    struct io *io = k->x->context->settings->io;
+    struct rollup_engine *engines[] = {sql_view_engine_open(io), sql_view_engine_open(io)};
+    k->frozen.compute = rollup_compute_open(v, view, view->id, engines[0]);
+    k->fresh.compute = rollup_compute_open(v, view, d->parent_id, engines[1]);
     for (size_t i = 0; i < view_series_count(v, source); i++) {
         compare_series(k, series_set_at(source->series, i));
     }
     rollup_compute_close(k->frozen.compute);
     rollup_compute_close(k->fresh.compute);
+    sql_view_engine_close(engines[0]);
+    sql_view_engine_close(engines[1]);
 }
 
 /* --- reporting --- */

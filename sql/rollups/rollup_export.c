@@ -6,12 +6,23 @@
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_guard.h"
 #include "sql/rollups/rollups.h"
+#include "sql/states/view_engine.h"
 #include "tsdb/rollup/rollup_export.h"
 #include "tsdb/rollup/rollup_state.h"
 
+struct bucket_export {
+    struct rollup_engine *engine;
+    struct rollup_export *records;
+};
+
 static void close_export(void *export)
 {
-    rollup_export_close(export);
+    struct bucket_export *x = export;
+    if (x != NULL) {
+        rollup_export_close(x->records);
+        sql_view_engine_close(x->engine);
+        mem_free(x);
+    }
 }
 
 /* The cache of the site is the running export, or NULL. */
@@ -71,7 +82,10 @@ static bool begin_export(struct sql_call *call)
     const struct table *source = rollup_source_of(call->context->catalog, view);
     int64_t frozen = table_is_rollup(source) ? first_exported(call->arena, source) : INT64_MIN;
     end_export(call->site);
-    call->site->cache = rollup_export_open(call->context->view, view, first, frozen);
+    struct bucket_export *x = mem_alloc(sizeof *x);
+    x->engine = sql_view_engine_open(call->context->settings->io);
+    x->records = rollup_export_open(call->context->view, view, first, frozen, x->engine);
+    call->site->cache = x;
     call->site->release = close_export;
     return true;
 }
@@ -86,7 +100,8 @@ static bool export_buckets(struct sql_call *call)
         bool done = false;
         struct err e;
         bool was_paused = sql_guard_pause();
-        enum err_code code = rollup_export_next(call->site->cache, &record, &done, &e);
+        enum err_code code = rollup_export_next(
+            ((struct bucket_export *)call->site->cache)->records, &record, &done, &e);
         sql_guard_resume(was_paused);
         if (code != ERR_OK) {
             return sql_fail_with(call->context, &e);

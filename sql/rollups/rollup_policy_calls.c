@@ -15,8 +15,13 @@ static void warn_not_stored(const struct sql_execution *x, const char *view, con
     sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, NOT_STORED, view, reason);
 }
 
-static bool can_store(const struct sql_execution *x, const char *view)
+static bool can_store(const struct sql_execution *x, const struct table *t)
 {
+    const char *view = t->name;
+    if (!rollup_has_clock(&t->declared.rollup)) {
+        warn_not_stored(x, view, "because its time has no unit");
+        return false;
+    }
     bool can = catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_4;
     if (!can) {
         warn_not_stored(x, view,
@@ -38,7 +43,7 @@ static struct rollup_offset offset_of(struct sql_context *c, const char *text)
 void draft_set_start_offset(struct table_draft *d, const char *text)
 {
     struct rollup_offset offset = offset_of(d->x->context, text);
-    if (!sql_failed(d->x->context) && (text == NULL || can_store(d->x, d->table->name))) {
+    if (!sql_failed(d->x->context) && (text == NULL || can_store(d->x, d->table))) {
         d->table->declared.rollup.start_offset = offset;
     }
 }
@@ -63,12 +68,30 @@ static void store_policy(struct sql_execution *x, const struct table *view,
         sql_session_notice(x->session, strcmp(old, call->time) == 0 ? "NOTICE" : "WARNING",
                            SQLSTATE_DUPLICATE_OBJECT,
                            "\"%.63s\" already has the start_offset %s, skipping", view->name, old);
-    } else if (can_store(x, view->name) && put_offset(x, view, call->time)) {
+    } else if (can_store(x, view) && put_offset(x, view, call->time)) {
         sql_notify(x,
                    "\"%.63s\" is always exact, and needs no schedule. A DELETE of all rows before "
                    "a time keeps its buckets that are older than %s",
                    view->name, call->time);
     }
+}
+
+/* For an integer time, a number counts its unit. */
+static bool read_age(struct sql_call *call, size_t index, const struct table *view,
+                     union sql_value *out)
+{
+    const struct rollup_states *s = &view->declared.rollup.states;
+    if (!s->has_counted_time || sql_type_category(call->types[index]) != 'N') {
+        return argument_try_as(call, index, SQL_INTERVAL, out);
+    }
+    if (!argument_try_as(call, index, SQL_INT8, out)) {
+        return false;
+    }
+    sql_wide nanos = (sql_wide)out->integer * s->unit_ns;
+    *out = sql_interval_value(
+        call->arena,
+        sql_interval_make(call->context, 0, (int64_t)(nanos / SQL_DAY), nanos % SQL_DAY));
+    return true;
 }
 
 bool rollup_add_policy(struct sql_call *call)
@@ -86,7 +109,7 @@ bool rollup_add_policy(struct sql_call *call)
             "%s() without a start_offset has no effect: a materialized view is always exact, "
             "and needs no schedule",
             call->function->name);
-    } else if (!argument_try_as(call, START_OFFSET, SQL_INTERVAL, &value)) {
+    } else if (!read_age(call, START_OFFSET, view, &value)) {
         warn_not_stored(x, view->name, "because it is not an interval");
     } else if (sql_transaction_is_read_only(x->transaction)) {
         warn_not_stored(x, view->name, "because the transaction is read-only");

@@ -5,25 +5,33 @@
  *
  *   anything that reads only the groups ── aggregation ── conditions on tags ── source
  *
- * The source is the scan of a table, or such a chain again. */
+ * The source is the scan of a table, or such a chain again.
+ *
+ * The checks here are those for a view whose buckets storage computes, and for a stacked view that
+ * stores wider buckets than its source. From cluster version 4 on, a query that fails them becomes a
+ * state view (rollup_states.c), or stores the buckets of its source as they are. */
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "proto/cluster_version.h"
 #include "sql/binder/binder.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_guard.h"
 #include "sql/executor/scan/scans.h"
 #include "sql/planner/push_down.h"
 #include "sql/rollups/rollups.h"
+#include "sql/states/state_views.h"
 #include "tsdb/catalog/time_unit.h"
 
 #define WHEN_READING "Leave it out of the view, and apply it in the query that reads the view."
 #define ON_THE_TABLE "Define the new view on the table instead."
-#define NEEDS_BUCKET "Group by time_bucket('1 hour', %.63s), for example, and by any tags."
+#define NEEDS_BUCKET                                                                               \
+    "Group by time_bucket('1 hour', %.63s), for example. Cast it in the select list."
 #define AGGREGATES                                                                                 \
     "A view can store count, sum, avg, min, max, first, last, bool_and and bool_or of a column."
 
 struct analysis {
+    struct sql_context *context;
     struct sql_arena *arena;
     const struct sql_select *select;
     struct sql_program program;
@@ -32,24 +40,25 @@ struct analysis {
     struct sql_plan *scan;
     struct rollup_wish *wish;
     struct sql_list wanted_tags; /* names */
+    struct sql_list stored_keys; /* of a source that is a state view */
+    bool needs_states;
+    bool has_mutable_constant;
 };
 
-static bool refuse(struct analysis *n, uint32_t position, const char *format, ...) ERR_FORMAT(3, 4);
-
-static bool refuse(struct analysis *n, uint32_t position, const char *format, ...)
+bool rollup_refuse(struct sql_context *c, uint32_t position, const char *format, ...)
 {
     char reason[SQL_ERROR_TEXT_SIZE];
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(reason, sizeof reason, format, arguments);
     va_end(arguments);
-    return sql_fail_at(n->arena->context, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+    return sql_fail_at(c, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                        "a materialized view cannot keep this query exact: %.330s", reason);
 }
 
 static bool advise(struct analysis *n, const char *hint)
 {
-    sql_hint(n->arena->context, "%s", hint);
+    sql_hint(n->context, "%s", hint);
     return false;
 }
 
@@ -77,30 +86,24 @@ static bool find_source(struct analysis *n)
     const struct sql_select *s = n->select;
     struct sql_relation relation;
     if (s->kind != SQL_SELECT_PLAIN || s->with.count > 0) {
-        refuse(n, s->position, "it is not a single SELECT");
+        rollup_refuse(n->context, s->position, "it is not a single SELECT");
         return advise(n, "Use a plain view, or CREATE TABLE ... AS for a copy of the result.");
     }
     if (s->from != NULL && s->from->kind == SQL_FROM_JOIN) {
-        refuse(n, s->from->position, "it has a join");
+        rollup_refuse(n->context, s->from->position, "it has a join");
         return advise(n, "Group by the tag that the join compares, and join the view when you read "
                          "it.");
     }
     if (s->from != NULL && s->from->kind == SQL_FROM_TABLE &&
-        sql_relation_find(n->arena->context, s->from->table, &relation)) {
+        sql_relation_find(n->context, s->from->table, &relation)) {
         n->source = relation.stored;
     }
     uint32_t position = s->from != NULL ? s->from->position : s->position;
     if (n->source == NULL || (table_has_row_ids(n->source) && !table_is_rollup(n->source))) {
-        refuse(n, position,
-               "FROM must name a time-series table, a hypertable or a materialized view");
+        rollup_refuse(n->context, position,
+                      "FROM must name a time-series table, a hypertable or a materialized view");
         return advise(n, "Use create_hypertable() on a table with times. Otherwise use a plain "
                          "view, or CREATE TABLE ... AS.");
-    }
-    if (table_has_counted_time(n->source)) {
-        refuse(n, position, "the time of \"%.63s\" is %s", n->source->name,
-               table_has_integer_time(n->source) ? "an integer" : "a date");
-        return advise(n, "Use a plain view, or convert the time with ALTER COLUMN ... TYPE "
-                         "timestamptz.");
     }
     return true;
 }
@@ -108,7 +111,8 @@ static bool find_source(struct analysis *n)
 static void refuse_subquery(void *context, struct sql_expr **at)
 {
     if (((*at)->traits & (SQL_HAS_SUBQUERY | SQL_HAS_VOLATILE)) != 0) {
-        refuse(context, (*at)->position, "it has a subquery or a volatile function");
+        rollup_refuse(((struct analysis *)context)->context, (*at)->position,
+                      "it has a subquery or a volatile function");
         advise(context, WHEN_READING);
     }
 }
@@ -142,17 +146,17 @@ static bool check_chain(struct analysis *n, struct sql_plan *plan)
     for (; plan->left != NULL; plan = plan->left) {
         sql_plan_visit(plan, refuse_subquery, n);
         if (unfit_clause(plan) != NULL) {
-            refuse(n, n->select->position, "it has %s", unfit_clause(plan));
+            rollup_refuse(n->context, n->select->position, "it has %s", unfit_clause(plan));
             return advise(n, WHEN_READING);
         }
     }
     n->scan = plan;
     if (n->top == NULL) {
-        refuse(n, n->select->position, "it has no GROUP BY");
-        sql_hint(n->arena->context, NEEDS_BUCKET, time_name(n->source));
+        rollup_refuse(n->context, n->select->position, "it has no GROUP BY");
+        sql_hint(n->context, NEEDS_BUCKET, time_name(n->source));
         return false;
     }
-    return !sql_failed(n->arena->context);
+    return !sql_failed(n->context);
 }
 
 /* An expression over the output of 'plan', in terms of the scan. NULL: it reads an aggregate. */
@@ -166,9 +170,24 @@ static struct sql_expr *lowered(struct analysis *n, const struct sql_plan *plan,
     return e;
 }
 
+static bool is_of_stored_group(struct analysis *n, const struct sql_expr *e)
+{
+    if (sql_reads_only_tags(&n->program, n->scan, e) ||
+        sql_expr_find(n->stored_keys, e) != SIZE_MAX) {
+        return true;
+    }
+    bool is = e->args.count > 0 && !sql_is_bucket_of_time(&n->program, n->scan, e);
+    for (uint32_t i = 0; is && i < e->args.count; i++) {
+        is = is_of_stored_group(n, e->args.items[i]);
+    }
+    return is;
+}
+
+/* The stored keys of a state view count as tags, because a stacked view keeps them. */
 static bool reads_only_tags(struct analysis *n, const struct sql_plan *plan, struct sql_expr *e)
 {
-    return sql_reads_only_tags(&n->program, n->scan, lowered(n, plan, e));
+    const struct sql_expr *own = lowered(n, plan, e);
+    return own != NULL && is_of_stored_group(n, own);
 }
 
 /* The first column in an expression over the output of 'plan' that is no tag, or NULL. */
@@ -207,7 +226,7 @@ static bool advise_tag(struct analysis *n, const struct sql_expr *column, const 
     sql_quote_name(bytes_str(t->name), &table);
     buf_printf(&table, " SET (timescaledb.segmentby = ");
     sql_print_string(sql_keep_buf(n->arena, &tags), &table);
-    sql_hint(n->arena->context, "If it has few values, make it a tag first: ALTER TABLE %.140s).",
+    sql_hint(n->context, "If it has few values, make it a tag first: ALTER TABLE %.140s).",
              sql_keep_buf(n->arena, &table));
     return false;
 }
@@ -220,7 +239,8 @@ static bool check_condition(struct analysis *n, const char *clause, const struct
     if (value == NULL) {
         return true;
     }
-    refuse(n, e->position, "%s reads \"%s\", which is not a tag", clause, name_of(n, value));
+    rollup_refuse(n->context, e->position, "%s reads \"%s\", which is not a tag", clause,
+                  name_of(n, value));
     return advise_tag(n, value, "Buckets hold all rows of a series. Only tags can select.");
 }
 
@@ -244,8 +264,8 @@ static bool check_source(struct analysis *n)
             passes = reads_only_tags(n, plan->left, plan->conditions.items[i]);
         }
         if (!passes) {
-            refuse(n, n->select->from->position, "\"%s\" has HAVING, DISTINCT or a window function",
-                   n->source->name);
+            rollup_refuse(n->context, n->select->from->position,
+                          "\"%s\" has HAVING, DISTINCT or a window function", n->source->name);
             return advise(n, ON_THE_TABLE);
         }
     }
@@ -254,11 +274,17 @@ static bool check_source(struct analysis *n)
 
 /* --- buckets --- */
 
-/* The key of an aggregation that is no tag. That of a valid view has exactly one. */
+static bool is_bucket_key(struct analysis *n, const struct sql_plan *aggregation,
+                          struct sql_expr *key)
+{
+    return sql_is_bucket_of_time(&n->program, n->scan, lowered(n, aggregation->left, key));
+}
+
+/* The key of an aggregation that is a bucket of the time. That of a valid view has exactly one. */
 static struct sql_expr *bucket_key(struct analysis *n, const struct sql_plan *aggregation)
 {
     for (uint32_t i = 0; i < aggregation->values.count; i++) {
-        if (!reads_only_tags(n, aggregation->left, aggregation->values.items[i])) {
+        if (is_bucket_key(n, aggregation, aggregation->values.items[i])) {
             return aggregation->values.items[i];
         }
     }
@@ -275,25 +301,26 @@ static bool is_source_time(struct analysis *n, struct sql_expr *e)
     return own != NULL && time != NULL && sql_expr_equal(own, time);
 }
 
-static bool check_keys(struct analysis *n)
+/* 'takes_values': the other keys may read anything. */
+static bool check_keys(struct analysis *n, bool takes_values)
 {
-    struct sql_context *c = n->arena->context;
+    struct sql_context *c = n->context;
     const struct sql_expr *bucket = NULL;
     for (uint32_t i = 0; i < n->top->values.count; i++) {
         struct sql_expr *key = n->top->values.items[i];
         const struct sql_expr *value = first_value(n, n->top->left, key);
         struct sql_bucket b;
-        if (value == NULL) {
+        if (value == NULL || (takes_values && !is_bucket_key(n, n->top, key))) {
             continue;
         }
         if (!is_source_time(n, (struct sql_expr *)(uintptr_t)value)) {
-            refuse(n, key->position, "GROUP BY reads \"%s\", which is not a tag",
-                   name_of(n, value));
+            rollup_refuse(n->context, key->position, "GROUP BY reads \"%s\", which is not a tag",
+                          name_of(n, value));
             return advise_tag(n, value, "Group only by tags and by one bucket of the time.");
         }
         if (bucket != NULL || !sql_constant_bucket(c, key, &b) || sql_bucket_input(key) != value) {
-            refuse(
-                n, key->position,
+            rollup_refuse(
+                n->context, key->position,
                 "GROUP BY may read \"%s\" only in one call of time_bucket() or date_bin(), whose "
                 "other arguments are constants",
                 name_of(n, value));
@@ -303,7 +330,9 @@ static bool check_keys(struct analysis *n)
         bucket = key;
     }
     if (bucket == NULL) {
-        refuse(n, n->select->position, "GROUP BY has no bucket of the time");
+        rollup_refuse(n->context, n->select->position,
+                      "GROUP BY has no bucket of the time, which is a call of time_bucket() or "
+                      "date_bin() whose other arguments are constants");
         sql_hint(c, NEEDS_BUCKET, time_name(n->source));
     }
     return bucket != NULL;
@@ -321,14 +350,14 @@ static struct sql_grain grain_of(struct analysis *n, const struct sql_plan *aggr
     if (below != NULL) {
         finer = grain_of(n, below, is_fixed);
     }
-    if (!*is_fixed || !sql_constant_bucket(n->arena->context, key, &b)) {
+    if (!*is_fixed || !sql_constant_bucket(n->context, key, &b)) {
         return finer;
     }
     struct sql_grain own = sql_grain_of_bucket(&b);
     *is_fixed = b.months == 0 && own.since == INT64_MIN;
     if (own.width % finer.width != 0 || (own.origin - finer.origin) % finer.width != 0) {
-        refuse(n, key->position, "its buckets would divide some buckets of \"%s\"",
-               n->source->name);
+        rollup_refuse(n->context, key->position, "its buckets would divide some buckets of \"%s\"",
+                      n->source->name);
         advise(n, "Use a multiple of that view's width, with a fitting origin and time zone. Or "
                   "define the new view on the table.");
     }
@@ -339,14 +368,17 @@ static bool set_scale(struct analysis *n)
 {
     bool is_fixed = false;
     struct sql_grain grain = grain_of(n, n->top, &is_fixed);
-    int64_t unit = sql_time_unit(n->scan->scan.table);
-    if (!sql_failed(n->arena->context) && (grain.width <= unit || grain.width % unit != 0)) {
-        refuse(n, bucket_key(n, n->top)->position, "its buckets are too narrow or too wide");
+    const struct table *t = n->scan->scan.table;
+    int64_t unit = sql_bucket_unit(t);
+    int64_t narrowest = table_has_counted_time(t) && !table_has_integer_time(t) ? unit : unit + 1;
+    if (!sql_failed(n->context) && (grain.width < narrowest || grain.width % unit != 0)) {
+        rollup_refuse(n->context, bucket_key(n, n->top)->position,
+                      "its buckets are too narrow or too wide");
         return advise(n, "The width must be a multiple of the table's precision, and at most about "
                          "two years. Use months for longer buckets.");
     }
     n->wish->scale = (struct bucket_scale){grain.width / unit, (grain.origin + unit - 1) / unit};
-    return !sql_failed(n->arena->context);
+    return !sql_failed(n->context);
 }
 
 /* --- aggregates --- */
@@ -374,21 +406,22 @@ static bool check_call(struct analysis *n, struct sql_plan_call *call)
     }
     const struct sql_expr *first = e->args.count > 0 ? e->args.items[0] : e;
     if (!sql_is_partial_aggregate(e)) {
-        refuse(n, e->position, "%s() cannot be computed from buckets", name);
+        rollup_refuse(n->context, e->position, "%s() cannot be computed from buckets", name);
     } else if (call->distinct || call->order.count > 0) {
-        refuse(n, e->position, "%s() with DISTINCT or ORDER BY needs all rows", name);
+        rollup_refuse(n->context, e->position, "%s() with DISTINCT or ORDER BY needs all rows",
+                      name);
     } else if (first->kind != SQL_EXPR_COLUMN) {
-        refuse(n, e->position, "the argument of %s() is an expression", name);
+        rollup_refuse(n->context, e->position, "the argument of %s() is an expression", name);
         return advise(n,
                       "Aggregate the columns, and compute with the results: 2 * sum(a) + sum(b).");
     } else if (e->args.count > 1 && !is_source_time(n, e->args.items[1])) {
-        refuse(n, e->position, "%s() must go by the time column", name);
+        rollup_refuse(n->context, e->position, "%s() must go by the time column", name);
     } else if (reads_only_tags(n, n->scan, e->args.items[0])) {
-        refuse(n, e->position, "the argument of %s() is a tag", name);
+        rollup_refuse(n->context, e->position, "the argument of %s() is a tag", name);
         return advise(n, "Group by the tag instead.");
     } else {
-        refuse(n, e->position, "%s() of the type %s cannot be stored", name,
-               sql_type_name(first->type));
+        rollup_refuse(n->context, e->position, "%s() of the type %s cannot be stored", name,
+                      sql_type_name(first->type));
         return advise(n, first->type == SQL_FLOAT4
                              ? "Such a sum is rounded after each row. Write avg(x) * count(x)."
                              : "Buckets hold integers, floats, numeric of up to 18 digits, times "
@@ -424,6 +457,9 @@ static bool continues(const struct sql_plan_call *outer, const struct sql_plan_c
         {"every", "bool_and"}, {"bool_or", "bool_or"},   {"last", "last"}};
     bool is_plain = !outer->distinct && !inner->distinct && outer->order.count == 0 &&
                     (outer->call->args.count == 1 || inner->filter == NULL);
+    if (is_plain && sql_is_call(outer->call, "rollup")) {
+        return sql_type_is_summary(inner->call->type) || sql_needs_disjoint_times(inner);
+    }
     for (size_t i = 0; is_plain && i < SQL_COUNT(pairs); i++) {
         if (sql_is_call(outer->call, pairs[i][0]) && sql_is_call(inner->call, pairs[i][1])) {
             return true;
@@ -449,27 +485,36 @@ static bool keeps_source_groups(struct analysis *n)
     return true;
 }
 
+/* Whether first() or last() of the source goes by its time too. */
+static bool goes_by_time(struct analysis *n, const struct sql_plan_call *inner)
+{
+    const struct sql_plan *below = aggregation_of(n->top->left);
+    return (below != NULL && aggregation_of(below->left) != NULL) ||
+           sql_expr_equal(inner->call->args.items[1], n->scan->defined.items[0]);
+}
+
 static bool check_stacked_call(struct analysis *n, const struct sql_plan_call *call)
 {
     const struct sql_expr *e = call->call;
     const struct sql_plan_call *inner = e->args.count > 0 ? source_call(n, e->args.items[0]) : NULL;
     if (inner == NULL || !continues(call, inner)) {
-        refuse(n, e->position, "this %s() depends on the single buckets of \"%s\"",
-               e->function->name, n->source->name);
+        rollup_refuse(n->context, e->position, "this %s() depends on the single buckets of \"%s\"",
+                      e->function->name, n->source->name);
         return advise(
             n, "Take sum of a sum or a count, and min, max, first or last of the same. For a mean, "
                "divide the sum of sums by the sum of counts. Or define the new view on the table.");
     }
-    if (e->args.count > 1 && (!is_source_time(n, e->args.items[1]) || !keeps_source_groups(n))) {
-        refuse(n, e->position, "%s() must go by the bucket of \"%s\", and keep all its groups",
-               e->function->name, n->source->name);
+    if ((e->args.count > 1 && (!is_source_time(n, e->args.items[1]) || !goes_by_time(n, inner))) ||
+        ((e->args.count > 1 || sql_needs_disjoint_times(call)) && !keeps_source_groups(n))) {
+        rollup_refuse(n->context, e->position,
+                      "%s() must go by the bucket of \"%s\", and keep all its groups",
+                      e->function->name, n->source->name);
         return advise(n, ON_THE_TABLE);
     }
     return true;
 }
 
-/* A stacked view stores all states of its source, because its plan has all those aggregates. */
-static void set_aggregates(struct analysis *n)
+static struct sql_plan *lowest_aggregation(const struct analysis *n)
 {
     struct sql_plan *lowest = n->top;
     for (struct sql_plan *plan = n->top; plan != n->scan; plan = plan->left) {
@@ -477,9 +522,16 @@ static void set_aggregates(struct analysis *n)
             lowest = plan;
         }
     }
+    return lowest;
+}
+
+/* A stacked view stores all states of its source, because its plan has all those aggregates. */
+static void set_aggregates(struct analysis *n)
+{
+    struct sql_plan *lowest = lowest_aggregation(n);
     struct sql_scan scan = pushed_scan(n, lowest, lowest->calls);
     if (scan.aggregates.count == 0) {
-        refuse(n, n->select->position, "it has too many aggregates");
+        rollup_refuse(n->context, n->select->position, "it has too many aggregates");
     }
     n->wish->aggregates = sql_partials_of(n->arena, &scan);
     n->wish->aggregate_count = scan.aggregates.count;
@@ -489,35 +541,147 @@ static void set_aggregates(struct analysis *n)
 
 static bool bind_chain(struct analysis *n)
 {
-    struct sql_context *c = n->arena->context;
+    struct sql_context *c = n->context;
     struct sql_binder b = {
         .context = c, .arena = n->arena, .program = &n->program, .top = n->select};
     if (!find_source(n)) {
         return false;
     }
     struct sql_result result = sql_bind_select(&b, NULL, n->select);
+    n->has_mutable_constant = b.has_mutable_constant;
     return !sql_failed(c) && check_chain(n, result.plan);
+}
+
+/* The strict checks of one level. */
+static bool check_level(struct analysis *n, bool is_stacked)
+{
+    if (!check_where(n) || !check_keys(n, false)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < n->top->calls.count && sql_continue(n->context); i++) {
+        struct sql_plan_call *call = n->top->calls.items[i];
+        (void)(check_condition(n, "FILTER", n->top->left, call->filter) &&
+               (is_stacked ? check_stacked_call(n, call) : check_call(n, call)));
+    }
+    return !sql_failed(n->context);
+}
+
+/* Returns the refusal of the strict checks, and lets the analysis go on. */
+static struct sql_error set_aside(struct analysis *n)
+{
+    struct sql_error refusal = n->context->error;
+    if (sqlstate_is(refusal.state, SQLSTATE_FEATURE_NOT_SUPPORTED)) {
+        n->context->error = (struct sql_error){0};
+    }
+    return refusal;
+}
+
+/* After the checks of cluster version 4. */
+static void need_version(struct analysis *n, const struct sql_error *refusal)
+{
+    struct sql_context *c = n->context;
+    if (catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_4) {
+        return;
+    }
+    bool would_pass = !sql_failed(c);
+    if (refusal->state[0] != 0) {
+        c->error = *refusal;
+        c->error.sealed = false;
+    } else {
+        rollup_refuse(c, n->select->position, "storage cannot compute its buckets");
+    }
+    if (would_pass) {
+        sql_hint(c, "Such a view needs cluster version 4. Run `tidemark upgrade finalize`.");
+    }
+}
+
+static void analyze_on_table(struct analysis *n)
+{
+    if (!n->needs_states && !table_has_counted_time(n->source) && check_level(n, false)) {
+        if (set_scale(n)) {
+            set_aggregates(n);
+        }
+        return;
+    }
+    struct sql_error refusal = set_aside(n);
+    struct sql_table_groups query;
+    if (!sql_failed(n->context) && check_keys(n, true) && set_scale(n) &&
+        sql_table_groups_of(&n->program, n->top, &query)) {
+        rollup_wish_states(&n->program, &query, n->wish);
+    }
+    need_version(n, &refusal);
+}
+
+/* Wider buckets need every level to continue the aggregates of the one beneath it. */
+static void analyze_stacked(struct analysis *n)
+{
+    const struct rollup_definition *d = &n->source->declared.rollup;
+    struct sql_table_groups lowest;
+    if (rollup_has_states(d) && sql_table_groups_of(&n->program, lowest_aggregation(n), &lowest)) {
+        n->stored_keys = sql_layout_of(&n->program, &lowest).stored.keys;
+        rollup_wish_states(&n->program, &lowest, n->wish);
+    }
+    struct sql_plan *top = n->top;
+    bool widens = !sql_failed(n->context);
+    for (; widens && aggregation_of(n->top->left) != NULL; n->top = aggregation_of(n->top->left)) {
+        widens = check_where(n) && check_source(n) && check_level(n, true);
+    }
+    n->top = top;
+    if (widens) {
+        (void)set_scale(n);
+    } else {
+        struct sql_error refusal = set_aside(n);
+        (void)(!sql_failed(n->context) && check_keys(n, true) && set_scale(n));
+        n->wish->scale = (struct bucket_scale){d->width, d->origin};
+        need_version(n, &refusal);
+    }
+    if (!rollup_has_states(d) && !sql_failed(n->context)) {
+        set_aggregates(n);
+    }
 }
 
 static void analyze(void *argument)
 {
     struct analysis *n = argument;
-    if (!bind_chain(n) || !check_where(n) || !check_source(n) || !check_keys(n) || !set_scale(n)) {
-        return;
+    *n->wish = (struct rollup_wish){0};
+    if (bind_chain(n)) {
+        (table_is_rollup(n->source) ? analyze_stacked : analyze_on_table)(n);
     }
-    for (uint32_t i = 0; i < n->top->calls.count && sql_continue(n->arena->context); i++) {
-        struct sql_plan_call *call = n->top->calls.items[i];
-        (void)(check_condition(n, "FILTER", n->top->left, call->filter) &&
-               (table_is_rollup(n->source) ? check_stacked_call(n, call) : check_call(n, call)));
-    }
-    set_aggregates(n);
 }
 
-const struct table *rollup_wish_of(struct sql_arena *a, const struct sql_select *select,
+/* The layout is that of the stored text, in which two spellings of a call may have become one. */
+static void analyze_stored_text(struct analysis *n, const struct rollup_request *request)
+{
+    struct sql_context *c = n->context;
+    const struct sql_settings *settings = c->settings;
+    struct sql_settings at_home = *settings;
+    struct sql_parser p;
+    at_home.database = request->database;
+    c->settings = &at_home;
+    sql_parser_init(&p, n->arena, bytes_str(request->text));
+    n->select = sql_parse_select(&p);
+    n->needs_states = true;
+    if (!sql_failed(c) && sql_guard_run(c, analyze, n) && n->has_mutable_constant) {
+        rollup_refuse(c, 0, "the value of a constant depends on the settings of the session");
+        sql_hint(c, "Write it as a literal of the type with which it is compared.");
+    }
+    c->settings = settings;
+}
+
+const struct table *rollup_wish_of(struct sql_arena *a, const struct rollup_request *request,
                                    struct rollup_wish *out)
 {
-    struct analysis n = {.arena = a, .select = select, .program = {.arena = a}, .wish = out};
-    return sql_guard_run(a->context, analyze, &n) && !sql_failed(a->context) ? n.source : NULL;
+    struct analysis n = {.context = a->context,
+                         .arena = a,
+                         .select = request->select,
+                         .program = {.arena = a},
+                         .wish = out,
+                         .needs_states = request->needs_states};
+    if (sql_guard_run(a->context, analyze, &n) && !sql_failed(a->context) && out->signature != 0 &&
+        !table_is_rollup(n.source)) {
+        analyze_stored_text(&n, request);
+    }
+    return sql_failed(a->context) ? NULL : n.source;
 }
 
 static void find_wanted_tags(void *argument)
@@ -537,7 +701,8 @@ static void find_wanted_tags(void *argument)
 const struct table *rollup_wanted_tags(struct sql_arena *a, const struct sql_select *select,
                                        struct sql_list *tags)
 {
-    struct analysis n = {.arena = a, .select = select, .program = {.arena = a}};
+    struct analysis n = {
+        .context = a->context, .arena = a, .select = select, .program = {.arena = a}};
     if (!sql_guard_run(a->context, find_wanted_tags, &n) || sql_failed(a->context) ||
         n.wanted_tags.count == 0) {
         return NULL;

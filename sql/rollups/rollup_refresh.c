@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* REFRESH MATERIALIZED VIEW, and TimescaleDB's functions for refreshing. The leader refreshes by
- * itself, so these only hurry it and wait. Only RECOMPUTE FROZEN changes what a view shows. */
+ * itself, so these only hurry it and wait. Only RECOMPUTE FROZEN and LOAD FROZEN change what a view
+ * shows. */
 #include <inttypes.h>
 
 #include "sql/catalog/sql_class.h"
 #include "sql/changes/rollups/bucket_changes.h"
 #include "sql/executor/executor.h"
+#include "sql/rollups/history.h"
 #include "sql/rollups/rollup_discards.h"
 #include "sql/rollups/rollups.h"
 #include "tsdb/rollup/rollup_copy.h"
@@ -22,7 +24,7 @@ enum { WORTHWHILE_ROWS = 30, JUDGED_BUCKETS_MIN = 10000 };
 static bool could_store_less(const struct view_buckets *b)
 {
     enum { WIDENING = 60 };
-    if (b->level_count == 0) {
+    if (b->level_count == 0 || rollup_has_states(&b->view->declared.rollup)) {
         return false;
     }
     for (size_t i = 1; i < b->level_count; i++) {
@@ -90,7 +92,8 @@ static void await_refresh(struct sql_execution *x, const struct table *view)
 
 struct refresh {
     struct sql_table_name name;
-    const char *times[2]; /* of RECOMPUTE FROZEN; else NULL */
+    const char *times[2];          /* of RECOMPUTE FROZEN; else NULL */
+    struct sql_table_name history; /* of LOAD FROZEN; else without a name */
 };
 
 static void *parse_refresh(struct sql_parser *p)
@@ -107,6 +110,9 @@ static void *parse_refresh(struct sql_parser *p)
         s->times[0] = sql_parse_string(p);
         sql_expect(p, "to");
         s->times[1] = sql_parse_string(p);
+    } else if (sql_accept(p, "load frozen")) {
+        sql_expect(p, "from");
+        s->history = sql_parse_table_name(p);
     } else if (sql_at(p, "with no data")) {
         refuse_clause(p, "emptying a materialized view",
                       "It always has the result of its query. Drop it to free its space.");
@@ -172,6 +178,8 @@ static void run_refresh(struct sql_execution *x)
     struct sql_named named = sql_named_find(x, s->name, SQL_RELATION_MATERIALIZED_VIEW, false);
     if (named.table != NULL && s->times[0] != NULL) {
         recompute(x, named.table, s->times);
+    } else if (named.table != NULL && s->history.name != NULL) {
+        history_load(x, named.table, s->history);
     } else if (named.table != NULL) {
         await_refresh(x, named.table);
     }
@@ -209,6 +217,7 @@ static bool refresh_window(struct sql_call *call)
     union sql_value time;
     for (size_t i = 1; i <= 2 && view != NULL; i++) {
         (void)(!argument_is_given(call, i) || call->types[i] == SQL_INTERVAL ||
+               view->declared.rollup.states.has_counted_time ||
                argument_as(call, i, SQL_TIMESTAMPTZ, &time));
     }
     if (view != NULL) {

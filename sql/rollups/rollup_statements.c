@@ -10,6 +10,7 @@ struct view_options {
     uint64_t retention_ms;
     const char *retention_start; /* as written; may be NULL */
     const char *start_offset;    /* the same */
+    bool needs_states;           /* computed_by = 'sql' */
     bool is_needless;            /* an option asks for what always holds, or never does */
 };
 
@@ -65,6 +66,14 @@ static void parse_option(struct sql_parser *p, struct view_options *o)
         o->start_offset = parse_option_value(p);
         return;
     }
+    if (sql_accept(p, "computed_by")) {
+        o->needs_states = true;
+        if (strcmp(parse_option_value(p), "sql") != 0) {
+            sql_fail_at(p->arena->context, position, SQLSTATE_INVALID_PARAMETER_VALUE,
+                        "the only value of the parameter \"computed_by\" is 'sql'");
+        }
+        return;
+    }
     bool has_prefix = sql_accept(p, "timescaledb .") || sql_accept(p, "tsdb .");
     const char *name = sql_parse_label(p);
     bool is_known = false;
@@ -80,7 +89,7 @@ static void parse_option(struct sql_parser *p, struct view_options *o)
         sql_fail_at(p->arena->context, position, SQLSTATE_INVALID_PARAMETER_VALUE,
                     "unrecognized parameter \"%s\"", name);
         sql_hint(p->arena->context, "A materialized view takes retentions, retention_start, "
-                                    "start_offset and timescaledb.continuous.");
+                                    "start_offset, computed_by and timescaledb.continuous.");
     }
 }
 
@@ -119,10 +128,26 @@ static void warn_of_short_retention(const struct sql_execution *x, const struct 
     }
 }
 
+static bool check_retention(const struct table_draft *d)
+{
+    if (d->table->retention_ms == 0 || rollup_has_clock(&d->table->declared.rollup)) {
+        return true;
+    }
+    sql_fail(d->x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+             "the buckets of \"%.63s\" cannot expire, because its integer time has no unit",
+             d->table->name);
+    sql_hint(d->x->context,
+             "Declare it with ALTER TABLE ... SET (time_unit = ...) before you create the view.");
+    return false;
+}
+
 void put_view_retention(struct table_draft *d)
 {
     struct sql_execution *x = d->x;
     const struct table *view = d->before;
+    if (!check_retention(d)) {
+        return;
+    }
     bool loses_floor = rollup_loses_floor(view, d->table->retention_ms);
     if (loses_floor) {
         rollup_drop_expired_rest(x, view);
@@ -209,9 +234,12 @@ static void run_create(struct sql_execution *x)
     if (!sql_normal_query_of(x->arena, v->query.at, database, v->labels, &query)) {
         return;
     }
-    choose_tags(x, v->query.select);
-    const struct table *source =
-        sql_failed(c) ? NULL : rollup_wish_of(x->arena, v->query.select, &wish);
+    if (!v->options.needs_states) { /* a restore must not change what the view stores */
+        choose_tags(x, v->query.select);
+    }
+    const struct rollup_request request = {v->query.select, query.text, database,
+                                           v->options.needs_states};
+    const struct table *source = sql_failed(c) ? NULL : rollup_wish_of(x->arena, &request, &wish);
     if (source == NULL) {
         return;
     }
@@ -226,13 +254,14 @@ static void run_create(struct sql_execution *x)
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", e.text);
     }
     draft_set_start_offset(&d, v->options.start_offset);
-    if (!sql_failed(c)) {
+    if (!sql_failed(c) && check_retention(&d)) {
         rollup_drop_rest_of_source(x, source, v->name.name);
     }
     if (!sql_failed(c) && table_draft_put(&d) != NULL) {
         warn_of_short_retention(x, d.table);
         notify_of_options(x, &v->options);
         notify_of_filling(x, d.table);
+        rollup_warn_of_size(x, d.table);
     }
 }
 
@@ -247,6 +276,9 @@ static void *parse_alter(struct sql_parser *p)
     s->alter->name = sql_parse_table_name(p);
     if (sql_accept(p, "set (")) {
         parse_options(p, &s->options);
+        if (s->options.needs_states) {
+            refuse_clause(p, "changing computed_by", "Create a second view.");
+        }
     } else if (sql_accept(p, "set retentions") || sql_accept(p, "set retention")) {
         parse_retention(p, &s->options);
     } else if (sql_at(p, "rename") || sql_at(p, "owner to")) {

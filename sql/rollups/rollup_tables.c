@@ -54,12 +54,15 @@ void sql_fill_continuous_aggregates(struct sql_row *r)
 static sql_wide nanos_of(const struct table *view, int64_t stored)
 {
     uint32_t precision = view->declared.rollup.precision;
+    if (view->declared.rollup.states.has_counted_time) {
+        return (sql_wide)stored * view->declared.rollup.states.unit_ns;
+    }
     return (sql_wide)stored * (precision == 3 ? MS_NANOS : (precision == 6 ? 1000 : 1));
 }
 
 static void set_time(struct sql_row *r, const char *column, const struct table *view, int64_t time)
 {
-    if (time > INT64_MIN) {
+    if (time > INT64_MIN && rollup_has_clock(&view->declared.rollup)) {
         sql_row_integer(r, column, sql_time_clamp(nanos_of(view, time)));
     }
 }
@@ -98,7 +101,9 @@ static void fill_statistics(struct sql_row *r)
         sql_row_integer(r, "relid", k.oid);
         sql_row_text(r, "relname", k.name);
         sql_row_text(r, "source", source_name(c, view));
-        set_span(r, "bucket_width", nanos_of(view, view->declared.rollup.width));
+        if (rollup_has_clock(&view->declared.rollup)) {
+            set_span(r, "bucket_width", nanos_of(view, view->declared.rollup.width));
+        }
         if (view->retention_ms > 0) {
             set_span(r, "retention", (sql_wide)view->retention_ms * MS_NANOS);
         }

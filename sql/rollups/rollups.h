@@ -13,15 +13,39 @@
 
 /* --- rollup_query.c --- */
 
+struct rollup_request {
+    const struct sql_select *select; /* as written */
+    const char *text;                /* its normal form */
+    const char *database;            /* of the view */
+    bool needs_states;               /* even if storage could compute it */
+};
+
+/* Fails with 0A000, because buckets cannot give the result of a query. */
+bool rollup_refuse(struct sql_context *c, uint32_t position, const char *format, ...)
+    ERR_FORMAT(3, 4);
 /* Finds what a view must store for a query. Returns the table or the view in its FROM clause. Fails
  * with 0A000 and the reason if buckets cannot give the query's result. */
-const struct table *rollup_wish_of(struct sql_arena *a, const struct sql_select *select,
+const struct table *rollup_wish_of(struct sql_arena *a, const struct rollup_request *request,
                                    struct rollup_wish *out);
 
 /* For a query on a hypertable: the table, and its tags with the columns that the query groups by.
  * NULL: it needs no further tag. */
 const struct table *rollup_wanted_tags(struct sql_arena *a, const struct sql_select *select,
                                        struct sql_list *tags);
+
+/* --- rollup_states.c --- */
+
+struct sql_program;
+struct sql_table_groups;
+
+/* Sets all but the scale for a state view with that query, or refuses the query. */
+void rollup_wish_states(struct sql_program *p, const struct sql_table_groups *query,
+                        struct rollup_wish *out);
+
+/* --- rollup_size.c --- */
+
+/* For a view that the statement has created. It judges by the first rows of a few series. */
+void rollup_warn_of_size(struct sql_execution *x, const struct table *view);
 
 /* --- rollup_freeze.c --- */
 

@@ -5,7 +5,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "sql/planner/sql_plan.h"
 #include "sql/session/session_state.h"
+#include "sql/session/sql_single_statement.h"
 #include "sql/types/sql_skipped_times.h"
 #include "tsdb/catalog/catalog.h"
 
@@ -186,10 +188,34 @@ const struct sql_encoding *sql_execution_encoding(const struct sql_execution *x)
     return x->session->encoding;
 }
 
+void sql_session_refuse_effects(struct sql_session *s)
+{
+    s->refuses_effects = true;
+}
+
+/* A read-only transaction still lets a statement cancel others, drop a slot or change a setting. */
+static bool check_effects(struct sql_portal *portal)
+{
+    struct sql_execution *x = &portal->execution;
+    const char *words = portal->prepared->parsed->kind->words;
+    const struct sql_query *query = portal->bound->binding.first_query;
+    if (!x->session->refuses_effects || strncmp(words, "show", strlen("show")) == 0) {
+        return true;
+    }
+    if (words[0] != '\0' || query == NULL) {
+        return sql_fail(x->context, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
+                        "a request without effects takes only a query, EXPLAIN or SHOW");
+    }
+    return !query->program->has_effects ||
+           sql_fail(x->context, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
+                    "a request without effects cannot call a function that changes something, "
+                    "locks or waits");
+}
+
 static void attempt(struct sql_portal *portal)
 {
     struct sql_execution *x = &portal->execution;
-    if (sql_continue(x->context) && prepare(portal)) {
+    if (sql_continue(x->context) && prepare(portal) && check_effects(portal)) {
         x->plan = portal->bound->binding.plan;
         portal->prepared->parsed->kind->run(x);
         if (portal->shape.returns_rows) {

@@ -100,6 +100,9 @@ const struct sql_query *sql_binding_statement(struct sql_binding *b,
                                        .may_define = b->may_define,
                                        .is_part = b->is_part,
                                        .outer_with = b->outer_with};
+    if (b->session != NULL) {
+        options.statistics = b->session->statistics;
+    }
     const struct sql_query *query =
         sql_failed(b->arena->context) ? NULL : sql_bind(b->arena, statement, &options);
     if (query != NULL) {
@@ -135,9 +138,9 @@ void sql_binding_copy_columns(struct sql_binding *b, const struct sql_binding *f
     b->column_count = count;
 }
 
-/* Takes the reference to the catalog. The result may hold an error. */
+/* Takes the reference to the catalog. The view may be NULL. The result may hold an error. */
 static struct sql_bound *bind_to(struct sql_session *s, const struct sql_prepared *p,
-                                 struct catalog *catalog)
+                                 struct catalog *catalog, const struct tsdb_view *view)
 {
     struct sql_bound *bound = mem_zalloc(sizeof *bound);
     bound->references = 1;
@@ -153,7 +156,17 @@ static struct sql_bound *bind_to(struct sql_session *s, const struct sql_prepare
     if (p->parsed != NULL && p->parsed->kind->bind != NULL) {
         bound->context.target_rights = sql_rule_of_statement(p->parsed->kind->words)->target_rights;
         b->tree = p->parsed->tree;
+        bound->statistics = (struct sql_statistics){.view = (struct tsdb_view *)(uintptr_t)view,
+                                                    .samples = &s->samples,
+                                                    .arena = &bound->arena};
+        struct sql_statistics *outer = s->statistics;
+        s->statistics = &bound->statistics;
         p->parsed->kind->bind(b);
+        s->statistics = outer;
+        bound->statistics.view = NULL;
+        if (outer == NULL) {
+            sql_samples_trim(&s->samples, SQL_SAMPLES_SIZE_MAX);
+        }
     }
     return bound;
 }
@@ -213,11 +226,11 @@ bool sql_prepared_bind(struct sql_session *s, struct sql_context *c, struct sql_
                                   : sql_transaction_catalog(s->transaction);
     bool rebinds = p->parsed != NULL && (p->parsed->kind->flags & SQL_STATEMENT_REBINDS) != 0;
     if (p->bound != NULL && p->bound->catalog == catalog && p->bound->epoch == s->epoch &&
-        !rebinds) {
+        !rebinds && (view == NULL || !sql_statistics_are_stale(&p->bound->statistics, view))) {
         catalog_unref(catalog);
         return true;
     }
-    struct sql_bound *bound = bind_to(s, p, catalog);
+    struct sql_bound *bound = bind_to(s, p, catalog, view);
     if (view == NULL && may_be_outdated(&bound->context.error)) {
         if (!sql_session_catch_up(s, c, s->stale_reads) ||
             !sql_transaction_refresh(s->transaction, c)) {
@@ -229,7 +242,7 @@ bool sql_prepared_bind(struct sql_session *s, struct sql_context *c, struct sql_
             catalog_unref(newer);
         } else {
             sql_bound_unref(bound);
-            bound = bind_to(s, p, newer);
+            bound = bind_to(s, p, newer, NULL);
         }
     }
     return install(c, p, bound);

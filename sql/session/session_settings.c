@@ -45,11 +45,13 @@ void sql_session_apply_variables(struct sql_session *s)
     const char *database = sql_variables_get(v, "database");
     bool times_differ = sql_session_follow_time_settings(s);
     bool push_down_off = !is_on(s, "push_down");
+    bool rewrites_off = !is_on(s, "query_rewrites");
     if (times_differ || push_down_off != s->settings.push_down_off ||
-        strcmp(database, s->database) != 0) {
+        rewrites_off != s->settings.rewrites_off || strcmp(database, s->database) != 0) {
         s->epoch++;
     }
     s->settings.push_down_off = push_down_off;
+    s->settings.rewrites_off = rewrites_off;
     (void)snprintf(s->database, sizeof s->database, "%s", database);
     sql_activity_set_names(s->activity, s->user, database,
                            sql_variables_get(v, "application_name"));
@@ -239,7 +241,11 @@ static void apply_parameter(struct sql_session *s, struct sql_context *c,
 
 static const char *interrupted(void *session)
 {
-    return sql_session_interruption(session);
+    struct sql_session *s = session;
+    if (s->backend.offer_core != NULL) {
+        s->backend.offer_core(s->backend.self);
+    }
+    return sql_session_interruption(s);
 }
 
 static const char *setting(void *session, const char *name)

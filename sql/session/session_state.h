@@ -10,6 +10,7 @@
 #define TIDEMARK_SQL_SESSION_SESSION_STATE_H
 
 #include "sql/locks/sql_locks.h"
+#include "sql/planner/joins/sql_statistics.h"
 #include "sql/session/sql_drawn_values.h"
 #include "sql/session/sql_session.h"
 #include "sql/session/sql_slot_advances.h"
@@ -37,6 +38,7 @@ struct sql_bound {
     struct sql_arena arena;
     struct catalog *catalog; /* one reference */
     uint64_t epoch;          /* of the session, when it was bound */
+    struct sql_statistics statistics;
     struct sql_binding binding;
 };
 
@@ -113,7 +115,9 @@ struct sql_session {
     struct sql_context zones; /* keeps the session's time zones open */
     char user[SQL_LIMIT_NAME_SIZE + 1];
     char database[SQL_LIMIT_NAME_SIZE + 1];
-    uint64_t epoch; /* grows with each change of a setting that affects plans */
+    struct sql_samples samples;
+    struct sql_statistics *statistics; /* of the statement that is being bound, or NULL */
+    uint64_t epoch;                    /* grows with each change of a setting that affects plans */
     uint64_t statement_timeout_ms;
     uint64_t transaction_timeout_ms;
     uint64_t idle_timeout_ms;
@@ -122,6 +126,7 @@ struct sql_session {
     const struct sql_encoding *encoding; /* of the client; NULL: texts need no conversion */
     bool cut_off;                        /* as in_hot_standby has it */
     bool stale_reads;
+    bool refuses_effects;
     bool refreshed; /* the running statement has called sql_session_refresh() */
     bool transaction_writes;
     char shown

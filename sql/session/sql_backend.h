@@ -56,6 +56,8 @@ struct sql_backend {
     int64_t (*now_ns)(void *self);          /* since 1970 UTC */
     uint64_t (*monotonic_ms)(void *self);   /* for timeouts */
     void (*pause)(void *self, uint64_t ms); /* may be NULL */
+    /* A statement calls it often while it computes, also on its helpers' threads. May be NULL. */
+    void (*offer_core)(void *self);
 
     /* What this node has applied, without waiting. One reference, the caller's. The catalog also
      * gives the cluster version: see catalog_cluster_version(). */

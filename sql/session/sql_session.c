@@ -387,6 +387,7 @@ void sql_session_close(struct sql_session *s)
     sql_locks_close(s->locks);
     sql_drawn_values_clear(&s->drawn_values);
     sql_slot_advances_clear(&s->slot_advances);
+    sql_samples_trim(&s->samples, 0);
     sql_variables_close(s->variables);
     sql_context_deinit(&s->zones);
     sql_activity_close(s->activity);

@@ -9,6 +9,10 @@
 /* As sql_session_query(), but a text with several statements fails before any of them runs. */
 bool sql_session_query_single(struct sql_session *s, struct bytes text);
 
+/* From now on, only a query, EXPLAIN or SHOW runs, and only if it calls no function with effects.
+ * Anything else fails with 25006. The caller also makes the transactions read-only. */
+void sql_session_refuse_effects(struct sql_session *s);
+
 struct sql_arguments {
     const struct sql_argument *items;
     size_t count;

@@ -280,6 +280,8 @@ static const struct sql_variable_definition definitions[] = {
      NO_EFFECT},
     {"push_down", "on", read_bool, NULL, false,
      "Whether storage evaluates conditions and aggregates. Answers are the same without it."},
+    {"query_rewrites", "on", read_bool, NULL, false,
+     "Whether joins are reordered and subqueries become joins. Answers are the same without it."},
     {"random_page_cost", "4", read_text, NULL, false, NO_EFFECT},
     {"row_security", "on", read_bool, NULL, false, NO_EFFECT},
     {"search_path", "\"$user\", public", read_text, NULL, false,

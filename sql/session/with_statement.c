@@ -329,6 +329,6 @@ void sql_parse_with_statement(struct sql_parser *p, struct sql_parsed *out)
         return;
     }
     if (query->explain) {
-        out->kind = query->analyze ? &sql_analyze_changes_kind : &sql_explain_changes_kind;
+        out->kind = sql_explain_changes_kind(query);
     }
 }

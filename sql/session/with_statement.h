@@ -37,8 +37,7 @@ bool sql_with_part_runs(const struct sql_with_part *part); /* by itself */
 void sql_run_with_statement(struct sql_execution *x, bool keeps_rows, uint64_t *row_counts);
 
 /* explain_changes.c. The tree is that of the statement. */
-extern const struct sql_statement_kind sql_explain_changes_kind;
-extern const struct sql_statement_kind sql_analyze_changes_kind;
+const struct sql_statement_kind *sql_explain_changes_kind(const struct sql_statement *explain);
 /* sql/tables/create_table.c. The tree is a struct sql_into. */
 extern const struct sql_statement_kind sql_select_into_kind;
 

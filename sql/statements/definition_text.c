@@ -284,6 +284,9 @@ void sql_print_relation(struct sql_arena *a, const struct table *t, bool states_
         if (offset != NULL) {
             buf_printf(out, " WITH (start_offset = '%s')", offset);
         }
+        if (rollup_has_states(&t->declared.rollup) && t->declared.rollup.parent_id == 0) {
+            buf_printf(out, " WITH (computed_by = 'sql')");
+        }
         buf_printf(out, " AS\n");
         sql_reprint_select(a, t->declared.query, style, out);
     } else {

@@ -124,14 +124,15 @@ static const char *describe(struct sql_arena *a, const struct object *o)
 /* --- finding the dependents --- */
 
 /* Adds the views or the sequences that depend on a relation or a column. */
-static void add_relations(struct sql_removal *r, const struct object *o, enum table_kind kind)
+static void add_relations(struct sql_removal *r, const struct object *o,
+                          bool (*is_wanted)(const struct table *t))
 {
     const struct table *t = NULL;
     size_t place = 0;
     while (o->kind <= OBJECT_COLUMN &&
            (t = sql_next_dependent(r->x->context->catalog, table_relation_id(o->table), o->field,
                                    &place)) != NULL) {
-        if (t->declared.kind == kind) {
+        if (is_wanted(t)) {
             add(r, (struct object){OBJECT_RELATION, t, .authority = o->authority});
         }
     }
@@ -140,7 +141,7 @@ static void add_relations(struct sql_removal *r, const struct object *o, enum ta
 static void add_parts(struct sql_removal *r, const struct object *o)
 {
     const struct declarations *d = &o->table->declared;
-    add_relations(r, o, TABLE_SEQUENCE);
+    add_relations(r, o, table_is_sequence);
     for (size_t i = 0; o->kind == OBJECT_COLUMN && i < d->constraint_count; i++) {
         if (constraint_lists(&d->constraints[i], o->field)) {
             add(r, (struct object){OBJECT_CONSTRAINT, o->table, .constraint = &d->constraints[i],
@@ -190,7 +191,7 @@ static void add_grouping_views(struct sql_removal *r, const struct object *o)
 static void add_users(struct sql_removal *r, const struct object *o)
 {
     const struct catalog *catalog = r->x->context->catalog;
-    add_relations(r, o, TABLE_VIEW);
+    add_relations(r, o, table_is_view);
     add_foreign_keys(r, o);
     if (o->kind == OBJECT_CONSTRAINT && o->constraint->kind == CONSTRAINT_PRIMARY_KEY) {
         add_grouping_views(r, o);

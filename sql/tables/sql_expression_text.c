@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/tables/sql_expression_text.h"
 
-#include <stdlib.h>
-
-#include "base/text/ascii.h"
-#include "base/text/quote.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_temporary_names.h"
-#include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
-#include "sql/functions/sql_immutable.h"
 #include "sql/normal/normalizer.h"
 #include "sql/parser/grammar.h"
+#include "sql/planner/push_down.h"
 #include "sql/tables/table_changes.h"
 
 struct sql_fragment sql_parse_fragment(struct sql_parser *p)
@@ -48,26 +43,24 @@ bool sql_fragment_is_null(struct sql_fragment f)
 /* --- the names and literals of an expression --- */
 
 struct leaf {
-    const struct sql_node *node;
+    struct sql_node *node;
     const struct sql_type_name *cast; /* that the text applies to it; may be NULL */
-    const struct sql_expr *value;     /* of a literal, as the binder has converted it */
-    bool has_several_types;
-    const char *replacement; /* NULL: its tokens stay */
 };
 
+/* A tree that nobody else has, so that it can be changed in place. */
 struct rewrite {
-    struct sql_arena *arena;
-    struct sql_fragment fragment;
-    struct sql_list leaves;         /* by position */
+    struct sql_parser parser;
+    struct sql_node *root;
+    struct sql_list leaves;
     const struct sql_node *refused; /* the first subquery, parameter or star */
 };
 
-static void collect(struct rewrite *w, const struct sql_node *n, const struct sql_type_name *cast)
+static void collect(struct rewrite *w, struct sql_node *n, const struct sql_type_name *cast)
 {
     if (n->kind == SQL_NODE_NAME || n->kind == SQL_NODE_STRING) {
-        struct leaf *leaf = sql_take(w->arena, sizeof *leaf);
+        struct leaf *leaf = sql_take(w->parser.arena, sizeof *leaf);
         *leaf = (struct leaf){.node = n, .cast = cast};
-        sql_list_add(w->arena, &w->leaves, leaf);
+        sql_list_add(w->parser.arena, &w->leaves, leaf);
     } else if (sql_node_has_query(n) || n->kind == SQL_NODE_PARAMETER || n->kind == SQL_NODE_STAR) {
         if (w->refused == NULL) {
             w->refused = n;
@@ -79,124 +72,26 @@ static void collect(struct rewrite *w, const struct sql_node *n, const struct sq
     }
 }
 
-static int compare_leaves(const void *a, const void *b)
-{
-    uint32_t x = (*(const struct leaf *const *)a)->node->position;
-    uint32_t y = (*(const struct leaf *const *)b)->node->position;
-    return (x > y) - (x < y);
-}
-
 static struct rewrite begin_rewrite(struct sql_arena *a, struct sql_fragment f)
 {
-    struct rewrite w = {.arena = a, .fragment = f};
-    collect(&w, f.node, NULL);
-    if (w.leaves.count > 0) {
-        qsort(w.leaves.items, w.leaves.count, sizeof *w.leaves.items, compare_leaves);
-    }
+    struct rewrite w = {.parser = {.arena = a, .text = f.text}};
+    w.parser.token = sql_lex(a, f.text, f.start);
+    w.root = sql_parse_expression(&w.parser);
+    collect(&w, w.root, NULL);
     return w;
-}
-
-/* NULL: none begins there. */
-static struct leaf *leaf_at(const struct rewrite *w, uint32_t position)
-{
-    const struct leaf *key = &(struct leaf){.node = &(struct sql_node){.position = position}};
-    void *const *found = w->leaves.count > 0
-                             ? bsearch((const void *)&key, (const void *)w->leaves.items,
-                                       w->leaves.count, sizeof *w->leaves.items, compare_leaves)
-                             : NULL;
-    return found != NULL ? *found : NULL;
-}
-
-static const char *quoted_name(struct sql_arena *a, const char *name)
-{
-    struct buf text = {0};
-    sql_quote_name(bytes_str(name), &text);
-    return sql_keep_buf(a, &text);
-}
-
-/* --- printing --- */
-
-static bool is_symbol(const struct sql_token *t, const char *symbol)
-{
-    return t->kind == SQL_TOKEN_SYMBOL && strcmp(t->text, symbol) == 0;
-}
-
-static struct sql_list read_tokens(const struct rewrite *w)
-{
-    struct sql_list tokens = {0};
-    struct sql_token t = sql_lex(w->arena, w->fragment.text, w->fragment.start);
-    for (; t.kind != SQL_TOKEN_END; t = sql_lex(w->arena, w->fragment.text, t.end)) {
-        sql_list_add(w->arena, &tokens, memcpy(sql_take(w->arena, sizeof t), &t, sizeof t));
-    }
-    return tokens;
-}
-
-/* The pairs of parentheses that enclose all other tokens. */
-static uint32_t count_outer_pairs(struct sql_list tokens)
-{
-    uint32_t first = 0;
-    uint32_t end = tokens.count;
-    while (first < end && is_symbol(tokens.items[first], "(")) {
-        first++;
-    }
-    while (end > first && is_symbol(tokens.items[end - 1], ")")) {
-        end--;
-    }
-    uint32_t least = first;
-    for (uint32_t i = first, depth = first; i < end; i++) {
-        depth += is_symbol(tokens.items[i], "(") ? 1 : 0;
-        depth -= is_symbol(tokens.items[i], ")") ? 1 : 0;
-        least = depth < least ? depth : least;
-    }
-    return least;
-}
-
-static bool needs_parentheses(const struct sql_node *n, const struct sql_token *first)
-{
-    return n->kind == SQL_NODE_ROW ||
-           (n->kind == SQL_NODE_CALL && n->position != first->position) ||
-           (n->kind >= SQL_NODE_OPERATOR && n->kind <= SQL_NODE_QUANTIFIED);
-}
-
-static bool is_word_byte(uint8_t byte)
-{
-    return ascii_is_alnum(byte) || byte >= 0x80 || strchr("_$'\"", byte) != NULL;
-}
-
-static void put_piece(struct buf *out, struct bytes piece, bool after_gap)
-{
-    if (out->size > 0 &&
-        (after_gap || (is_word_byte(out->data[out->size - 1]) && is_word_byte(piece.data[0])))) {
-        buf_put_u8(out, ' ');
-    }
-    buf_put_bytes(out, piece);
 }
 
 static const char *print(const struct rewrite *w)
 {
-    struct sql_list tokens = read_tokens(w);
-    if (sql_failed(w->arena->context) || !SQL_CHECK(w->arena->context, tokens.count > 0)) {
-        return "";
+    struct buf text = {0};
+    if (!sql_failed(w->parser.arena->context)) {
+        bool is_operator =
+            w->root->kind >= SQL_NODE_OPERATOR && w->root->kind <= SQL_NODE_QUANTIFIED;
+        buf_printf(&text, "%s", is_operator ? "(" : "");
+        sql_print_node(w->root, (struct sql_print_style){.pretty = true}, &text);
+        buf_printf(&text, "%s", is_operator ? ")" : "");
     }
-    uint32_t pairs = count_outer_pairs(tokens);
-    struct buf out = {0};
-    uint32_t end = 0;
-    for (uint32_t i = pairs; i + pairs < tokens.count; i++) {
-        const struct sql_token *t = tokens.items[i];
-        const struct leaf *leaf = leaf_at(w, t->position);
-        struct bytes piece =
-            bytes_of(w->fragment.text.data + t->position - 1, t->end + 1 - t->position);
-        if (leaf != NULL && leaf->replacement != NULL) {
-            piece = bytes_str(leaf->replacement);
-            i += leaf->node->kind == SQL_NODE_NAME ? 2 * (leaf->node->args.count - 1) : 0;
-        }
-        put_piece(&out, piece, t->position - 1 > end);
-        end = ((const struct sql_token *)tokens.items[i])->end;
-    }
-    const char *text = sql_keep_buf(w->arena, &out);
-    return needs_parentheses(w->fragment.node, tokens.items[pairs])
-               ? sql_printf(w->arena, "(%s)", text)
-               : text;
+    return sql_keep_buf(w->parser.arena, &text);
 }
 
 const char *sql_fragment_rename(struct sql_arena *a, struct sql_fragment f, const char *from,
@@ -204,19 +99,13 @@ const char *sql_fragment_rename(struct sql_arena *a, struct sql_fragment f, cons
 {
     struct rewrite w = begin_rewrite(a, f);
     for (uint32_t i = 0; i < w.leaves.count; i++) {
-        struct leaf *leaf = w.leaves.items[i];
-        if (leaf->node->kind == SQL_NODE_NAME && strcmp(leaf->node->text, from) == 0) {
-            leaf->replacement = quoted_name(a, to);
+        struct sql_node *n = ((struct leaf *)w.leaves.items[i])->node;
+        if (n->kind == SQL_NODE_NAME && strcmp(n->text, from) == 0) {
+            *n = *sql_normal_column(&(struct sql_normalizer){.parser = w.parser},
+                                    &(struct sql_reference){.column = to});
         }
     }
     return print(&w);
-}
-
-static const char *quoted_literal(struct sql_arena *a, const char *value)
-{
-    struct buf text = {0};
-    quote_put(&text, bytes_str(value), '\'', '\'');
-    return sql_keep_buf(a, &text);
 }
 
 const char *sql_default_with_sequence(struct sql_arena *a, const char *text, const char *sequence)
@@ -225,7 +114,7 @@ const char *sql_default_with_sequence(struct sql_arena *a, const char *text, con
     for (uint32_t i = 0; i < w.leaves.count; i++) {
         struct leaf *leaf = w.leaves.items[i];
         if (leaf->cast != NULL && leaf->cast->type == SQL_REGCLASS) {
-            leaf->replacement = quoted_literal(a, sequence);
+            leaf->node->text = sequence;
         }
     }
     return print(&w);
@@ -236,7 +125,10 @@ const char *sql_sequence_text(struct sql_arena *a, const char *name)
     struct sql_class k;
     bool is_hidden = sql_class_of_name(a->context, (struct sql_table_name){.name = name}, &k) &&
                      k.virtual != NULL;
-    return sql_printf(a, "%s%s", is_hidden ? "public." : "", quoted_name(a, name));
+    struct buf text = {0};
+    buf_printf(&text, "%s", is_hidden ? "public." : "");
+    sql_quote_name(bytes_str(name), &text);
+    return sql_keep_buf(a, &text);
 }
 
 /* --- storing --- */
@@ -255,7 +147,9 @@ struct storing {
     const struct table *table;
     enum sql_expression_use use;
     enum sql_type wanted;
+    struct sql_fragment fragment;
     struct rewrite rewrite;
+    struct sql_normalizer normalizer;
     struct sql_stored_expression *out;
 };
 
@@ -278,48 +172,26 @@ static void refuse_forms(struct storing *s)
     }
 }
 
-static bool is_immutable(struct sql_arena *a, const struct sql_expr *e)
-{
-    enum sql_type *types = sql_new(a, e->args.count, sizeof *types);
-    for (uint32_t i = 0; i < e->args.count; i++) {
-        if (!is_immutable(a, sql_expr_at(e->args, i))) {
-            return false;
-        }
-        types[i] = sql_expr_at(e->args, i)->type;
-    }
-    return e->kind != SQL_EXPR_CALL ||
-           sql_call_is_immutable(e->function, e->type, types, e->args.count);
-}
-
 static void bind_fragment(struct storing *s)
 {
     struct sql_program program = {.arena = &s->arena};
-    struct sql_list literals = {0};
-    struct sql_binder b = {
-        .context = &s->context, .arena = &s->arena, .program = &program, .literals = &literals};
+    struct sql_binder b = {.context = &s->context,
+                           .arena = &s->arena,
+                           .program = &program,
+                           .notes = &s->normalizer.notes};
     struct sql_scope scope = sql_normal_scope(&b, s->table, s->table->name);
-    struct sql_expr *e = sql_bind_clause(&b, &scope, s->rewrite.fragment.node, clauses[s->use]);
+    struct sql_expr *e = sql_bind_clause(&b, &scope, s->rewrite.root, clauses[s->use]);
     s->out->type = e->type;
     s->out->is_volatile = program.is_volatile;
-    s->out->is_immutable = !b.has_mutable_constant && is_immutable(&s->arena, e);
+    s->out->is_immutable = !b.has_mutable_constant && sql_expr_is_immutable(&s->arena, e);
     if (s->use == SQL_USE_CHECK || s->use == SQL_USE_PREDICATE) {
         sql_require(&b, e, SQL_BOOL, s->use == SQL_USE_CHECK ? "CHECK" : "WHERE");
     } else if (e->type == SQL_UNKNOWN && s->wanted != SQL_NONE) {
         sql_coerce(&b, e, s->wanted, SQL_CAST_ASSIGNMENT);
     }
-    for (uint32_t i = 0; i < literals.count; i++) {
-        const struct sql_expr *value = literals.items[i];
-        struct leaf *leaf = leaf_at(&s->rewrite, value->position);
-        if (leaf != NULL && leaf->node->kind == SQL_NODE_STRING) {
-            leaf->has_several_types |= leaf->value != NULL && leaf->value->type != value->type;
-            leaf->value = value;
-            /* Such a literal stays as written, and each session reads it by its own settings. */
-            s->out->is_immutable &= !leaf->has_several_types;
-        }
-    }
 }
 
-static void store_name(struct storing *s, struct leaf *leaf)
+static void store_name(struct storing *s, const struct leaf *leaf)
 {
     struct stored_index index;
     const char *name = leaf->node->text;
@@ -327,20 +199,18 @@ static void store_name(struct storing *s, struct leaf *leaf)
         sql_fail_at(&s->context, leaf->node->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                     "cannot use a whole row in %s", clauses[s->use]);
     }
-    leaf->replacement = quoted_name(&s->arena, name);
     if (!sql_names_have(s->out->fields, name)) {
         sql_names_add(s->results, &s->out->fields, name);
     }
 }
 
 /* Only the one sequence of a default is followed through renames and drops. */
-static const char *store_relation(struct storing *s, const struct leaf *leaf)
+static const char *store_relation(struct storing *s, const struct sql_expr *value)
 {
     const struct table *t = NULL;
-    if (leaf->value->type == SQL_REGCLASS &&
-        leaf->value->constant.value.integer > SQL_OID_FIRST_TABLE) {
+    if (value->type == SQL_REGCLASS && value->constant.value.integer > SQL_OID_FIRST_TABLE) {
         t = catalog_relation(s->context.catalog,
-                             (uint64_t)leaf->value->constant.value.integer - SQL_OID_FIRST_TABLE);
+                             (uint64_t)value->constant.value.integer - SQL_OID_FIRST_TABLE);
     }
     if (t != NULL && table_is_temporary(t) && !table_is_temporary(s->table)) {
         (void)sql_refuse_temporary(&s->context, t, "be used by a permanent table");
@@ -348,7 +218,7 @@ static const char *store_relation(struct storing *s, const struct leaf *leaf)
     if (s->use != SQL_USE_DEFAULT || t == NULL || !table_is_sequence(t) ||
         (strcmp(t->database, s->table->database) != 0 && !table_is_temporary(s->table)) ||
         (s->out->sequence_id != 0 && s->out->sequence_id != table_relation_id(t))) {
-        sql_fail_at(&s->context, leaf->node->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+        sql_fail_at(&s->context, value->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                     "naming this relation in %s is not supported", clauses[s->use]);
         sql_hint(&s->context, "A default may name one sequence of its own database.");
         return "";
@@ -357,55 +227,31 @@ static const char *store_relation(struct storing *s, const struct leaf *leaf)
     return sql_sequence_text(&s->arena, t->name);
 }
 
-/* A cast to "character" would keep only one. */
-static const char *name_in_cast(enum sql_type type)
+static void store_literal(struct storing *s, const struct leaf *leaf)
 {
-    if (type == SQL_BPCHAR || type == SQL_ARRAY_OF(SQL_BPCHAR)) {
-        return type == SQL_BPCHAR ? "bpchar" : "bpchar[]";
-    }
-    return sql_type_name(type);
-}
-
-static void store_literal(struct storing *s, struct leaf *leaf)
-{
-    struct sql_parser p = {.arena = &s->arena, .text = s->rewrite.fragment.text};
-    p.token = sql_lex(&s->arena, p.text, leaf->node->position - 1);
-    /* The field of EXTRACT takes no cast, and the text of INTERVAL '5' MINUTE is no whole value. */
-    if (leaf->value == NULL || leaf->has_several_types ||
-        sql_advance(&p).kind != SQL_TOKEN_STRING || sql_at_interval_unit(&p) ||
-        sql_at(&p, "from")) {
-        return;
-    }
-    enum sql_type type = leaf->value->type;
-    union sql_value value = leaf->value->constant.value;
-    const char *text = NULL;
-    if (type == SQL_REGCLASS || type == SQL_ARRAY_OF(SQL_REGCLASS)) {
-        text = store_relation(s, leaf);
-    } else {
-        text = sql_normal_constant_text(&s->arena, leaf->value);
-    }
-    if (leaf->cast != NULL) {
-        leaf->replacement = quoted_literal(&s->arena, text);
-    } else if (type == SQL_BOOL) {
-        leaf->replacement = value.integer != 0 ? "true" : "false";
-    } else if (type == SQL_INT4 && value.integer >= 0) {
-        leaf->replacement = text;
-    } else {
-        leaf->replacement =
-            sql_printf(&s->arena, "%s::%s", quoted_literal(&s->arena, text), name_in_cast(type));
+    struct sql_note *note = sql_note_of(&s->normalizer.notes, leaf->node);
+    const struct sql_expr *value = note->converted;
+    /* Such a literal stays as written, and each session reads it by its own settings. */
+    s->out->is_immutable &= !note->has_several_types;
+    if (value != NULL &&
+        (value->type == SQL_REGCLASS || value->type == SQL_ARRAY_OF(SQL_REGCLASS))) {
+        leaf->node->text = store_relation(s, value);
     }
 }
 
 static void store(void *argument)
 {
     struct storing *s = argument;
-    s->rewrite = begin_rewrite(&s->arena, s->rewrite.fragment);
+    s->rewrite = begin_rewrite(&s->arena, s->fragment);
+    s->normalizer = (struct sql_normalizer){
+        .parser = s->rewrite.parser, .notes.arena = &s->arena, .is_of_table = true};
     refuse_forms(s);
     bind_fragment(s);
     for (uint32_t i = 0; i < s->rewrite.leaves.count && sql_continue(&s->context); i++) {
-        struct leaf *leaf = s->rewrite.leaves.items[i];
+        const struct leaf *leaf = s->rewrite.leaves.items[i];
         (leaf->node->kind == SQL_NODE_NAME ? store_name : store_literal)(s, leaf);
     }
+    s->rewrite.root = sql_normal_node(&s->normalizer, s->rewrite.root);
     s->out->text = print(&s->rewrite);
 }
 
@@ -422,7 +268,7 @@ bool sql_expression_store(struct sql_arena *a, const struct table *t, enum sql_e
                         .table = t,
                         .use = use,
                         .wanted = wanted,
-                        .rewrite.fragment = f,
+                        .fragment = f,
                         .out = out};
     s.settings.database = table_is_temporary(t) ? s.settings.database : t->database;
     sql_context_init(&s.context, &s.settings, a->context->catalog);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The expressions that a table stores as text: defaults, checks, and those of indexes.
  *
- * A stored text keeps the user's tokens, and means the same in every session:
+ * A stored text has the names and quoted literals of the normal form (normal/sql_normal_form.h),
+ * and keeps the user's operators. It means the same in every session:
  *
  *   written                     stored
  *   t.a > 0 -- note             (a > 0)

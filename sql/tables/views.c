@@ -4,6 +4,7 @@
  * A view stores its query in normal form, and has a field for each column. Whoever may read the
  * view gets its rows without a right on its tables. So only a user with ALL on the database, who may
  * read all of it, can give a view its query. */
+#include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/tables/table_changes.h"
 #include "tsdb/catalog/temporary_catalog.h"
@@ -115,6 +116,12 @@ static void add_column(struct table_draft *d, struct sql_column column)
     if (sql_type_info(column.type)->category == 'P') {
         sql_fail(c, SQLSTATE_INVALID_TABLE_DEFINITION, "column \"%s\" has pseudo-type %s",
                  column.name, sql_type_name(column.type));
+    } else if (sql_type_is_summary(column.type >= SQL_ARRAY ? sql_type_element(column.type)
+                                                            : column.type) &&
+               catalog_cluster_version(c->catalog) < CLUSTER_VERSION_4) {
+        struct err e;
+        (void)cluster_version_refuse(&e, ERR_INVALID, CLUSTER_VERSION_4, "this type");
+        sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "column \"%s\": %s", column.name, e.text);
     } else if (find_column(d->table, column.name, &index)) {
         sql_fail(c, SQLSTATE_DUPLICATE_COLUMN, "column \"%s\" specified more than once",
                  column.name);

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/utf8.h"
 #include "sql/core/sql_activity_wire.h"
+#include "sql/core/sql_statement_stats.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -22,8 +23,13 @@ static bool read_records(struct bytes response)
     struct sql_arena arena = {.context = &c};
     struct cursor in = cursor_of(response);
     const struct sql_activity_record *r;
+    const struct sql_statement_record *statement;
     while ((r = sql_activity_record_next(&in, &arena)) != NULL) {
         CHECK(utf8_is_valid(bytes_str(r->query)));
+    }
+    for (struct cursor rest = cursor_of(response);
+         (statement = sql_activity_statement_next(&rest, &arena)) != NULL;) {
+        CHECK(utf8_is_valid(bytes_str(statement->text)));
     }
     sql_arena_deinit(&arena);
     sql_context_deinit(&c);

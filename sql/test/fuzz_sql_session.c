@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any statements in a session on an empty node. Each line is one query, and the bytes after the
  * first zero byte are the data of COPY. The session must release all its memory and views. An
- * input that begins with a comment runs at cluster version 2. */
+ * input runs at cluster version 3, but at 2 if it begins with "-", and at 4 if it begins with "/". */
 #include <strings.h>
 
 #include "base/check.h"
@@ -49,7 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const uint8_t *zero = memchr(data, 0, size);
     size_t text_size = zero != NULL ? (size_t)(zero - data) : size;
     struct session_fixture f;
-    session_node_open_at(&f.node, data[0] == '-' ? 2 : 3);
+    session_node_open_at(&f.node, data[0] == '-' ? 2 : (data[0] == '/' ? 4 : 3));
     f.node.tick_ms = 1;
     f.node.pool.limit = (size_t)4 * LIMIT_MIB;
     session_connect_with(&f.client, &f.node, parameters, SQL_COUNT(parameters));

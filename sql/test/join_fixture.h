@@ -82,7 +82,7 @@ UNUSED_OK static uint64_t expect_same_rows(struct sql_fixture *f, const char *qu
 UNUSED_OK static const char *plan_of(struct sql_fixture *f, const char *query)
 {
     char text[1024];
-    (void)snprintf(text, sizeof text, "EXPLAIN ANALYZE %s", query);
+    (void)snprintf(text, sizeof text, "EXPLAIN (ANALYZE, COSTS off, TIMING off) %s", query);
     f->settings.push_down_off = false;
     return sql_fixture_run(f, bytes_str(text));
 }

@@ -25,7 +25,9 @@ struct session_node {
     enum err_code failure;    /* of the next proposal, which then has no effect */
     struct catalog *lagging;  /* owned; what catalog() returns until the next barrier */
     const char *external_dir; /* of sessions that connect later; may be NULL */
-    struct buf status;        /* the answer of cluster_status() */
+    const struct sql_helpers *helpers;
+    atomic_size_t offer_count; /* of cores, by statements */
+    struct buf status;         /* the answer of cluster_status() */
     bool cut_off;
     struct sql_activities *activities;      /* borrowed, for later connections; may be NULL */
     void (*before_proposal)(void *context); /* called once; may be NULL */
@@ -79,6 +81,11 @@ static uint64_t session_node_monotonic(void *self)
 }
 
 /* Meanwhile a node takes the checkpoints of a vacuum. */
+static void session_node_offer_core(void *self)
+{
+    node_of(self)->offer_count++;
+}
+
 static void session_node_pause(void *self, uint64_t ms)
 {
     struct session_node *n = node_of(self);

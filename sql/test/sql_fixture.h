@@ -4,7 +4,7 @@
  *   EXPECT_SQL("SELECT 1, NULL UNION ALL SELECT 2, 'a'", "1|NULL\n2|a");
  *   EXPECT_SQL("SELECT 1 / 0", "ERROR 22012");
  *
- * Each statement runs with push-down on and off, and both results must match. The session has the
+ * Each statement runs with push-down and rewrites on and off, and all results must match. The session has the
  * database d, the user tester, the zone UTC, and now is 2024-01-02 03:04:05. Its table is:
  *
  *   m:  time (ms)  i int8   x float8   b bool   s text   |  host   rack int8   up bool
@@ -20,6 +20,7 @@
 
 #include "io/io_posix.h"
 #include "sql/core/sql_spill_space.h"
+#include "sql/planner/joins/sql_statistics.h"
 #include "sql/sql.h"
 #include "sql/types/sql_text.h"
 #include "sql/types/sql_time.h"
@@ -104,9 +105,14 @@ UNUSED_OK static const char *sql_fixture_run(struct sql_fixture *f, struct bytes
     struct sql_list statements = {0};
     buf_reset(&f->text);
     buf_reset(&f->columns);
+    struct sql_samples samples = {0};
+    struct sql_statistics statistics = {.view = view, .samples = &samples, .arena = &a};
+    struct sql_bind_options options = f->options;
+    options.statistics = &statistics;
     const struct sql_query *query = sql_parse(&a, text, &statements) && statements.count > 0
-                                        ? sql_bind(&a, statements.items[0], &f->options)
+                                        ? sql_bind(&a, statements.items[0], &options)
                                         : NULL;
+    sql_samples_trim(&samples, 0);
     if (query != NULL) {
         sql_fixture_execute(f, &a, query, view);
     }
@@ -129,8 +135,9 @@ UNUSED_OK static const char *sql_fixture_run(struct sql_fixture *f, struct bytes
 UNUSED_OK static void sql_fixture_expect(struct sql_fixture *f, const char *text, const char *want,
                                          struct test_place place)
 {
-    for (int round = 0; round < 2; round++) {
+    for (int round = 0; round < 3; round++) {
         f->settings.push_down_off = round == 0;
+        f->settings.rewrites_off = round == 1;
         const char *got = sql_fixture_run(f, bytes_str(text));
         test_str(got, want, f->error.state[0] != 0 ? f->error.message : text, place);
     }

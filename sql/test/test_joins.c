@@ -56,7 +56,7 @@ TEST(joins, a_join_that_exceeds_the_memory_limit_runs)
     sql_fixture_open(&f);
     f.settings.memory_limit = 6 * 1024 * 1024;
     const char *query = "SELECT count(*), sum(a) FROM generate_series(1, 100000) a "
-                        "JOIN generate_series(2, 200000, 2) b ON a = b";
+                        "JOIN generate_series(2, 200000, 2) b ON a * 100 = b * 100";
     EXPECT_STR(sql_fixture_run(&f, bytes_str(query)), "50000|2500050000");
     f.settings.spill = NULL;
     EXPECT_STR(sql_fixture_run(&f, bytes_str(query)), "ERROR 53200");

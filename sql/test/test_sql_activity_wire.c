@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/core/sql_activity_wire.h"
 
+#include "sql/core/sql_statement_stats.h"
 #include "sql/test/sql_fixture.h"
 
 static bool note_signal(void *owner, int32_t process_id, bool terminate)
@@ -59,4 +60,39 @@ TEST(sql_activity_wire, a_request_reaches_only_the_connections_of_its_user)
     sql_activity_close(bob);
     sql_activities_close(all);
     buf_deinit(&text);
+}
+
+TEST(sql_activity_wire, a_user_gets_its_own_statements_cut_between_characters)
+{
+    static const struct sql_settings none = {0};
+    struct sql_context c;
+    sql_context_init(&c, &none, NULL);
+    struct sql_arena arena = {.context = &c};
+    struct sql_activities *all = sql_activities_open(1, note_signal, NULL);
+    struct buf text = {0};
+    buf_printf(&text, "%1023sé", "");
+    buf_put_u8(&text, 0);
+    const struct sql_statement_run runs[] = {{"bob", "d", "SELECT $1", 1, 1},
+                                             {"ann", "d", (const char *)text.data, 7, 2.5}};
+    for (size_t i = 0; i < SQL_COUNT(runs); i++) {
+        sql_statement_stats_add(sql_activities_statements(all), &runs[i]);
+    }
+    struct buf request = {0};
+    struct buf response = {0};
+    sql_activity_request_put(&request,
+                             &(struct sql_activity_request){SQL_ACTIVITY_STATEMENTS, 0, "ann"});
+    sql_activity_respond(all, buf_bytes(&request), &response);
+    struct cursor in = cursor_of(buf_bytes(&response));
+    const struct sql_statement_record *r = sql_activity_statement_next(&in, &arena);
+    REQUIRE(r != NULL);
+    EXPECT(cursor_done(&in));
+    EXPECT_UINT(strlen(r->text), 1023);
+    EXPECT_UINT(r->rows, 7);
+    EXPECT_INT((int64_t)(r->total_ms * 10), 25);
+    buf_deinit(&text);
+    buf_deinit(&request);
+    buf_deinit(&response);
+    sql_activities_close(all);
+    sql_arena_deinit(&arena);
+    sql_context_deinit(&c);
 }

@@ -85,6 +85,49 @@ TEST(sql_explain, each_form_is_pushed_down_unless_that_is_off)
     sql_fixture_close(&f);
 }
 
+TEST(sql_explain, analyze_shows_estimated_rows_actual_rows_and_time)
+{
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    expect_part(&f, "EXPLAIN ANALYZE SELECT i FROM m WHERE s LIKE 'o%'",
+                "Filter  (rows=2 loops=1) (estimated rows=2) (time=", true);
+    expect_part(&f, "EXPLAIN (ANALYZE, TIMING off) SELECT i FROM m", "(time=", false);
+    expect_part(&f, "EXPLAIN (ANALYZE, COSTS off) SELECT i FROM m", "estimated", false);
+    sql_fixture_close(&f);
+}
+
+TEST(sql_explain, json_has_the_keys_of_postgresql)
+{
+    expect_plan("EXPLAIN (FORMAT JSON) SELECT i FROM m WHERE s <> '\"' LIMIT 2",
+                "[\n"
+                "  {\n"
+                "    \"Plan\": {\n"
+                "      \"Node Type\": \"Limit\",\n"
+                "      \"Plan Rows\": 2,\n"
+                "      \"Limit\": \"2\",\n"
+                "      \"Plans\": [\n"
+                "        {\n"
+                "          \"Node Type\": \"Scan\",\n"
+                "          \"Parent Relationship\": \"Outer\",\n"
+                "          \"Relation Name\": \"m\",\n"
+                "          \"Plan Rows\": 4,\n"
+                "          \"Column filter\": \"(s <> '\\\"')\",\n"
+                "          \"Rows expected\": \"2\"\n"
+                "        }\n"
+                "      ]\n"
+                "    }\n"
+                "  }\n"
+                "]");
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    const char *plan = sql_fixture_run(&f, bytes_str("EXPLAIN (ANALYZE, FORMAT JSON) TABLE m"));
+    EXPECT_CONTAINS(plan, "\"Actual Rows\": 5,");
+    EXPECT_CONTAINS(plan, "\"Actual Total Time\": ");
+    EXPECT_CONTAINS(plan, "\"Execution Time\": ");
+    EXPECT_STR((const char *)f.columns.data, "QUERY PLAN json");
+    sql_fixture_close(&f);
+}
+
 TEST(sql_explain, a_sort_key_without_a_name_is_shown_as_its_expression)
 {
     struct sql_fixture f;

@@ -18,3 +18,25 @@ TEST(sql_numeric, special_values_and_limits)
     EXPECT_SQL("SELECT 1.0 / 0", "ERROR 22012");
     EXPECT_SQL("SELECT 1e999 * 100", "ERROR 22003");
 }
+
+TEST(sql_numeric, equal_and_mixed_scales_sort_by_value)
+{
+#define NUMBERS                                                                                    \
+    " FROM (SELECT n, n * 0.01 a, round(n * 0.01, 2 + abs(n) % 3 * 9) b FROM (SELECT nullif(i * "  \
+    "37 % 3001 - 1500, 5) n FROM generate_series(1, 3001) i) s) t"
+    EXPECT_SQL("SELECT array_agg(n ORDER BY a) = array_agg(n ORDER BY n), array_agg(n ORDER BY b "
+               "DESC) = array_agg(n ORDER BY n DESC)" NUMBERS,
+               "t|t");
+    EXPECT_SQL("SELECT n" NUMBERS " ORDER BY a DESC LIMIT 3", "NULL\n1500\n1499");
+    EXPECT_SQL("SELECT n" NUMBERS " ORDER BY b LIMIT 4", "-1500\n-1499\n-1498\n-1497");
+#undef NUMBERS
+}
+
+/* Forty more zeros make a number long. */
+TEST(sql_numeric, short_numbers_round_as_long_ones)
+{
+    EXPECT_SQL("SELECT count(*) FROM unnest(ARRAY[0, 0.5, -0.5, -0.049, 9.995, "
+               "-144115188075855872, 1441151880758.55871]) x, generate_series(-1, 20) s WHERE "
+               "round(-x, s)::text <> round(0e-40 - x, s)::text",
+               "0");
+}

@@ -66,7 +66,9 @@ TEST(sql_ordinary_scans, filters_and_aggregates_are_pushed_down)
 #define EXPECT_PLAN(f, text, part)                                                                 \
     do {                                                                                           \
         (f)->settings.push_down_off = false;                                                       \
-        EXPECT_CONTAINS(sql_fixture_run((f), bytes_str("EXPLAIN ANALYZE " text)), (part));         \
+        EXPECT_CONTAINS(                                                                           \
+            sql_fixture_run((f), bytes_str("EXPLAIN (ANALYZE, COSTS off, TIMING off) " text)),     \
+            (part));                                                                               \
     } while (0)
 
 TEST(sql_ordinary_scans, an_index_finds_few_rows_and_a_scan_many)

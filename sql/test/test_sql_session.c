@@ -136,6 +136,16 @@ TEST(sql_session, a_lagging_node_catches_up_before_it_misses_a_table)
     session_fixture_close(&f);
 }
 
+TEST(sql_session, a_computation_offers_its_core_after_each_batch)
+{
+    struct session_fixture f;
+    struct session_client *c = session_fixture_open(&f);
+    f.node.offer_count = 0;
+    EXPECT_RUN(c, "SELECT count(*) FROM generate_series(1, 100000)", "100000");
+    EXPECT(f.node.offer_count >= 100000 / SQL_LIMIT_BATCH_ROWS);
+    session_fixture_close(&f);
+}
+
 TEST(sql_session, a_timeout_stops_a_statement_and_an_idle_cancel_does_not)
 {
     struct session_fixture f;

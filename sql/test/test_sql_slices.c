@@ -171,12 +171,32 @@ static const struct {
     {"SELECT n % 3, count(*), sum(x * n), min(t) FROM m JOIN (SELECT n, n::text t FROM "
      "generate_series(1, 2000) n) v ON n = i AND x * 9 < n GROUP BY 1 ORDER BY 1",
      DIVIDES},
+    /* The order keeps the aggregate on one thread, so only the stored inputs are divided. */
+    {"SELECT md5(string_agg(a.host || b.s, '' ORDER BY a.host, b.s)) FROM m a JOIN m b "
+     "ON a.i = b.i AND b.x * 2 > b.i / 50",
+     DIVIDES | SPILLS},
+    {"SELECT md5(string_agg(a.s, '' ORDER BY a.s)) FROM m a WHERE a.x + 1 > 60 AND NOT EXISTS "
+     "(SELECT FROM m b JOIN generate_series(1, 900) n ON n = b.i WHERE b.s = a.s)",
+     DIVIDES},
     /* The right input is large enough to be the probe side. */
     {"SELECT v.n, count(*), sum(x + w) FROM (VALUES (1), (1), (2)) v (n) RIGHT JOIN (m CROSS JOIN "
      "generate_series(1, 12) w) ON v.n = rack GROUP BY 1 ORDER BY 1",
      DIVIDES},
     {"SELECT count(*), count(n), sum(x + 1) FROM m FULL JOIN generate_series(1, 4000) n ON n = i",
-     0},
+     DIVIDES},
+    {"SELECT count(*), count(n), count(k), count(i), sum(n + k) FROM m RIGHT JOIN "
+     "generate_series(1, 4000) n ON n / 2 = i FULL JOIN generate_series(3000, 5000) k ON k = n",
+     DIVIDES},
+    /* The tested rows are stored. In the last statement they all have a partner early. */
+    {"SELECT n FROM generate_series(1, 300) n WHERE NOT EXISTS (SELECT FROM m, generate_series(1, "
+     "12) w WHERE i = n / 2 AND x > n - w) ORDER BY 1",
+     DIVIDES},
+    {"SELECT n, EXISTS (SELECT FROM m, generate_series(1, 12) w WHERE i = n) FROM "
+     "generate_series(1, 300) n ORDER BY 1",
+     DIVIDES},
+    {"SELECT n FROM generate_series(0, 20) n WHERE EXISTS (SELECT FROM m, generate_series(1, 12) w "
+     "WHERE i % 30 = n) ORDER BY 1",
+     DIVIDES},
     {"SELECT count(*), sum(x + 1) FROM m LEFT JOIN (SELECT 1 n WHERE false) v ON n = i", DIVIDES},
     {"SELECT host, time FROM (SELECT host, time, rank() OVER (PARTITION BY b ORDER BY x + 1) n "
      "FROM m) q WHERE n <= 9 ORDER BY 1, 2",
@@ -191,6 +211,26 @@ TEST(sql_slices, threads_and_spilling_change_no_result)
         bench_open(&b, seed);
         for (size_t i = 0; i < SQL_COUNT(statements); i++) {
             compare(&b, statements[i].text, statements[i].expected);
+        }
+        sql_fixture_close(&b.f);
+    }
+}
+
+TEST(sql_slices, few_series_are_divided_by_time)
+{
+    static const char *const texts[] = {
+        "SELECT count(*), sum(i * i), min(s), last(i, x) FROM m WHERE host = 'h08' AND i > 5",
+        "SELECT host, time FROM m WHERE host IN ('h02', 'h09') ORDER BY x + 1 LIMIT 70",
+        "SELECT count(*), sum(i), max(x), first(i, time), last(i, time) FROM m WHERE host = 'h03'",
+        "SELECT host, time_bucket('7 s', time), count(i), min(x), sum(x) FROM m "
+        "WHERE host IN ('h04', 'h10') AND time > to_timestamp(10.3) GROUP BY 1, 2 ORDER BY 1, 2",
+        "SELECT time_bucket('1 s', time), avg(i) FROM m WHERE host = 'h05' GROUP BY 1 "
+        "ORDER BY 1 DESC"};
+    for (uint64_t seed = 1; seed <= (test_is_full() ? SEED_COUNT_FULL : SEED_COUNT); seed++) {
+        struct bench b;
+        bench_open(&b, seed);
+        for (size_t i = 0; i < SQL_COUNT(texts); i++) {
+            compare(&b, texts[i], DIVIDES);
         }
         sql_fixture_close(&b.f);
     }
@@ -255,8 +295,8 @@ TEST(sql_slices, groups_that_exceed_the_memory_of_a_statement_spill)
 {
     static const char *const texts[] = {
         "SELECT count(*), sum(n) FROM (SELECT count(*) / 2 n FROM generate_series(0, 399999) i "
-        "GROUP BY i % 200000) q",
-        "SELECT count(DISTINCT i % 200000), count(*) / 2 FROM generate_series(0, 399999) i"};
+        "GROUP BY i % 200000 * 100) q",
+        "SELECT count(DISTINCT i % 200000 * 100), count(*) / 2 FROM generate_series(0, 399999) i"};
     struct sql_fixture f;
     sql_fixture_open(&f);
     f.settings.memory_limit = (size_t)6 * LIMIT_MIB;

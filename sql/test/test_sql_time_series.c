@@ -74,6 +74,15 @@ TEST(sql_time_series, a_histogram_has_a_bucket_for_each_side_of_its_range)
     EXPECT_SQL("SELECT histogram(v, 0, 9, v) FROM generate_series(1, 2) v", "ERROR 22023");
 }
 
+TEST(sql_time_series, the_error_for_a_nan_names_histogram)
+{
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    EXPECT_SQL_IN(&f, "SELECT histogram('NaN'::float8, 0, 10, 4)", "ERROR 2201G");
+    EXPECT_CONTAINS(f.error.message, "histogram() has no bucket for NaN");
+    sql_fixture_close(&f);
+}
+
 TEST(sql_time_series, a_counter_that_falls_has_restarted_at_zero)
 {
     EXPECT_SQL("SELECT delta(c), rate(c), irate_right(c), time_delta(c), num_resets(c) FROM ("

@@ -5,6 +5,7 @@
 #ifndef TIDEMARK_SQL_TEST_VIEWS_FIXTURE_H
 #define TIDEMARK_SQL_TEST_VIEWS_FIXTURE_H
 
+#include "sql/states/view_engine.h"
 #include "sql/test/tables_fixture.h"
 #include "tsdb/test/rollup_fixture.h"
 
@@ -22,13 +23,30 @@
 #define MONTHS VIEW_OF("months", "'1 month', ts")
 #define DAYS VIEW_OF("days", "'1 day', ts")
 
+/* One pass. It leaves the series that cannot be computed dirty. */
+UNUSED_OK static void refresh_all(struct fixture *f)
+{
+    struct rollup_pass pass = {0};
+    for (size_t count = 0; count == 0 || pass.view_id != 0; count++) {
+        struct buf body = {0};
+        struct tsdb_view *v = tsdb_view_pin(f->db);
+        struct rollup_engine *engine = sql_view_engine_open(NULL);
+        enum err_code code = rollup_refresh_make(v, engine, &pass, &body, &f->err);
+        sql_view_engine_close(engine);
+        tsdb_view_unpin(v);
+        EXPECT(code == ERR_OK || code == ERR_INVALID);
+        EXPECT(body.size == 0 || apply_slice(f, &body) == ERR_OK);
+        REQUIRE(count < 1000);
+    }
+}
+
 /* Stores all buckets that have ended. 'node' is a struct session_node. */
 UNUSED_OK static void lead(void *node)
 {
     struct session_node *n = node;
     atomic_store(&n->store.db->commit_time_us, (uint64_t)n->now_ns / 1000);
     advance(&n->store, ((uint64_t)n->now_ns / 1000000) - ROLLUP_GRACE_MS);
-    (void)refresh(&n->store);
+    refresh_all(&n->store);
 }
 
 UNUSED_OK static void lead_and_expire(struct session_node *n)

@@ -120,18 +120,20 @@ static uint64_t word_of_decimal(struct export_column *k, const struct sql_numeri
 {
     int32_t scale = (int32_t)k->field.scale;
     sql_wide scaled = 0;
-    if (x->kind != SQL_NUMERIC_FINITE || (x->scale > scale && sql_numeric_least_scale(x) > scale) ||
-        (x->count > 0 && sql_numeric_magnitude(x) + scale > (int32_t)k->field.precision)) {
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE ||
+        (sql_numeric_scale(x) > scale && sql_numeric_least_scale(x) > scale) ||
+        (sql_numeric_limb_count(x) > 0 &&
+         sql_numeric_magnitude(x) + scale > (int32_t)k->field.precision)) {
         refuse_number(k, x);
         return 0;
     }
-    if (x->scale != scale) {
+    if (sql_numeric_scale(x) != scale) {
         x = sql_numeric_round(k->values, x, scale, SQL_ROUND_TRUNCATE);
     }
-    for (uint32_t i = x->count; i-- > 0;) {
-        scaled = (scaled * LIMB_BASE) + x->limbs[i];
+    for (uint32_t i = sql_numeric_limb_count(x); i-- > 0;) {
+        scaled = (scaled * LIMB_BASE) + sql_numeric_limb(x, i);
     }
-    if (x->negative) {
+    if (sql_numeric_is_negative(x)) {
         scaled = -scaled;
     }
     return k->field.type == PARQUET_DECIMAL ? (uint64_t)scaled : word_of_wide(k, scaled);

@@ -68,16 +68,16 @@ static int group_at(struct bytes text, int64_t point, int64_t weight)
 
 static void format_numeric(const struct sql_numeric *x, struct buf *out)
 {
-    if (x->kind != SQL_NUMERIC_FINITE) {
-        int infinity = x->negative ? SIGN_MINUS_INFINITY : SIGN_INFINITY;
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE) {
+        int infinity = sql_numeric_is_negative(x) ? SIGN_MINUS_INFINITY : SIGN_INFINITY;
         put(out, 0, 4);
-        put(out, x->kind == SQL_NUMERIC_NAN ? SIGN_NAN : infinity, 2);
+        put(out, sql_numeric_kind(x) == SQL_NUMERIC_NAN ? SIGN_NAN : infinity, 2);
         put(out, 0, 2);
         return;
     }
     struct buf printed = {0};
     sql_numeric_print(x, &printed);
-    size_t sign_size = x->negative ? 1 : 0;
+    size_t sign_size = sql_numeric_is_negative(x) ? 1 : 0;
     struct bytes text = bytes_of(printed.data + sign_size, printed.size - sign_size);
     const uint8_t *dot = memchr(text.data, '.', text.size);
     int64_t point = dot != NULL ? dot - text.data : (int64_t)text.size;
@@ -92,7 +92,7 @@ static void format_numeric(const struct sql_numeric *x, struct buf *out)
     }
     put(out, first - last + 1, 2);
     put(out, first >= last ? first : 0, 2);
-    put(out, x->negative ? SIGN_NEGATIVE : SIGN_POSITIVE, 2);
+    put(out, sql_numeric_is_negative(x) ? SIGN_NEGATIVE : SIGN_POSITIVE, 2);
     put(out, scale, 2);
     for (int64_t weight = first; weight >= last; weight--) {
         put(out, group_at(text, point, weight), 2);

@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "base/cpu.h"
+#include "sql/types/sql_numeric.h"
 
 #define LOOP __attribute__((always_inline)) static inline
 
@@ -347,3 +348,146 @@ size_t sql_loop_select_present(const uint8_t *nulls, size_t count, uint32_t *row
     }
     return kept;
 }
+
+/* --- short numerics --- */
+
+enum { SHORT_BITS = 63 - SQL_SHORT_TAG_BITS };
+
+static uint64_t tag_of(int32_t scale)
+{
+    return (uint64_t)scale << 1 | 1;
+}
+
+LOOP bool to_numerics(const union sql_value *integers, int32_t scale, size_t count,
+                      union sql_value *restrict out)
+{
+    uint64_t tag = tag_of(scale);
+    uint64_t outside = 0;
+    for (size_t i = 0; i < count; i++) {
+        uint64_t word = (uint64_t)integers[i].integer;
+        outside |= word + (uint64_t)SQL_SHORT_END;
+        out[i].integer = (int64_t)(word << SQL_SHORT_TAG_BITS | tag);
+    }
+    return outside >> (SHORT_BITS + 1) == 0 && scale <= SQL_SHORT_SCALE_MAX;
+}
+TWICE_WITH_RESULT(bool, to_numerics,
+                  (const union sql_value *integers, int32_t scale, size_t count,
+                   union sql_value *out),
+                  (integers, scale, count, out))
+
+LOOP struct sql_short_span short_span(const union sql_value *numbers, size_t count)
+{
+    uint64_t first = (uint64_t)numbers[0].integer;
+    uint64_t different = 0;
+    uint64_t sizes = SQL_SHORT_TAG_MASK;
+    for (size_t i = 0; i < count; i++) {
+        uint64_t word = (uint64_t)numbers[i].integer;
+        different |= word ^ first;
+        sizes |= word ^ (0 - (word >> 63));
+    }
+    bool is_common = (different & SQL_SHORT_TAG_MASK) == 0 && (first & 1) != 0;
+    return (struct sql_short_span){is_common ? sql_short_scale(numbers[0].numeric) : -1,
+                                   64 - SQL_SHORT_TAG_BITS - __builtin_clzll(sizes)};
+}
+TWICE_WITH_RESULT(struct sql_short_span, short_span, (const union sql_value *numbers, size_t count),
+                  (numbers, count))
+
+/* The factors that bring two vectors to one scale. */
+struct alignment {
+    int32_t scale; /* -1: a sum may not be short */
+    uint64_t factors[2];
+};
+
+static struct alignment align(struct sql_short_span a, struct sql_short_span b)
+{
+    struct alignment x = {.scale = a.scale > b.scale ? a.scale : b.scale};
+    const struct sql_short_span spans[] = {a, b};
+    for (size_t i = 0; i < 2; i++) {
+        int32_t shift = x.scale - spans[i].scale;
+        if (spans[i].scale < 0 || shift >= SQL_POWER_COUNT) {
+            return (struct alignment){.scale = -1};
+        }
+        x.factors[i] = (uint64_t)sql_powers_of_ten[shift];
+        if (spans[i].bits + (64 - __builtin_clzll(x.factors[i])) >= SHORT_BITS) {
+            return (struct alignment){.scale = -1};
+        }
+    }
+    return x;
+}
+
+/* The coefficient times 2^SQL_SHORT_TAG_BITS. */
+LOOP uint64_t untagged(union sql_value number)
+{
+    return (uint64_t)number.integer & ~(uint64_t)SQL_SHORT_TAG_MASK;
+}
+
+LOOP bool compute_numerics(char symbol, const union sql_value *a, const union sql_value *b,
+                           size_t count, union sql_value *restrict out)
+{
+    struct sql_short_span left = short_span(a, count);
+    struct sql_short_span right = short_span(b, count);
+    if (symbol == '*') {
+        int32_t scale = left.scale + right.scale;
+        bool fits = left.scale >= 0 && right.scale >= 0 && scale <= SQL_SHORT_SCALE_MAX &&
+                    left.bits + right.bits < SHORT_BITS;
+        uint64_t tag = tag_of(scale);
+        for (size_t i = 0; fits && i < count; i++) {
+            uint64_t factor = (uint64_t)(b[i].integer >> SQL_SHORT_TAG_BITS);
+            out[i].integer = (int64_t)((untagged(a[i]) * factor) | tag);
+        }
+        return fits;
+    }
+    struct alignment x = align(left, right);
+    if (x.scale < 0) {
+        return false;
+    }
+    uint64_t tag = tag_of(x.scale);
+    uint64_t factor = symbol == '-' ? 0 - x.factors[1] : x.factors[1];
+    for (size_t i = 0; i < count; i++) {
+        out[i].integer =
+            (int64_t)(((untagged(a[i]) * x.factors[0]) + (untagged(b[i]) * factor)) | tag);
+    }
+    return true;
+}
+TWICE_WITH_RESULT(bool, compute_numerics,
+                  (char symbol, const union sql_value *a, const union sql_value *b, size_t count,
+                   union sql_value *out),
+                  (symbol, a, b, count, out))
+
+LOOP bool add_numerics(const union sql_value *numbers, size_t count, union sql_value *sum)
+{
+    struct sql_short_span span = short_span(numbers, count);
+    uint64_t total = 0;
+    for (size_t i = 0; i < count; i++) {
+        total += untagged(numbers[i]);
+    }
+    sum->integer = (int64_t)(total | tag_of(span.scale));
+    return span.scale >= 0 && span.bits + (64 - __builtin_clzll(count)) < SHORT_BITS;
+}
+
+TWICE_WITH_RESULT(bool, add_numerics,
+                  (const union sql_value *numbers, size_t count, union sql_value *sum),
+                  (numbers, count, sum))
+
+LOOP bool compare_numerics(unsigned holds, const union sql_value *a, const union sql_value *b,
+                           size_t count, union sql_value *restrict out)
+{
+    struct alignment x = align(short_span(a, count), short_span(b, count));
+    if (x.scale < 0) {
+        return false;
+    }
+    int64_t if_less = holds & 1;
+    int64_t if_equal = holds >> 1 & 1;
+    int64_t if_greater = holds >> 2 & 1;
+    for (size_t i = 0; i < count; i++) {
+        int64_t left = (int64_t)(untagged(a[i]) * x.factors[0]);
+        int64_t right = (int64_t)(untagged(b[i]) * x.factors[1]);
+        out[i].integer = ((left < right) & if_less) | ((left == right) & if_equal) |
+                         ((left > right) & if_greater);
+    }
+    return true;
+}
+TWICE_WITH_RESULT(bool, compare_numerics,
+                  (unsigned holds, const union sql_value *a, const union sql_value *b, size_t count,
+                   union sql_value *out),
+                  (holds, a, b, count, out))

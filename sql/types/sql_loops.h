@@ -27,7 +27,7 @@ void sql_loop_round_reals(enum sql_real_rounding how, const union sql_value *rea
                           union sql_value *out);
 void sql_loop_absolute(const union sql_value *reals, size_t count, union sql_value *out);
 
-/* These three return false if a value is outside their range. The output is then undefined. */
+/* These four return false if a value is outside their range. The output is then undefined. */
 
 /* Rounds floats from -limit to limit. The limit is at most 2^51. */
 bool sql_loop_to_integers(const union sql_value *reals, int64_t limit, size_t count,
@@ -37,6 +37,27 @@ bool sql_loop_to_reals(const union sql_value *integers, size_t count, union sql_
 /* Multiplies words below 'end', which is below 2^63. */
 bool sql_loop_scale(const uint64_t *words, uint64_t end, uint32_t factor, size_t count,
                     union sql_value *out);
+
+/* Makes short numbers (sql_numeric.h) of coefficients with one scale. */
+bool sql_loop_to_numerics(const union sql_value *integers, int32_t scale, size_t count,
+                          union sql_value *out);
+
+/* What at least one short number has in common with the others of its vector. */
+struct sql_short_span {
+    int32_t scale; /* -1: a number is long, or the scales differ */
+    int bits;      /* the coefficients are from -2^bits up to before 2^bits */
+};
+
+struct sql_short_span sql_loop_short_span(const union sql_value *numbers, size_t count);
+/* Computes a + b, a - b or a * b of numerics. False: a vector has no common scale, or a result may
+ * not be short. */
+bool sql_loop_compute_numerics(char symbol, const union sql_value *a, const union sql_value *b,
+                               size_t count, union sql_value *out);
+/* The sum of at least one numeric, and false as above. */
+bool sql_loop_add_numerics(const union sql_value *numbers, size_t count, union sql_value *sum);
+/* As sql_loop_compare_integers(), and false as above. */
+bool sql_loop_compare_numerics(unsigned holds, const union sql_value *a, const union sql_value *b,
+                               size_t count, union sql_value *out);
 
 /* Of floats: their sum, and the sum of the products of their deviations from the mean. */
 struct sql_deviations {

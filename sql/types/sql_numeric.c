@@ -10,12 +10,14 @@
 #include "sql/core/sql_guard.h"
 
 enum {
-    BASE = 1000000000,
+    BASE = SQL_NUMERIC_BASE,
     LIMB_DIGITS = 9,
     DIGITS_MAX = SQL_LIMIT_NUMERIC_DIGITS,
     /* A product or a scaled dividend has at most four times the digits of one side. */
     WORK_LIMBS = (4 * DIGITS_MAX / LIMB_DIGITS) + 8,
     QUOTIENT_DIGITS_MIN = 16,
+    HASH_FACTOR = 1000000007,
+    WIDE_DIGITS = 38, /* that a sql_wide holds */
 };
 
 /* A natural number under computation. */
@@ -26,6 +28,67 @@ struct work {
 
 static const uint32_t powers[] = {1,      10,      100,      1000,      10000,
                                   100000, 1000000, 10000000, 100000000, BASE};
+
+const int64_t sql_powers_of_ten[SQL_POWER_COUNT] = {1,
+                                                    10,
+                                                    100,
+                                                    1000,
+                                                    10000,
+                                                    100000,
+                                                    1000000,
+                                                    10000000,
+                                                    100000000,
+                                                    1000000000,
+                                                    10000000000,
+                                                    100000000000,
+                                                    1000000000000,
+                                                    10000000000000,
+                                                    100000000000000,
+                                                    1000000000000000,
+                                                    10000000000000000,
+                                                    100000000000000000,
+                                                    1000000000000000000};
+
+/* --- the two forms --- */
+
+static uint64_t short_size(const struct sql_numeric *x)
+{
+    int64_t coefficient = sql_short_coefficient(x);
+    return (uint64_t)(coefficient < 0 ? -coefficient : coefficient);
+}
+
+enum sql_numeric_kind sql_numeric_kind(const struct sql_numeric *x)
+{
+    return sql_numeric_is_short(x) ? SQL_NUMERIC_FINITE : sql_long_numeric(x)->kind;
+}
+
+bool sql_numeric_is_negative(const struct sql_numeric *x)
+{
+    return sql_numeric_is_short(x) ? sql_short_coefficient(x) < 0 : sql_long_numeric(x)->negative;
+}
+
+int32_t sql_numeric_scale(const struct sql_numeric *x)
+{
+    return sql_numeric_is_short(x) ? sql_short_scale(x) : sql_long_numeric(x)->scale;
+}
+
+uint32_t sql_numeric_limb_count(const struct sql_numeric *x)
+{
+    if (!sql_numeric_is_short(x)) {
+        return sql_long_numeric(x)->count;
+    }
+    return (uint32_t)(short_size(x) > 0) + (uint32_t)(short_size(x) >= BASE);
+}
+
+uint32_t sql_numeric_limb(const struct sql_numeric *x, uint32_t index)
+{
+    if (!sql_numeric_is_short(x)) {
+        return sql_long_numeric(x)->limbs[index];
+    }
+    return (uint32_t)(index == 0 ? short_size(x) % BASE : short_size(x) / BASE);
+}
+
+/* --- natural numbers --- */
 
 static void trim(struct work *w)
 {
@@ -84,18 +147,21 @@ static void shift_down(struct work *w, int32_t digits, enum sql_rounding roundin
 
 static void load(struct work *w, const struct sql_numeric *x, int32_t scale)
 {
-    w->count = x->count;
-    memcpy(w->limbs, x->limbs, x->count * sizeof *x->limbs);
-    shift_up(w, scale - x->scale);
+    w->count = sql_numeric_limb_count(x);
+    if (sql_numeric_is_short(x)) {
+        w->limbs[0] = sql_numeric_limb(x, 0);
+        w->limbs[1] = sql_numeric_limb(x, 1);
+    } else {
+        memcpy(w->limbs, sql_long_numeric(x)->limbs, w->count * sizeof *w->limbs);
+    }
+    shift_up(w, scale - sql_numeric_scale(x));
 }
 
-static int32_t digit_count(const uint32_t *limbs, uint32_t count)
+/* Of 'count' limbs, at least one, of which 'top' is the most significant. */
+static int32_t digit_count(uint32_t top, uint32_t count)
 {
-    if (count == 0) {
-        return 0;
-    }
     int32_t digits = 1;
-    while (digits < LIMB_DIGITS && limbs[count - 1] >= powers[digits]) {
+    while (digits < LIMB_DIGITS && top >= powers[digits]) {
         digits++;
     }
     return digits + ((int32_t)(count - 1) * LIMB_DIGITS);
@@ -103,12 +169,12 @@ static int32_t digit_count(const uint32_t *limbs, uint32_t count)
 
 static const struct sql_numeric *special(struct sql_arena *a, double real)
 {
-    struct sql_numeric *x = sql_new(a, 1, sizeof *x);
+    struct sql_long_numeric *x = sql_new(a, 1, sizeof *x);
     if (!isfinite(real)) {
         x->kind = isnan(real) ? SQL_NUMERIC_NAN : SQL_NUMERIC_INFINITE;
         x->negative = real < 0;
     }
-    return x;
+    return (const void *)x;
 }
 
 static const struct sql_numeric *overflow(struct sql_arena *a)
@@ -126,16 +192,24 @@ static const struct sql_numeric *store(struct sql_arena *a, struct work *w, int3
         shift_down(w, scale - DIGITS_MAX, SQL_ROUND_HALF_AWAY, negative);
         scale = DIGITS_MAX;
     }
-    if (digit_count(w->limbs, w->count) - scale > DIGITS_MAX) {
+    if (w->count > 0 && digit_count(w->limbs[w->count - 1], w->count) - scale > DIGITS_MAX) {
         return overflow(a);
     }
-    struct sql_numeric *x = sql_take(a, sizeof *x + (w->count * sizeof *x->limbs));
+    if (w->count <= 2) {
+        int64_t size =
+            (w->count > 0 ? w->limbs[0] : 0) + (w->count > 1 ? (int64_t)w->limbs[1] * BASE : 0);
+        const struct sql_numeric *x = sql_short_numeric(negative ? -size : size, scale);
+        if (x != NULL) {
+            return x;
+        }
+    }
+    struct sql_long_numeric *x = sql_take(a, sizeof *x + (w->count * sizeof *x->limbs));
     x->kind = SQL_NUMERIC_FINITE;
     x->negative = negative && w->count > 0;
     x->scale = scale;
     x->count = w->count;
     memcpy(x->limbs, w->limbs, w->count * sizeof *x->limbs);
-    return x;
+    return (const void *)x;
 }
 
 static int compare_works(const struct work *x, const struct work *y)
@@ -204,6 +278,11 @@ static void divide_work(struct work *x, const struct work *y, struct work *rest)
 
 const struct sql_numeric *sql_numeric_of(struct sql_arena *a, sql_wide coefficient, int32_t scale)
 {
+    const struct sql_numeric *x =
+        coefficient == (int64_t)coefficient ? sql_short_numeric((int64_t)coefficient, scale) : NULL;
+    if (x != NULL) {
+        return x;
+    }
     struct work w;
     w.count = 0;
     sql_wide rest = coefficient < 0 ? -coefficient : coefficient;
@@ -302,46 +381,73 @@ const struct sql_numeric *sql_numeric_parse(struct sql_arena *a, struct bytes te
 
 const struct sql_numeric *sql_numeric_copy(struct sql_arena *a, const struct sql_numeric *x)
 {
-    size_t size = sizeof *x + (x->count * sizeof *x->limbs);
-    return memcpy(sql_take(a, size), x, size);
+    size_t size = sql_numeric_size(x);
+    return size == 0 ? x : memcpy(sql_take(a, size), x, size);
 }
 
 /* The digit of the coefficient that counts 10^position. */
 static uint32_t digit_at(const struct sql_numeric *x, int32_t position)
 {
-    if (position < 0 || (uint32_t)position / LIMB_DIGITS >= x->count) {
+    if (position < 0 || (uint32_t)position / LIMB_DIGITS >= sql_numeric_limb_count(x)) {
         return 0;
     }
-    return x->limbs[position / LIMB_DIGITS] / powers[position % LIMB_DIGITS] % 10;
+    return sql_numeric_limb(x, (uint32_t)position / LIMB_DIGITS) / powers[position % LIMB_DIGITS] %
+           10;
 }
 
 int32_t sql_numeric_magnitude(const struct sql_numeric *x)
 {
-    return digit_count(x->limbs, x->count) - x->scale;
+    if (sql_numeric_is_short(x)) { /* 1233 / 4096 is just below the logarithm of 2 */
+        int32_t digits = (64 - __builtin_clzll(short_size(x) | 1)) * 1233 / 4096;
+        return digits + ((int64_t)short_size(x) >= sql_powers_of_ten[digits]) - sql_short_scale(x);
+    }
+    uint32_t count = sql_numeric_limb_count(x);
+    return (count > 0 ? digit_count(sql_numeric_limb(x, count - 1), count) : 0) -
+           sql_numeric_scale(x);
 }
 
 int32_t sql_numeric_least_scale(const struct sql_numeric *x)
 {
     int32_t zeros = 0;
-    while (zeros < x->scale && digit_at(x, zeros) == 0) {
+    while (zeros < sql_numeric_scale(x) && digit_at(x, zeros) == 0) {
         zeros++;
     }
-    return x->scale - zeros;
+    return sql_numeric_scale(x) - zeros;
+}
+
+static void print_short(const struct sql_numeric *x, struct buf *out)
+{
+    char text[SQL_SHORT_SCALE_MAX + sizeof "0."];
+    size_t at = sizeof text;
+    int32_t scale = sql_short_scale(x);
+    uint64_t rest = short_size(x);
+    for (int32_t i = 0; i <= scale || rest > 0; i++, rest /= 10) {
+        if (i == scale && i > 0) {
+            text[--at] = '.';
+        }
+        text[--at] = (char)('0' + (rest % 10));
+    }
+    buf_put(out, text + at, sizeof text - at);
 }
 
 void sql_numeric_print(const struct sql_numeric *x, struct buf *out)
 {
-    if (x->negative) {
+    if (sql_numeric_is_negative(x)) {
         buf_put_u8(out, '-');
     }
-    if (x->kind != SQL_NUMERIC_FINITE) {
-        buf_put_bytes(out, bytes_str(x->kind == SQL_NUMERIC_NAN ? "NaN" : "Infinity"));
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE) {
+        buf_put_bytes(out, bytes_str(sql_numeric_kind(x) == SQL_NUMERIC_NAN ? "NaN" : "Infinity"));
         return;
     }
-    int32_t digits = digit_count(x->limbs, x->count);
-    for (int32_t i = digits > x->scale ? digits - 1 : x->scale; i >= 0; i--) {
+    if (sql_numeric_is_short(x)) {
+        print_short(x, out);
+        return;
+    }
+    int32_t scale = sql_numeric_scale(x);
+    int32_t digits = sql_numeric_magnitude(x) + scale;
+    for (int32_t i = digits > scale ? digits - 1 : scale; i >= 0; i--) {
         buf_put_u8(out, (uint8_t)('0' + digit_at(x, i)));
-        if (i == x->scale && i > 0) {
+        if (i == scale && i > 0) {
             buf_put_u8(out, '.');
         }
     }
@@ -353,25 +459,27 @@ static double stand_in(const struct sql_numeric *x)
 {
     static const double values[] = {
         [SQL_NUMERIC_FINITE] = 1, [SQL_NUMERIC_INFINITE] = INFINITY, [SQL_NUMERIC_NAN] = NAN};
-    if (x->kind == SQL_NUMERIC_FINITE && x->count == 0) {
+    if (sql_numeric_kind(x) == SQL_NUMERIC_FINITE && sql_numeric_limb_count(x) == 0) {
         return 0;
     }
-    return x->negative ? -values[x->kind] : values[x->kind];
+    return sql_numeric_is_negative(x) ? -values[sql_numeric_kind(x)] : values[sql_numeric_kind(x)];
 }
 
 static bool both_finite(const struct sql_numeric *x, const struct sql_numeric *y)
 {
-    return x->kind == SQL_NUMERIC_FINITE && y->kind == SQL_NUMERIC_FINITE;
+    return sql_numeric_kind(x) == SQL_NUMERIC_FINITE && sql_numeric_kind(y) == SQL_NUMERIC_FINITE;
 }
 
 double sql_numeric_real(const struct sql_numeric *x)
 {
-    if (x->kind != SQL_NUMERIC_FINITE || x->count == 0) {
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE || sql_numeric_limb_count(x) == 0) {
         return stand_in(x);
     }
-    uint64_t low = x->limbs[0] + (x->count > 1 ? (uint64_t)x->limbs[1] * BASE : 0);
-    if (x->count <= 2 && low < UINT64_C(1) << 53 && x->scale <= LIMB_DIGITS) {
-        return stand_in(x) * (double)low / powers[x->scale];
+    uint64_t low = sql_numeric_limb(x, 0) +
+                   (sql_numeric_limb_count(x) > 1 ? (uint64_t)sql_numeric_limb(x, 1) * BASE : 0);
+    if (sql_numeric_limb_count(x) <= 2 && low < UINT64_C(1) << 53 &&
+        sql_numeric_scale(x) <= LIMB_DIGITS) {
+        return stand_in(x) * (double)low / powers[sql_numeric_scale(x)];
     }
     struct buf text = {0};
     sql_numeric_print(x, &text);
@@ -383,19 +491,19 @@ double sql_numeric_real(const struct sql_numeric *x)
 
 bool sql_numeric_integer(const struct sql_numeric *x, int64_t *out)
 {
-    if (x->kind != SQL_NUMERIC_FINITE || sql_numeric_magnitude(x) > 19) {
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE || sql_numeric_magnitude(x) > 19) {
         return false;
     }
     struct work w;
-    load(&w, x, x->scale);
-    if (x->scale > 0) {
-        shift_down(&w, x->scale, SQL_ROUND_HALF_AWAY, x->negative);
+    load(&w, x, sql_numeric_scale(x));
+    if (sql_numeric_scale(x) > 0) {
+        shift_down(&w, sql_numeric_scale(x), SQL_ROUND_HALF_AWAY, sql_numeric_is_negative(x));
     }
     sql_wide value = 0;
     for (uint32_t i = w.count; i-- > 0;) {
         value = (value * BASE) + w.limbs[i];
     }
-    if (x->negative) {
+    if (sql_numeric_is_negative(x)) {
         value = -value;
     }
     *out = (int64_t)value;
@@ -404,65 +512,91 @@ bool sql_numeric_integer(const struct sql_numeric *x, int64_t *out)
 
 static int32_t common_scale(const struct sql_numeric *x, const struct sql_numeric *y)
 {
-    return x->scale > y->scale ? x->scale : y->scale;
+    return sql_numeric_scale(x) > sql_numeric_scale(y) ? sql_numeric_scale(x)
+                                                       : sql_numeric_scale(y);
 }
 
 int sql_numeric_compare(const struct sql_numeric *x, const struct sql_numeric *y)
 {
-    if (x->kind == SQL_NUMERIC_NAN || y->kind == SQL_NUMERIC_NAN) {
-        return (x->kind == SQL_NUMERIC_NAN) - (y->kind == SQL_NUMERIC_NAN);
+    int64_t a = 0;
+    int64_t b = 0;
+    if (sql_short_align(x, y, &a, &b) >= 0) {
+        return (a > b) - (a < b);
     }
-    if (!both_finite(x, y) || x->negative != y->negative) {
+    if (sql_numeric_kind(x) == SQL_NUMERIC_NAN || sql_numeric_kind(y) == SQL_NUMERIC_NAN) {
+        return (sql_numeric_kind(x) == SQL_NUMERIC_NAN) - (sql_numeric_kind(y) == SQL_NUMERIC_NAN);
+    }
+    if (!both_finite(x, y) || sql_numeric_is_negative(x) != sql_numeric_is_negative(y)) {
         return (stand_in(x) > stand_in(y)) - (stand_in(x) < stand_in(y));
     }
     struct work v;
     struct work w;
     load(&v, x, common_scale(x, y));
     load(&w, y, common_scale(x, y));
-    return x->negative ? compare_works(&w, &v) : compare_works(&v, &w);
+    return sql_numeric_is_negative(x) ? compare_works(&w, &v) : compare_works(&v, &w);
 }
 
 uint64_t sql_numeric_hash(const struct sql_numeric *x)
 {
     /* The coefficient without its trailing zeros, which equal numbers share. */
+    uint64_t hash = sql_numeric_is_negative(x) ? 1 : 0;
+    if (sql_numeric_is_short(x)) {
+        uint64_t rest = short_size(x);
+        for (int32_t scale = sql_short_scale(x); scale > 0 && rest % 10 == 0; scale--) {
+            rest /= 10;
+        }
+        for (; rest > 0; rest /= BASE) {
+            hash = (hash * HASH_FACTOR) + (rest % BASE);
+        }
+        return hash;
+    }
     struct work w;
-    load(&w, x, x->scale);
-    int32_t zeros = x->scale - sql_numeric_least_scale(x);
+    load(&w, x, sql_numeric_scale(x));
+    int32_t zeros = sql_numeric_scale(x) - sql_numeric_least_scale(x);
     if (zeros > 0) {
         shift_down(&w, zeros, SQL_ROUND_TRUNCATE, false);
     }
-    uint64_t hash = x->negative ? 1 : 0;
     for (uint32_t i = 0; i < w.count; i++) {
-        hash = (hash * 1000000007U) + w.limbs[i];
+        hash = (hash * HASH_FACTOR) + w.limbs[i];
     }
     return hash;
 }
 
 const struct sql_numeric *sql_numeric_negate(struct sql_arena *a, const struct sql_numeric *x)
 {
-    if (x->kind != SQL_NUMERIC_FINITE) {
+    if (sql_numeric_is_short(x)) {
+        return sql_numeric_of(a, -sql_short_coefficient(x), sql_short_scale(x));
+    }
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE) {
         return special(a, -stand_in(x));
     }
     struct work w;
-    load(&w, x, x->scale);
-    return store(a, &w, x->scale, !x->negative);
+    load(&w, x, sql_numeric_scale(x));
+    return store(a, &w, sql_numeric_scale(x), !sql_numeric_is_negative(x));
 }
 
 static const struct sql_numeric *add_signed(struct sql_arena *a, const struct sql_numeric *x,
                                             const struct sql_numeric *y, bool subtract)
 {
+    int64_t first = 0;
+    int64_t second = 0;
+    int32_t aligned = sql_short_align(x, y, &first, &second);
+    if (aligned >= 0) {
+        return sql_numeric_of(a, subtract ? (sql_wide)first - second : (sql_wide)first + second,
+                              aligned);
+    }
     if (!both_finite(x, y)) {
         return special(a, subtract ? stand_in(x) - stand_in(y) : stand_in(x) + stand_in(y));
     }
     int32_t scale = common_scale(x, y);
-    bool y_negative = y->negative != subtract;
+    bool y_negative = sql_numeric_is_negative(y) != subtract;
     struct work v;
     struct work w;
     load(&v, x, scale);
     load(&w, y, scale);
-    if (x->negative == y_negative || compare_works(&v, &w) >= 0) {
-        add_work(&v, &w, x->negative == y_negative ? 1 : -1);
-        return store(a, &v, scale, x->negative);
+    if (sql_numeric_is_negative(x) == y_negative || compare_works(&v, &w) >= 0) {
+        add_work(&v, &w, sql_numeric_is_negative(x) == y_negative ? 1 : -1);
+        return store(a, &v, scale, sql_numeric_is_negative(x));
     }
     add_work(&w, &v, -1);
     return store(a, &w, scale, y_negative);
@@ -483,34 +617,47 @@ const struct sql_numeric *sql_numeric_subtract(struct sql_arena *a, const struct
 const struct sql_numeric *sql_numeric_multiply(struct sql_arena *a, const struct sql_numeric *x,
                                                const struct sql_numeric *y)
 {
+    if (sql_numeric_is_short(x) && sql_numeric_is_short(y)) {
+        return sql_numeric_of(a, (sql_wide)sql_short_coefficient(x) * sql_short_coefficient(y),
+                              sql_short_scale(x) + sql_short_scale(y));
+    }
     if (!both_finite(x, y)) {
         return special(a, stand_in(x) * stand_in(y));
     }
+    const uint32_t x_count = sql_numeric_limb_count(x);
+    const uint32_t y_count = sql_numeric_limb_count(y);
     struct work w;
-    w.count = x->count + y->count;
+    w.count = x_count + y_count;
     memset(w.limbs, 0, w.count * sizeof *w.limbs);
-    for (uint32_t i = 0; i < x->count; i++) {
+    for (uint32_t i = 0; i < x_count; i++) {
+        const uint64_t factor = sql_numeric_limb(x, i);
         uint64_t carry = 0;
-        for (uint32_t j = 0; j < y->count; j++) {
-            carry += ((uint64_t)x->limbs[i] * y->limbs[j]) + w.limbs[i + j];
+        for (uint32_t j = 0; j < y_count; j++) {
+            carry += (factor * sql_numeric_limb(y, j)) + w.limbs[i + j];
             w.limbs[i + j] = (uint32_t)(carry % BASE);
             carry /= BASE;
         }
-        w.limbs[i + y->count] = (uint32_t)carry;
+        w.limbs[i + y_count] = (uint32_t)carry;
     }
     trim(&w);
-    return store(a, &w, x->scale + y->scale, x->negative != y->negative);
+    return store(a, &w, sql_numeric_scale(x) + sql_numeric_scale(y),
+                 sql_numeric_is_negative(x) != sql_numeric_is_negative(y));
 }
 
 /* The position and the value of the first group of four digits that is not zero. Groups are
  * counted from the point. PostgreSQL derives the scale of a quotient from them. */
 static int32_t leading_group(const struct sql_numeric *x, uint32_t *value)
 {
-    int32_t exponent = x->count > 0 ? sql_numeric_magnitude(x) - 1 : 0;
+    int32_t exponent = sql_numeric_limb_count(x) > 0 ? sql_numeric_magnitude(x) - 1 : 0;
     int32_t group = exponent >= 0 ? exponent / 4 : -((3 - exponent) / 4);
+    int32_t position = (group * 4) + sql_numeric_scale(x);
+    if (sql_numeric_is_short(x) && position >= 0 && position < SQL_POWER_COUNT) {
+        *value = (uint32_t)((int64_t)short_size(x) / sql_powers_of_ten[position]);
+        return group;
+    }
     *value = 0;
     for (int32_t i = 3; i >= 0; i--) {
-        *value = (*value * 10) + digit_at(x, (group * 4) + i + x->scale);
+        *value = (*value * 10) + digit_at(x, position + i);
     }
     return group;
 }
@@ -518,30 +665,58 @@ static int32_t leading_group(const struct sql_numeric *x, uint32_t *value)
 static bool check_divisor(struct sql_arena *a, const struct sql_numeric *x,
                           const struct sql_numeric *y)
 {
-    return x->kind == SQL_NUMERIC_NAN || stand_in(y) != 0 ||
+    return sql_numeric_kind(x) == SQL_NUMERIC_NAN || stand_in(y) != 0 ||
            sql_fail(a->context, SQLSTATE_DIVISION_BY_ZERO, "division by zero");
+}
+
+/* NULL: a number is long, or the scaled dividend would be no sql_wide. The divisor is not zero. */
+static const struct sql_numeric *divide_short(struct sql_arena *a, const struct sql_numeric *x,
+                                              const struct sql_numeric *y, int32_t scale,
+                                              enum sql_rounding rounding)
+{
+    int32_t shift = scale + sql_numeric_scale(y) - sql_numeric_scale(x);
+    if (!sql_numeric_is_short(x) || !sql_numeric_is_short(y) || shift < 0 ||
+        sql_numeric_magnitude(x) + sql_short_scale(x) + shift > WIDE_DIGITS) {
+        return NULL;
+    }
+    sql_wide dividend = short_size(x);
+    for (; shift > 0; shift -= SQL_POWER_COUNT - 1) {
+        dividend *= sql_powers_of_ten[shift < SQL_POWER_COUNT ? shift : SQL_POWER_COUNT - 1];
+    }
+    if (rounding == SQL_ROUND_HALF_AWAY) {
+        dividend += short_size(y) / 2;
+    }
+    sql_wide size = dividend / short_size(y);
+    return sql_numeric_of(
+        a, sql_numeric_is_negative(x) != sql_numeric_is_negative(y) ? -size : size, scale);
 }
 
 const struct sql_numeric *sql_numeric_divide_to(struct sql_arena *a, const struct sql_numeric *x,
                                                 const struct sql_numeric *y, int32_t scale,
                                                 enum sql_rounding rounding)
 {
-    if (!check_divisor(a, x, y) || x->kind == SQL_NUMERIC_NAN) {
+    if (!check_divisor(a, x, y) || sql_numeric_kind(x) == SQL_NUMERIC_NAN) {
         return special(a, NAN);
     }
     if (!both_finite(x, y)) {
         return special(a, stand_in(x) / stand_in(y));
     }
     scale = scale > DIGITS_MAX ? DIGITS_MAX : scale;
-    int32_t extra = x->scale > scale + y->scale ? x->scale - scale - y->scale : 1;
+    const struct sql_numeric *quotient = divide_short(a, x, y, scale, rounding);
+    if (quotient != NULL) {
+        return quotient;
+    }
+    int32_t extra = sql_numeric_scale(x) > scale + sql_numeric_scale(y)
+                        ? sql_numeric_scale(x) - scale - sql_numeric_scale(y)
+                        : 1;
     struct work v;
     struct work w;
     struct work rest;
-    load(&v, x, scale + y->scale + extra);
-    load(&w, y, y->scale);
+    load(&v, x, scale + sql_numeric_scale(y) + extra);
+    load(&w, y, sql_numeric_scale(y));
     divide_work(&v, &w, &rest);
     shift_down(&v, extra, rounding, false);
-    return store(a, &v, scale, x->negative != y->negative);
+    return store(a, &v, scale, sql_numeric_is_negative(x) != sql_numeric_is_negative(y));
 }
 
 const struct sql_numeric *sql_numeric_divide(struct sql_arena *a, const struct sql_numeric *x,
@@ -558,10 +733,11 @@ const struct sql_numeric *sql_numeric_divide(struct sql_arena *a, const struct s
 const struct sql_numeric *sql_numeric_modulo(struct sql_arena *a, const struct sql_numeric *x,
                                              const struct sql_numeric *y)
 {
-    if (!check_divisor(a, x, y) || x->kind != SQL_NUMERIC_FINITE || y->kind == SQL_NUMERIC_NAN) {
+    if (!check_divisor(a, x, y) || sql_numeric_kind(x) != SQL_NUMERIC_FINITE ||
+        sql_numeric_kind(y) == SQL_NUMERIC_NAN) {
         return special(a, NAN);
     }
-    if (y->kind == SQL_NUMERIC_INFINITE) {
+    if (sql_numeric_kind(y) == SQL_NUMERIC_INFINITE) {
         return x;
     }
     struct work v;
@@ -570,22 +746,38 @@ const struct sql_numeric *sql_numeric_modulo(struct sql_arena *a, const struct s
     load(&v, x, common_scale(x, y));
     load(&w, y, common_scale(x, y));
     divide_work(&v, &w, &rest);
-    return store(a, &rest, common_scale(x, y), x->negative);
+    return store(a, &rest, common_scale(x, y), sql_numeric_is_negative(x));
+}
+
+/* Half away from zero, where both scales are from 0 up to before SQL_POWER_COUNT. */
+static const struct sql_numeric *round_short(struct sql_arena *a, const struct sql_numeric *x,
+                                             int32_t scale)
+{
+    int64_t n = sql_short_coefficient(x);
+    int64_t unit = sql_powers_of_ten[abs(scale - sql_short_scale(x))];
+    int64_t half = n < 0 ? -unit / 2 : unit / 2;
+    return sql_numeric_of(a, scale > sql_short_scale(x) ? (sql_wide)n * unit : (n + half) / unit,
+                          scale);
 }
 
 const struct sql_numeric *sql_numeric_round(struct sql_arena *a, const struct sql_numeric *x,
                                             int64_t scale, enum sql_rounding rounding)
 {
-    if (x->kind != SQL_NUMERIC_FINITE) {
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE ||
+        (sql_numeric_is_short(x) && sql_short_scale(x) == scale)) {
         return x;
+    }
+    if (sql_numeric_is_short(x) && rounding == SQL_ROUND_HALF_AWAY && scale >= 0 &&
+        scale < SQL_POWER_COUNT && sql_short_scale(x) < SQL_POWER_COUNT) {
+        return round_short(a, x, (int32_t)scale);
     }
     scale = scale > DIGITS_MAX ? DIGITS_MAX : scale;
     int32_t kept = scale < -DIGITS_MAX - 1 ? -DIGITS_MAX - 1 : (int32_t)scale;
     struct work w;
     load(&w, x, kept);
-    if (kept < x->scale) {
-        shift_down(&w, x->scale - kept, rounding, x->negative);
+    if (kept < sql_numeric_scale(x)) {
+        shift_down(&w, sql_numeric_scale(x) - kept, rounding, sql_numeric_is_negative(x));
     }
     shift_up(&w, -kept);
-    return store(a, &w, kept > 0 ? kept : 0, x->negative);
+    return store(a, &w, kept > 0 ? kept : 0, sql_numeric_is_negative(x));
 }

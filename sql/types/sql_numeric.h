@@ -3,7 +3,14 @@
  *
  * A number is an integer coefficient divided by 10^scale. It has at most
  * SQL_LIMIT_NUMERIC_DIGITS digits on each side of the point. Results are allocated in the arena.
- * A function that fails sets the error of the arena's context and returns NaN. */
+ * A function that fails sets the error of the arena's context and returns NaN.
+ *
+ * A number has one of two forms, and every function takes both. A long number is the address of an
+ * object. A short number takes no memory, because the bits of the pointer hold it:
+ *
+ *   coefficient, with its sign: 58 bits | scale: 5 bits | 1
+ *
+ * Two short numbers of one scale are therefore ordered like their words. */
 #ifndef TIDEMARK_SQL_TYPES_SQL_NUMERIC_H
 #define TIDEMARK_SQL_TYPES_SQL_NUMERIC_H
 
@@ -14,13 +21,99 @@ __extension__ typedef __int128 sql_wide __attribute__((aligned(8)));
 
 enum sql_numeric_kind { SQL_NUMERIC_FINITE, SQL_NUMERIC_INFINITE, SQL_NUMERIC_NAN };
 
-struct sql_numeric {
+struct sql_numeric;
+
+struct sql_long_numeric {
     enum sql_numeric_kind kind;
     bool negative;    /* never for zero */
     int32_t scale;    /* digits after the point */
     uint32_t count;   /* limbs, without leading zeros; 0: the number is zero */
     uint32_t limbs[]; /* the coefficient in base 10^9, least significant first */
 };
+
+enum {
+    SQL_NUMERIC_BASE = 1000000000,
+    SQL_SHORT_TAG_BITS = 6, /* the scale and the mark */
+    SQL_SHORT_TAG_MASK = (1 << SQL_SHORT_TAG_BITS) - 1,
+    SQL_SHORT_SCALE_MAX = SQL_SHORT_TAG_MASK / 2,
+    SQL_POWER_COUNT = 19,
+};
+
+/* Coefficients of short numbers are from its negative up to before it. */
+#define SQL_SHORT_END (INT64_C(1) << (63 - SQL_SHORT_TAG_BITS))
+
+_Static_assert(sizeof(void *) == sizeof(int64_t), "a pointer holds a short number");
+
+extern const int64_t sql_powers_of_ten[SQL_POWER_COUNT];
+
+/* --- the two forms --- */
+
+static inline bool sql_numeric_is_short(const struct sql_numeric *x)
+{
+    return ((intptr_t)x & 1) != 0;
+}
+
+static inline const struct sql_long_numeric *sql_long_numeric(const struct sql_numeric *x)
+{
+    return (const void *)x;
+}
+
+static inline int64_t sql_short_coefficient(const struct sql_numeric *x)
+{
+    return (intptr_t)x >> SQL_SHORT_TAG_BITS;
+}
+
+static inline int32_t sql_short_scale(const struct sql_numeric *x)
+{
+    return (int32_t)((intptr_t)x & SQL_SHORT_TAG_MASK) >> 1;
+}
+
+/* NULL: the number has no short form. */
+static inline const struct sql_numeric *sql_short_numeric(int64_t coefficient, int32_t scale)
+{
+    if (coefficient < -SQL_SHORT_END || coefficient >= SQL_SHORT_END ||
+        (uint32_t)scale > SQL_SHORT_SCALE_MAX) {
+        return NULL;
+    }
+    return (const struct sql_numeric *)(((uintptr_t)coefficient << SQL_SHORT_TAG_BITS) |
+                                        ((uintptr_t)scale << 1) | 1);
+}
+
+/* Sets the coefficients of two numbers at their larger scale, and returns that scale. -1: a number is
+ * long, or a coefficient would be no int64. */
+static inline int32_t sql_short_align(const struct sql_numeric *x, const struct sql_numeric *y,
+                                      int64_t *a, int64_t *b)
+{
+    int32_t shift = sql_short_scale(x) - sql_short_scale(y);
+    *a = sql_short_coefficient(x);
+    *b = sql_short_coefficient(y);
+    if (((intptr_t)x & (intptr_t)y & 1) == 0 || shift >= SQL_POWER_COUNT ||
+        shift <= -SQL_POWER_COUNT) {
+        return -1;
+    }
+    if (shift < 0) {
+        return __builtin_mul_overflow(*a, sql_powers_of_ten[-shift], a) ? -1 : sql_short_scale(y);
+    }
+    return __builtin_mul_overflow(*b, sql_powers_of_ten[shift], b) ? -1 : sql_short_scale(x);
+}
+
+/* The bytes of its object. 0: it is short. */
+static inline size_t sql_numeric_size(const struct sql_numeric *x)
+{
+    return sql_numeric_is_short(x)
+               ? 0
+               : sizeof(struct sql_long_numeric) + (sql_long_numeric(x)->count * sizeof(uint32_t));
+}
+
+/* --- the members of struct sql_long_numeric, of either form --- */
+
+enum sql_numeric_kind sql_numeric_kind(const struct sql_numeric *x);
+bool sql_numeric_is_negative(const struct sql_numeric *x);
+int32_t sql_numeric_scale(const struct sql_numeric *x);
+uint32_t sql_numeric_limb_count(const struct sql_numeric *x);
+uint32_t sql_numeric_limb(const struct sql_numeric *x, uint32_t index);
+
+/* --- arithmetic --- */
 
 /* What the modifier of numeric(precision, scale) says. */
 struct sql_numeric_limit {

@@ -53,7 +53,7 @@ static const struct sql_numeric *multiply(struct sql_arena *a, const struct sql_
 {
     const struct sql_numeric *product = sql_numeric_multiply(a, x, y);
     int32_t scale = larger(digits - sql_numeric_magnitude(product), 0);
-    return scale < product->scale ? to_scale(a, product, scale) : product;
+    return scale < sql_numeric_scale(product) ? to_scale(a, product, scale) : product;
 }
 
 /* Moves the rounded result out of the arena of the computation, and releases that. */
@@ -68,7 +68,7 @@ static const struct sql_numeric *finish(struct sql_arena *a, struct sql_arena *s
 
 static bool is_zero(const struct sql_numeric *x)
 {
-    return x->kind == SQL_NUMERIC_FINITE && x->count == 0;
+    return sql_numeric_kind(x) == SQL_NUMERIC_FINITE && sql_numeric_limb_count(x) == 0;
 }
 
 static bool goes_on(const struct sql_arena *a, int round)
@@ -81,8 +81,9 @@ static double estimate_ln(struct sql_arena *a, const struct sql_numeric *x)
 {
     double size = fabs(sql_numeric_real(x));
     if (size >= 0.9 && size <= 1.1) {
-        double rest = sql_numeric_real(sql_numeric_add(a, x, integer(a, x->negative ? 1 : -1)));
-        return log1p(x->negative ? -rest : rest);
+        double rest = sql_numeric_real(
+            sql_numeric_add(a, x, integer(a, sql_numeric_is_negative(x) ? 1 : -1)));
+        return log1p(sql_numeric_is_negative(x) ? -rest : rest);
     }
     return isnormal(size) ? log(size) : (sql_numeric_magnitude(x) - 0.5) * M_LN10;
 }
@@ -113,7 +114,7 @@ static const struct sql_numeric *root(struct sql_arena *a, const struct sql_nume
             a, sql_numeric_multiply(a, sql_numeric_subtract(a, divide(a, x, y, scale), y), half),
             scale);
         y = sql_numeric_add(a, y, step);
-        if (sql_numeric_magnitude(step) <= 1 - step->scale) {
+        if (sql_numeric_magnitude(step) <= 1 - sql_numeric_scale(step)) {
             break;
         }
     }
@@ -178,17 +179,17 @@ const struct sql_numeric *sql_numeric_root_to(struct sql_arena *a, const struct 
 
 const struct sql_numeric *sql_numeric_root(struct sql_arena *a, const struct sql_numeric *x)
 {
-    if (x->negative) {
+    if (sql_numeric_is_negative(x)) {
         sql_fail(a->context, SQLSTATE_INVALID_ARGUMENT_FOR_POWER_FUNCTION,
                  "cannot take square root of a negative number");
         return of_real(a, NAN);
     }
-    if (x->kind != SQL_NUMERIC_FINITE) {
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE) {
         return x;
     }
     /* PostgreSQL counts in groups of four digits. */
     double groups = is_zero(x) ? 1 : ceil(sql_numeric_magnitude(x) / 4.0);
-    return sql_numeric_root_to(a, x, result_scale((2 * groups) - 1, x->scale));
+    return sql_numeric_root_to(a, x, result_scale((2 * groups) - 1, sql_numeric_scale(x)));
 }
 
 /* Fails unless a result near 10^exponent leaves room for its guard digits. */
@@ -208,10 +209,10 @@ static int32_t digits_needed(double exponent, int32_t scale)
 const struct sql_numeric *sql_numeric_exp(struct sql_arena *a, const struct sql_numeric *x)
 {
     double exponent = sql_numeric_real(x) * M_LOG10E;
-    if (x->kind != SQL_NUMERIC_FINITE) {
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE) {
         return of_real(a, exp(exponent));
     }
-    int32_t scale = result_scale(exponent, x->scale);
+    int32_t scale = result_scale(exponent, sql_numeric_scale(x));
     if (!check_size(a, exponent) || digits_needed(exponent, scale) == 0) {
         return sql_numeric_of(a, 0, scale);
     }
@@ -221,36 +222,38 @@ const struct sql_numeric *sql_numeric_exp(struct sql_arena *a, const struct sql_
 
 static bool check_positive(struct sql_arena *a, const struct sql_numeric *x)
 {
-    return (!x->negative && !is_zero(x)) ||
+    return (!sql_numeric_is_negative(x) && !is_zero(x)) ||
            sql_fail(a->context, SQLSTATE_INVALID_ARGUMENT_FOR_LOGARITHM,
-                    "cannot take logarithm of %s", x->negative ? "a negative number" : "zero");
+                    "cannot take logarithm of %s",
+                    sql_numeric_is_negative(x) ? "a negative number" : "zero");
 }
 
 const struct sql_numeric *sql_numeric_ln(struct sql_arena *a, const struct sql_numeric *x)
 {
-    if (!check_positive(a, x) || x->kind != SQL_NUMERIC_FINITE) {
+    if (!check_positive(a, x) || sql_numeric_kind(x) != SQL_NUMERIC_FINITE) {
         return x;
     }
     struct sql_arena scratch = {.context = a->context};
-    int32_t scale = result_scale(exponent_of_ln(&scratch, x), x->scale);
+    int32_t scale = result_scale(exponent_of_ln(&scratch, x), sql_numeric_scale(x));
     return finish(a, &scratch, logarithm(&scratch, x, scale + GUARD_DIGITS), scale);
 }
 
 const struct sql_numeric *sql_numeric_log(struct sql_arena *a, const struct sql_numeric *base,
                                           const struct sql_numeric *x)
 {
-    if (base->kind == SQL_NUMERIC_NAN || x->kind == SQL_NUMERIC_NAN || !check_positive(a, base) ||
-        !check_positive(a, x)) {
+    if (sql_numeric_kind(base) == SQL_NUMERIC_NAN || sql_numeric_kind(x) == SQL_NUMERIC_NAN ||
+        !check_positive(a, base) || !check_positive(a, x)) {
         return of_real(a, NAN);
     }
-    if (base->kind != SQL_NUMERIC_FINITE || x->kind != SQL_NUMERIC_FINITE) {
-        return of_real(a, (x->kind == SQL_NUMERIC_FINITE ? 1 : INFINITY) /
-                              (base->kind == SQL_NUMERIC_FINITE ? 1 : INFINITY));
+    if (sql_numeric_kind(base) != SQL_NUMERIC_FINITE || sql_numeric_kind(x) != SQL_NUMERIC_FINITE) {
+        return of_real(a, (sql_numeric_kind(x) == SQL_NUMERIC_FINITE ? 1 : INFINITY) /
+                              (sql_numeric_kind(base) == SQL_NUMERIC_FINITE ? 1 : INFINITY));
     }
     struct sql_arena s = {.context = a->context};
     int32_t below = exponent_of_ln(&s, base);
     int32_t above = exponent_of_ln(&s, x);
-    int32_t scale = result_scale(above - below, larger(base->scale, x->scale));
+    int32_t scale =
+        result_scale(above - below, larger(sql_numeric_scale(base), sql_numeric_scale(x)));
     int32_t digits = scale + above - below + GUARD_DIGITS;
     return finish(
         a, &s,
@@ -278,7 +281,8 @@ static const struct sql_numeric *integer_power(struct sql_arena *a, const struct
 
 static bool is_multiple(struct sql_arena *a, const struct sql_numeric *x, int64_t divisor)
 {
-    return x->kind != SQL_NUMERIC_FINITE || is_zero(sql_numeric_modulo(a, x, integer(a, divisor)));
+    return sql_numeric_kind(x) != SQL_NUMERIC_FINITE ||
+           is_zero(sql_numeric_modulo(a, x, integer(a, divisor)));
 }
 
 static const struct sql_numeric *finite_power(struct sql_arena *a, const struct sql_numeric *base,
@@ -290,12 +294,15 @@ static const struct sql_numeric *finite_power(struct sql_arena *a, const struct 
                             whole == (int32_t)whole;
     if (is_zero(base)) {
         return finish(a, &s, integer(&s, is_zero(exponent)),
-                      is_small_integer ? result_scale(0, base->scale) : SIGNIFICANT_DIGITS);
+                      is_small_integer ? result_scale(0, sql_numeric_scale(base))
+                                       : SIGNIFICANT_DIGITS);
     }
     double ln = estimate_ln(&s, base);
     double size = ln == 0 ? 0 : ln * sql_numeric_real(exponent) * M_LOG10E;
-    int32_t scale = is_small_integer ? result_scale(0, base->scale)
-                                     : result_scale(size, larger(base->scale, exponent->scale));
+    int32_t scale =
+        is_small_integer
+            ? result_scale(0, sql_numeric_scale(base))
+            : result_scale(size, larger(sql_numeric_scale(base), sql_numeric_scale(exponent)));
     int32_t digits = check_size(a, size) ? digits_needed(size, scale) : 0;
     if (digits == 0) {
         return finish(a, &s, integer(&s, 0), scale);
@@ -305,22 +312,23 @@ static const struct sql_numeric *finite_power(struct sql_arena *a, const struct 
         return finish(a, &s, integer_power(&s, base, whole, digits), scale);
     }
     const struct sql_numeric *result =
-        logarithm(&s, base->negative ? sql_numeric_negate(&s, base) : base, digits);
+        logarithm(&s, sql_numeric_is_negative(base) ? sql_numeric_negate(&s, base) : base, digits);
     result = exponential(&s, sql_numeric_multiply(&s, result, exponent), digits);
-    bool negative = base->negative && !is_multiple(&s, exponent, 2);
+    bool negative = sql_numeric_is_negative(base) && !is_multiple(&s, exponent, 2);
     return finish(a, &s, negative ? sql_numeric_negate(&s, result) : result, scale);
 }
 
 const struct sql_numeric *sql_numeric_power(struct sql_arena *a, const struct sql_numeric *base,
                                             const struct sql_numeric *exponent)
 {
-    if (is_zero(base) && exponent->negative) {
+    if (is_zero(base) && sql_numeric_is_negative(exponent)) {
         sql_fail(a->context, SQLSTATE_INVALID_ARGUMENT_FOR_POWER_FUNCTION,
                  "zero raised to a negative power is undefined");
-    } else if (base->negative && !is_multiple(a, exponent, 1)) {
+    } else if (sql_numeric_is_negative(base) && !is_multiple(a, exponent, 1)) {
         sql_fail(a->context, SQLSTATE_INVALID_ARGUMENT_FOR_POWER_FUNCTION,
                  "a negative number raised to a non-integer power yields a complex result");
-    } else if (base->kind == SQL_NUMERIC_FINITE && exponent->kind == SQL_NUMERIC_FINITE) {
+    } else if (sql_numeric_kind(base) == SQL_NUMERIC_FINITE &&
+               sql_numeric_kind(exponent) == SQL_NUMERIC_FINITE) {
         return finite_power(a, base, exponent);
     }
     return of_real(a, pow(sql_numeric_real(base), sql_numeric_real(exponent)));

@@ -2,6 +2,7 @@
 #include "sql/types/sql_rows.h"
 
 #include "sql/types/sql_loops.h"
+#include "sql/types/sql_numeric.h"
 
 void sql_rows_init(struct sql_rows *r, struct sql_context *c, const enum sql_type *types,
                    size_t width)
@@ -62,12 +63,24 @@ void sql_rows_reserve(struct sql_rows *r, size_t count)
     (void)(count <= r->capacity || set_capacity(r, count));
 }
 
+static bool are_short(const union sql_value *numbers, const uint32_t *selection, size_t count)
+{
+    bool all = true;
+    for (size_t i = 0; i < count; i++) {
+        all &= sql_numeric_is_short(numbers[selection != NULL ? selection[i] : i].numeric);
+    }
+    return all;
+}
+
 static void append_column(struct sql_rows *r, struct sql_rows_column *column, struct sql_vector v,
                           const uint32_t *selection, size_t count)
 {
     union sql_value *values = column->values + r->count;
     uint8_t *nulls = column->nulls + r->count;
     bool by_pointer = sql_type_storage(column->type) > SQL_AS_REAL;
+    if (column->type == SQL_NUMERIC && v.nulls == NULL) {
+        by_pointer = !are_short(v.values, selection, count);
+    }
     if (!by_pointer && v.nulls == NULL) {
         if (selection == NULL) {
             memcpy(values, v.values, count * sizeof *values);
@@ -134,7 +147,9 @@ struct sql_vector sql_gather(struct sql_arena *a, struct sql_vector v, const uin
     union sql_value *values = sql_take(a, count * sizeof *values);
     bool is_padded = sql_loop_largest_row(selection, count) == SQL_NO_ROW;
     uint8_t *nulls = is_padded || v.nulls != NULL ? sql_take(a, count) : NULL;
-    for (size_t i = 0; !is_padded && i < count; i++) {
+    size_t unpadded = is_padded ? 0 : count;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < unpadded; i++) {
         values[i] = v.values[selection[i]];
     }
     for (size_t i = 0; is_padded && i < count; i++) {

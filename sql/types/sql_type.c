@@ -230,7 +230,7 @@ int sql_compare(enum sql_type type, union sql_value a, union sql_value b)
         sql_charge(a.text->size);
         return a.text == b.text ? 0 : compare_texts(type, *a.text, *b.text);
     case SQL_AS_NUMERIC:
-        sql_charge(a.numeric->count + b.numeric->count);
+        sql_charge(sql_numeric_size(a.numeric) + sql_numeric_size(b.numeric));
         return sql_numeric_compare(a.numeric, b.numeric);
     case SQL_AS_INTERVAL: {
         sql_wide x = sql_interval_span(a.interval);

@@ -10,8 +10,9 @@
  *             bytes of bytea, summaries, uuid (sql_uuid.h), inet and cidr (sql_inet.h)
  *   numeric, interval, array
  *
- * The last four are pointers to immutable objects, which somebody else owns. Null is not a
- * value: it is a flag beside the value, and the value of a null must not be read. */
+ * The last four are pointers to immutable objects, which somebody else owns. A short numeric is
+ * held in the pointer itself (sql_numeric.h). Null is not a value: it is a flag beside the value,
+ * and the value of a null must not be read. */
 #ifndef TIDEMARK_SQL_TYPES_SQL_TYPE_H
 #define TIDEMARK_SQL_TYPES_SQL_TYPE_H
 

@@ -363,7 +363,9 @@ static enum err_code check_kind(const struct table *t, struct err *e)
                !t->joins_rows;
     }
     if (table_is_rollup(t)) {
-        good = good && d->kind == TABLE_VIEW && !t->internal;
+        good = good && d->kind == TABLE_VIEW && !t->internal &&
+               (rollup_has_clock(&d->rollup) ||
+                (t->retention_ms == 0 && !d->rollup.start_offset.is_set));
     } else if (table_has_row_ids(t)) {
         good = good && t->retention_ms == 0 && t->time_floor == INT64_MIN;
     }

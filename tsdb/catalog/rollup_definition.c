@@ -8,6 +8,10 @@
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/catalog/table_edit.h"
+#include "tsdb/catalog/time_unit.h"
+
+enum { PRECISION_HAS_STATES = 128 };
+enum { STATES_READ_TAGS = 1, STATES_HAVE_COUNTED_TIME = 2 };
 
 size_t rollup_measure_word_count(const struct rollup_measure *m)
 {
@@ -19,6 +23,9 @@ size_t rollup_measure_word_count(const struct rollup_measure *m)
 
 size_t rollup_word_count(const struct rollup_definition *d)
 {
+    if (rollup_has_states(d)) {
+        return STATE_WORD_COUNT;
+    }
     size_t count = 1;
     for (size_t i = 0; i < d->measure_count; i++) {
         count += rollup_measure_word_count(&d->measures[i]);
@@ -35,7 +42,7 @@ static bool is_same(const struct rollup_measure *a, const struct rollup_measure 
 size_t rollup_find_word(const struct rollup_definition *d, const struct rollup_measure *wanted)
 {
     size_t word = 1;
-    for (size_t i = 0; i < d->measure_count; i++) {
+    for (size_t i = 0; i < d->measure_count && !rollup_has_states(d); i++) {
         const struct rollup_measure *m = &d->measures[i];
         bool counts = wanted->function == MEASURE_COUNT && m->function <= MEASURE_MAX &&
                       m->column_id == wanted->column_id;
@@ -58,11 +65,17 @@ bool rollup_divides(const struct rollup_definition *d, int64_t width, int64_t or
     return width % d->width == 0 && phase_of(origin, d->width) == phase_of(d->origin, d->width);
 }
 
+static bool has_same_states(const struct rollup_states *a, const struct rollup_states *b)
+{
+    return a->signature == b->signature && a->reads_tags == b->reads_tags &&
+           a->has_counted_time == b->has_counted_time && a->unit_ns == b->unit_ns;
+}
+
 bool rollup_definitions_equal(const struct rollup_definition *a, const struct rollup_definition *b)
 {
     bool equal = a->source_id == b->source_id && a->parent_id == b->parent_id &&
                  a->precision == b->precision && a->width == b->width && a->origin == b->origin &&
-                 a->measure_count == b->measure_count;
+                 a->measure_count == b->measure_count && has_same_states(&a->states, &b->states);
     for (size_t i = 0; equal && i < a->measure_count; i++) {
         equal = is_same(&a->measures[i], &b->measures[i]);
     }
@@ -73,7 +86,9 @@ bool rollup_definitions_equal(const struct rollup_definition *a, const struct ro
 
 static bool has_columns(const struct table *source, const struct rollup_definition *d)
 {
-    bool has = source->precision == d->precision && source->columns[0].type == VALUE_TIMESTAMP;
+    bool has = source->precision == d->precision &&
+               (source->columns[0].type != VALUE_TIMESTAMP) == d->states.has_counted_time &&
+               (d->states.unit_ns == 0 || d->states.unit_ns == table_time_unit_ns(source));
     for (size_t i = 0; has && i < d->measure_count; i++) {
         size_t place = table_place_of_id(source, d->measures[i].column_id);
         has = place != SIZE_MAX && source->columns[place].type == d->measures[i].type;
@@ -83,8 +98,9 @@ static bool has_columns(const struct table *source, const struct rollup_definiti
 
 static bool fits_parent(const struct rollup_definition *d, const struct rollup_definition *parent)
 {
-    bool fits = parent->source_id == d->source_id && rollup_divides(parent, d->width, d->origin);
-    for (size_t i = 0; fits && i < d->measure_count; i++) {
+    bool fits = parent->source_id == d->source_id && rollup_divides(parent, d->width, d->origin) &&
+                has_same_states(&parent->states, &d->states);
+    for (size_t i = 0; fits && !rollup_has_states(d) && i < d->measure_count; i++) {
         fits = rollup_find_word(parent, &d->measures[i]) != 0;
     }
     return fits;
@@ -141,6 +157,17 @@ static void add_words(struct table *store, const struct rollup_measure *m)
     }
 }
 
+static void add_states(struct table *store)
+{
+    for (size_t i = 1; i < STATE_WORD_COUNT; i++) {
+        add_word(store, VALUE_INT64);
+    }
+    for (size_t i = 0; i < ROLLUP_PIECES_MAX; i++) {
+        add_word(store, VALUE_BYTES);
+        store->columns[store->column_count - 1].size_max = LIMIT_STRING_SIZE_MAX;
+    }
+}
+
 struct table *rollup_store_new(const struct table *view)
 {
     const struct rollup_definition *d = &view->declared.rollup;
@@ -156,12 +183,19 @@ struct table *rollup_store_new(const struct table *view)
     store->series = series_set_ref(view->series);
     table_edit_add_column(store, "start", VALUE_TIMESTAMP)->not_null = true;
     add_word(store, VALUE_INT64);
-    for (size_t i = 0; i < d->measure_count; i++) {
+    if (rollup_has_states(d)) {
+        add_states(store);
+    }
+    for (size_t i = 0; i < d->measure_count && !rollup_has_states(d); i++) {
         add_words(store, &d->measures[i]);
     }
     table_edit_add_tag(store, "series", VALUE_INT64)->primary = true;
     enum err_code code = table_finish_plain(store, NULL);
     CHECK(code == ERR_OK);
+    if (d->states.has_counted_time) { /* which no other replacing table may have */
+        store->columns[0].type = VALUE_INT64;
+        store->declared.time_unit_ns = d->states.unit_ns;
+    }
     return store;
 }
 
@@ -171,7 +205,7 @@ void rollup_definition_encode(const struct rollup_definition *d, struct buf *out
 {
     buf_put_varint(out, d->source_id);
     buf_put_varint(out, d->parent_id);
-    buf_put_u8(out, (uint8_t)d->precision);
+    buf_put_u8(out, (uint8_t)(d->precision | (rollup_has_states(d) ? PRECISION_HAS_STATES : 0)));
     buf_put_u64(out, (uint64_t)d->width);
     buf_put_u64(out, (uint64_t)d->origin);
     buf_put_varint(out, d->measure_count);
@@ -181,6 +215,12 @@ void rollup_definition_encode(const struct rollup_definition *d, struct buf *out
         buf_put_u8(out, m->with_nulls ? 1 : 0);
         buf_put_u8(out, (uint8_t)m->type);
         buf_put_varint(out, m->column_id);
+    }
+    if (rollup_has_states(d)) {
+        buf_put_u64(out, d->states.signature);
+        buf_put_u8(out, (uint8_t)((d->states.reads_tags ? STATES_READ_TAGS : 0) |
+                                  (d->states.has_counted_time ? STATES_HAVE_COUNTED_TIME : 0)));
+        buf_put_varint(out, (uint64_t)d->states.unit_ns);
     }
     if (d->start_offset.is_set) {
         buf_put_u32(out, (uint32_t)d->start_offset.months);
@@ -207,11 +247,24 @@ static void decode_measure(struct cursor *in, struct rollup_measure *m)
               (function != MEASURE_COUNT && value_is_long(m->type));
 }
 
+static void decode_states(struct cursor *in, struct rollup_states *s)
+{
+    s->signature = cursor_u64(in);
+    uint8_t flags = cursor_u8(in);
+    s->reads_tags = (flags & STATES_READ_TAGS) != 0;
+    s->has_counted_time = (flags & STATES_HAVE_COUNTED_TIME) != 0;
+    s->unit_ns = (int64_t)cursor_varint(in);
+    in->bad = in->bad || s->signature == 0 ||
+              flags > (STATES_READ_TAGS | STATES_HAVE_COUNTED_TIME) ||
+              (s->unit_ns != 0 && (!s->has_counted_time || time_unit_name(s->unit_ns) == NULL));
+}
+
 void rollup_definition_decode(struct cursor *in, struct rollup_definition *d)
 {
     d->source_id = cursor_varint(in);
     d->parent_id = cursor_varint(in);
-    d->precision = cursor_u8(in);
+    uint32_t precision = cursor_u8(in);
+    d->precision = precision % PRECISION_HAS_STATES;
     d->width = (int64_t)cursor_u64(in);
     d->origin = (int64_t)cursor_u64(in);
     uint64_t count = cursor_varint(in);
@@ -221,6 +274,9 @@ void rollup_definition_decode(struct cursor *in, struct rollup_definition *d)
     d->measures = mem_array(d->measure_count + 1, sizeof *d->measures);
     for (size_t i = 0; i < d->measure_count; i++) {
         decode_measure(in, &d->measures[i]);
+    }
+    if (precision >= PRECISION_HAS_STATES) {
+        decode_states(in, &d->states);
     }
     if (d->start_offset.is_set) {
         d->start_offset.months = (int32_t)cursor_u32(in);

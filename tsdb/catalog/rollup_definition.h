@@ -12,7 +12,14 @@
  *   MIN, MAX:     values | extreme
  *   FIRST, LAST:  0 none, 1 a value, 2 a null | value | its time from the start of the bucket
  *
+ * A *state view* is computed by SQL's executor, and needs cluster version 4. Its buckets are opaque
+ * here, and are cut into pieces that fit a value. Its measures only list the columns that it reads.
+ *
+ *   bucket:       rows | size of the states | their hash, in two words | piece ...
+ *
  *   encoded:  source id | parent id | precision u8 | width i64 | origin i64 | count | measure ...
+ *   states:   signature u64 | flags u8 | time unit       after the measures, if precision has bit 7
+ *   flags:    1 reads a tag that can change, 2 the time is an integer or a date
  *   measure:  function u8 | with nulls u8 | type u8 | column id
  *   offset:   months i32 | days i32 | microseconds i64       if the flags of declarations.h say so
  *
@@ -25,6 +32,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "base/limits.h"
 #include "proto/value_type.h"
 
 struct catalog;
@@ -33,6 +41,9 @@ struct table;
 /* These limits decide the result of a command, so every node must have the same. */
 enum { ROLLUP_MEASURES_MAX = 256, ROLLUP_LEVELS_MAX = 8 };
 enum { ROLLUP_WORDS_MAX = 1 + (3 * ROLLUP_MEASURES_MAX) };
+
+enum { STATE_WORD_SIZE = 1, STATE_WORD_HASH, STATE_WORD_COUNT = 4 };
+enum { ROLLUP_PIECES_MAX = 64, ROLLUP_STATES_SIZE_MAX = ROLLUP_PIECES_MAX * LIMIT_STRING_SIZE_MAX };
 
 enum measure_function {
     MEASURE_COUNT,
@@ -58,6 +69,14 @@ struct rollup_offset {
     int64_t micros;
 };
 
+/* Zeros: storage computes the buckets. */
+struct rollup_states {
+    uint64_t signature; /* not 0. SQL's hash of the types of the keys and the states */
+    bool reads_tags;    /* a bucket depends on a tag that can change */
+    bool has_counted_time;
+    int64_t unit_ns; /* of such a time (time_unit.h); 0: it had none when the view was created */
+};
+
 /* Zeros: the relation is no materialized view. */
 struct rollup_definition {
     uint64_t source_id; /* of the table that has the rows, also if there is a parent */
@@ -67,8 +86,20 @@ struct rollup_definition {
     int64_t origin;
     struct rollup_measure *measures; /* owned by the view */
     size_t measure_count;
+    struct rollup_states states;
     struct rollup_offset start_offset;
 };
+
+static inline bool rollup_has_states(const struct rollup_definition *d)
+{
+    return d->states.signature != 0;
+}
+
+/* Whether the clock says when a bucket has ended. */
+static inline bool rollup_has_clock(const struct rollup_definition *d)
+{
+    return !d->states.has_counted_time || d->states.unit_ns > 0;
+}
 
 size_t rollup_measure_word_count(const struct rollup_measure *m);
 size_t rollup_word_count(const struct rollup_definition *d); /* of a bucket */

@@ -33,6 +33,7 @@ struct series_set {
     _Atomic uint64_t retagged_index;
     atomic_size_t count;
     atomic_size_t size;
+    _Atomic(struct series_annex *) annexes;
 };
 
 struct series_set *series_set_new(void)
@@ -84,6 +85,10 @@ void series_set_unref(struct series_set *s)
     }
     for (size_t i = 0; i < series_set_count(s); i++) {
         unref_series(series_set_at(s, i));
+    }
+    for (struct series_annex *a = atomic_load(&s->annexes), *next = NULL; a != NULL; a = next) {
+        next = a->next;
+        a->type->close(a);
     }
     stable_array_deinit(&s->items);
     index_map_deinit(&s->by_key);
@@ -175,6 +180,31 @@ void series_set_reserve(struct series_set *s, size_t count)
 void series_set_prefetch(const struct series_set *s, uint64_t hash)
 {
     index_map_prefetch(&s->by_key, hash);
+}
+
+void series_prefetch(const struct series *s, size_t key_size)
+{
+    enum { CACHE_LINE_SIZE = 64, PREFETCHED_SIZE_MAX = 512 };
+    size_t size = sizeof *s + (key_size < PREFETCHED_SIZE_MAX ? key_size : PREFETCHED_SIZE_MAX);
+    for (uintptr_t at = (uintptr_t)s / CACHE_LINE_SIZE * CACHE_LINE_SIZE; at < (uintptr_t)s + size;
+         at += CACHE_LINE_SIZE) {
+        __builtin_prefetch((const void *)at);
+    }
+}
+
+static bool is_any(const void *item, const void *key)
+{
+    (void)item;
+    (void)key;
+    return true;
+}
+
+void series_set_prefetch_series(const struct series_set *s, uint64_t hash, size_t key_size)
+{
+    const struct series *series = index_map_find(&s->by_key, hash, is_any, NULL);
+    if (series != NULL) {
+        series_prefetch(series, key_size);
+    }
 }
 
 void series_set_prefetch_new(const struct series_set *s, uint64_t hash, struct bytes key)
@@ -287,6 +317,24 @@ struct series *series_set_at(const struct series_set *s, size_t i)
 size_t series_set_size(const struct series_set *s)
 {
     return atomic_load_explicit(&s->size, memory_order_relaxed);
+}
+
+struct series_annex *series_set_annex(struct series_set *s, const struct series_annex_type *type,
+                                      uint64_t key)
+{
+    for (struct series_annex *first = atomic_load(&s->annexes);;) {
+        for (struct series_annex *a = first; a != NULL; a = a->next) {
+            if (a->type == type && a->key == key) {
+                return a;
+            }
+        }
+        struct series_annex *made = type->open();
+        *made = (struct series_annex){first, type, key};
+        if (atomic_compare_exchange_strong(&s->annexes, &first, made)) {
+            return made;
+        }
+        type->close(made);
+    }
 }
 
 static const struct changed_tags *change_at(const struct series *s, uint64_t index)

@@ -60,7 +60,7 @@ struct series {
     /* Apply lane only: where its newest rows are, while the generation is that
      * of the memory table in use. */
     struct memory_series *memory;
-    uint64_t memory_generation;
+    _Atomic uint64_t memory_generation; /* any thread may read it */
 };
 
 struct series_set;
@@ -81,6 +81,8 @@ struct series *series_set_find(const struct series_set *s, uint64_t hash, struct
 void series_set_reserve(struct series_set *s, size_t count);
 /* Starts to load the memory that series_set_find() will read first. */
 void series_set_prefetch(const struct series_set *s, uint64_t hash);
+/* Some time after that: the same for the series itself. */
+void series_set_prefetch_series(const struct series_set *s, uint64_t hash, size_t key_size);
 /* Apply lane only. The same for series_set_add(). */
 void series_set_prefetch_new(const struct series_set *s, uint64_t hash, struct bytes key);
 /* Apply lane only. A new set, the caller's, without the series at the given positions, which
@@ -105,6 +107,24 @@ size_t series_set_count(const struct series_set *s);
 struct series *series_set_at(const struct series_set *s, size_t i); /* by rising id */
 size_t series_set_size(const struct series_set *s);                 /* bytes of keys and tags */
 
+/* Something that readers derive from a set, and keep as long as the set lives. */
+struct series_annex {
+    struct series_annex *next;
+    const struct series_annex_type *type;
+    uint64_t key;
+};
+
+struct series_annex_type {
+    struct series_annex *(*open)(void);
+    void (*close)(struct series_annex *a);
+};
+
+/* Any thread. The annex of that type and key, which is opened if the set has none. */
+struct series_annex *series_set_annex(struct series_set *s, const struct series_annex_type *type,
+                                      uint64_t key);
+
+/* Starts to load a series whose key has about that size. */
+void series_prefetch(const struct series *s, size_t key_size);
 /* All tags as of 'index'; of a view that is pinned, or UINT64_MAX on the apply lane. */
 struct bytes series_tags(const struct series *s, uint64_t index);
 /* The index of the change that gave the series those tags; 0: none since it was made or loaded. */

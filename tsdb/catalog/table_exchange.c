@@ -69,7 +69,7 @@ static bool fits_cluster_version(const struct catalog *c, const struct table *t)
 {
     return catalog_cluster_version(c) >= CLUSTER_VERSION_4 ||
            (t->retention_start_ms == 0 && !table_has_counted_time(t) && !has_partial_index(t) &&
-            !t->declared.rollup.start_offset.is_set);
+            !t->declared.rollup.start_offset.is_set && !rollup_has_states(&t->declared.rollup));
 }
 
 static enum err_code decode(const struct catalog *c, struct bytes encoded, struct table **out,

@@ -20,7 +20,8 @@ enum { UNIT_COUNT = sizeof units / sizeof units[0], NAME_COUNT = 3 };
 
 bool table_has_counted_time(const struct table *t)
 {
-    return table_traits(t)->keeps_equal_times && t->columns[0].type != VALUE_TIMESTAMP;
+    return (table_traits(t)->keeps_equal_times || t->is_store) &&
+           t->columns[0].type != VALUE_TIMESTAMP;
 }
 
 bool table_has_integer_time(const struct table *t)

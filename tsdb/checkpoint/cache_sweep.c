@@ -23,7 +23,7 @@ static bool is_live(const void *context, struct hash128 part)
            NULL;
 }
 
-void cache_sweep(struct part_cache *blocks, struct last_rows *last_rows,
+void cache_sweep(struct part_cache *blocks, struct part_cache *columns, struct last_rows *last_rows,
                  const struct part_list *lists, size_t list_count)
 {
     size_t count = 0;
@@ -38,6 +38,7 @@ void cache_sweep(struct part_cache *blocks, struct last_rows *last_rows,
     }
     qsort(live.hashes, live.count, sizeof *live.hashes, sorted_compare_u64);
     part_cache_sweep(blocks, is_live, &live);
+    part_cache_sweep(columns, is_live, &live);
     last_rows_sweep(last_rows, is_live, &live);
     mem_free(live.hashes);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Removes from the caches what was read from parts that are gone.
  *
- * Compaction and expiry replace parts all the time. Without a sweep, both caches would fill up to
+ * Compaction and expiry replace parts all the time. Without a sweep, the caches would fill up to
  * their limits with such items, however little data the node has. A snapshot that still reads an
  * old part only reads its file again. Any thread. */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_CACHE_SWEEP_H
@@ -14,7 +14,7 @@ struct part_cache;
 struct part_list;
 
 /* Keeps the items of the parts in 'lists', whether those are local or cold. */
-void cache_sweep(struct part_cache *blocks, struct last_rows *last_rows,
+void cache_sweep(struct part_cache *blocks, struct part_cache *columns, struct last_rows *last_rows,
                  const struct part_list *lists, size_t list_count);
 
 #endif

@@ -250,6 +250,9 @@ void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
     struct version v = versions_copy(&db->versions);
     v.frozen = v.active;
     v.active = memory_new(db->generation_next++, db_dedup_rule(v.settings));
+    for (size_t i = 0; i < VGROUP_COUNT; i++) {
+        memtable_follow(v.active->tables[i], v.frozen->tables[i]);
+    }
     /* What is in memory came after the last checkpoint. */
     struct tombstones *left =
         tombstones_keep(v.tombstones, tsdb_checkpoint_index(db), concerns_any, &v);
@@ -537,7 +540,7 @@ static void sweep_caches(const struct tsdb *db, const struct freeze *f)
 {
     struct part_list lists[VGROUP_COUNT];
     list_parts_then(db, f, lists);
-    cache_sweep(db->part_cache, db->last_rows, lists, VGROUP_COUNT);
+    cache_sweep(db->part_cache, db->column_cache, db->last_rows, lists, VGROUP_COUNT);
     free_lists(lists);
 }
 

@@ -11,6 +11,16 @@
 #include "tsdb/store/part_writer.h"
 #include "tsdb/store/row_merge.h"
 
+static const uint16_t part_versions[] = {
+    [CLUSTER_VERSION_1] = PART_VERSION,
+    [CLUSTER_VERSION_2] = PART_VERSION_SHARED,
+    [CLUSTER_VERSION_3] = PART_VERSION_EQUAL_TIMES,
+    [CLUSTER_VERSION_4] = PART_VERSION_BUNDLES,
+};
+
+_Static_assert(sizeof part_versions / sizeof *part_versions == CLUSTER_VERSION_MAX + 1,
+               "each cluster version has a part version");
+
 /* One series that may have rows to write. */
 struct item {
     uint64_t id;                        /* of the series */
@@ -297,7 +307,7 @@ static enum err_code copy_block(struct part_build *x, bool *copied, struct err *
     *copied = false;
     struct part_source *s = x->rows.count > 0 ? NULL : row_merge_whole_block(x->merge);
     if (s == NULL || part_source_peek(s)->row_count != rows_block_max(x->table) ||
-        !part_writer_encodes_like(x->writer, s->part)) {
+        !part_writer_encodes_like(x->writer, s->part, x->table)) {
         return ERR_OK;
     }
     struct block_header h;
@@ -355,12 +365,7 @@ enum err_code part_build_open(struct io *io, const char *dir, const struct part_
         part_build_close(x);
         return code;
     }
-    uint32_t cluster_version = catalog_cluster_version(content->catalog);
-    if (cluster_version >= CLUSTER_VERSION_2) {
-        part_writer_set_version(x->writer, cluster_version >= CLUSTER_VERSION_3
-                                               ? PART_VERSION_EQUAL_TIMES
-                                               : PART_VERSION_SHARED);
-    }
+    part_writer_set_version(x->writer, part_versions[catalog_cluster_version(content->catalog)]);
     if (content->memory != NULL) {
         list_memory(x);
         choose_beneath(x);

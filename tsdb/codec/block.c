@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "tsdb/codec/block_column.h"
 #include "tsdb/codec/column_loops.h"
 #include "tsdb/codec/encoding.h"
 
@@ -14,18 +15,21 @@ enum { CRC_AT = 8, COVERED_AT = 12 }; /* in the head */
 struct encoder {
     size_t row_count;
     bool small_steps;
+    bool has_strands;
     struct buf *entries;
     struct buf *data;
     uint64_t *words;       /* values that are not null */
     struct bytes *strings; /* the same, of a string column */
 };
 
-static enum encoding_kind kind_of(enum value_type type)
+static enum encoding put_values(struct encoder *x, enum value_type type, size_t count)
 {
-    if (type == VALUE_FLOAT) {
-        return ENCODING_OF_FLOATS;
+    if (value_is_long(type)) {
+        return encoding_put_strings(x->data, x->strings, count);
     }
-    return type == VALUE_DOUBLE ? ENCODING_OF_DOUBLES : ENCODING_OF_NUMBERS;
+    enum encoding_kind kind = encoding_kind_of(type);
+    return x->has_strands ? encoding_put_strand(x->data, x->words, count, kind)
+                          : encoding_put_words(x->data, x->words, count, kind, x->small_steps);
 }
 
 static void put_entry(struct encoder *x, uint32_t id, enum value_type type, size_t value_count,
@@ -33,10 +37,7 @@ static void put_entry(struct encoder *x, uint32_t id, enum value_type type, size
 {
     size_t data_at = x->data->size;
     buf_put_bytes(x->data, nulls);
-    enum encoding encoding =
-        value_is_long(type)
-            ? encoding_put_strings(x->data, x->strings, value_count)
-            : encoding_put_words(x->data, x->words, value_count, kind_of(type), x->small_steps);
+    enum encoding encoding = put_values(x, type, value_count);
     buf_put_varint(x->entries, id);
     buf_put_u8(x->entries, (uint8_t)type);
     buf_put_u8(x->entries, (uint8_t)encoding);
@@ -104,16 +105,18 @@ static uint8_t version_for(const struct rows *rows, size_t from, size_t to)
                : BLOCK_VERSION;
 }
 
-void block_encode(uint64_t series_id, const struct rows *rows, size_t from, size_t to,
-                  bool small_steps, struct buf *out)
+/* 'x' has only the choice of encodings. */
+static void encode(struct encoder x, uint64_t series_id, const struct rows *rows, size_t from,
+                   size_t to, struct buf *out)
 {
     CHECK(from < to);
     CHECK(to <= rows->count);
     CHECK(to - from <= LIMIT_BLOCK_ROWS_MAX);
     struct buf entries = {0};
     struct buf data = {0};
-    struct encoder x = {
-        .row_count = to - from, .small_steps = small_steps, .entries = &entries, .data = &data};
+    x.row_count = to - from;
+    x.entries = &entries;
+    x.data = &data;
     x.words = mem_array(to - from, sizeof *x.words);
     x.strings = mem_array(to - from, sizeof *x.strings);
     unsigned columns = put_columns(&x, rows, from, to);
@@ -141,6 +144,18 @@ void block_encode(uint64_t series_id, const struct rows *rows, size_t from, size
     mem_free(x.strings);
     buf_deinit(&entries);
     buf_deinit(&data);
+}
+
+void block_encode(uint64_t series_id, const struct rows *rows, size_t from, size_t to,
+                  bool small_steps, struct buf *out)
+{
+    encode((struct encoder){.small_steps = small_steps}, series_id, rows, from, to, out);
+}
+
+void block_encode_strands(uint64_t series_id, const struct rows *rows, size_t from, size_t to,
+                          struct buf *out)
+{
+    encode((struct encoder){.has_strands = true}, series_id, rows, from, to, out);
 }
 
 /* --- opening --- */
@@ -276,112 +291,17 @@ enum err_code block_open(const struct block_input *in, struct block_header *h,
     return code == ERR_OK ? read_entries(in->block, h, columns, e) : code;
 }
 
-static size_t count_set_bits(struct bytes bits)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < bits.size; i++) {
-        count += (size_t)__builtin_popcount(bits.data[i]);
-    }
-    return count;
-}
-
-/* A column's data is loaded and is what was written. */
-static enum err_code need_data(const struct block_input *in, const struct block_header *h,
-                               const struct block_column *c, struct err *e)
-{
-    /* Null bits and values lie side by side. */
-    struct bytes all = bytes_of(c->nulls.data, c->nulls.size + c->data.size);
-    size_t from = (size_t)(all.data - in->block.data);
-    enum err_code code = load(in, from, from + all.size, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    uint32_t have = crc32c_bytes(all);
-    if (c->crc != have) {
-        return err_set(e, ERR_CORRUPT, "a column's checksum is %08x, its bytes give %08x", c->crc,
-                       have);
-    }
-    unsigned tail = h->row_count % 8;
-    bool beyond = c->nulls.size > 0 && tail != 0 && c->nulls.data[c->nulls.size - 1] >> tail != 0;
-    if (beyond || count_set_bits(c->nulls) != h->row_count - c->value_count) {
-        return err_set(e, ERR_CORRUPT, "the null bits of a block are wrong");
-    }
-    return ERR_OK;
-}
-
 enum err_code block_verify(const struct block_input *in, const struct block_header *h,
                            const struct block_column *columns, struct err *e)
 {
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < h->column_count && code == ERR_OK; i++) {
-        code = need_data(in, h, &columns[i], e);
+        code = block_column_load(in, h, &columns[i], e);
     }
     return code;
 }
 
 /* --- decoding --- */
-
-static bool decode_times(const struct block_header *h, const struct block_column *c,
-                         struct rows *rows)
-{
-    uint64_t *words = (uint64_t *)rows->times; /* the same bits */
-    if (!encoding_get_words(c->encoding, c->data, words, h->row_count)) {
-        return false;
-    }
-    bool ordered = h->has_equal_times ? keeps_equal_times(rows) &&
-                                            !column_loops()->falls(rows->times, h->row_count)
-                                      : column_loops()->rises(rows->times, h->row_count);
-    return ordered && rows->times[0] == h->time_first &&
-           rows->times[h->row_count - 1] == h->time_last;
-}
-
-static void set_all_null(struct rows_column *c, size_t count)
-{
-    memset(c->nulls, 1, count);
-    memset(c->words, 0, count * sizeof *c->words);
-    c->any_null = true;
-}
-
-/* The values are at the front; each goes to its row, from the last on. */
-static void spread(struct rows_column *to, const struct block_column *c, size_t row_count)
-{
-    size_t value = c->value_count;
-    for (size_t row = row_count; row-- > 0;) {
-        bool null = (c->nulls.data[row / 8] >> (row % 8) & 1) != 0;
-        to->nulls[row] = null ? 1 : 0;
-        to->words[row] = null ? 0 : to->words[--value];
-    }
-    CHECK(value == 0);
-    to->any_null = true;
-}
-
-static bool decode_strings(const struct block_column *c, struct rows *rows, struct rows_column *to)
-{
-    struct bytes *strings = mem_array(c->value_count, sizeof *strings);
-    bool good = encoding_get_strings(c->encoding, c->data, strings, c->value_count);
-    for (size_t i = 0; i < c->value_count && good; i++) {
-        to->words[i] = rows_put_string(rows, strings[i]);
-    }
-    mem_free(strings);
-    return good;
-}
-
-static bool decode_values(const struct block_column *c, struct rows *rows, struct rows_column *to)
-{
-    if (value_is_long(c->type)) {
-        return decode_strings(c, rows, to);
-    }
-    if (!encoding_get_words(c->encoding, c->data, to->words, c->value_count)) {
-        return false;
-    }
-    bool any_word = value_fills_word(c->type);
-    for (size_t i = 0; i < c->value_count && !any_word; i++) {
-        if (!value_word_is_valid(c->type, to->words[i])) {
-            return false;
-        }
-    }
-    return true;
-}
 
 const struct block_column *block_find_column(const struct block_header *h,
                                              const struct block_column *columns, uint32_t id)
@@ -399,33 +319,7 @@ const struct block_column *block_find_column(const struct block_header *h,
     return NULL;
 }
 
-/* A column's values of every row; c == NULL: all are null. */
-static bool decode_column(const struct block_header *h, const struct block_column *c,
-                          struct rows *rows, struct rows_column *to)
-{
-    if (c == NULL) {
-        set_all_null(to, h->row_count);
-        return true;
-    }
-    if (!value_can_widen(c->type, to->type) || !decode_values(c, rows, to)) {
-        return false;
-    }
-    for (size_t i = 0; i < c->value_count && c->type == VALUE_FLOAT && to->type == VALUE_DOUBLE;
-         i++) {
-        to->words[i] = value_widen(c->type, to->type, to->words[i]);
-    }
-    if (c->nulls.size > 0) {
-        spread(to, c, h->row_count);
-    } else {
-        memset(to->nulls, 0, h->row_count);
-    }
-    return true;
-}
-
-static enum err_code malformed(struct err *e)
-{
-    return err_set(e, ERR_CORRUPT, "the values of a block are malformed");
-}
+static const struct block_choice all_rows = {0};
 
 enum err_code block_decode_values(const struct block_input *in, const struct block_header *h,
                                   const struct block_column *columns, struct rows *rows,
@@ -438,9 +332,9 @@ enum err_code block_decode_values(const struct block_input *in, const struct blo
         struct rows_column *to = &rows->columns[i];
         const struct block_column *c =
             block_find_column(h, columns, rows->table->columns[to->place].id);
-        code = c == NULL ? ERR_OK : need_data(in, h, c, e);
-        if (code == ERR_OK && !decode_column(h, c, rows, to)) {
-            code = malformed(e);
+        code = c == NULL ? ERR_OK : block_column_load(in, h, c, e);
+        if (code == ERR_OK) {
+            code = block_column_values(h, c, &all_rows, rows, to, e);
         }
     }
     if (code != ERR_OK) {
@@ -462,10 +356,12 @@ enum err_code block_decode(const struct block_input *in, struct block_header *h,
     }
     CHECK(columns != NULL);
     rows_reserve(rows, h->row_count);
-    code = need_data(in, h, &columns[0], e);
+    code = block_column_load(in, h, &columns[0], e);
     if (code == ERR_OK) {
-        code = decode_times(h, &columns[0], rows) ? block_decode_values(in, h, columns, rows, e)
-                                                  : malformed(e);
+        code = block_column_times(h, &columns[0], &all_rows, rows, e);
+    }
+    if (code == ERR_OK) {
+        code = block_decode_values(in, h, columns, rows, e);
     }
     mem_free(columns);
     return code;
@@ -524,7 +420,7 @@ enum err_code block_decode_last(const struct block_input *in, struct block_heade
         struct rows_column *to = &rows->columns[i];
         const struct block_column *c =
             block_find_column(h, columns, rows->table->columns[to->place].id);
-        code = c == NULL || c->nulls.size == 0 ? ERR_OK : need_data(in, h, c, e);
+        code = c == NULL || c->nulls.size == 0 ? ERR_OK : block_column_load(in, h, c, e);
         if (code == ERR_OK && !take_last(h, c, to)) {
             code = err_set(e, ERR_CORRUPT, "the statistics of a block are malformed");
         }

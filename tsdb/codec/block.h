@@ -58,6 +58,9 @@ struct block_column {
  * encoding.h. */
 void block_encode(uint64_t series_id, const struct rows *rows, size_t from, size_t to,
                   bool small_steps, struct buf *out);
+/* The same with encoding_put_strand() for all numbers. */
+void block_encode_strands(uint64_t series_id, const struct rows *rows, size_t from, size_t to,
+                          struct buf *out);
 
 /* A block whose bytes come as they are needed. */
 struct block_input {

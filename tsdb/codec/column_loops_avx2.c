@@ -6,6 +6,7 @@
 #if defined(__x86_64__)
 
 #include <immintrin.h>
+#include <string.h>
 
 #define AVX2 __attribute__((target("avx2,popcnt")))
 
@@ -90,24 +91,36 @@ AVX2 static inline __m256i load_slots(const struct slot_places *p, const uint8_t
     return _mm256_srlv_epi64(_mm256_shuffle_epi8(v, p->bytes), p->shifts);
 }
 
-/* Returns how many slots it took: whole groups, as far as their loads stay within the data. */
+AVX2 static inline void unpack_group(const struct slot_places places[2], const uint8_t *group,
+                                     __m256i mask, __m256i bases, uint64_t *words)
+{
+    __m256i a = _mm256_and_si256(load_slots(&places[0], group), mask);
+    __m256i b = _mm256_and_si256(load_slots(&places[1], group), mask);
+    store(words, _mm256_add_epi64(a, bases));
+    store(words + LANES, _mm256_add_epi64(b, bases));
+}
+
+/* Takes the whole groups, and returns their slots. The loads of the last ones would reach beyond the
+ * data, so they read a copy. */
 AVX2 static size_t unpack_groups(const uint8_t *data, uint64_t *words, size_t n, unsigned width,
                                  uint64_t base)
 {
-    struct slot_places first;
-    struct slot_places second;
-    find_slots(&first, 0, width);
-    find_slots(&second, LANES, width);
+    struct slot_places places[2];
+    find_slots(&places[0], 0, width);
+    find_slots(&places[1], LANES, width);
     size_t size = (n * width + 7) / 8;
-    size_t reach = second.upper_at + BYTES / 2;
+    size_t reach = places[1].upper_at + BYTES / 2;
     __m256i mask = repeat(UINT64_MAX >> (64 - width));
     __m256i bases = repeat(base);
     size_t i = 0;
-    for (size_t at = 0; i + GROUP <= n && at + reach <= size; i += GROUP, at += width) {
-        __m256i a = _mm256_and_si256(load_slots(&first, data + at), mask);
-        __m256i b = _mm256_and_si256(load_slots(&second, data + at), mask);
-        store(words + i, _mm256_add_epi64(a, bases));
-        store(words + i + LANES, _mm256_add_epi64(b, bases));
+    size_t at = 0;
+    for (; i + GROUP <= n && at + reach <= size; i += GROUP, at += width) {
+        unpack_group(places, data + at, mask, bases, words + i);
+    }
+    uint8_t rest[2 * (UNPACK_WIDTH_MAX + BYTES / 2)] = {0};
+    memcpy(rest, data + at, size - at);
+    for (at = 0; i + GROUP <= n; i += GROUP, at += width) {
+        unpack_group(places, rest + at, mask, bases, words + i);
     }
     return i;
 }

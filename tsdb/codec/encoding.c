@@ -9,6 +9,7 @@
 #include "tsdb/codec/decimal.h"
 #include "tsdb/codec/packing.h"
 #include "tsdb/codec/small_steps.h"
+#include "tsdb/codec/strand.h"
 
 enum {
     N_MAX = LIMIT_BLOCK_ROWS_MAX,
@@ -194,11 +195,6 @@ static bool get_tagged_numbers(struct bytes data, uint64_t *words, size_t n)
 
 /* --- decimals --- */
 
-static enum decimal_kind decimals_of_encoding(enum encoding_kind kind)
-{
-    return kind == ENCODING_OF_FLOATS ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
-}
-
 /* The words as whole numbers, and the places of those that are no such decimals, which
  * have the number beside them: as a difference it takes no bits. */
 static size_t split_decimals(const uint64_t *words, size_t n, enum decimal_kind kind,
@@ -335,7 +331,7 @@ static enum encoding put_floating(struct buf *out, const uint64_t *words, size_t
 {
     size_t at = out->size;
     enum encoding encoding = kind == ENCODING_OF_FLOATS ? ENCODING_DECIMAL_32 : ENCODING_DECIMAL;
-    bool decimal = put_decimal(out, words, n, decimals_of_encoding(kind), small_steps);
+    bool decimal = put_decimal(out, words, n, encoding_decimal_kind(kind), small_steps);
     if (decimal && out->size - at <= n * DECIMAL_GOOD_SIZE) {
         return encoding;
     }
@@ -357,6 +353,21 @@ enum encoding encoding_put_words(struct buf *out, const uint64_t *words, size_t 
                                        : put_floating(out, words, n, kind, small_steps);
 }
 
+enum encoding encoding_put_strand(struct buf *out, const uint64_t *words, size_t n,
+                                  enum encoding_kind kind)
+{
+    buf_put_u8(out, (uint8_t)kind);
+    strand_put_words(out, kind, words, n);
+    return ENCODING_STRAND;
+}
+
+static bool get_strand(struct bytes data, uint64_t *words, size_t n)
+{
+    return data.size > 0 && data.data[0] <= ENCODING_OF_FLOATS &&
+           strand_get_words(bytes_of(data.data + 1, data.size - 1),
+                            (enum encoding_kind)data.data[0], words, n);
+}
+
 bool encoding_get_words(uint8_t encoding, struct bytes data, uint64_t *words, size_t n)
 {
     CHECK(n > 0);
@@ -366,6 +377,8 @@ bool encoding_get_words(uint8_t encoding, struct bytes data, uint64_t *words, si
         return get_decimal(data, words, n, DECIMAL_DOUBLE);
     case ENCODING_DECIMAL_32:
         return get_decimal(data, words, n, DECIMAL_FLOAT);
+    case ENCODING_STRAND:
+        return get_strand(data, words, n);
     case ENCODING_XOR:
         return get_xor(data, words, n);
     default:
@@ -455,48 +468,63 @@ enum encoding encoding_put_strings(struct buf *out, const struct bytes *strings,
     return encoding;
 }
 
-/* n sizes, then so many bytes. */
-static bool get_sized(struct cursor *c, struct bytes *strings, size_t n)
+/* The sizes, then so many bytes. */
+static bool get_sized(struct cursor *c, struct encoded_strings *out)
 {
-    uint64_t sizes[N_MAX];
     struct bytes numbers = cursor_blob(c);
-    if (c->bad || !get_tagged_numbers(numbers, sizes, n)) {
+    if (c->bad || !get_tagged_numbers(numbers, out->sizes, out->count)) {
         return false;
     }
-    for (size_t i = 0; i < n; i++) {
-        if (sizes[i] > LIMIT_STRING_SIZE_MAX) {
-            return false;
-        }
-        strings[i] = cursor_take(c, (size_t)sizes[i]);
+    struct whole_bounds b = column_loops()->bound_whole(0, out->sizes, out->count);
+    if (b.least < 0 || b.greatest > LIMIT_STRING_SIZE_MAX) {
+        return false;
     }
+    out->bytes = cursor_take(c, (size_t)column_loops()->sum_halves(out->sizes, out->count).lower);
     return !c->bad;
 }
 
-static bool get_by_dictionary(struct cursor *c, struct bytes *strings, size_t n)
+static bool get_dictionary(struct cursor *c, size_t n, struct encoded_strings *out)
 {
-    uint64_t places[N_MAX];
     uint64_t count = cursor_varint(c);
     if (c->bad || count == 0 || count > n) {
         return false;
     }
-    struct bytes *distinct = mem_array((size_t)count, sizeof *distinct);
-    bool good = get_sized(c, distinct, (size_t)count) &&
-                get_tagged_numbers(bytes_of(c->data, c->size), places, n);
-    for (size_t i = 0; i < n && good; i++) {
-        good = places[i] < count;
-        strings[i] = good ? distinct[places[i]] : (struct bytes){0};
+    out->count = (size_t)count;
+    if (!get_sized(c, out) || !get_tagged_numbers(bytes_of(c->data, c->size), out->places, n)) {
+        return false;
     }
-    mem_free(distinct);
-    return good;
+    struct whole_bounds b = column_loops()->bound_whole(0, out->places, n);
+    return b.least >= 0 && (uint64_t)b.greatest < count;
 }
 
-bool encoding_get_strings(uint8_t encoding, struct bytes data, struct bytes *strings, size_t n)
+bool encoding_open_strings(uint8_t encoding, struct bytes data, size_t n,
+                           struct encoded_strings *out)
 {
     CHECK(n > 0);
     CHECK(n <= N_MAX);
     struct cursor c = cursor_of(data);
-    if (encoding == ENCODING_STRINGS) {
-        return get_sized(&c, strings, n) && cursor_done(&c);
+    out->count = n;
+    out->has_places = encoding == ENCODING_DICTIONARY;
+    if (out->has_places) {
+        return get_dictionary(&c, n, out);
     }
-    return encoding == ENCODING_DICTIONARY && get_by_dictionary(&c, strings, n);
+    return encoding == ENCODING_STRINGS && get_sized(&c, out) && cursor_done(&c);
+}
+
+bool encoding_get_strings(uint8_t encoding, struct bytes data, struct bytes *strings, size_t n)
+{
+    struct encoded_strings s;
+    if (!encoding_open_strings(encoding, data, n, &s)) {
+        return false;
+    }
+    struct bytes *listed = mem_array(s.count, sizeof *listed);
+    struct cursor c = cursor_of(s.bytes);
+    for (size_t i = 0; i < s.count; i++) {
+        listed[i] = cursor_take(&c, (size_t)s.sizes[i]);
+    }
+    for (size_t i = 0; i < n; i++) {
+        strings[i] = listed[s.has_places ? s.places[i] : i];
+    }
+    mem_free(listed);
+    return true;
 }

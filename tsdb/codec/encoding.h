@@ -13,6 +13,7 @@
  *               its distance from the previous exception, and its word.
  *   DECIMAL_32  the same for floats
  *   XOR         first u64 | shift u8 | packed                 (word ^ previous word) >> shift
+ *   STRAND      kind u8 | wholes or reals (strand.h)          only on request
  *   STRINGS     sizes blob of numbers | bytes ...             n strings
  *   DICTIONARY  count varint | sizes blob of numbers | bytes ... | numbers
  *               the distinct strings in order of appearance, then n positions among them
@@ -30,6 +31,8 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/limits.h"
+#include "tsdb/codec/decimal.h"
 
 /* In files. */
 enum encoding {
@@ -42,26 +45,55 @@ enum encoding {
     ENCODING_DECIMAL_32 = 6,
     ENCODING_XOR = 7,
     ENCODING_SMALL_STEPS = 8,
+    ENCODING_STRAND = 9,
     ENCODING_STRINGS = 16,
     ENCODING_DICTIONARY = 17,
 };
 
-/* What words are. */
+/* What words are. In files. */
 enum encoding_kind {
     ENCODING_OF_NUMBERS, /* whole ones */
     ENCODING_OF_DOUBLES,
     ENCODING_OF_FLOATS, /* 32 bits; the upper half of the word is 0 */
 };
 
+static inline enum encoding_kind encoding_kind_of(enum value_type type)
+{
+    if (type == VALUE_FLOAT) {
+        return ENCODING_OF_FLOATS;
+    }
+    return type == VALUE_DOUBLE ? ENCODING_OF_DOUBLES : ENCODING_OF_NUMBERS;
+}
+
+static inline enum decimal_kind encoding_decimal_kind(enum encoding_kind kind)
+{
+    return kind == ENCODING_OF_FLOATS ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
+}
+
 /* Appends n > 0 words, at most LIMIT_BLOCK_ROWS_MAX. 'small_steps' allows that encoding, which
  * parts have from their version 5 on. */
 enum encoding encoding_put_words(struct buf *out, const uint64_t *words, size_t n,
                                  enum encoding_kind kind, bool small_steps);
+/* The same as a strand, which is mostly smaller and decodes more slowly. It needs part version 6. */
+enum encoding encoding_put_strand(struct buf *out, const uint64_t *words, size_t n,
+                                  enum encoding_kind kind);
 /* False: the bytes are not n words of that encoding. */
 bool encoding_get_words(uint8_t encoding, struct bytes data, uint64_t *words, size_t n);
 
 enum encoding encoding_put_strings(struct buf *out, const struct bytes *strings, size_t n);
 /* The strings are views of 'data'. */
 bool encoding_get_strings(uint8_t encoding, struct bytes data, struct bytes *strings, size_t n);
+
+/* Strings as their encoding lists them. */
+struct encoded_strings {
+    struct bytes bytes; /* of all listed strings, one after the other; a view of the data */
+    size_t count;
+    bool has_places; /* a dictionary; otherwise the list has each of the n values */
+    uint64_t sizes[LIMIT_BLOCK_ROWS_MAX];
+    uint64_t places[LIMIT_BLOCK_ROWS_MAX]; /* of each value in the list */
+};
+
+bool encoding_open_strings(uint8_t encoding, struct bytes data, size_t n,
+                           struct encoded_strings *out);
 
 #endif

@@ -3,22 +3,12 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "tsdb/codec/bit_stream.h"
 #include "tsdb/codec/column_loops.h"
 
 enum { WIDTH_MAX = 64, WIDTHS = WIDTH_MAX + 1, SAMPLES = 33, SAMPLE_MIDDLE = SAMPLES / 2 };
 
 /* --- bits --- */
-
-static unsigned width_of(uint64_t v)
-{
-    /* Without a branch, which zeros among small differences would mispredict. */
-    return 63 - (unsigned)__builtin_clzll(v | 1) + (v != 0 ? 1U : 0U);
-}
-
-static uint64_t mask_of(unsigned width)
-{
-    return width == 0 ? 0 : UINT64_MAX >> (64 - width);
-}
 
 size_t packing_bits_size(size_t n, unsigned width)
 {
@@ -29,7 +19,7 @@ size_t packing_bits_size(size_t n, unsigned width)
 void packing_put_bits(uint8_t *data, const uint64_t *values, size_t n, unsigned width)
 {
     CHECK(width <= WIDTH_MAX);
-    uint64_t mask = mask_of(width);
+    uint64_t mask = bits_mask(width);
     uint64_t bits = 0;
     unsigned count = 0; /* < 64 */
     for (size_t i = 0; i < n; i++) {
@@ -60,7 +50,7 @@ void packing_get_bits(const uint8_t *data, uint64_t *values, size_t n, unsigned 
 
 static unsigned varint_size(uint64_t v)
 {
-    return v == 0 ? 1 : (width_of(v) + 6) / 7;
+    return v == 0 ? 1 : (bits_width(v) + 6) / 7;
 }
 
 /* The width that takes least, where count[k] words need k bits. An exception takes a
@@ -113,12 +103,12 @@ static inline void count_widths(uint32_t *count, const uint64_t *words, size_t n
 #pragma GCC unroll 4
         for (size_t j = 0; j < 4; j++) {
             uint64_t distance = words[i + j] - base;
-            counts[j][width_of(centred ? packing_zigzag(distance) : distance)]++;
+            counts[j][bits_width(centred ? packing_zigzag(distance) : distance)]++;
         }
     }
     for (; i < n; i++) {
         uint64_t distance = words[i] - base;
-        counts[0][width_of(centred ? packing_zigzag(distance) : distance)]++;
+        counts[0][bits_width(centred ? packing_zigzag(distance) : distance)]++;
     }
     for (size_t k = 0; k < WIDTHS; k++) {
         count[k] = counts[0][k] + counts[1][k] + counts[2][k] + counts[3][k];
@@ -132,14 +122,14 @@ static void tighten(struct packing *p, const uint64_t *words, size_t n)
     uint64_t least = UINT64_MAX;
     uint64_t greatest = 0;
     uint64_t base = p->base;
-    uint64_t mask = mask_of(p->width);
+    uint64_t mask = bits_mask(p->width);
     for (size_t i = 0; i < n; i++) {
         uint64_t distance = words[i] - base;
         uint64_t inside = distance & (0 - (uint64_t)(distance <= mask)); /* else 0 */
         least = distance < least ? distance : least;
         greatest = inside > greatest ? inside : greatest;
     }
-    unsigned width = width_of(greatest - least);
+    unsigned width = bits_width(greatest - least);
     if (least <= greatest && width < p->width) {
         p->base += least;
         p->width = width;
@@ -202,13 +192,23 @@ void packing_put(struct buf *out, const struct packing *p, const uint64_t *words
     packing_put_bits(buf_extend(out, packing_bits_size(n, p->width)), distances, n, p->width);
 }
 
+/* The numbers of an exception mostly have one byte. */
+static inline uint64_t get_small(struct cursor *c)
+{
+    if (c->size == 0 || c->data[0] >= 0x80) {
+        return cursor_varint(c);
+    }
+    c->size--;
+    return *c->data++;
+}
+
 /* Exceptions stand before the slots, but are added to them. */
 static bool patch(struct cursor *c, uint64_t count, unsigned width, uint64_t *words, size_t n)
 {
     uint64_t at = 0;
     for (uint64_t i = 0; i < count; i++) {
-        uint64_t gap = cursor_varint(c);
-        uint64_t high = packing_unzigzag(cursor_varint(c));
+        uint64_t gap = get_small(c);
+        uint64_t high = packing_unzigzag(get_small(c));
         if (c->bad || gap >= n - at || (gap == 0 && i > 0) || high == 0 || width == WIDTH_MAX) {
             return false;
         }
@@ -218,28 +218,21 @@ static bool patch(struct cursor *c, uint64_t count, unsigned width, uint64_t *wo
     return true;
 }
 
-static void skip_varints(struct cursor *c, uint64_t count)
-{
-    for (uint64_t i = 0; i < count && !c->bad; i++) {
-        (void)cursor_varint(c);
-    }
-}
-
 bool packing_get(struct bytes data, uint64_t *words, size_t n)
 {
     CHECK(n > 0);
     struct cursor c = cursor_of(data);
     uint64_t base = packing_unzigzag(cursor_varint(&c));
     unsigned width = cursor_u8(&c);
-    uint64_t exceptions = cursor_varint(&c);
+    uint64_t exceptions = get_small(&c);
     if (c.bad || width > WIDTH_MAX || exceptions > n) {
         return false;
     }
-    struct cursor slots = c;
-    skip_varints(&slots, exceptions * 2);
-    if (slots.bad || slots.size != packing_bits_size(n, width)) {
+    size_t slots_size = packing_bits_size(n, width);
+    if (slots_size > c.size) {
         return false;
     }
-    column_loops()->unpack(slots.data, words, n, width, base);
-    return patch(&c, exceptions, width, words, n);
+    c.size -= slots_size;
+    column_loops()->unpack(c.data + c.size, words, n, width, base);
+    return patch(&c, exceptions, width, words, n) && c.size == 0;
 }

@@ -4,17 +4,14 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/codec/column_loops.h"
+#include "tsdb/codec/string_handle.h"
 
 enum {
-    STRING_SIZE_BITS = 20,
-    STRING_SIZE_MASK = (1 << STRING_SIZE_BITS) - 1,
     COLUMNS_FULL = 64, /* up to so many columns a batch is full-size */
     BATCH_MIN = 64,
     ORDINARY_BLOCK_ROWS = 256,
     ORDINARY_BLOCK_HEAP_SIZE = 32 * LIMIT_KIB,
 };
-
-_Static_assert(LIMIT_STRING_SIZE_MAX < 1 << STRING_SIZE_BITS, "a size fits in its bits");
 
 void rows_init(struct rows *r, const struct table *table, const uint32_t *places, size_t count)
 {
@@ -84,17 +81,14 @@ size_t rows_size(const struct rows *r)
 uint64_t rows_put_string(struct rows *r, struct bytes b)
 {
     CHECK(b.size <= LIMIT_STRING_SIZE_MAX);
-    uint64_t word = (uint64_t)r->heap.size << STRING_SIZE_BITS | b.size;
+    uint64_t word = string_handle_of(r->heap.size, b.size);
     buf_put_bytes(&r->heap, b);
     return word;
 }
 
 struct bytes rows_heap_string(struct bytes heap, uint64_t word)
 {
-    size_t offset = (size_t)(word >> STRING_SIZE_BITS);
-    size_t size = (size_t)(word & STRING_SIZE_MASK);
-    CHECK(offset + size <= heap.size);
-    return size == 0 ? bytes_of("", 0) : bytes_of(heap.data + offset, size);
+    return string_handle_text(heap, word);
 }
 
 struct bytes rows_string(const struct rows *r, uint64_t word)
@@ -114,10 +108,24 @@ static void append_column(struct rows *dst, const struct rows *src, size_t colum
         memcpy(to->words + dst->count, c->words + from, count * sizeof *c->words);
         return;
     }
+    const uint64_t *words = c->words + from;
+    uint64_t *copies = to->words + dst->count;
+    size_t total = 0;
     for (size_t i = 0; i < count; i++) {
-        bool null = c->nulls[from + i] != 0;
-        to->words[dst->count + i] =
-            null ? 0 : rows_put_string(dst, rows_string(src, c->words[from + i]));
+        total += string_handle_size(words[i]);
+    }
+    size_t offset = dst->heap.size;
+    if (total > 0) {
+        (void)buf_extend(&dst->heap, total);
+    }
+    struct bytes heap = buf_bytes(&src->heap);
+    for (size_t i = 0; i < count; i++) {
+        struct bytes text = string_handle_text(heap, words[i]);
+        if (text.size > 0) {
+            memcpy(dst->heap.data + offset, text.data, text.size);
+        }
+        copies[i] = c->nulls[from + i] == 0 ? string_handle_of(offset, text.size) : 0;
+        offset += text.size;
     }
 }
 
@@ -257,7 +265,7 @@ size_t rows_string_size(const struct rows *r, size_t row)
     for (size_t i = 0; i < r->column_count; i++) {
         const struct rows_column *c = &r->columns[i];
         if (value_is_long(c->type) && c->nulls[row] == 0) {
-            size += (size_t)(c->words[row] & STRING_SIZE_MASK);
+            size += string_handle_size(c->words[row]);
         }
     }
     return size;

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/schema_rules.h"
@@ -28,6 +29,7 @@ struct command_list {
 
 struct line_batch {
     struct line_options options;
+    const struct line_source *source; /* that is being read */
     struct line_tables tables;
     struct line_series_map series;
     struct line_fields fields; /* of the line that is being read */
@@ -346,21 +348,40 @@ static enum err_code take_point(struct line_batch *b, struct line_table *t,
     }
     b->counts.uses_clock |= p->uses_clock;
     if (known == NULL) {
-        line_series_keep(&b->series, &b->tables, arena_copy(&b->tables.arena, p->series), s);
+        line_series_keep(&b->series, &b->tables,
+                         p->is_canonical ? p->series : arena_copy(&b->tables.arena, p->series), s);
     }
-    b->options.source->keep(b->options.source->self);
+    if (b->source->keep != NULL) {
+        b->source->keep(b->source->self);
+    }
     return count_row(b, s, time, e);
 }
 
 /* --- what the catalog lacks --- */
 
-static void put_changes(struct line_batch *b, const struct row_draft *d)
+static void put_database(struct line_batch *b)
 {
-    if (b->changes.count == 0 && !catalog_has_database(b->tables.catalog, d->database)) {
+    if (b->changes.count == 0 && !catalog_has_database(b->tables.catalog, b->options.database)) {
         struct buf *out = add_command(&b->changes, COMMAND_CREATE_DATABASE);
-        wire_put_bytes(out, PB_CREATE_DATABASE_REQUEST_DATABASE, d->database);
+        wire_put_bytes(out, PB_CREATE_DATABASE_REQUEST_DATABASE, b->options.database);
         wire_put_uint(out, PB_CREATE_DATABASE_REQUEST_IF_NOT_EXISTS, 1);
     }
+}
+
+static void put_defined_table(struct line_batch *b)
+{
+    put_database(b);
+    struct buf *out = add_command(&b->changes, COMMAND_CREATE_TABLE);
+    size_t mark = wire_begin(out, PB_CREATE_TABLE_REQUEST_DEFINITION);
+    wire_put_bytes(out, PB_TABLE_DEFINITION_DATABASE, b->options.database);
+    wire_put_bytes(out, PB_TABLE_DEFINITION_TABLE, b->source->table);
+    b->source->define(b->source->self, out);
+    wire_end(out, mark);
+}
+
+static void put_changes(struct line_batch *b, const struct row_draft *d)
+{
+    put_database(b);
     struct buf body = {0};
     size_t at = 0;
     enum command_kind kind = COMMAND_CREATE_TABLE;
@@ -453,7 +474,7 @@ static void read_lines(struct line_batch *b, struct bytes text)
 
 static void take_points(struct line_batch *b, struct line_table *t)
 {
-    const struct line_source *source = b->options.source;
+    const struct line_source *source = b->source;
     struct line_point point;
     struct err why;
     for (;;) {
@@ -463,7 +484,9 @@ static void take_points(struct line_batch *b, struct line_table *t)
         }
         enum err_code code = step == LINE_BAD ? ERR_INVALID : take_point(b, t, &point, &why);
         if (code == ERR_STATE) {
-            source->stop(source->self);
+            if (source->stop != NULL) {
+                source->stop(source->self);
+            }
             b->counts.size = point.offset;
             return;
         }
@@ -475,31 +498,90 @@ static void take_points(struct line_batch *b, struct line_table *t)
     }
 }
 
-/* An error of the one table fails the whole text. */
-static enum err_code read_points(struct line_batch *b, size_t text_size, struct err *e)
+/* False: some point may have to be refused, skipped, or left for the next batch. */
+static bool take_whole(struct line_batch *b, const struct line_table *t, size_t start)
 {
-    const struct line_source *source = b->options.source;
-    size_t start = b->counts.size;
+    const struct line_source *source = b->source;
+    int64_t latest = 0;
+    struct err why;
+    if (source->fits_whole == NULL || t->draft.table == NULL || b->tables.limits.series_counted ||
+        b->options.left_out != NULL || b->counts.size > LINE_BATCH_SIZE ||
+        (b->options.end > 0 && b->options.end < source->end) ||
+        !source->fits_whole(source->self, t->draft.table, &latest) ||
+        convert_time(b, t, latest, &latest, &why) != ERR_OK) {
+        return false;
+    }
+    for (size_t at = start; at < source->end;) {
+        struct buf *body = add_command(&b->writes, COMMAND_WRITE);
+        at += source->put_request(source->self, t->draft.table, at, b->options.size_max, body);
+        b->size += body->size;
+    }
+    b->counts.lines += source->end - start;
+    return true;
+}
+
+static void refuse_for_version(struct line_batch *b, size_t start)
+{
+    const struct line_source *source = b->source;
+    struct line_point point;
+    struct err why;
+    source->start(source->self, NULL, start);
+    while (source->next(source->self, &point, &why) != LINE_DONE) {
+        (void)cluster_version_refuse(&why, ERR_STATE, source->cluster_version, "the table \"%.*s\"",
+                                     line_table_shown(source->table),
+                                     (const char *)source->table.data);
+        refuse_lines(b, point.number, 1, &why);
+    }
+}
+
+static enum err_code read_source(struct line_batch *b, size_t start, size_t end, struct err *e)
+{
+    const struct line_source *source = b->source;
     struct line_table *t = NULL;
     struct err why = {0};
-    b->tables.is_literal = true;
-    b->counts.size = text_size;
-    enum err_code code = line_tables_find(&b->tables, source->table, &t, &why);
-    if (code == ERR_UNSUPPORTED) {
-        add_to_spans(b, (struct line_span){.start = start, .end = text_size});
+    if (b->tables.cluster_version < source->cluster_version) {
+        refuse_for_version(b, start);
         return ERR_OK;
     }
-    if (code == ERR_OK && t->draft.table == NULL) {
+    enum err_code code = line_tables_find(&b->tables, source->table, &t, &why);
+    if (code == ERR_UNSUPPORTED) {
+        add_to_spans(b, (struct line_span){.start = start, .end = end});
+        return ERR_OK;
+    }
+    if (code == ERR_OK && t->draft.table == NULL && source->define == NULL) {
         row_draft_name_time(&t->draft, source->time_name);
         code = schema_check_name(b->tables.cluster_version, "time", source->time_name, &why);
     }
     if (code != ERR_OK) {
         return err_set(e, code, "%s", why.text);
     }
-    line_series_expect(&b->series, text_size - start);
     source->start(source->self, t->draft.table, start);
-    take_points(b, t);
+    if (t->draft.table == NULL && source->define != NULL) {
+        put_defined_table(b);
+    } else if (!take_whole(b, t, start)) {
+        line_series_expect(&b->series, b->counts.size - start);
+        take_points(b, t);
+    }
     return ERR_OK;
+}
+
+/* An error of a table fails the whole text. */
+static enum err_code read_points(struct line_batch *b, size_t text_size, struct err *e)
+{
+    size_t start = b->counts.size;
+    enum err_code code = ERR_OK;
+    b->tables.is_literal = true;
+    b->counts.size = text_size;
+    for (b->source = b->options.source;
+         b->source != NULL && code == ERR_OK && b->counts.size == text_size;
+         b->source = b->source->following) {
+        size_t end = b->source->following != NULL ? b->source->end : text_size;
+        if (start < end || b->source->following == NULL) {
+            code = read_source(b, start, end, e);
+            start = end;
+        }
+    }
+    return code;
 }
 
 /* Commands are all that is kept: they may wait for long. */

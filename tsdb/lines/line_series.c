@@ -208,6 +208,32 @@ static const struct draft_tag *skip_to_tag(const struct row_draft *d, struct byt
     return NULL;
 }
 
+/* The value is UTF-8. */
+static inline bool put_plain_tag(const struct draft_tag *tag, size_t place, struct bytes value,
+                                 struct line_tag_list *tags)
+{
+    if (!tag->primary || tag->type != VALUE_STRING || value.size == 0 ||
+        value.size > tag->size_max || utf8_exceeds(value, tag->characters_max)) {
+        return false;
+    }
+    tags->values[place] = value;
+    tags->stored[place] = value;
+    tags->end = place + 1;
+    tags->count++;
+    tags->size += value.size + TAG_OVERHEAD_SIZE;
+    return true;
+}
+
+static inline bool ends_plain_tags(const struct row_draft *d, const struct line_tag_list *tags)
+{
+    for (size_t i = tags->end; i < d->tag_count; i++) {
+        if (d->tags[i].not_null) {
+            return false;
+        }
+    }
+    return tags->size <= LIMIT_SERIES_KEY_SIZE_MAX;
+}
+
 /* As read_tags(), for UTF-8 without a backslash. False: the tags are not plain, or not valid. */
 static bool read_plain_tags(const struct row_draft *d, struct bytes left,
                             struct line_tag_list *tags)
@@ -217,26 +243,12 @@ static bool read_plain_tags(const struct row_draft *d, struct bytes left,
     while (take_byte(&left, ',')) {
         size_t place = tags->end;
         const struct draft_tag *tag = skip_to_tag(d, take_word(&left, is_long), &place);
-        if (tag == NULL || !tag->primary || tag->type != VALUE_STRING || !take_byte(&left, '=')) {
-            return false;
-        }
-        struct bytes value = take_word(&left, is_long);
-        if (value.size == 0 || value.size > tag->size_max ||
-            utf8_exceeds(value, tag->characters_max)) {
-            return false;
-        }
-        tags->values[place] = value;
-        tags->stored[place] = value;
-        tags->end = place + 1;
-        tags->count++;
-        tags->size += value.size + TAG_OVERHEAD_SIZE;
-    }
-    for (size_t i = tags->end; i < d->tag_count; i++) {
-        if (d->tags[i].not_null) {
+        if (tag == NULL || !take_byte(&left, '=') ||
+            !put_plain_tag(tag, place, take_word(&left, is_long), tags)) {
             return false;
         }
     }
-    return left.size == 0 && tags->size <= LIMIT_SERIES_KEY_SIZE_MAX;
+    return left.size == 0 && ends_plain_tags(d, tags);
 }
 
 /* --- series --- */
@@ -356,6 +368,15 @@ static enum err_code find_by_key(struct line_series_map *m, struct line_tables *
     return code;
 }
 
+static enum err_code make_plain(struct line_series_map *m, struct line_tables *set,
+                                struct line_series *out, struct err *e)
+{
+    enum err_code code =
+        line_limits_take_series(&set->limits, &out->table->draft, m->tags.stored, e);
+    out->draft = code == ERR_OK ? make_draft(set, &m->tags, m->tags.end) : NULL;
+    return code;
+}
+
 enum err_code line_series_read(struct line_series_map *m, struct line_tables *set,
                                struct bytes written, struct line_series *out, struct err *e)
 {
@@ -374,12 +395,26 @@ enum err_code line_series_read(struct line_series_map *m, struct line_tables *se
     m->tag_mark = t->draft.tag_count;
     bool plain = !has_escapes && utf8_is_valid(left) && read_plain_tags(&t->draft, left, &m->tags);
     if (plain && !t->keyed) {
-        code = line_limits_take_series(&set->limits, &t->draft, m->tags.stored, e);
-        out->draft = code == ERR_OK ? make_draft(set, &m->tags, m->tags.end) : NULL;
-        return code;
+        return make_plain(m, set, out, e);
     }
     code = plain ? ERR_OK : read_tags(set, t, left, &m->tags, e);
     return code == ERR_OK ? find_by_key(m, set, out, e) : code;
+}
+
+/* As read_plain_tags(), for a point. */
+static bool take_plain_tags(const struct row_draft *d, const struct line_point *point,
+                            struct line_tag_list *tags)
+{
+    clear_tags(tags);
+    for (size_t i = 0; i < point->tag_count; i++) {
+        size_t place = tags->end;
+        const struct draft_tag *tag = skip_to_tag(d, point->tags[i].name, &place);
+        if (tag == NULL || !utf8_is_valid(point->tags[i].value) ||
+            !put_plain_tag(tag, place, point->tags[i].value, tags)) {
+            return false;
+        }
+    }
+    return ends_plain_tags(d, tags);
 }
 
 enum err_code line_series_take(struct line_series_map *m, struct line_tables *set,
@@ -389,6 +424,9 @@ enum err_code line_series_take(struct line_series_map *m, struct line_tables *se
     struct line_table *t = out->table;
     enum err_code code = ERR_OK;
     m->tag_mark = t->draft.tag_count;
+    if (point->is_canonical && !t->keyed && take_plain_tags(&t->draft, point, &m->tags)) {
+        return make_plain(m, set, out, e);
+    }
     clear_tags(&m->tags);
     for (size_t i = 0; i < point->tag_count && code == ERR_OK; i++) {
         struct line_tag tag = point->tags[i];

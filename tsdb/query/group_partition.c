@@ -13,7 +13,7 @@ enum { BY_AGE_COUNT_MIN = 2048, BY_AGE_PARTITION = 32 };
 struct group_partition {
     const struct scan_request *request;
     const struct series_groups *groups;
-    size_t vgroup;
+    struct series_choice choice;
     bool may_take_blocks; /* statistics may do for all aggregates */
     bool counts_only;     /* all aggregates count the rows that pass the filters */
     struct series_reader *reader;
@@ -34,6 +34,8 @@ static bool may_take_blocks(const struct scan_request *r, const struct aggregate
     /* Of zeros with both signs, a partial maximum takes the last row, and statistics the first. */
     bool real = value_is_real(a->type);
     bool by_rows = r->predicate_count > 0 && a->partial && a->function == AGGREGATE_MAX && real;
+    /* The head of a small block seldom answers a filter, and costs more than its cached rows. */
+    by_rows |= r->predicate_count > 0 && a->partial && table_has_row_ids(r->table);
     return aggregate_may_know_blocks(a) && !by_rows;
 }
 
@@ -51,12 +53,13 @@ static bool counts_filtered_rows(const struct scan_request *r, const struct aggr
 }
 
 struct group_partition *group_partition_new(const struct tsdb_view *v, const struct scan_request *r,
-                                            const struct series_groups *groups, size_t vgroup)
+                                            const struct series_groups *groups,
+                                            struct series_choice choice)
 {
     struct group_partition *s = mem_zalloc(sizeof *s);
     s->request = r;
     s->groups = groups;
-    s->vgroup = vgroup;
+    s->choice = choice;
     s->reader = series_reader_new(v, r);
     s->rollup = r->rollup != NULL ? rollup_reader_new(v, r) : NULL;
     s->may_take_blocks = true;
@@ -88,25 +91,36 @@ size_t group_partition_size(const struct group_partition *s)
     return sizeof *s + rows_size(&s->rows) + buckets_size(&s->buckets);
 }
 
+static bool has_vgroup(const struct group_partition *s, size_t vgroup)
+{
+    return !s->choice.by_vgroup || vgroup == s->choice.vgroup;
+}
+
+static bool has_turn(const struct group_partition *s, const struct series *series)
+{
+    const struct series_choice *c = &s->choice;
+    return c->turn_count < 2 || series->id / c->run_size % c->turn_count == c->turn;
+}
+
 static void find_by_age(struct group_partition *s)
 {
     for (; s->series < s->series_end; s->series++) {
         size_t ahead = s->series + (size_t)HASH_VGROUP_COUNT * SERIES_PREFETCH_DISTANCE;
-        if (ahead < s->series_end && s->groups->places[ahead] % HASH_VGROUP_COUNT == s->vgroup) {
+        if (ahead < s->series_end && has_vgroup(s, s->groups->places[ahead] % HASH_VGROUP_COUNT)) {
             __builtin_prefetch(&s->groups->by_age[ahead]->id);
             __builtin_prefetch(&s->groups->by_age[ahead]->hash);
         }
         uint32_t place = s->groups->places[s->series];
         s->group = place / HASH_VGROUP_COUNT;
-        if (place % HASH_VGROUP_COUNT == s->vgroup && s->group >= s->range.first &&
-            s->group < s->range.end) {
+        if (has_vgroup(s, place % HASH_VGROUP_COUNT) && s->group >= s->range.first &&
+            s->group < s->range.end && has_turn(s, s->groups->by_age[s->series])) {
             return;
         }
     }
     buckets_sort(&s->buckets, SCAN_BY_SERIES);
 }
 
-/* To the next series of the VGroup. */
+/* To the next series of the partition. */
 static void find_series(struct group_partition *s)
 {
     const struct series_groups *g = s->groups;
@@ -114,7 +128,9 @@ static void find_series(struct group_partition *s)
         find_by_age(s);
         return;
     }
-    while (s->series < s->series_end && series_vgroup(g->series[s->series]->hash) != s->vgroup) {
+    while (s->series < s->series_end &&
+           !(has_vgroup(s, series_vgroup(g->series[s->series]->hash)) &&
+             has_turn(s, g->series[s->series]))) {
         s->series++;
     }
     while (s->series < s->series_end && s->series >= g->ends[s->group]) {

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A partition of an aggregating scan: the partial aggregates of the series that have one
- * series_vgroup(), which also divides the series of an ordinary table. A scan
- * has up to HASH_VGROUP_COUNT partitions, which threads can read in parallel. The result does not depend
- * on which thread reads which partition.
+/* A partition of an aggregating scan: the partial aggregates of some of its series. Threads can
+ * read the partitions of a scan in parallel. The result does not depend on which thread reads which.
  *
  *   begin() ── read() until it is done ── buckets() ── again
  *
@@ -22,8 +20,18 @@ struct group_range {
     int64_t from, until; /* both included */
 };
 
+/* The series of a partition. Neighbouring ids of one VGroup stay together, as they do in parts. */
+struct series_choice {
+    bool by_vgroup; /* only those whose series_vgroup() is the following */
+    size_t vgroup;
+    uint64_t run_size; /* the ids are divided into runs, which are dealt out in turn */
+    size_t turn;
+    size_t turn_count;
+};
+
 struct group_partition *group_partition_new(const struct tsdb_view *v, const struct scan_request *r,
-                                            const struct series_groups *groups, size_t vgroup);
+                                            const struct series_groups *groups,
+                                            struct series_choice choice);
 void group_partition_close(struct group_partition *s);        /* NULL is fine */
 size_t group_partition_size(const struct group_partition *s); /* bytes of memory, about */
 /* Forgets what it had. */

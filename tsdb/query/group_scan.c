@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "tsdb/query/group_partition.h"
+#include "tsdb/query/scan.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/query/series_span.h"
 #include "tsdb/query/time_windows.h"
@@ -14,6 +15,10 @@ enum { RANGE_SIZE = 16 * LIMIT_MIB }; /* more than an item for each aggregate th
 
 /* A range of groups with many buckets each ends sooner, so that it stays in the cache. */
 enum { CACHED_RANGE_SIZE = LIMIT_MIB, MANY_BUCKETS = 16 };
+
+/* Each partition gets several runs of series, for balance. A run spans many shared blocks. */
+enum { RUNS_PER_PARTITION = 16, RUN_SIZE_MAX = 8192 };
+enum { SERIES_PER_THREAD = 2 }; /* fewer are divided by time */
 
 enum state { READING, RETURNING, ENDED };
 
@@ -31,8 +36,9 @@ struct group_scan {
     /* Reading. */
     bool prepared;
     struct series_groups groups;
-    struct group_partition *partitions[HASH_VGROUP_COUNT]; /* those that have series */
+    struct group_partition *partitions[SCAN_PARTITIONS_MAX];
     size_t partition_count;
+    bool is_by_time; /* each partition has all series, and a part of the times of a range */
     struct time_windows windows; /* in the order of time, or of one large group */
     bool gave;                   /* the last range had buckets */
     struct group_range range;
@@ -204,6 +210,29 @@ static bool next_groups(struct group_scan *g)
     return range->first < range->end;
 }
 
+/* Partitions may share a bucket, as they do when they have different series. */
+static void begin_by_time(struct group_scan *g)
+{
+    const struct group_range *range = &g->range;
+    struct series_span x = {0};
+    size_t first = range->first == 0 ? 0 : g->groups.ends[range->first - 1];
+    (void)add_span(&x, g, g->groups.series + first, g->groups.ends[range->end - 1] - first);
+    int64_t from = x.first > range->from ? x.first : range->from;
+    int64_t until = x.last < range->until ? x.last : range->until;
+    uint64_t width = from < until ? ((uint64_t)until - (uint64_t)from) / g->partition_count : 0;
+    struct group_range own = *range;
+    for (size_t i = 0; i < g->partition_count; i++) {
+        int64_t end = (int64_t)((uint64_t)from + (i + 1) * width);
+        bool is_last = width == 0 || i + 1 == g->partition_count;
+        own.until = is_last ? range->until : end - 1;
+        group_partition_begin(g->partitions[i], &own);
+        own.from = end;
+        if (is_last) {
+            own.end = own.first;
+        }
+    }
+}
+
 /* False: all is read. */
 static bool next_range(struct group_scan *g)
 {
@@ -217,27 +246,84 @@ static bool next_range(struct group_scan *g)
     } else if (!next_groups(g)) {
         return false;
     }
+    if (g->is_by_time) {
+        begin_by_time(g);
+        return true;
+    }
     for (size_t i = 0; i < g->partition_count; i++) {
         group_partition_begin(g->partitions[i], range);
     }
     return true;
 }
 
+/* --- partitions --- */
+
+static void add_partitions(struct group_scan *g, struct series_choice choice, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        CHECK(g->partition_count < SCAN_PARTITIONS_MAX);
+        choice.turn = i;
+        g->partitions[g->partition_count++] =
+            group_partition_new(g->view, g->request, &g->groups, choice);
+    }
+}
+
+static bool has_few_long_series(const struct group_scan *g, size_t thread_count)
+{
+    const struct scan_request *r = g->request;
+    size_t count = g->groups.series_count;
+    if (thread_count < 2 || count == 0 || count >= SERIES_PER_THREAD * thread_count ||
+        r->rollup != NULL || r->rows_expected < UINT64_MAX) {
+        return false;
+    }
+    struct series_span x = {0};
+    (void)add_span(&x, g, g->groups.series, count);
+    return series_span_rows_within(&x, r->from, r->until) >= r->rows_min;
+}
+
+static struct series_choice choose_runs(const struct group_scan *g, size_t turn_count)
+{
+    uint64_t size = g->groups.series_count / (RUNS_PER_PARTITION * turn_count) + 1;
+    return (struct series_choice){.run_size = size < RUN_SIZE_MAX ? size : RUN_SIZE_MAX,
+                                  .turn_count = turn_count};
+}
+
+static void make_partitions(struct group_scan *g)
+{
+    const struct scan_request *r = g->request;
+    size_t count = r->partial ? r->thread_count : 0;
+    count = count < SCAN_PARTITIONS_MAX ? count : SCAN_PARTITIONS_MAX;
+    g->is_by_time = has_few_long_series(g, count);
+    if (g->is_by_time) {
+        add_partitions(g, (struct series_choice){0}, count);
+        return;
+    }
+    if (count > 0 && table_has_row_ids(r->table)) { /* its series lie in one VGroup */
+        count = count < g->groups.series_count ? count : g->groups.series_count;
+        add_partitions(g, choose_runs(g, count > 0 ? count : 1), count);
+        return;
+    }
+    size_t counts[HASH_VGROUP_COUNT] = {0};
+    for (size_t i = 0; i < g->groups.series_count; i++) {
+        counts[g->groups.places[i] % HASH_VGROUP_COUNT]++;
+    }
+    size_t turns_max = count > 0 ? (count + HASH_VGROUP_COUNT - 1) / HASH_VGROUP_COUNT : 1;
+    for (size_t i = 0; i < HASH_VGROUP_COUNT; i++) {
+        size_t turn_count = counts[i] < turns_max ? counts[i] : turns_max;
+        struct series_choice choice = choose_runs(g, turn_count > 0 ? turn_count : 1);
+        choice.by_vgroup = true;
+        choice.vgroup = i;
+        add_partitions(g, choice, turn_count);
+    }
+}
+
 /* Not when it is opened: a large table has many series. */
 static void prepare(struct group_scan *g)
 {
     const struct scan_request *r = g->request;
-    bool has[HASH_VGROUP_COUNT] = {false};
     series_groups_init(&g->groups, g->view, r);
     g->group_positions = mem_array(g->groups.count + 1, sizeof *g->group_positions);
-    for (size_t i = 0; i < g->groups.series_count; i++) {
-        has[g->groups.places[i] % HASH_VGROUP_COUNT] = true;
-    }
-    for (size_t i = 0; i < HASH_VGROUP_COUNT; i++) {
-        if (has[i]) {
-            g->partitions[g->partition_count++] = group_partition_new(g->view, r, &g->groups, i);
-        }
-    }
+    make_partitions(g);
     g->range = (struct group_range){.from = r->from, .until = r->until};
     g->windows.ended = true;
     if (r->order != SCAN_BY_SERIES) {
@@ -249,11 +335,11 @@ static void prepare(struct group_scan *g)
 
 /* --- reading --- */
 
-/* In the order of the VGroups, so that the result does not depend on who was first. */
+/* In the order of the partitions, so that the result does not depend on who was first. */
 static enum err_code gather(struct group_scan *g, struct err *e)
 {
     const struct scan_request *r = g->request;
-    size_t at[HASH_VGROUP_COUNT] = {0};
+    size_t at[SCAN_PARTITIONS_MAX] = {0};
     bool one = r->group_tag_count == 0 && r->scale.width == 0 && !r->partial;
     enum err_code code = one ? buckets_add_empty(&g->buckets, 0, 0, e) : ERR_OK;
     for (size_t group = g->range.first; group < g->range.end && code == ERR_OK; group++) {

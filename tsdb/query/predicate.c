@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "tsdb/codec/column_loops.h"
+#include "tsdb/codec/string_handle.h"
 
 static bool has_value(enum comparison c)
 {
@@ -192,7 +193,7 @@ static void judge_numbers(const struct predicate *p, const uint64_t *words, size
     }
 }
 
-static bool text_matches(const struct predicate *p, struct bytes text)
+bool predicate_holds_for_text(const struct predicate *p, struct bytes text)
 {
     const struct bounds *b = &bounds_of[p->comparison];
     int order = bytes_compare(text, p->text);
@@ -202,10 +203,38 @@ static bool text_matches(const struct predicate *p, struct bytes text)
     return p->comparison == COMPARISON_NOT_EQUAL || (order < 0 ? !b->low : !b->high);
 }
 
+/* Rows that have one string of a dictionary have one handle, and share its result. */
+static void judge_texts(const struct predicate *p, struct bytes heap, const uint64_t *words,
+                        size_t n, uint8_t *keep)
+{
+    enum { SLOTS = 256, REMEMBERED_ROWS_MIN = 64 };
+    bool is_equality = p->comparison == COMPARISON_EQUAL || p->comparison == COMPARISON_NOT_EQUAL;
+    if (n < REMEMBERED_ROWS_MIN) {
+        for (size_t i = 0; i < n; i++) {
+            keep[i] &= predicate_holds_for_text(p, string_handle_text(heap, words[i])) ? 1 : 0;
+        }
+        return;
+    }
+    uint64_t handles[SLOTS];
+    uint8_t results[SLOTS];
+    memset(handles, 0xff, sizeof handles);
+    memset(results, 0, sizeof results);
+    for (size_t i = 0; i < n; i++) {
+        size_t slot = string_handle_slot(words[i]);
+        if (handles[slot] != words[i]) {
+            handles[slot] = words[i];
+            results[slot] = is_equality && string_handle_size(words[i]) != p->text.size
+                                ? p->comparison == COMPARISON_NOT_EQUAL
+                                : predicate_holds_for_text(p, string_handle_text(heap, words[i]));
+        }
+        keep[i] &= results[slot];
+    }
+}
+
 void predicate_judge(const struct predicate *p, const struct rows *rows, size_t from, size_t to,
                      uint8_t *keep)
 {
-    CHECK(to <= rows->count);
+    CHECK(to <= rows->capacity);
     const struct rows_column *c = &rows->columns[p->column];
     CHECK(c->place == p->position);
     uint8_t null = p->comparison == COMPARISON_IS_NULL ? 1 : 0;
@@ -216,10 +245,7 @@ void predicate_judge(const struct predicate *p, const struct rows *rows, size_t 
         return;
     }
     if (value_is_long(p->type)) {
-        for (size_t i = from; i < to; i++) {
-            keep[i - from] &=
-                c->nulls[i] == 0 && text_matches(p, rows_string(rows, c->words[i])) ? 1 : 0;
-        }
+        judge_texts(p, buf_bytes(&rows->heap), c->words + from, to - from, keep);
     } else {
         judge_numbers(p, c->words + from, to - from, keep);
     }

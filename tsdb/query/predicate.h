@@ -36,6 +36,8 @@ bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
 /* Whether the statistics prove that all its rows satisfy it. */
 bool predicate_must_hold(const struct predicate *p, const struct block_header *h,
                          const struct block_column *c);
+/* For a comparison of STRING or BYTES with a value. */
+bool predicate_holds_for_text(const struct predicate *p, struct bytes text);
 /* Clears keep[i] of each row from + i, up to 'to', that does not satisfy it. */
 void predicate_judge(const struct predicate *p, const struct rows *rows, size_t from, size_t to,
                      uint8_t *keep);

@@ -85,6 +85,17 @@ struct query_column_filter {
     const struct query_range *range;
 };
 
+struct word_set;
+
+/* The caller has no use for the rows with other values than these. The scan leaves them out where
+ * that saves work. */
+struct query_sieve {
+    size_t column;                /* among those of the result, without the timestamp */
+    const struct word_set *words; /* tsdb/codec/flat_column.h; NULL: the column has strings */
+    const struct bytes *texts;
+    size_t text_count;
+};
+
 struct query_aggregate {
     enum aggregate_function function;
     struct bytes column; /* empty with COUNT: count the rows */
@@ -151,6 +162,15 @@ struct tsdb_query {
      * groups with rows. Floating-point values follow PostgreSQL's rules (aggregate.h). */
     bool partial;
     uint64_t rows_expected; /* the caller will probably stop after so many rows; 0: unknown */
+    /* Rows may have one handle for equal strings. The size of a batch counts such a string once. */
+    bool shares_strings;
+    bool ignores_times;               /* rows in SCAN_BY_SERIES may have 0 for their timestamps */
+    const struct query_sieve *sieves; /* the most selective first; they must outlive the scan */
+    size_t sieve_count;
+    /* So many threads will read the partitions of a partial scan, if it has at least rows_min rows.
+     * The last bits of sums of floats depend on these. 0: the partitions are the VGroups. */
+    size_t thread_count;
+    uint64_t rows_min;
     /* A partial scan reads the clean buckets of a fitting materialized view in place of their rows
      * (tsdb/rollup/rollup_plan.h). */
     bool without_rollups; /* it does not */

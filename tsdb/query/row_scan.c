@@ -11,7 +11,19 @@
 
 enum { FEW_SERIES = 8 };          /* each may take the reading of a block */
 enum { LISTED_ROWS_STEP = 4096 }; /* the same */
-enum { BLOCK_BATCH_ROWS_MIN = 512 };
+enum { BLOCK_BATCH_ROWS_MIN = 512, SMALL_BLOCKS_BATCH_ROWS = 2048 };
+/* The first rows of a batch wait for no more work, because a scan is divided between batches. */
+enum { WAIT_WORK = 32 * 1024 };
+enum { SERIES_PER_THREAD = 4 }; /* so many divide well enough as they are */
+enum { CUT_TRIAL_PART = 8 };    /* of the rows that are worth a cut, it reads this part first */
+
+/* Some times of a series, both ends included. */
+struct piece {
+    const struct series *series;
+    int64_t from;
+    int64_t until;
+    uint64_t row_count; /* about */
+};
 
 struct row_scan {
     const struct tsdb_view *view;
@@ -21,7 +33,11 @@ struct row_scan {
     /* Where it is. */
     size_t listed_at;
     struct series_search search;
-    bool is_fork;                /* another scan owns the list of the search */
+    struct piece *pieces;        /* not NULL: the positions of the search refer to these */
+    bool is_fork;                /* another scan owns the pieces and the list of the search */
+    bool is_divided;             /* it has forks, or is one */
+    bool may_cut;                /* the current series was not found too short for that */
+    uint64_t series_work;        /* of the reader, when it began the current series */
     const struct series *series; /* being read; NULL: none */
     bool ended;
     bool by_blocks; /* a large block is a batch of its own, which needs no copy */
@@ -42,6 +58,7 @@ struct row_scan *row_scan_open(const struct tsdb_view *v, const struct scan_requ
     }
     s->reader = series_reader_new(v, r);
     series_search_init(&s->search, v, r);
+    s->by_blocks = series_reader_takes_blocks(s->reader) && r->shares_strings;
     return s;
 }
 
@@ -54,6 +71,7 @@ void row_scan_close(struct row_scan *s)
     row_fetch_close(s->fetch);
     if (!s->is_fork) {
         series_search_deinit(&s->search);
+        mem_free(s->pieces);
     }
     rows_deinit(&s->rows);
     mem_free(s);
@@ -94,7 +112,66 @@ static void read_by_blocks(struct row_scan *s)
 
 struct scan_progress row_scan_progress(const struct row_scan *s)
 {
-    return (struct scan_progress){s->search.at, s->search.end, series_reader_work(s->reader)};
+    struct scan_progress p = {s->search.at, s->search.end, 0};
+    if (s->pieces == NULL && p.next > 0) {
+        p.work_left = series_reader_work(s->reader) / p.next * (p.end - p.next);
+    }
+    for (size_t i = p.next; s->pieces != NULL && i < p.end; i++) {
+        p.work_left += s->pieces[i].row_count;
+    }
+    return p;
+}
+
+/* The times from 'from' on in which a series is likely to have rows, and their number. */
+static struct piece estimate(const struct row_scan *s, const struct series *series, int64_t from)
+{
+    struct series_span x = {0};
+    (void)series_span_add(&x, s->view, s->request, &series, 1);
+    int64_t until = s->request->until;
+    return (struct piece){series, x.first > from ? x.first : from, x.last < until ? x.last : until,
+                          series_span_rows_within(&x, from, until)};
+}
+
+/* Writes up to 'count' pieces that cover the request's times, and returns their number. */
+static size_t cut_series(const struct row_scan *s, struct piece likely, size_t count,
+                         struct piece *out)
+{
+    uint64_t width =
+        likely.row_count > 0 ? ((uint64_t)likely.until - (uint64_t)likely.from) / count : 0;
+    count = width > 0 ? count : 1;
+    int64_t from = s->request->from;
+    for (size_t i = 0; i < count; i++) {
+        int64_t end = (int64_t)((uint64_t)likely.from + (i + 1) * width);
+        out[i] = (struct piece){likely.series, from, i + 1 < count ? end - 1 : s->request->until,
+                                likely.row_count / count + 1};
+        from = end;
+    }
+    return count;
+}
+
+void row_scan_cut(struct row_scan *s, size_t count, uint64_t rows_min)
+{
+    CHECK(count > 0);
+    size_t left = s->search.end - s->search.at;
+    if (!s->may_cut || s->is_divided || s->series == NULL || left >= SERIES_PER_THREAD * count ||
+        series_reader_work(s->reader) - s->series_work < rows_min / CUT_TRIAL_PART) {
+        return;
+    }
+    s->may_cut = false;
+    struct piece rest = estimate(s, s->series, series_reader_time(s->reader));
+    if (rest.row_count < rows_min) {
+        return;
+    }
+    struct piece *pieces = mem_array((left + 1) * count, sizeof *pieces);
+    size_t end = cut_series(s, rest, count, pieces);
+    series_reader_end_at(s->reader, pieces[0].until);
+    for (const struct series *series = series_search_next(&s->search); series != NULL;
+         series = series_search_next(&s->search)) {
+        end += cut_series(s, estimate(s, series, s->request->from), count, pieces + end);
+    }
+    s->pieces = pieces;
+    s->search.at = 1;
+    s->search.end = end;
 }
 
 struct row_scan *row_scan_fork(const struct row_scan *s, size_t first, size_t end)
@@ -106,7 +183,9 @@ struct row_scan *row_scan_fork(const struct row_scan *s, size_t first, size_t en
                               .request = r,
                               .reader = series_reader_new(s->view, r),
                               .search = {r, s->search.found, first, end},
-                              .is_fork = true};
+                              .pieces = s->pieces,
+                              .is_fork = true,
+                              .is_divided = true};
     rows_init(&fork->rows, r->table, r->positions, r->read_count);
     read_by_blocks(fork);
     return fork;
@@ -117,6 +196,7 @@ void row_scan_trim(struct row_scan *s, size_t end)
     CHECK(s->search.at <= end);
     CHECK(end <= s->search.end);
     s->search.end = end;
+    s->is_divided = true;
     read_by_blocks(s);
 }
 
@@ -125,8 +205,18 @@ void row_scan_trim(struct row_scan *s, size_t end)
 /* The next series that matches; false: there is none. */
 static bool next_series(struct row_scan *s)
 {
+    if (s->pieces != NULL) {
+        const struct piece *p = s->search.at < s->search.end ? &s->pieces[s->search.at++] : NULL;
+        if (p != NULL) {
+            s->series = p->series;
+            series_reader_begin_within(s->reader, p->series, p->from, p->until);
+        }
+        return p != NULL;
+    }
     s->series = series_search_next(&s->search);
     if (s->series != NULL) {
+        s->may_cut = !s->request->newest && !s->request->count_only;
+        s->series_work = series_reader_work(s->reader);
         series_reader_begin(s->reader, s->series);
     }
     return s->series != NULL;
@@ -140,6 +230,19 @@ static size_t add_series(const struct row_scan *s, const struct series *series, 
                                     (struct batch_series){series->id, tags, first_row, series});
 }
 
+/* A batch that has so many rows ends, so that the next block need not be split. */
+static size_t count_enough(const struct row_scan *s, size_t max)
+{
+    if (!s->by_blocks || max <= BLOCK_BATCH_ROWS_MIN) {
+        return max;
+    }
+    size_t block_rows = rows_block_max(s->request->table);
+    if (block_rows >= BLOCK_BATCH_ROWS_MIN) {
+        return BLOCK_BATCH_ROWS_MIN;
+    }
+    return max - block_rows < SMALL_BLOCKS_BATCH_ROWS ? max - block_rows : SMALL_BLOCKS_BATCH_ROWS;
+}
+
 /* Up to 'max' rows, or as many as 'size_max' bytes of strings and tags allow, or a step of
  * work gives. */
 static enum err_code collect(struct row_scan *s, size_t max, size_t size_max,
@@ -150,9 +253,11 @@ static enum err_code collect(struct row_scan *s, size_t max, size_t size_max,
     uint64_t work_end = series_reader_work(s->reader) + SERIES_READER_STEP;
     size_t tags_size = 0;
     max = max < left ? max : (size_t)left;
-    size_t enough = s->by_blocks && max > BLOCK_BATCH_ROWS_MIN ? BLOCK_BATCH_ROWS_MIN : max;
+    size_t enough = count_enough(s, max);
+    uint64_t wait_end =
+        s->by_blocks && !s->is_divided ? work_end - SERIES_READER_STEP + WAIT_WORK : work_end;
     while (s->rows.count < enough && s->rows.heap.size + tags_size < size_max &&
-           series_reader_work(s->reader) < work_end) {
+           series_reader_work(s->reader) < (s->rows.count > 0 ? wait_end : work_end)) {
         if (s->series == NULL && !next_series(s)) {
             s->ended = true;
             break;
@@ -163,7 +268,9 @@ static enum err_code collect(struct row_scan *s, size_t max, size_t size_max,
         if (code != ERR_OK) {
             return code;
         }
-        if (s->rows.count > before) {
+        size_t listed = out->batch.series_count;
+        if (s->rows.count > before &&
+            (listed == 0 || out->batch.series[listed - 1].series != s->series)) {
             tags_size += add_series(s, s->series, before, out);
         }
         if (done) {

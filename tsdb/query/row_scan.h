@@ -20,8 +20,9 @@ bool row_scan_reads_parts(const struct row_scan *s);
  * strings and tags. It has none while a step finds none that satisfy the column filters. ERR_CORRUPT, ERR_IO: a block can't be read. */
 MUST_CHECK enum err_code row_scan_next(struct row_scan *s, size_t row_count_max, size_t size_max,
                                        struct batch_builder *out, struct err *e);
-/* As tsdb_scan_progress(), tsdb_scan_fork() and tsdb_scan_trim(). Not for a list of row ids. */
+/* As tsdb_scan_progress() and the functions after it. Not for a list of row ids. */
 struct scan_progress row_scan_progress(const struct row_scan *s);
+void row_scan_cut(struct row_scan *s, size_t count, uint64_t rows_min);
 struct row_scan *row_scan_fork(const struct row_scan *s, size_t first, size_t end);
 void row_scan_trim(struct row_scan *s, size_t end);
 

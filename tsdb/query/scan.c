@@ -129,6 +129,12 @@ struct scan_progress tsdb_scan_progress(const struct tsdb_scan *s)
     return divisible ? row_scan_progress(s->rows) : (struct scan_progress){0};
 }
 
+void tsdb_scan_cut(struct tsdb_scan *s, size_t count, uint64_t rows_min)
+{
+    CHECK(s->rows != NULL);
+    row_scan_cut(s->rows, count, rows_min);
+}
+
 struct tsdb_scan *tsdb_scan_fork(const struct tsdb_scan *s, size_t first, size_t end)
 {
     CHECK(s->rows != NULL);

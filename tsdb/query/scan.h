@@ -71,8 +71,10 @@ bool tsdb_scan_touches_cold(const struct tsdb_scan *s, const struct tsdb_view *v
  * are streamed. */
 size_t tsdb_scan_size(const struct tsdb_scan *s);
 
+enum { SCAN_PARTITIONS_MAX = 16 };
+
 /* Between two batches of aggregates, several threads may read ahead, each in its
- * own partition of the series. This is optional and makes the next batch quicker. The
+ * own partition of the series or the times. This is optional and makes the next batch quicker. The
  * count is 0 when there is nothing to read ahead, and otherwise constant. */
 size_t tsdb_scan_partition_count(const struct tsdb_scan *s);
 /* Reads about a million rows. Errors as for tsdb_scan_next_batch(). */
@@ -80,15 +82,19 @@ MUST_CHECK enum err_code tsdb_scan_read_partition(struct tsdb_scan *s, size_t pa
                                                   struct err *e);
 
 /* A scan of rows in series order visits the positions from 0 up to before 'end'. Each has at most
- * one series. */
+ * one series, or after tsdb_scan_cut() a range of its times. */
 struct scan_progress {
     size_t next; /* the first position that it has not begun */
     size_t end;
-    uint64_t work; /* so far, in rows */
+    uint64_t work_left; /* an estimate for the positions from the next on, in rows */
 };
 
 /* Zeros: the scan cannot be divided. */
 struct scan_progress tsdb_scan_progress(const struct tsdb_scan *s);
+/* If few series are left and the current one has about 'rows_min' rows or more, cuts each into
+ * 'count' ranges of time. That renumbers the positions, and happens at most once. Otherwise it is
+ * quick. Only for a scan that can be divided, before it is. */
+void tsdb_scan_cut(struct tsdb_scan *s, size_t count, uint64_t rows_min);
 /* A new scan of the positions from 'first' up to before 'end', which any thread may use. After
  * 's' is closed, it can only be closed. */
 struct tsdb_scan *tsdb_scan_fork(const struct tsdb_scan *s, size_t first, size_t end);

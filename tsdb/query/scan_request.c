@@ -278,6 +278,12 @@ static void set_range(struct scan_request *r, const struct tsdb_query *q)
     r->row_id_count = q->row_id_count;
     r->series_only = q->series_only;
     r->partial = q->partial;
+    r->shares_strings = q->shares_strings;
+    r->ignores_times = q->ignores_times && q->order == SCAN_BY_SERIES && q->aggregate_count == 0;
+    r->sieves = q->sieves;
+    r->sieve_count = q->sieve_count;
+    r->thread_count = q->thread_count;
+    r->rows_min = q->rows_min;
     r->rows_expected =
         q->rows_expected > 0 && q->rows_expected < r->limit ? q->rows_expected : r->limit;
 }

@@ -49,12 +49,18 @@ struct scan_request {
     uint64_t limit; /* UINT64_MAX: all */
     uint64_t index; /* whose tags count; UINT64_MAX: those of now */
     bool count_only;
-    const struct series *const *series; /* this and the next five: as in the query */
+    const struct series *const *series; /* this and the next eleven: as in the query */
     size_t series_count;
     const int64_t *row_ids;
     size_t row_id_count;
     bool series_only;
     bool partial;
+    bool shares_strings;
+    bool ignores_times;
+    const struct query_sieve *sieves;
+    size_t sieve_count;
+    size_t thread_count;
+    uint64_t rows_min;
     uint64_t rows_expected;     /* at most the limit */
     struct rollup_plan *rollup; /* set by the caller; NULL: only rows are read */
     struct arena arena;

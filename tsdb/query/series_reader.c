@@ -3,7 +3,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/codec/block_column.h"
 #include "tsdb/codec/column_loops.h"
+#include "tsdb/query/cached/run_reader.h"
 #include "tsdb/query/series_span.h"
 
 /* Which rows of the next block pass the filters, by its statistics. */
@@ -18,8 +20,18 @@ struct series_reader {
     uint64_t work;
     uint64_t rows_read;          /* of the merge, counted as work already */
     const struct series *series; /* being read */
+    int64_t time;                /* see series_reader_time() */
+    int64_t until;               /* later rows are not wanted, or have been looked at */
+    /* Of whole blocks. The arrays have the columns that are read, and then the time. */
+    bool takes_blocks;
+    uint32_t *ids;
+    const struct block_column **columns; /* of the current block */
+    bool *are_decoded;
+    uint16_t *kept; /* rows that pass; NULL without predicates */
+
+    struct run_reader *runs; /* NULL: it does not use the column cache */
+    bool has_tried_cache;
     /* Of a request for the newest row. */
-    int64_t until;  /* later rows have been looked at */
     uint64_t reach; /* how far before the next rows to begin */
     bool reading;   /* 'from' up to 'until' */
     int64_t from;
@@ -32,6 +44,8 @@ struct series_reader {
 /* To find the rows of a series (and one more for each part), or look at a block's statistics, takes
  * as long as to read so many. */
 enum { SERIES_WORK = 16, BLOCK_WORK = 512 };
+/* A scan of large blocks that ends before so much work leaves the column cache alone. */
+enum { UNCACHED_WORK = 16 * 1024 };
 
 static bool wants_series(const void *context, uint64_t series_id)
 {
@@ -41,6 +55,23 @@ static bool wants_series(const void *context, uint64_t series_id)
     const struct series *s = at < series_set_count(set) ? series_set_at(set, at) : NULL;
     return s != NULL && s->id == series_id && s->index_created <= r->index &&
            scan_request_matches(r, s);
+}
+
+static void prepare_blocks(struct series_reader *reader)
+{
+    const struct scan_request *r = reader->request;
+    reader->takes_blocks = true;
+    reader->ids = mem_array(r->read_count + 1, sizeof *reader->ids);
+    reader->columns = mem_array(r->read_count + 1, sizeof(struct block_column *));
+    reader->are_decoded = mem_array(r->read_count + 1, sizeof *reader->are_decoded);
+    for (size_t i = 0; i < r->read_count; i++) {
+        reader->ids[i] = r->table->columns[r->positions[i]].id;
+    }
+    if (r->predicate_count > 0) {
+        reader->keep = mem_alloc(LIMIT_BLOCK_ROWS_MAX);
+        reader->kept = mem_alloc(LIMIT_BLOCK_ROWS_MAX * sizeof *reader->kept);
+    }
+    row_merge_stop_at_blocks(reader->merge);
 }
 
 struct series_reader *series_reader_new(const struct tsdb_view *v, const struct scan_request *r)
@@ -54,12 +85,15 @@ struct series_reader *series_reader_new(const struct tsdb_view *v, const struct 
     if (!r->newest && r->series == NULL) {
         row_merge_expect(reader->merge, wants_series, r);
     }
-    if (r->predicate_count > 0 || r->count_only) {
+    if (r->count_only) {
         row_merge_stop_at_blocks(reader->merge);
     }
-    reader->keep = r->predicate_count > 0 ? mem_alloc(LIMIT_BLOCK_ROWS_MAX) : NULL;
     rows_init(&reader->rows, r->table, r->positions, r->read_count);
     rows_init(&reader->last, r->table, r->positions, r->read_count);
+    if (r->predicate_count > 0 || table_has_row_ids(r->table) ||
+        (r->shares_strings && rows_have_strings(&reader->rows))) {
+        prepare_blocks(reader);
+    }
     return reader;
 }
 
@@ -69,7 +103,12 @@ void series_reader_close(struct series_reader *r)
         return;
     }
     row_merge_close(r->merge);
+    run_reader_close(r->runs);
+    mem_free(r->ids);
+    mem_free(r->columns);
+    mem_free(r->are_decoded);
     mem_free(r->keep);
+    mem_free(r->kept);
     rows_deinit(&r->rows);
     rows_deinit(&r->last);
     mem_free(r);
@@ -80,11 +119,17 @@ void series_reader_stop_at_blocks(struct series_reader *r)
     row_merge_stop_at_blocks(r->merge);
 }
 
+bool series_reader_takes_blocks(const struct series_reader *r)
+{
+    return r->takes_blocks;
+}
+
 static void open_range(struct series_reader *r, int64_t from, int64_t until)
 {
     r->work += SERIES_WORK +
                view_parts_from(r->view, r->series->vgroup, r->request->table->id, from).count;
     r->verdict = VERDICT_OPEN;
+    run_reader_drop_rows(r->runs);
     row_merge_begin(r->merge);
     row_merge_set_times(r->merge, from, until);
     view_add_sources(r->view, r->series, r->merge);
@@ -94,6 +139,7 @@ void series_reader_begin_within(struct series_reader *r, const struct series *s,
                                 int64_t until)
 {
     r->series = s;
+    r->time = from;
     r->until = until;
     r->reach = 0;
     r->reading = false;
@@ -105,6 +151,19 @@ void series_reader_begin_within(struct series_reader *r, const struct series *s,
 void series_reader_begin(struct series_reader *r, const struct series *s)
 {
     series_reader_begin_within(r, s, r->request->from, r->request->until);
+}
+
+int64_t series_reader_time(const struct series_reader *r)
+{
+    return r->time;
+}
+
+void series_reader_end_at(struct series_reader *r, int64_t until)
+{
+    CHECK(!r->request->newest);
+    CHECK(until >= r->time);
+    r->until = until;
+    row_merge_set_times(r->merge, row_merge_range(r->merge)->from, until);
 }
 
 /* --- filters --- */
@@ -120,23 +179,22 @@ static void judge_rows(struct series_reader *r, const struct rows *rows, size_t 
     }
 }
 
-/* A part_source_judge that sets the verdict. Only a whole block may be judged: an older row could
- * come up instead of one that is passed over. */
-static bool judge_head(void *context, const struct block_header *h,
-                       const struct block_column *columns)
+/* Only a whole block may be judged: an older row could come up instead of one that is passed over. */
+static enum verdict judge_head(const struct scan_request *r, const struct block_header *h,
+                               const struct block_column *columns)
 {
-    struct series_reader *r = context;
-    r->verdict = VERDICT_ALL;
-    for (size_t i = 0; i < r->request->predicate_count && r->verdict != VERDICT_NONE; i++) {
-        const struct predicate *p = &r->request->predicates[i];
+    enum verdict verdict = VERDICT_ALL;
+    for (size_t i = 0; i < r->predicate_count; i++) {
+        const struct predicate *p = &r->predicates[i];
         const struct block_column *c = block_find_column(h, columns, p->column_id);
         if (!predicate_may_hold(p, h, c)) {
-            r->verdict = VERDICT_NONE;
-        } else if (!predicate_must_hold(p, h, c)) {
-            r->verdict = VERDICT_SOME;
+            return VERDICT_NONE;
+        }
+        if (!predicate_must_hold(p, h, c)) {
+            verdict = VERDICT_SOME;
         }
     }
-    return r->verdict == VERDICT_SOME;
+    return verdict;
 }
 
 enum err_code series_reader_open_block(struct series_reader *r, struct part_source *s,
@@ -147,7 +205,7 @@ enum err_code series_reader_open_block(struct series_reader *r, struct part_sour
     if (code != ERR_OK) {
         return code;
     }
-    (void)judge_head(r, h, *columns);
+    r->verdict = judge_head(r->request, h, *columns);
     if (r->verdict != VERDICT_ALL) {
         mem_free(*columns);
         *columns = NULL;
@@ -155,17 +213,170 @@ enum err_code series_reader_open_block(struct series_reader *r, struct part_sour
     return ERR_OK;
 }
 
+/* --- a whole block --- */
+
+struct block_task {
+    struct series_reader *reader;
+    struct rows *out;
+    bool counts_only; /* 'out' is only space to work in */
+    const struct block_input *in;
+    const struct block_header *header;
+    struct block_choice choice; /* its count is always set */
+    bool has_decoded;
+};
+
+static enum err_code load_column(const struct block_task *t, size_t index, struct err *e)
+{
+    const struct block_column *c = t->reader->columns[index];
+    return c != NULL ? block_column_load(t->in, t->header, c, e) : ERR_OK;
+}
+
+static enum err_code decode_column(struct block_task *t, size_t index, struct err *e)
+{
+    enum err_code code = load_column(t, index, e);
+    t->reader->are_decoded[index] = true;
+    t->has_decoded = true;
+    return code != ERR_OK ? code
+                          : block_column_values(t->header, t->reader->columns[index], &t->choice,
+                                                t->out, &t->out->columns[index], e);
+}
+
+/* Sets the choice. It decodes only the columns for which the statistics leave the answer open. */
+static enum err_code choose_rows(struct block_task *t, struct err *e)
+{
+    struct series_reader *r = t->reader;
+    const struct predicate *first = r->request->predicates;
+    size_t count = t->header->row_count;
+    for (size_t i = 0; i < r->request->predicate_count; i++) {
+        if (!predicate_may_hold(&first[i], t->header, r->columns[first[i].column])) {
+            return ERR_OK;
+        }
+    }
+    for (size_t i = 0; i < r->request->predicate_count; i++) {
+        const struct predicate *p = &first[i];
+        if (predicate_must_hold(p, t->header, r->columns[p->column])) {
+            continue;
+        }
+        if (!t->has_decoded) {
+            memset(r->keep, 1, count);
+        }
+        enum err_code code = r->are_decoded[p->column] ? ERR_OK : decode_column(t, p->column, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        predicate_judge(p, t->out, t->out->count, t->out->count + count, r->keep);
+        if (memchr(r->keep, 1, count) == NULL) {
+            return ERR_OK;
+        }
+    }
+    t->choice.count = t->has_decoded ? column_loops()->list_kept(r->keep, count, r->kept) : count;
+    t->choice.rows = t->choice.count < count ? r->kept : NULL;
+    return ERR_OK;
+}
+
+static enum err_code decode_chosen(struct block_task *t, struct err *e)
+{
+    struct series_reader *r = t->reader;
+    size_t width = t->out->column_count;
+    enum err_code code = load_column(t, width, e);
+    if (code == ERR_OK) {
+        code = block_column_times(t->header, r->columns[width], &t->choice, t->out, e);
+    }
+    t->has_decoded = true;
+    for (size_t i = 0; i < width && code == ERR_OK; i++) {
+        if (r->are_decoded[i]) {
+            block_column_narrow(&t->choice, t->out, &t->out->columns[i]);
+        } else {
+            code = decode_column(t, i, e);
+        }
+    }
+    return code;
+}
+
+static enum err_code decode_block(struct block_task *t, struct err *e)
+{
+    struct series_reader *r = t->reader;
+    size_t heap_size = t->out->heap.size;
+    memset(r->are_decoded, 0, t->out->column_count * sizeof *r->are_decoded);
+    t->choice = (struct block_choice){.shares_strings = r->request->shares_strings};
+    t->has_decoded = false;
+    rows_reserve(t->out, t->header->row_count);
+    enum err_code code = choose_rows(t, e);
+    bool has_rows = t->choice.count > 0 && !t->counts_only;
+    if (code == ERR_OK && has_rows) {
+        code = decode_chosen(t, e);
+    }
+    if (code == ERR_OK && has_rows) {
+        t->out->count += t->choice.count;
+    } else {
+        t->out->heap.size = heap_size;
+    }
+    return code;
+}
+
+static enum err_code decode_from_file(void *context, const struct block_input *in,
+                                      const struct block_header *h,
+                                      const struct block_column *columns, struct err *e)
+{
+    struct block_task *t = context;
+    for (size_t i = 0; i <= t->out->column_count; i++) {
+        t->reader->columns[i] = block_find_column(h, columns, t->reader->ids[i]);
+    }
+    t->in = in;
+    t->header = h;
+    return decode_block(t, e);
+}
+
+/* Appends or counts the rows of the next block that pass the filters, and passes over it. */
+static enum err_code take_block(struct part_source *s, struct block_task *t, struct err *e)
+{
+    struct series_reader *r = t->reader;
+    const struct part_block b = *part_source_peek(s);
+    enum err_code code = part_source_decode(s, decode_from_file, t, e);
+    if (code == ERR_OK) {
+        r->work += t->has_decoded ? b.row_count : 0;
+        r->work += t->has_decoded && !t->counts_only ? 0 : BLOCK_WORK;
+        r->time = b.time_last;
+        r->verdict = VERDICT_OPEN;
+        part_source_skip(s);
+    }
+    return code;
+}
+
 /* --- rows --- */
 
 static enum err_code read_merge(struct series_reader *r, struct rows *out, size_t max, bool *done,
                                 struct err *e)
 {
-    size_t most = out->count + LIMIT_BLOCK_ROWS_MAX;
+    size_t from = out->count;
+    size_t most = from + LIMIT_BLOCK_ROWS_MAX;
     r->verdict = VERDICT_OPEN;
     enum err_code code = row_merge_next(r->merge, out, max < most ? max : most, done, e);
     r->work += row_merge_rows_read(r->merge) - r->rows_read;
     r->rows_read = row_merge_rows_read(r->merge);
+    if (code == ERR_OK && out->count > from) {
+        r->time = out->times[out->count - 1];
+        if (r->time > r->until) { /* the sources were opened before series_reader_end_at() */
+            out->count = rows_find_after(out, from, r->until);
+            *done = true;
+        }
+    }
     return code;
+}
+
+/* Whether the next rows come from the column cache. */
+static bool has_run(struct series_reader *r)
+{
+    bool is_ordinary = table_has_row_ids(r->request->table);
+    if (!r->has_tried_cache && (is_ordinary || r->work >= UNCACHED_WORK)) {
+        r->has_tried_cache = true;
+        r->runs = run_reader_open(r->view, r->request, &r->rows);
+        if (r->runs != NULL && !is_ordinary) {
+            row_merge_stop_at_runs(r->merge);
+        }
+    }
+    return r->runs != NULL &&
+           (run_reader_has_rows(r->runs) || run_reader_take(r->runs, r->merge, &r->time));
 }
 
 /* The rows of the merge that are wanted; there may be none although more follow. */
@@ -173,11 +384,18 @@ static enum err_code next_rows(struct series_reader *r, struct rows *out, size_t
                                struct err *e)
 {
     *done = false;
+    if (has_run(r)) {
+        r->work += run_reader_read(r->runs, out, max - out->count);
+        return ERR_OK;
+    }
+    struct part_source *s = r->takes_blocks ? row_merge_whole_block(r->merge) : NULL;
+    size_t block_rows = s == NULL ? 0 : part_source_peek(s)->row_count;
+    if (block_rows > 1 && block_rows <= max - out->count && r->verdict != VERDICT_NONE) {
+        return take_block(s, &(struct block_task){.reader = r, .out = out}, e);
+    }
     if (r->request->predicate_count == 0) {
         return read_merge(r, out, max, done, e);
     }
-    struct part_source *s = row_merge_whole_block(r->merge);
-    size_t block_rows = s == NULL ? 0 : part_source_peek(s)->row_count;
     if (block_rows > 1 && r->verdict == VERDICT_OPEN) { /* to read one row takes no longer */
         struct block_header h;
         struct block_column *columns = NULL;
@@ -272,11 +490,13 @@ enum err_code series_reader_next(struct series_reader *r, struct rows *out, size
 
 struct part_source *series_reader_whole_block(struct series_reader *r)
 {
-    return r->request->newest ? NULL : row_merge_whole_block(r->merge);
+    return r->request->newest || run_reader_has_rows(r->runs) ? NULL
+                                                              : row_merge_whole_block(r->merge);
 }
 
 void series_reader_skip_block(struct series_reader *r, struct part_source *s)
 {
+    r->time = part_source_peek(s)->time_last;
     part_source_skip(s);
     r->verdict = VERDICT_OPEN;
     r->work += BLOCK_WORK;
@@ -296,19 +516,16 @@ static uint64_t count_wanted(struct series_reader *r)
 static enum err_code count_block(struct series_reader *r, struct part_source *s, uint64_t *count,
                                  struct err *e)
 {
-    *count = part_source_peek(s)->row_count;
-    if (r->request->predicate_count > 0) {
-        enum err_code code = part_source_values(s, judge_head, r, &r->rows, e);
-        if (code != ERR_OK) {
-            return code;
-        }
-        if (r->verdict != VERDICT_ALL) {
-            *count = count_wanted(r);
-        }
-        r->work += r->rows.count;
+    if (r->request->predicate_count == 0) {
+        *count = part_source_peek(s)->row_count;
+        series_reader_skip_block(r, s);
+        return ERR_OK;
     }
-    series_reader_skip_block(r, s);
-    return ERR_OK;
+    struct block_task t = {.reader = r, .out = &r->rows, .counts_only = true};
+    rows_clear(&r->rows);
+    enum err_code code = take_block(s, &t, e);
+    *count = t.choice.count;
+    return code;
 }
 
 enum err_code series_reader_count(struct series_reader *r, uint64_t max, uint64_t *count,
@@ -316,10 +533,15 @@ enum err_code series_reader_count(struct series_reader *r, uint64_t max, uint64_
 {
     CHECK(max > 0);
     CHECK(!r->request->newest);
-    struct part_source *s = row_merge_whole_block(r->merge);
+    struct part_source *s = series_reader_whole_block(r);
     enum err_code code = ERR_OK;
     *done = false;
-    if (s != NULL) {
+    bool may_take_run = r->request->predicate_count > 0 && r->request->scale.width == 0;
+    if (may_take_run ? has_run(r) : run_reader_has_rows(r->runs)) {
+        rows_clear(&r->rows);
+        r->work += run_reader_read(r->runs, &r->rows, LIMIT_BLOCK_ROWS_MAX);
+        *count = r->rows.count;
+    } else if (s != NULL) {
         code = count_block(r, s, count, e);
     } else {
         rows_clear(&r->rows);

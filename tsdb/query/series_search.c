@@ -155,6 +155,9 @@ const struct series *series_search_at(const struct series_search *x, size_t at)
 const struct series *series_search_next(struct series_search *x)
 {
     while (x->at < x->end) {
+        if (x->request->series != NULL && x->at + 1 < x->end) {
+            series_prefetch(x->request->series[x->at + 1], 0);
+        }
         const struct series *s = series_search_at(x, x->at++);
         if (scan_request_matches(x->request, s)) {
             return s;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/query/series_span.h"
 
-#include "tsdb/codec/shared_block.h"
-
 enum { MANY_SERIES = 1000 };
 
 static void add_times(struct series_span *x, int64_t first, int64_t last, uint64_t row_count)
@@ -87,8 +85,7 @@ static void add_blocks(struct series_span *x, struct part *p, const struct table
     struct part_source s = {0};
     const struct extent *all = move_to(&s, p, t, series_id);
     for (const struct part_block *b = part_source_peek(&s); b != NULL; b = part_source_peek(&s)) {
-        bool many = b->table_id != 0 && b->row_count > SHARED_SERIES_ROWS_MAX;
-        add_times(x, b->time_first, b->time_last, many ? SHARED_SERIES_ROWS_MAX : b->row_count);
+        add_times(x, b->time_first, b->time_last, part_block_series_rows(b));
         part_source_skip(&s);
     }
     if (all != NULL && s.lost) {
@@ -155,6 +152,18 @@ uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
         }
     }
     return looked;
+}
+
+uint64_t series_span_rows_within(const struct series_span *x, int64_t from, int64_t until)
+{
+    from = x->first > from ? x->first : from;
+    until = x->last < until ? x->last : until;
+    if (x->row_count == 0 || from > until) {
+        return 0;
+    }
+    double part = ((double)((uint64_t)until - (uint64_t)from) + 1) /
+                  ((double)((uint64_t)x->last - (uint64_t)x->first) + 1);
+    return part < 1 ? (uint64_t)(part * (double)x->row_count) + 1 : x->row_count;
 }
 
 /* --- the newest --- */

@@ -24,6 +24,8 @@ struct series_span {
 uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
                          const struct scan_request *r, const struct series *const *series,
                          size_t count);
+/* How many of its rows lie in these times, both included, if they are evenly spread. */
+uint64_t series_span_rows_within(const struct series_span *x, int64_t from, int64_t until);
 /* The rows of a series in one memory table, as of 'index'. */
 void series_span_add_memory(struct series_span *x, const struct memory_series *s, uint64_t index);
 /* The time from which on, up to 'until', the newest rows of a series are: that of the newest,

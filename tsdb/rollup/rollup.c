@@ -46,7 +46,8 @@ static enum err_code add_measure(struct rollup_definition *d, const struct table
     if (!measure_of(a, &m)) {
         return err_set(e, ERR_INVALID, "%s cannot be combined exactly from buckets", a->name);
     }
-    if (d->parent_id != 0 && rollup_word_of(&from->declared.rollup, a) == SIZE_MAX) {
+    if (d->parent_id != 0 && !rollup_has_states(d) &&
+        rollup_word_of(&from->declared.rollup, a) == SIZE_MAX) {
         return err_set(e, ERR_INVALID, "\"%s\" does not store what %s needs", from->name, a->name);
     }
     if (rollup_word_of(d, a) != SIZE_MAX) {
@@ -107,6 +108,13 @@ static void add_dependencies(struct table *view, const struct table *source,
     }
 }
 
+static struct rollup_states states_of(const struct table *source, const struct rollup_wish *wish)
+{
+    bool is_counted = table_has_counted_time(source);
+    return (struct rollup_states){wish->signature, wish->reads_tags, is_counted,
+                                  is_counted ? table_time_unit_ns(source) : 0};
+}
+
 enum err_code rollup_define(struct table *view, const struct catalog *catalog,
                             const struct table *from, const struct rollup_wish *wish, struct err *e)
 {
@@ -118,7 +126,9 @@ enum err_code rollup_define(struct table *view, const struct catalog *catalog,
                        "\"%s\" is no time-series table, hypertable or materialized view",
                        from->name);
     }
-    if (table_has_counted_time(source)) {
+    struct rollup_states states =
+        is_stacked ? from->declared.rollup.states : states_of(source, wish);
+    if (table_has_counted_time(source) && states.signature == 0) {
         return err_set(e, ERR_INVALID, "the time of \"%s\" is no timestamp", from->name);
     }
     if (wish->scale.width <= 0) {
@@ -132,6 +142,7 @@ enum err_code rollup_define(struct table *view, const struct catalog *catalog,
         .width = wish->scale.width,
         .origin = wish->scale.origin,
         .measures = mem_array(ROLLUP_MEASURES_MAX, sizeof *d.measures),
+        .states = states,
     };
     if (code == ERR_OK) {
         code = add_measures(&d, source, from, wish, e);

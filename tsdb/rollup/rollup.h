@@ -11,6 +11,10 @@ struct rollup_wish {
     struct bucket_scale scale;                /* in the precision of the table that has the rows */
     const struct query_aggregate *aggregates; /* of columns of that table */
     size_t aggregate_count;
+    /* Of a state view; else 0. Its aggregates are counts of the columns that it reads. A stacked
+     * one takes all from its source. */
+    uint64_t signature;
+    bool reads_tags;
 };
 
 /* Makes a view that is not finished yet a materialized one, and adds its dependencies. 'from' is a

@@ -19,12 +19,16 @@
 int64_t rollup_watermark_at(const struct table *view, uint64_t time_ms)
 {
     const struct rollup_definition *d = &view->declared.rollup;
-    int64_t units = table_units_per_ms(view->store);
-    if (time_ms < ROLLUP_GRACE_MS || time_ms > (uint64_t)(INT64_MAX / units)) {
+    const struct bucket_scale scale = {d->width, d->origin};
+    if (!rollup_has_clock(d)) {
+        return rollup_round_down(&scale, INT64_MAX);
+    }
+    if (time_ms < ROLLUP_GRACE_MS ||
+        time_ms > (uint64_t)(INT64_MAX / table_units_per_ms(view->store))) {
         return INT64_MIN;
     }
-    return rollup_round_down(&(struct bucket_scale){d->width, d->origin},
-                             (int64_t)(time_ms - ROLLUP_GRACE_MS) * units);
+    return rollup_round_down(&scale,
+                             rollup_time_at(view->store, (int64_t)(time_ms - ROLLUP_GRACE_MS)));
 }
 
 enum err_code rollup_apply_advance(struct tsdb *db, struct bytes body, uint64_t index,

@@ -12,7 +12,8 @@
 MUST_CHECK enum err_code rollup_apply_advance(struct tsdb *db, struct bytes body, uint64_t index,
                                               struct err *e);
 /* Any thread. Where that command puts the watermark of a view. Rows that are on their way when a
- * bucket ends get ROLLUP_GRACE_MS to arrive. */
+ * bucket ends get ROLLUP_GRACE_MS to arrive. A time without a unit has no present, so all its
+ * buckets count as ended. */
 enum { ROLLUP_GRACE_MS = 1000 };
 int64_t rollup_watermark_at(const struct table *view, uint64_t time_ms);
 

@@ -7,6 +7,7 @@
 #include "tsdb/rollup/rollup.h"
 #include "tsdb/rollup/rollup_plan.h"
 #include "tsdb/rollup/rollup_reader.h"
+#include "tsdb/rollup/rollup_window.h"
 #include "tsdb/rollup/rollup_words.h"
 
 enum { RUN_STATES_MAX = 32 * 1024 };
@@ -17,6 +18,13 @@ struct rollup_compute {
     struct buckets buckets;
     size_t count; /* of those that are complete */
     uint64_t words[ROLLUP_WORDS_MAX];
+    size_t word_count;
+
+    /* Of a state view, in place of the request, the reader and the buckets. */
+    struct rollup_window *window;
+    struct rollup_engine *engine;
+    struct rollup_task task;
+    const struct rollup_bucket *states;
 };
 
 static void init_request(struct scan_request *r, const struct tsdb_view *v,
@@ -50,9 +58,17 @@ static void init_request(struct scan_request *r, const struct tsdb_view *v,
 }
 
 struct rollup_compute *rollup_compute_open(const struct tsdb_view *v, const struct table *view,
-                                           uint64_t through_id)
+                                           uint64_t through_id, struct rollup_engine *engine)
 {
     struct rollup_compute *c = mem_zalloc(sizeof *c);
+    c->word_count = rollup_word_count(&view->declared.rollup);
+    if (rollup_has_states(&view->declared.rollup)) {
+        CHECK(engine != NULL);
+        c->window = rollup_window_open(v, view, through_id);
+        c->engine = engine;
+        c->task = (struct rollup_task){.tsdb_view = v, .view = view, .through_id = through_id};
+        return c;
+    }
     struct scan_request *r = &c->request;
     init_request(r, v, &view->declared.rollup);
     enum err_code code = rollup_plan_choose(r, v, through_id, through_id == 0, NULL);
@@ -65,6 +81,7 @@ struct rollup_compute *rollup_compute_open(const struct tsdb_view *v, const stru
 void rollup_compute_close(struct rollup_compute *c)
 {
     if (c != NULL) {
+        rollup_window_close(c->window);
         rollup_reader_close(c->reader);
         buckets_deinit(&c->buckets);
         scan_request_deinit(&c->request);
@@ -72,9 +89,57 @@ void rollup_compute_close(struct rollup_compute *c)
     }
 }
 
+/* *reached is the last wanted time at first. */
+static enum err_code run_window(struct rollup_compute *c, const struct series *const *series,
+                                size_t series_count, int64_t from, int64_t *reached, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    bool has_data = false;
+    size_t count = 0;
+    for (size_t i = 0; i < series_count && code == ERR_OK; i++) {
+        code = rollup_window_narrow(c->window, series[i], from, reached, &has_data, e);
+    }
+    if (code == ERR_OK && has_data) {
+        struct rollup_task task = c->task;
+        task.series = series;
+        task.series_count = series_count;
+        task.times = (struct time_range){from, *reached};
+        code = c->engine->run(c->engine, &task, &c->states, &count, e);
+    }
+    for (size_t i = 0; i < count && code == ERR_OK; i++) {
+        if (c->states[i].states.size > ROLLUP_STATES_SIZE_MAX) {
+            code = err_set(e, ERR_INVALID,
+                           "the groups of one series take more than %d MiB in one bucket: use "
+                           "narrower buckets, or make a grouped column a tag",
+                           ROLLUP_STATES_SIZE_MAX / LIMIT_MIB);
+        }
+    }
+    c->count = code == ERR_OK ? count : 0;
+    return code;
+}
+
+/* Smaller windows give the buckets before one that fails, so that their rows can expire. */
+static enum err_code run_engine(struct rollup_compute *c, const struct series *const *series,
+                                size_t series_count, int64_t from, int64_t *reached, struct err *e)
+{
+    enum { SHRINKING = 8, ONE_BUCKET_WORK = 1024 };
+    uint64_t work_max = SERIES_READER_STEP;
+    for (;; work_max /= SHRINKING) {
+        rollup_window_limit(c->window, work_max);
+        enum err_code code = run_window(c, series, series_count, from, reached, e);
+        if (code != ERR_INVALID || work_max <= ONE_BUCKET_WORK) {
+            return code;
+        }
+    }
+}
+
 enum err_code rollup_compute_run(struct rollup_compute *c, const struct series *s, int64_t from,
                                  int64_t until, int64_t *reached, struct err *e)
 {
+    if (c->engine != NULL) {
+        *reached = until;
+        return run_engine(c, &s, 1, from, reached, e);
+    }
     uint64_t work_end = rollup_reader_work(c->reader) + SERIES_READER_STEP;
     struct buckets *b = &c->buckets;
     bool done = false;
@@ -98,6 +163,9 @@ enum err_code rollup_compute_run_merged(struct rollup_compute *c,
                                         const struct series *const *series, size_t count,
                                         int64_t from, int64_t *reached, struct err *e)
 {
+    if (c->engine != NULL) {
+        return run_engine(c, series, count, from, reached, e);
+    }
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < count && code == ERR_OK; i++) {
         code = rollup_compute_run(c, series[i], from, *reached, reached, e);
@@ -128,11 +196,15 @@ size_t rollup_compute_count(const struct rollup_compute *c)
 int64_t rollup_compute_start(const struct rollup_compute *c, size_t i)
 {
     CHECK(i < c->count);
-    return c->buckets.items[i].start;
+    return c->engine != NULL ? c->states[i].start : c->buckets.items[i].start;
 }
 
 const uint64_t *rollup_compute_words(struct rollup_compute *c, size_t i)
 {
+    if (c->engine != NULL) {
+        rollup_words_of_bucket(&c->states[i], c->words);
+        return c->words;
+    }
     const struct aggregate_state *states = buckets_states(&c->buckets, i);
     uint64_t *at = c->words;
     for (size_t k = 0; k < c->request.aggregate_count; k++) {
@@ -143,7 +215,16 @@ const uint64_t *rollup_compute_words(struct rollup_compute *c, size_t i)
     return c->words;
 }
 
+void rollup_compute_put(struct rollup_compute *c, size_t i, struct buf *run, int64_t *before)
+{
+    rollup_run_put(run, before, rollup_compute_start(c, i), rollup_compute_words(c, i),
+                   c->word_count);
+    if (c->engine != NULL) {
+        buf_put_bytes(run, c->states[i].states);
+    }
+}
+
 uint64_t rollup_compute_work(const struct rollup_compute *c)
 {
-    return rollup_reader_work(c->reader);
+    return c->engine != NULL ? rollup_window_work(c->window) : rollup_reader_work(c->reader);
 }

@@ -62,13 +62,14 @@ static void list_members(struct rollup_copy *x, const struct tsdb_view *v,
 }
 
 struct rollup_copy *rollup_copy_open(const struct tsdb_view *v, const struct table *view,
-                                     const struct rollup_tag_source *tags, size_t tag_count)
+                                     const struct rollup_tag_source *tags, size_t tag_count,
+                                     struct rollup_engine *engine)
 {
     struct rollup_copy *x = mem_zalloc(sizeof *x);
     x->definition = &view->declared.rollup;
     x->frozen = rollup_frozen_in(v, view);
     if (x->frozen > INT64_MIN) {
-        x->compute = rollup_compute_open(v, view, view->id);
+        x->compute = rollup_compute_open(v, view, view->id, engine);
         x->reached = x->frozen - 1;
         list_members(x, v, tags, tag_count);
     }
@@ -120,7 +121,7 @@ enum err_code rollup_copy_next(struct rollup_copy *x, struct bytes *record, bool
     } else if (x->given < rollup_compute_count(x->compute)) {
         rollup_record_begin(&x->record, x->definition, x->frozen);
         buf_put_bytes(&x->record, x->members[x->group].tags);
-        rollup_record_put_buckets(&x->record, x->definition, x->compute, &x->given);
+        rollup_record_put_buckets(&x->record, x->compute, &x->given);
     } else if (x->reached + 1 < x->frozen || x->group_end < x->count) {
         code = compute_next(x, e);
     } else {

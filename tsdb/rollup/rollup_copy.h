@@ -16,7 +16,8 @@ struct rollup_copy;
 
 /* The tsdb view must outlive it. 'view' belongs to its catalog. */
 struct rollup_copy *rollup_copy_open(const struct tsdb_view *v, const struct table *view,
-                                     const struct rollup_tag_source *tags, size_t tag_count);
+                                     const struct rollup_tag_source *tags, size_t tag_count,
+                                     struct rollup_engine *engine);
 void rollup_copy_close(struct rollup_copy *x); /* NULL is fine */
 
 /* As rollup_export_next(). */

@@ -4,7 +4,6 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "tsdb/core/value.h"
-#include "tsdb/rollup/rollup_compute.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_words.h"
 
@@ -33,7 +32,10 @@ static uint64_t hash_definition(const struct rollup_definition *d)
     buf_put_u32(&b, d->precision);
     buf_put_u64(&b, (uint64_t)d->width);
     buf_put_u64(&b, (uint64_t)rollup_round_up(&(struct bucket_scale){d->width, d->origin}, 0));
-    for (size_t i = 0; i < d->measure_count; i++) {
+    if (rollup_has_states(d)) {
+        buf_put_u64(&b, d->states.signature);
+    }
+    for (size_t i = 0; i < d->measure_count && !rollup_has_states(d); i++) {
         buf_put_u8(&b, (uint8_t)d->measures[i].function);
         buf_put_u8(&b, d->measures[i].with_nulls ? 1 : 0);
         buf_put_u8(&b, (uint8_t)d->measures[i].type);
@@ -78,15 +80,12 @@ void rollup_record_put_tags(struct buf *record, struct bytes stored,
     buf_deinit(&text);
 }
 
-void rollup_record_put_buckets(struct buf *record, const struct rollup_definition *d,
-                               struct rollup_compute *computed, size_t *given)
+void rollup_record_put_buckets(struct buf *record, struct rollup_compute *computed, size_t *given)
 {
-    size_t word_count = rollup_word_count(d);
     size_t size_max = record->size + RECORD_SIZE;
     int64_t before = INT64_MIN;
     for (; *given < rollup_compute_count(computed) && record->size < size_max; (*given)++) {
-        rollup_run_put(record, &before, rollup_compute_start(computed, *given),
-                       rollup_compute_words(computed, *given), word_count);
+        rollup_compute_put(computed, *given, record, &before);
     }
 }
 
@@ -99,7 +98,8 @@ void rollup_record_put_no_bucket(struct buf *record, const struct rollup_definit
 }
 
 struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct table *view,
-                                         int64_t first, int64_t frozen)
+                                         int64_t first, int64_t frozen,
+                                         struct rollup_engine *engine)
 {
     const struct rollup_state *s = rollups_find(v->version->rollups, view->id);
     struct rollup_export *x = mem_zalloc(sizeof *x);
@@ -111,7 +111,7 @@ struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct
     if (s != NULL && s->frozen > x->frozen) {
         x->frozen = s->frozen;
     }
-    x->compute = rollup_compute_open(v, view, view->id);
+    x->compute = rollup_compute_open(v, view, view->id, engine);
     x->reached = INT64_MAX;
     for (size_t i = 0; i < x->source->tag_count; i++) {
         x->tags[i] = (struct rollup_tag_source){x->source->tags[i].name, &x->source->tags[i], NULL};
@@ -163,7 +163,7 @@ enum err_code rollup_export_next(struct rollup_export *x, struct bytes *record, 
     }
     if (x->given < rollup_compute_count(x->compute)) {
         begin_record(x);
-        rollup_record_put_buckets(&x->record, &x->view->declared.rollup, x->compute, &x->given);
+        rollup_record_put_buckets(&x->record, x->compute, &x->given);
     }
     *record = buf_bytes(&x->record);
     return code;

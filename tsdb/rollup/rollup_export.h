@@ -11,14 +11,15 @@
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_EXPORT_H
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_EXPORT_H
 
-#include "tsdb/view.h"
+#include "tsdb/rollup/rollup_compute.h"
 
 struct rollup_export;
 
 /* The tsdb view must outlive it. 'view' belongs to its catalog. The buckets before 'first' are
  * left out. A load freezes at least the times before 'first' and before 'frozen'. */
 struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct table *view,
-                                         int64_t first, int64_t frozen);
+                                         int64_t first, int64_t frozen,
+                                         struct rollup_engine *engine);
 void rollup_export_close(struct rollup_export *x); /* NULL is fine */
 
 /* The next record, which is valid until the next call. It is empty at the end, and while the search
@@ -27,8 +28,6 @@ MUST_CHECK enum err_code rollup_export_next(struct rollup_export *x, struct byte
                                             bool *done, struct err *e);
 
 /* --- the parts of a record, in their order --- */
-
-struct rollup_compute;
 
 /* What the series get in one tag of a record. With neither 'kept' nor 'text' it is null. */
 struct rollup_tag_source {
@@ -42,8 +41,7 @@ void rollup_record_begin(struct buf *record, const struct rollup_definition *d, 
 void rollup_record_put_tags(struct buf *record, struct bytes stored,
                             const struct rollup_tag_source *tags, size_t tag_count);
 /* The computed buckets from *given on, as many as suit one record. Advances *given. */
-void rollup_record_put_buckets(struct buf *record, const struct rollup_definition *d,
-                               struct rollup_compute *computed, size_t *given);
+void rollup_record_put_buckets(struct buf *record, struct rollup_compute *computed, size_t *given);
 /* In their place, for a record that only carries the frozen boundary. */
 void rollup_record_put_no_bucket(struct buf *record, const struct rollup_definition *d,
                                  int64_t frozen);

@@ -51,6 +51,41 @@ void rollup_note_delete(struct tsdb *db, uint64_t table_id, struct rollup_mark m
     }
 }
 
+static bool follows_tags(const struct version *v, const struct rollup_state *s, uint64_t table_id)
+{
+    const struct table *view =
+        s->source_id == table_id ? catalog_table_of_id(v->catalog, s->id) : NULL;
+    return view != NULL && view->declared.rollup.states.reads_tags;
+}
+
+bool rollup_reads_tags(const struct version *v, uint64_t table_id)
+{
+    for (size_t i = 0; i < rollups_count(v->rollups); i++) {
+        if (follows_tags(v, v->rollups->items[i], table_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void rollup_note_tags(struct tsdb *db, uint64_t table_id, uint64_t first, uint64_t last,
+                      uint64_t index)
+{
+    if (first > last || !rollup_reads_tags(db->versions.current, table_id)) {
+        return;
+    }
+    struct version v = versions_copy(&db->versions);
+    struct rollup_mark mark = rollup_mark_of_all(db, index, INT64_MIN, INT64_MAX);
+    mark.series_first = first;
+    mark.series_last = last;
+    for (size_t i = 0; i < rollups_count(v.rollups); i++) {
+        if (follows_tags(&v, v.rollups->items[i], table_id)) {
+            rollups_mark(&v.rollups, v.rollups->items[i]->id, mark);
+        }
+    }
+    versions_put(&db->versions, v);
+}
+
 void rollup_note_loss(struct tsdb *db, uint64_t index)
 {
     struct version v = versions_copy(&db->versions);

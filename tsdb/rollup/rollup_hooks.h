@@ -30,12 +30,18 @@ void rollup_count_frozen_removal(const struct tsdb *db, const struct write_batch
 void rollup_note_rows(struct tsdb *db, const struct write_batch *w, uint64_t index);
 /* Marks what a delete has taken from a table. */
 void rollup_note_delete(struct tsdb *db, uint64_t table_id, struct rollup_mark mark);
+/* Marks the series from 'first' to 'last', whose tags have changed, in the views whose buckets depend
+ * on such tags. */
+void rollup_note_tags(struct tsdb *db, uint64_t table_id, uint64_t first, uint64_t last,
+                      uint64_t index);
 /* Marks all buckets that are not frozen. */
 void rollup_note_loss(struct tsdb *db, uint64_t index);
 
 /* Whether a materialized view is computed from the table. Any thread. */
 bool rollup_is_source(const struct version *v, uint64_t table_id);
 
+/* Whether the buckets of one depend on a tag that can change. Any thread. */
+bool rollup_reads_tags(const struct version *v, uint64_t table_id);
 /* Any thread. The floor that a stored table gets at a time, unless a view holds it up. */
 int64_t rollup_floor_at(const struct version *v, const struct table *t, uint64_t now_ms);
 /* Raises the floors in 'next', and freezes the buckets that lose their rows. */

@@ -57,8 +57,17 @@ static bool has_whole_bucket(const struct rollup_level *l, const struct scan_req
     return first < (r->until < l->end ? rollup_round_down(scale, r->until + 1) : l->end);
 }
 
+/* A state view has counted only the rows that meet its conditions. */
+static bool is_of_family(const struct rollups *all, const struct table *view, uint64_t family_id)
+{
+    return family_id == 0 ? !rollup_has_states(&view->declared.rollup)
+                          : view->id == family_id ||
+                                rollups_is_stacked_on(all, rollups_find(all, view->id), family_id);
+}
+
+/* 'family_id' is the lowest of the state views that may serve. 0: the views of storage may. */
 static bool choose_widest(struct rollup_plan *p, const struct tsdb_view *v,
-                          const struct scan_request *r)
+                          const struct scan_request *r, uint64_t family_id)
 {
     const struct rollups *all = v->version->rollups;
     const struct table *widest = NULL;
@@ -69,7 +78,8 @@ static bool choose_widest(struct rollup_plan *p, const struct tsdb_view *v,
             continue;
         }
         const struct table *view = catalog_table_of_id(v->version->catalog, s->id);
-        if (view != NULL && can_answer(&view->declared.rollup, r)) {
+        if (view != NULL && is_of_family(all, view, family_id) &&
+            can_answer(&view->declared.rollup, r)) {
             add_levels(p, v, view, false);
             leave_out_frozen(p, r->table);
             if (has_whole_bucket(&p->levels[0], r)) {
@@ -92,7 +102,7 @@ enum err_code rollup_plan_choose(struct scan_request *r, const struct tsdb_view 
     }
     struct rollup_plan *p = arena_array(&r->arena, 1, sizeof *p);
     if (rollup_id == 0) {
-        r->rollup = choose_widest(p, v, r) ? p : NULL;
+        r->rollup = choose_widest(p, v, r, 0) ? p : NULL;
         return ERR_OK;
     }
     const struct table *view = catalog_table_of_id(v->version->catalog, rollup_id);
@@ -106,6 +116,29 @@ enum err_code rollup_plan_choose(struct scan_request *r, const struct tsdb_view 
     add_levels(p, v, view, only_frozen);
     r->rollup = p->level_count > 0 ? p : NULL;
     return ERR_OK;
+}
+
+void rollup_plan_for_states(struct rollup_plan *p, const struct tsdb_view *v,
+                            const struct rollup_demand *demand)
+{
+    const struct catalog *catalog = v->version->catalog;
+    bool only_frozen = demand->without_rollups || rollup_source_is_changed(v, demand->source->id);
+    const struct scan_request r = {.table = catalog_table_of_id(catalog, demand->source->id),
+                                   .from = demand->from,
+                                   .until = demand->until,
+                                   .scale = demand->scale,
+                                   .partial = true};
+    p->level_count = 0;
+    p->reads_frozen = demand->is_content;
+    if (demand->is_content) {
+        add_levels(p, v, catalog_table_of_id(catalog, demand->view_id), only_frozen);
+    } else if (!only_frozen && r.table != NULL) {
+        (void)choose_widest(p, v, &r, demand->view_id);
+    }
+    for (size_t i = 0; i < p->level_count; i++) {
+        struct rollup_level *l = &p->levels[i];
+        l->first = demand->stored_from > l->first ? demand->stored_from : l->first;
+    }
 }
 
 bool rollup_plan_has_frozen(const struct rollup_plan *p)

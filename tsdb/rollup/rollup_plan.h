@@ -40,6 +40,24 @@ MUST_CHECK enum err_code rollup_plan_choose(struct scan_request *r, const struct
                                             uint64_t rollup_id, bool without_rollups,
                                             struct err *e);
 
+/* What a reader wants of state views. */
+struct rollup_demand {
+    const struct table *source;
+    uint64_t view_id;
+    /* The content of that view, with its frozen buckets. Else the table's, from that view or from
+     * one that is stacked on it. */
+    bool is_content;
+    bool without_rollups; /* as in struct tsdb_query */
+    int64_t from;         /* both included */
+    int64_t until;
+    struct bucket_scale scale; /* of the reader's buckets */
+    int64_t stored_from;       /* earlier times come from the rows */
+};
+
+/* The plan has no level if no view helps. */
+void rollup_plan_for_states(struct rollup_plan *p, const struct tsdb_view *v,
+                            const struct rollup_demand *demand);
+
 /* Whether the scan may give buckets at times that have no rows any more. 'p' may be NULL. */
 bool rollup_plan_has_frozen(const struct rollup_plan *p);
 

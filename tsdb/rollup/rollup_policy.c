@@ -18,11 +18,7 @@ static int64_t offset_start(const struct table *view, uint64_t now_ms)
     const struct rollup_offset *o = &view->declared.rollup.start_offset;
     int64_t days = ((int64_t)o->months * MONTH_DAYS) + o->days;
     int64_t ms = (int64_t)now_ms - (days * DAY_MS) - (o->micros / 1000);
-    int64_t time = 0;
-    if (__builtin_mul_overflow(ms, table_units_per_ms(view->store), &time)) {
-        return ms < 0 ? INT64_MIN : INT64_MAX;
-    }
-    return time;
+    return rollup_time_at(view->store, ms);
 }
 
 /* The times older than its offset at which a view follows a table or a view beneath it. A frozen

@@ -5,31 +5,17 @@
 #include "base/mem.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup.h"
-#include "tsdb/rollup/rollup_plan.h"
+#include "tsdb/rollup/rollup_pieces.h"
 #include "tsdb/rollup/rollup_words.h"
 
-enum { STATE_WORDS_MAX = 3, FROM_ROWS = ROLLUP_LEVELS_MAX };
+enum { STATE_WORDS_MAX = 3 };
 
 /* Reads the store of one level. */
 struct level_reader {
-    struct dirty_times dirty;
     struct scan_request request; /* of the store */
     size_t *columns;             /* of each aggregate's first word, among those that are read */
     struct series_reader *reader;
     struct rows rows;
-};
-
-/* Times of the series, and where they come from. Of stored buckets these are their starts. */
-struct piece {
-    size_t level; /* or FROM_ROWS */
-    int64_t first;
-    int64_t last;
-};
-
-struct pieces {
-    struct piece *items;
-    size_t count;
-    size_t capacity;
 };
 
 struct rollup_reader {
@@ -43,8 +29,7 @@ struct rollup_reader {
     uint64_t work;
     /* The series that is being read. */
     const struct series *series;
-    struct pieces pieces;
-    struct pieces divided; /* scratch */
+    struct rollup_pieces pieces;
     size_t at;
     bool begun;           /* that piece is */
     bool has_counted;     /* a computed bucket, */
@@ -79,7 +64,6 @@ static void open_level(struct level_reader *l, const struct tsdb_view *v,
     for (size_t i = 0; i < r->aggregate_count; i++) {
         l->columns[i] = column_of_word[rollup_word_of(d, &r->aggregates[i])];
     }
-    dirty_times_init(&l->dirty, &level->state->marks);
     l->reader = series_reader_new(v, own);
     rows_init(&l->rows, own->table, own->positions, own->read_count);
 }
@@ -93,6 +77,7 @@ struct rollup_reader *rollup_reader_new(const struct tsdb_view *v, const struct 
     for (size_t i = 0; i < x->level_count; i++) {
         open_level(&x->levels[i], v, r, &x->plan->levels[i]);
     }
+    rollup_pieces_init(&x->pieces, x->plan);
     x->reader = series_reader_new(v, r);
     rows_init(&x->rows, r->table, r->positions, r->read_count);
     x->batch_max = rows_batch_max(STATE_WORDS_MAX * r->aggregate_count);
@@ -106,91 +91,14 @@ void rollup_reader_close(struct rollup_reader *r)
     }
     for (size_t i = 0; i < r->level_count; i++) {
         struct level_reader *l = &r->levels[i];
-        dirty_times_deinit(&l->dirty);
         series_reader_close(l->reader);
         rows_deinit(&l->rows);
         scan_request_deinit(&l->request);
     }
     series_reader_close(r->reader);
     rows_deinit(&r->rows);
-    mem_free(r->pieces.items);
-    mem_free(r->divided.items);
+    rollup_pieces_deinit(&r->pieces);
     mem_free(r);
-}
-
-/* --- where the times come from --- */
-
-static void add_piece(struct pieces *p, struct piece piece)
-{
-    p->items = mem_grow(p->items, &p->capacity, p->count + 1, sizeof *p->items);
-    p->items[p->count++] = piece;
-}
-
-/* The part of a piece for which a level has buckets. A frozen bucket has no rows to serve a ragged
- * edge, so it belongs to the piece that has its start. False: there is none. */
-static bool find_stored(const struct rollup_plan *plan, size_t level, struct piece p,
-                        struct time_range *out)
-{
-    const struct rollup_level *l = &plan->levels[level];
-    const struct bucket_scale *scale = &l->state->scale;
-    int64_t frozen = plan->reads_frozen ? l->state->frozen : INT64_MIN;
-    int64_t first = p.first > l->first ? p.first : l->first;
-    out->first = first < frozen ? first : rollup_round_up(scale, first);
-    int64_t end = p.last < l->end ? p.last + 1 : l->end;
-    end = p.last < frozen ? end : rollup_round_down(scale, end);
-    if (out->first >= end) {
-        return false;
-    }
-    out->last = end - 1;
-    return true;
-}
-
-/* Gives the clean buckets within a piece to a level, and leaves the rest to the rows. */
-static void divide(struct rollup_reader *r, size_t level, struct piece p,
-                   const struct time_ranges *dirty, size_t *at)
-{
-    struct time_range rest;
-    int64_t from = p.first; /* of the times that have no piece yet */
-    bool has_rest = find_stored(r->plan, level, p, &rest);
-    while (has_rest) {
-        while (*at < dirty->count && dirty->items[*at].last < rest.first) {
-            (*at)++;
-        }
-        const struct time_range *next =
-            *at < dirty->count && dirty->items[*at].first <= rest.last ? &dirty->items[*at] : NULL;
-        if (next == NULL || next->first > rest.first) {
-            int64_t last = next != NULL ? next->first - 1 : rest.last;
-            if (from < rest.first) {
-                add_piece(&r->divided, (struct piece){FROM_ROWS, from, rest.first - 1});
-            }
-            add_piece(&r->divided, (struct piece){level, rest.first, last});
-            from = last + 1; /* a stored bucket ends before the watermark */
-        }
-        has_rest = next != NULL && next->last < rest.last;
-        if (has_rest) {
-            rest.first = next->last + 1;
-        }
-    }
-    if (from <= p.last) {
-        add_piece(&r->divided, (struct piece){FROM_ROWS, from, p.last});
-    }
-}
-
-static void divide_by_level(struct rollup_reader *r, size_t level)
-{
-    const struct time_ranges *dirty = dirty_times_of(&r->levels[level].dirty, r->series->id);
-    size_t at = 0;
-    r->divided.count = 0;
-    for (size_t i = 0; i < r->pieces.count; i++) {
-        if (r->pieces.items[i].level == FROM_ROWS) {
-            divide(r, level, r->pieces.items[i], dirty, &at);
-        } else {
-            add_piece(&r->divided, r->pieces.items[i]);
-        }
-    }
-    struct pieces before = r->pieces;
-    r->pieces = r->divided;
-    r->divided = before;
 }
 
 void rollup_reader_begin(struct rollup_reader *r, const struct series *s, int64_t from,
@@ -200,13 +108,7 @@ void rollup_reader_begin(struct rollup_reader *r, const struct series *s, int64_
     r->at = 0;
     r->begun = false;
     r->has_counted = false;
-    r->pieces.count = 0;
-    if (from <= until) {
-        add_piece(&r->pieces, (struct piece){FROM_ROWS, from, until});
-    }
-    for (size_t level = 0; level < r->level_count; level++) {
-        divide_by_level(r, level);
-    }
+    rollup_pieces_divide(&r->pieces, s->id, from, until);
     r->work += 1 + r->pieces.count;
 }
 
@@ -229,7 +131,7 @@ static void count_computed(struct rollup_reader *r)
 static enum err_code read_rows(struct rollup_reader *r, struct buckets *out, size_t group,
                                bool *done, struct err *e)
 {
-    const struct piece *p = &r->pieces.items[r->at];
+    const struct rollup_piece *p = &r->pieces.items[r->at];
     if (!r->begun) {
         series_reader_begin_within(r->reader, r->series, p->first, p->last);
     }
@@ -266,7 +168,7 @@ static enum err_code add_stored(const struct rollup_reader *r, const struct leve
 static enum err_code read_stored(struct rollup_reader *r, struct buckets *out, size_t group,
                                  bool *done, struct err *e)
 {
-    const struct piece *p = &r->pieces.items[r->at];
+    const struct rollup_piece *p = &r->pieces.items[r->at];
     struct level_reader *l = &r->levels[p->level];
     if (!r->begun) {
         const struct series *twin = rollup_twin(l->request.table, r->series->id);
@@ -288,8 +190,9 @@ enum err_code rollup_reader_read(struct rollup_reader *r, struct buckets *out, s
     enum err_code code = ERR_OK;
     if (r->at < r->pieces.count) {
         bool ended = false;
-        code = r->pieces.items[r->at].level == FROM_ROWS ? read_rows(r, out, group, &ended, e)
-                                                         : read_stored(r, out, group, &ended, e);
+        code = r->pieces.items[r->at].level == ROLLUP_FROM_ROWS
+                   ? read_rows(r, out, group, &ended, e)
+                   : read_stored(r, out, group, &ended, e);
         r->begun = !ended;
         r->at += ended ? 1 : 0;
     }

@@ -4,7 +4,6 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/query/series_reader.h"
-#include "tsdb/rollup/rollup_compute.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_words.h"
 
@@ -12,7 +11,7 @@
 enum { SLICE_SIZE = LIMIT_ENTRY_SIZE_MAX / 4, SLICE_WORK = 4 * SERIES_READER_STEP };
 _Static_assert(SLICE_SIZE + LIMIT_SERIES_KEY_SIZE_MAX + (16 * ROLLUP_WORDS_MAX) <
                    LIMIT_ENTRY_SIZE_MAX - LIMIT_ENTRY_OVERHEAD_SIZE_MAX,
-               "a slice with one more key and bucket fits in an entry");
+               "a slice with one more key and bucket of words fits in an entry");
 
 struct refresher {
     const struct table *store;
@@ -21,6 +20,7 @@ struct refresher {
     struct rollup_compute *compute;
     struct dirty_times dirty;
     uint64_t work;
+    bool has_progress; /* the slice clears a mark */
     struct buf series; /* of the body */
     struct buf run;    /* of the current series */
     int64_t run_start; /* of its last bucket */
@@ -33,7 +33,7 @@ struct refresher {
 };
 
 static void open_refresher(struct refresher *r, const struct tsdb_view *v,
-                           const struct rollup_state *s)
+                           const struct rollup_state *s, struct rollup_engine *engine)
 {
     const struct table *view = catalog_table_of_id(v->version->catalog, s->id);
     CHECK(view != NULL);
@@ -41,7 +41,7 @@ static void open_refresher(struct refresher *r, const struct tsdb_view *v,
         .store = view->store,
         .scale = s->scale,
         .word_count = rollup_word_count(&view->declared.rollup),
-        .compute = rollup_compute_open(v, view, s->parent_id),
+        .compute = rollup_compute_open(v, view, s->parent_id, engine),
         .request = {.table = view->store, .from = INT64_MIN, .until = INT64_MAX},
     };
     dirty_times_init(&r->dirty, &s->marks);
@@ -113,11 +113,11 @@ static int64_t compare_next(struct refresher *r, size_t *at)
         rollup_run_put(&r->run, &r->run_start, start, NULL, 0);
         return start;
     }
-    const uint64_t *words = rollup_compute_words(r->compute, (*at)++);
     bool replaces = has_old && r->old.times[r->old_at] == start;
-    if (!replaces || !is_stored(r, words)) {
-        rollup_run_put(&r->run, &r->run_start, start, words, r->word_count);
+    if (!replaces || !is_stored(r, rollup_compute_words(r->compute, *at))) {
+        rollup_compute_put(r->compute, *at, &r->run, &r->run_start);
     }
+    (*at)++;
     r->old_at += replaces ? 1 : 0;
     return start;
 }
@@ -159,8 +159,13 @@ static enum err_code put_ranges(struct refresher *r, const struct series *s,
         int64_t from = next > range->first ? next : range->first;
         int64_t reached = from;
         enum err_code code = rollup_compute_run(r->compute, s, from, range->last, &reached, e);
+        if (code == ERR_INVALID && next > INT64_MIN) { /* the next slice begins with the failure */
+            *time_last = next - 1;
+            return ERR_OK;
+        }
         if (code == ERR_OK) {
             code = put_differences(r, s, from, &reached, e);
+            r->has_progress = true;
         }
         i += reached == range->last ? 1 : 0;
         if (code != ERR_OK || (i < dirty->count && is_full(r))) {
@@ -187,6 +192,27 @@ static enum err_code put_series(struct refresher *r, const struct series *s, int
     return code;
 }
 
+/* The series at 'at' cannot be computed. A slice that has done something ends before it. Any other
+ * fails, and covers the series that follow and fail too, so that the pass gets past them. */
+static enum err_code stop_at_failure(struct refresher *r, const struct table *source, size_t at,
+                                     size_t count, struct rollup_slice *slice)
+{
+    slice->time_last = INT64_MAX;
+    if (r->has_progress) {
+        slice->series_last = series_set_at(source->series, at)->id - 1;
+        return ERR_OK;
+    }
+    while (!r->has_progress) {
+        struct err ignored;
+        slice->series_last = series_set_at(source->series, at++)->id;
+        if (at == count || is_full(r)) {
+            break;
+        }
+        (void)!put_series(r, series_set_at(source->series, at), &(int64_t){0}, &ignored);
+    }
+    return ERR_INVALID;
+}
+
 static enum err_code put_slice(struct refresher *r, const struct tsdb_view *v,
                                const struct table *source, struct rollup_slice *slice,
                                struct err *e)
@@ -195,6 +221,9 @@ static enum err_code put_slice(struct refresher *r, const struct tsdb_view *v,
     for (size_t at = series_set_position(source->series, slice->series_first); at < count;) {
         const struct series *s = series_set_at(source->series, at++);
         enum err_code code = put_series(r, s, &slice->time_last, e);
+        if (code == ERR_INVALID) {
+            return stop_at_failure(r, source, at - 1, count, slice);
+        }
         if (code != ERR_OK || slice->time_last < INT64_MAX || (at < count && is_full(r))) {
             slice->series_last = s->id;
             return code;
@@ -207,16 +236,25 @@ static enum err_code put_slice(struct refresher *r, const struct tsdb_view *v,
     return ERR_OK;
 }
 
-/* NULL: the pass is at its end. */
-static const struct rollup_state *find_dirty(const struct rollups *all, struct rollup_pass *pass)
+/* Its query names the table that the hidden one will replace, so it waits for that. */
+static bool is_hidden_state_view(const struct version *v, uint64_t id)
 {
+    const struct declarations *d = &catalog_table_of_id(v->catalog, id)->declared;
+    return d->is_filling && rollup_has_states(&d->rollup);
+}
+
+/* NULL: the pass is at its end. */
+static const struct rollup_state *find_dirty(const struct version *v, struct rollup_pass *pass)
+{
+    const struct rollups *all = v->rollups;
     for (size_t i = 0; i < rollups_count(all); i++) {
         const struct rollup_state *s = all->items[i];
         if (s->id > pass->view_id) {
             *pass = (struct rollup_pass){.view_id = s->id};
         }
         for (size_t k = 0; s->id == pass->view_id && k < s->marks.count; k++) {
-            if (s->marks.items[k].series_last >= pass->series_id) {
+            if (s->marks.items[k].series_last >= pass->series_id &&
+                !is_hidden_state_view(v, s->id)) {
                 return s;
             }
         }
@@ -225,16 +263,16 @@ static const struct rollup_state *find_dirty(const struct rollups *all, struct r
     return NULL;
 }
 
-enum err_code rollup_refresh_make(const struct tsdb_view *v, struct rollup_pass *pass,
-                                  struct buf *body, struct err *e)
+enum err_code rollup_refresh_make(const struct tsdb_view *v, struct rollup_engine *engine,
+                                  struct rollup_pass *pass, struct buf *body, struct err *e)
 {
-    const struct rollup_state *s = find_dirty(v->version->rollups, pass);
+    const struct rollup_state *s = find_dirty(v->version, pass);
     if (s == NULL) {
         return ERR_OK;
     }
     struct refresher r;
     struct rollup_slice slice = {pass->series_id, UINT64_MAX, INT64_MAX};
-    open_refresher(&r, v, s);
+    open_refresher(&r, v, s, engine);
     enum err_code code =
         put_slice(&r, v, catalog_table_of_id(v->version->catalog, s->source_id), &slice, e);
     if (code == ERR_OK) {
@@ -248,7 +286,7 @@ enum err_code rollup_refresh_make(const struct tsdb_view *v, struct rollup_pass 
         (void)err_wrap(e, "materialized view %s.%s", r.store->database, r.store->name);
     }
     close_refresher(&r);
-    if (code != ERR_OK || slice.series_last == UINT64_MAX) {
+    if ((code != ERR_OK && code != ERR_INVALID) || slice.series_last == UINT64_MAX) {
         *pass = (struct rollup_pass){.view_id = s->id + 1};
     } else {
         pass->series_id = slice.series_last + (slice.time_last == INT64_MAX ? 1 : 0);

@@ -13,8 +13,7 @@
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_REFRESH_H
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_REFRESH_H
 
-#include "tsdb/rollup/rollup_marks.h"
-#include "tsdb/view.h"
+#include "tsdb/rollup/rollup_compute.h"
 
 /* Zeros: the start of a pass. */
 struct rollup_pass {
@@ -25,8 +24,10 @@ struct rollup_pass {
 /* Appends the body for the next slice, and moves the pass on. The next call needs a view in which
  * that command has been applied or is lost. An empty body: the pass has ended, and is at its start
  * again. ERR_CORRUPT, ERR_IO, ERR_UNAVAILABLE: a block cannot be read; the pass goes on with the
- * next view. */
-MUST_CHECK enum err_code rollup_refresh_make(const struct tsdb_view *v, struct rollup_pass *pass,
+ * next view. ERR_INVALID: the buckets of some series of a state view cannot be computed. They stay
+ * dirty, and the pass goes on with the next series. */
+MUST_CHECK enum err_code rollup_refresh_make(const struct tsdb_view *v,
+                                             struct rollup_engine *engine, struct rollup_pass *pass,
                                              struct buf *body, struct err *e);
 
 struct rollup_refresh {

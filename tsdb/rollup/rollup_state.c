@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/text/calendar.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/buckets.h"
 
@@ -259,6 +260,19 @@ int64_t rollup_round_up(const struct bucket_scale *scale, int64_t time)
         return time;
     }
     return last < INT64_MAX ? last + 1 : INT64_MAX;
+}
+
+int64_t rollup_time_at(const struct table *store, int64_t ms)
+{
+    int64_t ms_per_unit = table_time_ms(store, 1); /* 0 for a finer unit */
+    int64_t time = 0;
+    if (ms_per_unit > 1) {
+        return calendar_floor_div(ms, ms_per_unit);
+    }
+    if (__builtin_mul_overflow(ms, table_units_per_ms(store), &time)) {
+        return ms < 0 ? INT64_MIN : INT64_MAX;
+    }
+    return time;
 }
 
 /* --- twins --- */

@@ -85,6 +85,9 @@ void rollups_freeze_stored(struct rollups **r, uint64_t id, int64_t last);
 int64_t rollup_round_down(const struct bucket_scale *scale, int64_t time);
 int64_t rollup_round_up(const struct bucket_scale *scale, int64_t time);
 
+/* The stored time of a store at a time since 1970 in ms, or the nearest that fits. It needs a unit. */
+int64_t rollup_time_at(const struct table *store, int64_t ms);
+
 /* The twin of a series of the source (tsdb/catalog/rollup_definition.h). NULL: it has none. */
 enum { ROLLUP_TWIN_KEY_SIZE = 10 };
 struct bytes rollup_twin_key(const struct table *store, uint64_t series_id,

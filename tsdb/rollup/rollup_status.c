@@ -47,9 +47,11 @@ static uint64_t count_dirty(const struct version *v, const struct rollup_state *
 
 static uint64_t ms_between(const struct table *view, int64_t from, int64_t until)
 {
-    return from < until
-               ? ((uint64_t)until - (uint64_t)from) / (uint64_t)table_units_per_ms(view->store)
-               : 0;
+    if (from >= until || !rollup_has_clock(&view->declared.rollup)) {
+        return 0;
+    }
+    uint64_t span = (uint64_t)until - (uint64_t)from;
+    return (uint64_t)table_time_ms(view->store, span < INT64_MAX ? (int64_t)span : INT64_MAX);
 }
 
 /* How far the dirty and unstored buckets reach below the due cutoff of the view's input. */
@@ -127,7 +129,7 @@ struct rollup_status rollup_status_of(const struct version *v, const struct tabl
     status.is_filling = s->watermark == s->frozen && s->watermark < due;
     status.pending_index = UINT64_MAX;
     if (!status.is_filling && s->watermark < due) {
-        int64_t now = (int64_t)(now_ms - ROLLUP_GRACE_MS) * table_units_per_ms(view->store);
+        int64_t now = rollup_time_at(view->store, (int64_t)(now_ms - ROLLUP_GRACE_MS));
         status.lag_ms = ms_between(view, rollup_round_up(&s->scale, s->watermark + 1), now);
     }
     describe_marks(v, s, now_ms, &status);

@@ -15,6 +15,33 @@ void store_change_remove(struct store_change *c, const struct series *twin, stru
                              range.first, range.last);
 }
 
+/* Gives the batch the columns of the pieces that any row has, and leaves the others null. */
+static void add_pieces(const struct store_change *c, struct write_batch *w)
+{
+    size_t size_max = 0;
+    for (size_t row = 0; row < w->row_count; row++) {
+        size_max = c->states[row].size > size_max ? c->states[row].size : size_max;
+    }
+    w->absent = arena_array(&w->arena, ROLLUP_PIECES_MAX, sizeof *w->absent);
+    for (size_t i = 0; i < ROLLUP_PIECES_MAX; i++) {
+        size_t place = 1 + STATE_WORD_COUNT + i;
+        size_t skipped = i * LIMIT_STRING_SIZE_MAX;
+        if (skipped >= size_max) {
+            w->absent[w->absent_count++] = (uint32_t)place;
+            continue;
+        }
+        struct bytes *pieces = arena_array(&w->arena, w->row_count, sizeof *pieces);
+        for (size_t row = 0; row < w->row_count; row++) {
+            struct bytes all = c->states[row];
+            size_t size = all.size > skipped ? all.size - skipped : 0;
+            pieces[row] = bytes_of(all.data + (size > 0 ? skipped : 0),
+                                   size < LIMIT_STRING_SIZE_MAX ? size : LIMIT_STRING_SIZE_MAX);
+        }
+        w->columns[w->column_count++] =
+            (struct write_column){.place = place, .type = VALUE_BYTES, .strings = pieces};
+    }
+}
+
 /* Stores the rows that have gathered in the columns. */
 static void store_rows(struct store_change *c, uint64_t series_id)
 {
@@ -25,13 +52,16 @@ static void store_rows(struct store_change *c, uint64_t series_id)
         .key = key, .tags = key, .hash = series_key_hash(key), .used = true};
     struct write_batch w = {.table = store,
                             .row_count = c->columns[0].size / sizeof(uint64_t),
-                            .column_count = store->column_count,
+                            .column_count = 1 + rollup_word_count(&c->view->declared.rollup),
                             .columns = mem_array(store->column_count, sizeof *w.columns),
                             .series_count = 1,
                             .series = &twin};
-    for (size_t i = 0; i < store->column_count; i++) {
+    for (size_t i = 0; i < w.column_count; i++) {
         w.columns[i] = (struct write_column){
             .place = i, .type = store->columns[i].type, .values = buf_bytes(&c->columns[i])};
+    }
+    if (rollup_has_states(&c->view->declared.rollup)) {
+        add_pieces(c, &w);
     }
     row_insert_make_series(c->db, &w, c->index);
     row_insert_store(c->db, &w, c->index, 0, w.row_count);
@@ -39,6 +69,20 @@ static void store_rows(struct store_change *c, uint64_t series_id)
         buf_reset(&c->columns[i]);
     }
     mem_free(w.columns);
+    arena_deinit(&w.arena);
+}
+
+static void gather_row(struct store_change *c, const struct rollup_run *r)
+{
+    if (rollup_has_states(r->definition)) {
+        size_t row = c->columns[0].size / sizeof(uint64_t);
+        c->states = mem_grow(c->states, &c->states_capacity, row + 1, sizeof *c->states);
+        c->states[row] = r->states;
+    }
+    buf_put_u64(&c->columns[0], (uint64_t)r->start);
+    for (size_t i = 0; i < r->word_count; i++) {
+        buf_put_u64(&c->columns[1 + i], r->words[i]);
+    }
 }
 
 void store_change_put_run(struct store_change *c, const struct series *series, struct bytes run,
@@ -60,10 +104,7 @@ void store_change_put_run(struct store_change *c, const struct series *series, s
             continue;
         }
         if (r.words[0] != 0) {
-            buf_put_u64(&c->columns[0], (uint64_t)r.start);
-            for (size_t i = 0; i < r.word_count; i++) {
-                buf_put_u64(&c->columns[1 + i], r.words[i]);
-            }
+            gather_row(c, &r);
         } else if (removes) {
             store_change_remove(c, twin, (struct time_range){r.start, r.start});
         }
@@ -86,5 +127,6 @@ void store_change_end(struct store_change *c, struct version *next)
         buf_deinit(&c->columns[i]);
     }
     mem_free(c->columns);
+    mem_free(c->states);
     rollups_edit(&next->rollups, c->view->id)->refresh_index = c->index;
 }

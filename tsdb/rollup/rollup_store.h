@@ -12,7 +12,9 @@ struct store_change {
     const struct table *view;
     uint64_t index;
     struct row_tombstones_draft removed;
-    struct buf *columns; /* scratch */
+    struct buf *columns;  /* scratch */
+    struct bytes *states; /* the same, of a state view: one for each row */
+    size_t states_capacity;
 };
 
 /* Stores and removes those buckets of a valid run (rollup_words.h) that start in one of the ranges.

@@ -2,6 +2,7 @@
 #include "tsdb/rollup/rollup_words.h"
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "tsdb/rollup/rollup.h"
 #include "tsdb/rollup/rollup_state.h"
 
@@ -28,6 +29,15 @@ void rollup_words_of_state(const struct aggregate *a, const struct aggregate_sta
         words[1] = s->wide_sum.low;
         words[2] = s->wide_sum.high;
     }
+}
+
+void rollup_words_of_bucket(const struct rollup_bucket *b, uint64_t words[STATE_WORD_COUNT])
+{
+    struct hash128 hash = hash128(b->states);
+    words[0] = b->row_count;
+    words[STATE_WORD_SIZE] = b->states.size;
+    words[STATE_WORD_HASH] = hash.low;
+    words[STATE_WORD_HASH + 1] = hash.high;
 }
 
 void rollup_state_of_words(const struct aggregate *a, const struct rows *rows, size_t column,
@@ -90,6 +100,10 @@ bool rollup_run_next(struct rollup_run *r)
         uint64_t zigzag = cursor_varint(&r->in);
         r->words[i] = (zigzag >> 1) ^ (0 - (zigzag & 1));
     }
+    if (r->words[0] != 0 && rollup_has_states(r->definition)) {
+        r->in.bad = r->in.bad || r->words[STATE_WORD_SIZE] > ROLLUP_STATES_SIZE_MAX;
+        r->states = cursor_take(&r->in, r->in.bad ? 0 : (size_t)r->words[STATE_WORD_SIZE]);
+    }
     return !r->in.bad;
 }
 
@@ -97,7 +111,8 @@ static bool has_valid_words(const struct rollup_definition *d, const uint64_t *w
 {
     bool valid = words[0] <= INT64_MAX;
     const uint64_t *at = words + 1;
-    for (size_t i = 0; valid && words[0] != 0 && i < d->measure_count; i++) {
+    for (size_t i = 0; valid && words[0] != 0 && !rollup_has_states(d) && i < d->measure_count;
+         i++) {
         const struct rollup_measure *m = &d->measures[i];
         valid = at[0] <= (m->function >= MEASURE_FIRST ? (uint64_t)END_NULL : words[0]) &&
                 (m->function < MEASURE_MIN || value_word_is_valid(m->type, at[1]));

@@ -5,16 +5,19 @@
  *   run:     bucket ...                                          by ascending start
  *   bucket:  step varint | rows varint | word varint ...         no words follow 0 rows
  *
+ * The states of a state view follow its words.
  * A step counts from the start of the bucket before, or from INT64_MIN. Words are in zigzag form.
  * Any thread. */
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_WORDS_H
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_WORDS_H
 
 #include "tsdb/query/aggregate.h"
+#include "tsdb/rollup/rollup_stored.h"
 
 /* Equal content gives equal words. 'start' is that of the bucket. */
 void rollup_words_of_state(const struct aggregate *a, const struct aggregate_state *s,
                            int64_t start, uint64_t *words);
+void rollup_words_of_bucket(const struct rollup_bucket *b, uint64_t words[STATE_WORD_COUNT]);
 /* A row is a stored bucket of the source's series rows->series_id. The aggregate's words are in the
  * columns from 'column' on. */
 void rollup_state_of_words(const struct aggregate *a, const struct rows *rows, size_t column,
@@ -31,6 +34,7 @@ struct rollup_run {
     size_t count;     /* of the buckets that were read */
     int64_t start;
     uint64_t words[ROLLUP_WORDS_MAX]; /* the first is 0: the bucket is removed */
+    struct bytes states;              /* borrowed from the run */
 };
 
 void rollup_run_begin(struct rollup_run *r, const struct rollup_definition *d, struct bytes run);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/codec/text_copies.h"
 #include "tsdb/store/part_source.h"
 #include "tsdb/store/part_writer.h"
 
@@ -40,11 +41,16 @@ static void close_rows(struct series_rows *r)
     mem_free(r);
 }
 
+static bool is_compressed(uint16_t part_version)
+{
+    return part_version >= PART_VERSION_BUNDLES;
+}
+
 /* --- writing --- */
 
-static void add_row(struct rows *rows, const struct series *s, uint64_t index)
+static void add_row(struct rows *rows, const struct series *s, struct bytes stored)
 {
-    struct cursor tags = cursor_of(series_tags(s, index));
+    struct cursor tags = cursor_of(stored);
     rows_reserve(rows, 1);
     size_t at = rows->count++;
     rows->times[at] = (int64_t)s->id;
@@ -58,21 +64,35 @@ static void add_row(struct rows *rows, const struct series *s, uint64_t index)
 }
 
 /* Writes a block of the series from position *at on, and advances it. */
-static enum err_code write_block(struct part_writer *w, const struct table *t, uint64_t index,
-                                 size_t *at, size_t end, struct err *e)
+static enum err_code write_block(struct part_writer *w, const struct table *t,
+                                 const struct series_file_content *c, size_t *at, size_t end,
+                                 struct err *e)
 {
+    struct text_copies *copies = is_compressed(c->part_version) ? text_copies_open() : NULL;
+    struct buf pieces = {0};
+    struct buf stored = {0}; /* a blob for each series */
     size_t first = *at;
     size_t size = 0;
     size_t largest = 0;
     for (; *at < end && *at - first < LIMIT_BLOCK_ROWS_MAX && size < ROWS_HEAP_SIZE; (*at)++) {
-        size_t more = series_tags(series_set_at(t->series, *at), index).size;
-        size += more;
-        largest = more > largest ? more : largest;
+        struct bytes tags = series_tags(series_set_at(t->series, *at), c->index);
+        size += tags.size;
+        if (copies != NULL) {
+            buf_reset(&pieces);
+            text_copies_put(copies, tags, &pieces);
+            tags = buf_bytes(&pieces);
+        }
+        buf_put_blob(&stored, tags);
+        largest = tags.size > largest ? tags.size : largest;
     }
     struct series_rows *r = open_rows(t->id, 1 + largest / LIMIT_STRING_SIZE_MAX);
+    struct cursor blobs = cursor_of(buf_bytes(&stored));
     for (size_t i = first; i < *at; i++) {
-        add_row(&r->rows, series_set_at(t->series, i), index);
+        add_row(&r->rows, series_set_at(t->series, i), cursor_blob(&blobs));
     }
+    text_copies_close(copies);
+    buf_deinit(&pieces);
+    buf_deinit(&stored);
     enum err_code code = part_writer_add(w, t->id, &r->rows, 0, r->rows.count, e);
     close_rows(r);
     return code;
@@ -85,7 +105,7 @@ static enum err_code write_table(struct part_writer *w, const struct table *t,
     size_t end = series_set_position(t->series, c->id_last + 1);
     enum err_code code = ERR_OK;
     while (at < end && code == ERR_OK) {
-        code = write_block(w, t, c->index, &at, end, e);
+        code = write_block(w, t, c, &at, end, e);
     }
     return code;
 }
@@ -101,6 +121,9 @@ enum err_code series_file_write(struct io *io, const char *dir,
                                    .index_deletes = content->id_last};
     struct part_writer *w = NULL;
     enum err_code code = part_writer_open(io, dir, &info, &w, e);
+    if (code == ERR_OK) {
+        part_writer_set_version(w, content->part_version);
+    }
     for (size_t i = 0; i < content->tables->table_count && code == ERR_OK; i++) {
         code = write_table(w, content->tables->tables[i], content, e);
     }
@@ -153,30 +176,58 @@ bool series_file_add(const struct table *t, const struct stored_series *s, struc
     return true;
 }
 
-static bool add_rows(const struct table *t, const struct rows *rows, const struct part_info *info,
+/* The tags of all series of a block. */
+struct block_tags {
+    struct buf text;
+    size_t *starts; /* of each, and the end of the last */
+};
+
+static bool read_tags(const struct rows *rows, uint16_t part_version, struct block_tags *out)
+{
+    struct buf pieces = {0};
+    struct buf *joined = is_compressed(part_version) ? &pieces : &out->text;
+    bool good = true;
+    out->starts = mem_array(rows->count + 1, sizeof *out->starts);
+    buf_reserve(&out->text, rows->heap.size + 1);
+    for (size_t i = 0; i < rows->count && good; i++) {
+        buf_reset(&pieces);
+        for (size_t column = TAGS; column < rows->column_count; column++) {
+            buf_put_bytes(joined, rows_string(rows, rows->columns[column].words[i]));
+        }
+        good = text_copies_get(buf_bytes(&pieces), LIMIT_BLOCK_SIZE_MAX, &out->text);
+        out->starts[i + 1] = out->text.size;
+    }
+    buf_deinit(&pieces);
+    return good;
+}
+
+static struct bytes tags_at(const struct block_tags *tags, size_t row)
+{
+    return bytes_of(tags->text.data + tags->starts[row], tags->starts[row + 1] - tags->starts[row]);
+}
+
+static bool add_rows(const struct table *t, const struct rows *rows, const struct part *file,
                      uint64_t index)
 {
+    const struct part_info *info = part_info(file);
     struct buf key = {0};
-    struct buf tags = {0};
-    bool good = t != NULL;
+    struct block_tags tags = {0};
+    const struct part_indexes *x = part_indexes(file);
+    bool good = t != NULL && x != NULL && read_tags(rows, x->version, &tags);
     for (size_t i = 0; i < rows->count && good; i++) {
-        if (i + SERIES_PREFETCH_DISTANCE < rows->count && rows->column_count > TAGS) {
+        if (i + SERIES_PREFETCH_DISTANCE < rows->count) {
             /* Mostly all tags are primary, and then they are the key. */
-            struct bytes ahead =
-                rows_string(rows, rows->columns[TAGS].words[i + SERIES_PREFETCH_DISTANCE]);
+            struct bytes ahead = tags_at(&tags, i + SERIES_PREFETCH_DISTANCE);
             series_set_prefetch_new(t->series, series_key_hash(ahead), ahead);
         }
-        buf_reset(&tags);
-        for (size_t column = TAGS; column < rows->column_count; column++) {
-            buf_put_bytes(&tags, rows_string(rows, rows->columns[column].words[i]));
-        }
         const struct stored_series s = {(uint64_t)rows->times[i], rows->columns[CREATED].words[i],
-                                        buf_bytes(&tags)};
+                                        tags_at(&tags, i)};
         good = s.id >= info->index_from && s.id <= info->index_until && s.index_created <= index &&
                series_file_add(t, &s, &key);
     }
     buf_deinit(&key);
-    buf_deinit(&tags);
+    buf_deinit(&tags.text);
+    mem_free(tags.starts);
     return good;
 }
 
@@ -194,7 +245,7 @@ static enum err_code load_block(struct part_source *source, const struct table *
     struct series_rows *r =
         open_rows(0, h.column_count > 1 + TAGS ? h.column_count - 1U - TAGS : 0);
     code = part_source_next(source, &r->rows, e);
-    if (code == ERR_OK && add_rows(t, &r->rows, part_info(source->part), index)) {
+    if (code == ERR_OK && add_rows(t, &r->rows, source->part, index)) {
         *count += r->rows.count;
     }
     close_rows(r);

@@ -10,8 +10,11 @@
  *            column 1                  the index at which it was created
  *            column 2 ...              its encoded tags, in pieces of LIMIT_STRING_SIZE_MAX
  *
- * The bytes depend only on the range and its series. A node has all series in memory, so it reads
- * these files only when it opens a checkpoint. One thread at a time. */
+ * The part has version 3, or 6 from cluster version 4 on. In version 6, the tags of a block are
+ * compressed (text_copies.h) before they are cut into pieces.
+ *
+ * The bytes depend only on the version, the range and its series. A node has all series in memory,
+ * so it reads these files only when it opens a checkpoint. One thread at a time. */
 #ifndef TIDEMARK_TSDB_SERIES_SERIES_FILE_H
 #define TIDEMARK_TSDB_SERIES_SERIES_FILE_H
 
@@ -23,6 +26,7 @@ struct series_file_content {
     uint64_t index;                        /* of the state, which is pinned */
     uint64_t id_first;
     uint64_t id_last;
+    uint16_t part_version;
 };
 
 /* The range must have a series. The part is the caller's. The directory is not yet synced. */

@@ -24,6 +24,7 @@ struct planned_file {
 struct series_plan {
     struct series_plan_state state;
     struct compaction_rules tables;
+    uint16_t part_version;
     uint64_t count_max; /* of one file */
     struct planned_file *files;
     size_t count;
@@ -68,7 +69,9 @@ static void add_old_file(struct series_plan *p, struct part *part)
     const struct part_info *info = part_info(part);
     const struct extents *extents = part_extents(part);
     struct planned_file file = {.id_first = info->index_from, .id_last = info->index_until};
-    bool changed = part_is_damaged(part);
+    const struct part_indexes *x = part_indexes(part);
+    /* No node keeps an older format, which a node with a corrupt copy would not write again. */
+    bool changed = part_is_damaged(part) || x == NULL || x->version != p->part_version;
     for (size_t i = 0; i < extents->count; i++) {
         const struct table *t = compaction_rules_table(&p->tables, extents->items[i].table_id);
         if (t != NULL) {
@@ -154,6 +157,9 @@ struct series_plan *series_plan_open(const struct series_plan_state *state)
     if (catalog_cluster_version(v->catalog) < CLUSTER_VERSION_2) {
         return p;
     }
+    p->part_version = catalog_cluster_version(v->catalog) >= CLUSTER_VERSION_4
+                          ? PART_VERSION_BUNDLES
+                          : PART_VERSION;
     compaction_rules_init(&p->tables, v->catalog, 1);
     uint64_t least = count_between(p, 0, state->series_id_next) / FULL_FILES_MAX;
     p->count_max = (uint64_t)settings_value(v->settings, SETTING_KEY_SERIES_PER_FILE);
@@ -190,7 +196,7 @@ enum err_code series_plan_write(struct series_plan *p, struct io *io, const char
     CHECK(p->next < p->count);
     struct planned_file *file = &p->files[p->next];
     const struct series_file_content content = {&p->tables, p->state.index, file->id_first,
-                                                file->id_last};
+                                                file->id_last, p->part_version};
     enum err_code code = series_file_write(io, dir, &content, &file->made, e);
     if (code == ERR_OK) {
         *size = part_info(file->made)->size;

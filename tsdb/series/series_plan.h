@@ -7,7 +7,8 @@
  * is written again from memory, with the same bytes.
  *
  * At cluster version 1 the plan is empty, and the manifest holds all series. The first checkpoint
- * at version 2 moves them into files. One thread at a time. */
+ * at version 2 moves them into files, and the first at version 4 writes all files again, compressed.
+ * One thread at a time. */
 #ifndef TIDEMARK_TSDB_SERIES_SERIES_PLAN_H
 #define TIDEMARK_TSDB_SERIES_SERIES_PLAN_H
 

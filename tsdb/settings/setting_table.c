@@ -452,7 +452,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .scope = "cluster",
      .description = "How the node that accepts writes compresses their log entry. All nodes store "
                     "and send the compressed form, and can read every choice. An entry that "
-                    "shrinks by less than an eighth stays uncompressed."},
+                    "shrinks by less than an eighth stays uncompressed. With off, Prometheus "
+                    "metrics still get lz4."},
     {.key = SETTING_KEY_WAL_KEEP_SEGMENTS,
      .name = "wal_keep_segments",
      .type = SETTING_INT,

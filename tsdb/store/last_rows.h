@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A cache of the last row of each block. Repeated queries for the newest rows of idle series
- * then read no file. A block with several rows of its last time has no entry.
+/* A cache of the last row of each block, and of long series in bundles. Repeated queries for the
+ * newest rows of idle series then read no file.
+ * A block with several rows of its last time has no entry.
  *
  * The cache holds only the contents of parts, which are immutable, so nothing invalidates it
  * and all views share it. row_merge.h decides on every read whether a write, a delete,
@@ -21,7 +22,7 @@
 struct last_rows_key {
     struct hash128 part; /* of its content */
     uint64_t reopened;   /* after a refill: what the damaged file said is not asked for again */
-    uint64_t block;
+    uint64_t block;      /* its position in the own index; for a series of a bundle, ~id */
 };
 
 struct last_rows;

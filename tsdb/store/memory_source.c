@@ -279,7 +279,7 @@ void memory_chunk_append_row(const struct memory_chunk *c, size_t row, struct ro
 /* Also true if only a row beside them is null. The apply lane may be setting later bits. */
 static bool may_have_nulls(const struct memory_chunk *c, size_t place, size_t from, size_t to)
 {
-    const uint8_t *bits = c->nulls + c->capacity / 8 * place;
+    const uint8_t *bits = memory_chunk_nulls(c, place);
     uint8_t any = 0;
     for (size_t i = from / 8; i < (to + 7) / 8; i++) {
         any |= __atomic_load_n(bits + i, __ATOMIC_RELAXED);

@@ -9,8 +9,11 @@
 
 enum {
     CHUNK_ROWS_FIRST = 8,
+    CHUNK_ROWS_SPARSE = 2,
+    SPARSE_SERIES_MIN = 4096,
     CHUNK_ROWS_MAX = 4096,
     PREFETCHED_COLUMNS_MAX = 16,
+    EXPECTED_SHARE = 32,          /* once this part of the expected series has come, all get room */
     CHUNK_SHARE = 4,              /* a chunk has room for a quarter of the rows before it */
     CHUNK_SIZE_MAX = 1024 * 1024, /* of wide tables; but at least CHUNK_ROWS_FIRST rows */
 };
@@ -20,6 +23,8 @@ struct memtable {
     enum dedup_rule rule;
     struct arena arena; /* series, chunks, strings */
     struct index_map by_series;
+    size_t series_expected;
+    bool is_sparse; /* it expects so many series that each gets hardly more than a row */
     struct memory_series *first;
     uint64_t row_count;
     struct row_journals journals;
@@ -54,6 +59,13 @@ void memtable_close(struct memtable *m)
     index_map_deinit(&m->by_series);
     arena_deinit(&m->arena);
     mem_free(m);
+}
+
+void memtable_follow(struct memtable *m, const struct memtable *before)
+{
+    m->series_expected = before->by_series.count;
+    m->is_sparse = m->series_expected >= SPARSE_SERIES_MIN &&
+                   before->row_count < CHUNK_ROWS_SPARSE * (uint64_t)m->series_expected;
 }
 
 size_t memtable_size(const struct memtable *m)
@@ -113,7 +125,8 @@ const struct row_directory *memory_series_directory(const struct memory_series *
 /* As memtable_find(), without looking it up: the series itself knows. */
 static struct memory_series *known_rows(const struct memtable *m, const struct series *series)
 {
-    return series->memory_generation == m->generation ? series->memory : NULL;
+    uint64_t generation = atomic_load_explicit(&series->memory_generation, memory_order_relaxed);
+    return generation == m->generation ? series->memory : NULL;
 }
 
 static struct memory_series *new_ordinary_series(struct memtable *m, const struct write_batch *w,
@@ -144,7 +157,10 @@ static struct memory_series *series_rows(struct memtable *m, struct series *seri
     s->next = m->first;
     m->first = s;
     series->memory = s;
-    series->memory_generation = m->generation;
+    atomic_store_explicit(&series->memory_generation, m->generation, memory_order_relaxed);
+    if (m->by_series.count == m->series_expected / EXPECTED_SHARE) {
+        index_map_reserve(&m->by_series, m->series_expected);
+    }
     index_map_put(&m->by_series, series->hash, s);
     return s;
 }
@@ -152,7 +168,7 @@ static struct memory_series *series_rows(struct memtable *m, struct series *seri
 static size_t chunk_size(const struct table *t, size_t capacity)
 {
     return sizeof(struct memory_chunk) + capacity * (t->row_size + sizeof(uint32_t)) +
-           capacity / 8 * t->column_count;
+           (capacity + 7) / 8 * t->column_count;
 }
 
 /* Each node refuses a committed write that takes too much: all must find the same, whatever
@@ -181,7 +197,9 @@ static size_t next_capacity(const struct table *t, const struct memory_series *s
 static struct memory_chunk *add_chunk(struct memtable *m, struct memory_series *s, struct table *t,
                                       uint64_t index)
 {
-    size_t capacity = next_capacity(t, s);
+    bool is_short = m->is_sparse && s->last == NULL && !s->has_directory &&
+                    t->row_size == t->column_count * sizeof(uint64_t);
+    size_t capacity = is_short ? CHUNK_ROWS_SPARSE : next_capacity(t, s);
     struct memory_chunk *c = arena_take(&m->arena, chunk_size(t, capacity));
     uint8_t *data = (uint8_t *)(c + 1);
     memset(c, 0, sizeof *c);
@@ -189,10 +207,10 @@ static struct memory_chunk *add_chunk(struct memtable *m, struct memory_series *
     c->index_base = index;
     c->capacity = (uint32_t)capacity;
     c->values = data;
-    void *deltas = data + capacity * t->row_size; /* aligned: the capacity is a multiple of 8 */
+    void *deltas = data + capacity * t->row_size; /* aligned, as each column is */
     c->index_deltas = deltas;
     c->nulls = data + capacity * (t->row_size + sizeof(uint32_t));
-    memset(c->nulls, 0, capacity / 8 * t->column_count);
+    memset(c->nulls, 0, (capacity + 7) / 8 * t->column_count);
     if (s->last == NULL) {
         atomic_store_explicit(&s->first, c, memory_order_release);
     } else {
@@ -247,7 +265,7 @@ void memtable_prefetch(const struct memtable *m, const struct series *series,
 /* Readers look at the bits of earlier rows in the same byte meanwhile. */
 static void set_null(struct memory_chunk *c, size_t place, size_t row)
 {
-    uint8_t *byte = c->nulls + c->capacity / 8 * place + row / 8;
+    uint8_t *byte = memory_chunk_nulls(c, place) + row / 8;
     uint8_t bits = __atomic_load_n(byte, __ATOMIC_RELAXED);
     __atomic_store_n(byte, (uint8_t)(bits | 1U << (row % 8)), __ATOMIC_RELAXED);
 }
@@ -396,7 +414,7 @@ void memtable_append(struct memtable *m, struct series *series, uint64_t index,
 static void clear_nulls(struct memory_chunk *c, size_t row)
 {
     for (size_t place = 0; place < c->table->column_count; place++) {
-        c->nulls[c->capacity / 8 * place + row / 8] &= (uint8_t)~(1U << (row % 8));
+        memory_chunk_nulls(c, place)[row / 8] &= (uint8_t)~(1U << (row % 8));
     }
 }
 
@@ -469,7 +487,7 @@ size_t memory_chunk_rows(const struct memory_chunk *c, uint64_t index)
 
 bool memory_chunk_is_null(const struct memory_chunk *c, size_t place, size_t row)
 {
-    const uint8_t *byte = c->nulls + c->capacity / 8 * place + row / 8;
+    const uint8_t *byte = memory_chunk_nulls(c, place) + row / 8;
     return (__atomic_load_n(byte, __ATOMIC_RELAXED) >> (row % 8) & 1) != 0;
 }
 

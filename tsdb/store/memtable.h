@@ -30,11 +30,11 @@ struct memory_chunk {
     _Atomic(struct memory_chunk *) next;
     struct table *table; /* version of its rows; a reference, if not that of the series */
     uint64_t index_base; /* of its first row */
-    uint32_t capacity;   /* rows; a multiple of 8 */
+    uint32_t capacity;   /* rows; a multiple of 8 if a column is BOOL */
     atomic_uint count;   /* rows that are whole */
     uint32_t *index_deltas;
     uint8_t *values; /* column place p begins at capacity * table->row_offsets[p] */
-    uint8_t *nulls;  /* capacity / 8 bytes for each column */
+    uint8_t *nulls;  /* see memory_chunk_nulls() */
 };
 
 /* The rows of one series in one memory table. */
@@ -64,6 +64,8 @@ struct row_journal;
  * rows among themselves, and for them over older ones elsewhere. */
 struct memtable *memtable_new(uint64_t generation, enum dedup_rule rule);
 void memtable_close(struct memtable *m); /* NULL is fine */
+/* Apply lane only. Prepares it for about as many series and rows as the one before has. */
+void memtable_follow(struct memtable *m, const struct memtable *before);
 
 /* Apply lane only. Rows [from, to) of the batch, all of 'series'. */
 void memtable_append(struct memtable *m, struct series *series, uint64_t index,
@@ -111,6 +113,12 @@ static inline const int64_t *memory_chunk_times(const struct memory_chunk *c)
 {
     const void *times = c->values;
     return times;
+}
+
+/* A bit for each row. */
+static inline uint8_t *memory_chunk_nulls(const struct memory_chunk *c, size_t place)
+{
+    return c->nulls + (((size_t)c->capacity + 7) / 8 * place);
 }
 
 /* The log index that wrote a row; of the rows of a series they rise. */

@@ -11,8 +11,10 @@
  * A series has blocks of its own (block.h), or all its rows stand in one shared block
  * (shared_block.h). Shared blocks need part version 4 and cluster version 2. Part version 5 needs
  * cluster version 3. In it, a series of a hypertable may have several rows of one time, and they
- * may span blocks. It also adds the encoding of small_steps.h. part_index.h describes the indexes,
- * and part_source.h reads rows.
+ * may span blocks. It also adds the encoding of small_steps.h. Part version 6 needs cluster version
+ * 4. In it, a shared block may be a bundle (bundle.h), and the other blocks of a table with the tag
+ * __name__ have strands (strand.h). part_index.h describes the indexes, and
+ * part_source.h reads rows.
  *
  * A part holds the result of log entries index_from to index_until. The index ranges of a
  * VGroup's parts do not overlap. If two parts have a row of the same series and time, the part
@@ -52,6 +54,7 @@ enum {
     PART_VERSION = 3,
     PART_VERSION_SHARED = 4,
     PART_VERSION_EQUAL_TIMES = 5,
+    PART_VERSION_BUNDLES = 6,
     PART_FOOTER_SIZE = 64,
     PART_CRC_AT = 60, /* in header and footer */
     PART_NAME_SIZE = 64,

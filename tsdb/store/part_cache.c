@@ -6,14 +6,15 @@
 #include "base/check.h"
 #include "base/mem.h"
 
-enum { SHARDS = 8, LISTS = 512 };
+enum { SHARDS = 8, SIZE_PER_LIST = 2 * 1024 };
 
 struct shard {
     pthread_mutex_t mutex;
     size_t size;
     struct cached *newest;
     struct cached *oldest;
-    struct cached *lists[LISTS];
+    struct cached **lists;
+    size_t list_mask;
 };
 
 struct part_cache {
@@ -25,7 +26,13 @@ struct part_cache *part_cache_new(size_t size_max)
 {
     struct part_cache *c = mem_zalloc(sizeof *c);
     c->shard_size_max = size_max / SHARDS;
+    size_t list_count = 1;
+    while (list_count < c->shard_size_max / SIZE_PER_LIST) {
+        list_count *= 2;
+    }
     for (size_t i = 0; i < SHARDS; i++) {
+        c->shards[i].lists = mem_array(list_count, sizeof(struct cached *));
+        c->shards[i].list_mask = list_count - 1;
         int failed = pthread_mutex_init(&c->shards[i].mutex, NULL);
         CHECK(failed == 0);
     }
@@ -49,6 +56,7 @@ void part_cache_close(struct part_cache *c)
             cached_unref(item);
             item = older;
         }
+        mem_free(c->shards[i].lists);
         (void)pthread_mutex_destroy(&c->shards[i].mutex);
     }
     mem_free(c);
@@ -71,7 +79,7 @@ static struct shard *lock_shard(struct part_cache *c, size_t hash)
 /* The link to the item of that key, or the one at the end of its list. */
 static struct cached **find_link(struct shard *s, const struct cache_key *key)
 {
-    struct cached **link = &s->lists[hash_of(key) / SHARDS % LISTS];
+    struct cached **link = &s->lists[hash_of(key) / SHARDS & s->list_mask];
     while (*link != NULL && !cache_key_equal(&(*link)->key, key)) {
         link = &(*link)->next_in_list;
     }
@@ -147,6 +155,11 @@ size_t part_cache_size(struct part_cache *c)
         (void)pthread_mutex_unlock(&s->mutex);
     }
     return size;
+}
+
+size_t part_cache_limit(const struct part_cache *c)
+{
+    return c->shard_size_max * SHARDS;
 }
 
 void part_cache_sweep(struct part_cache *c, bool (*keeps)(const void *context, struct hash128 part),

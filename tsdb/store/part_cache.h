@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A cache of what was read from parts: pages of block indexes, decoded shared blocks, and the
- * decoded blocks in which single rows were looked up.
+/* A cache of what was read from parts: pages of block indexes, decoded shared blocks, open
+ * bundles, and the decoded blocks in which single rows were looked up.
  *
  * Parts are immutable, so nothing invalidates an item. The cache evicts the least recently used
  * items beyond its size limit, and a sweep those of parts that are gone. An item lives on while a
@@ -40,6 +40,7 @@ struct cached *part_cache_find(struct part_cache *c, const struct cache_key *key
  * unless that is NULL or has the key already. */
 void part_cache_put(struct part_cache *c, struct cached *item);
 size_t part_cache_size(struct part_cache *c); /* bytes */
+size_t part_cache_limit(const struct part_cache *c);
 /* Evicts the items of the parts that 'keeps' rejects. It calls 'keeps' with a lock held. */
 void part_cache_sweep(struct part_cache *c, bool (*keeps)(const void *context, struct hash128 part),
                       const void *context);

@@ -6,7 +6,8 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
-#include "tsdb/codec/shared_block.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/codec/bundle.h"
 #include "tsdb/cold/cold_file.h"
 
 enum { PAGE_ITEMS = 256, OPEN_READ_ITEMS = 32 * PAGE_ITEMS, HEAD_SIZE_MIN = 6 };
@@ -38,6 +39,14 @@ struct part_block part_block_of(const struct block_header *h, const struct block
         b.series_last = series->last;
         b.time_first = (int64_t)times->least;
         b.time_last = (int64_t)times->greatest;
+    } else if (bundle_is_one(h, columns)) {
+        const struct bundle_totals totals = bundle_totals_of(h, columns);
+        b.table_id = h->series_id;
+        b.series_id = (uint64_t)h->time_first;
+        b.series_last = (uint64_t)h->time_last;
+        b.time_first = totals.time_first;
+        b.time_last = totals.time_last;
+        b.row_count = totals.row_count;
     }
     return b;
 }
@@ -45,10 +54,10 @@ struct part_block part_block_of(const struct block_header *h, const struct block
 bool part_block_follows(const struct part_block *b, const struct part_block *before,
                         bool equal_times)
 {
+    uint32_t rows_max = b->table_id != 0 ? (uint32_t)BUNDLE_ROWS_MAX : LIMIT_BLOCK_ROWS_MAX;
     if (b->offset < PART_HEADER_SIZE || b->size < BLOCK_HEADER_SIZE ||
-        b->size > LIMIT_BLOCK_SIZE_MAX || b->row_count == 0 ||
-        b->row_count > LIMIT_BLOCK_ROWS_MAX || b->time_first > b->time_last ||
-        (b->table_id != 0 && b->series_last < b->series_id)) {
+        b->size > LIMIT_BLOCK_SIZE_MAX || b->row_count == 0 || b->row_count > rows_max ||
+        b->time_first > b->time_last || (b->table_id != 0 && b->series_last < b->series_id)) {
         return false;
     }
     if (before == NULL) {
@@ -62,6 +71,16 @@ bool part_block_follows(const struct part_block *b, const struct part_block *bef
         equal_times ? b->time_first >= before->time_last : b->time_first > before->time_last;
     return b->offset >= before->offset + before->size &&
            (b->series_id > before->series_id || (b->series_id == before->series_id && is_later));
+}
+
+/* The index does not count the series of a shared block. Their VGroup has its share of the ids. */
+uint64_t part_block_series_rows(const struct part_block *b)
+{
+    if (b->table_id == 0 || b->row_count <= SHARED_SERIES_ROWS_MAX) {
+        return b->row_count;
+    }
+    uint64_t average = b->row_count / ((b->series_last - b->series_id) / HASH_VGROUP_COUNT + 1);
+    return average > SHARED_SERIES_ROWS_MAX ? average : SHARED_SERIES_ROWS_MAX;
 }
 
 static void put_item(struct buf *out, const struct part_block *b)

@@ -35,6 +35,8 @@ struct part_block part_block_of(const struct block_header *h, const struct block
  * With 'equal_times' it may begin at the time at which that one ends. */
 bool part_block_follows(const struct part_block *b, const struct part_block *before,
                         bool equal_times);
+/* The rows of one series in the block. For a shared block it is an estimate. */
+uint64_t part_block_series_rows(const struct part_block *b);
 
 /* --- building; one of zeros is empty --- */
 

@@ -3,7 +3,6 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "tsdb/codec/shared_block.h"
 #include "tsdb/cold/cold_file.h"
 #include "tsdb/store/part_summary.h"
 
@@ -12,6 +11,7 @@
 struct decoded_block {
     struct cached cached;
     struct shared_rows shared;
+    struct bundle *bundle; /* in place of the rows */
 };
 
 /* --- finding the blocks --- */
@@ -163,6 +163,7 @@ void part_source_release(struct part_source *s)
     index_cursor_deinit(&s->own);
     index_cursor_deinit(&s->shared);
     release_decoded(s);
+    bundle_cursor_deinit(&s->bundle);
     if (s->at == s->end) {
         release_summary(s);
     }
@@ -261,8 +262,8 @@ enum err_code part_source_block(struct part_source *s, struct block_header *h,
     return code;
 }
 
-enum err_code part_source_values(struct part_source *s, part_source_judge *judge, void *context,
-                                 struct rows *rows, struct err *e)
+enum err_code part_source_decode(struct part_source *s, part_source_decoder *decoder, void *context,
+                                 struct err *e)
 {
     CHECK(s->block_at == s->at + 1);
     enum err_code code = ERR_OK;
@@ -271,10 +272,9 @@ enum err_code part_source_values(struct part_source *s, part_source_judge *judge
         const struct block_input in = open_input(s, &r);
         struct block_header h;
         struct block_column *columns = NULL;
-        rows_clear(rows);
         code = part_open_block(&in, &s->block, false, &h, &columns, e);
-        if (code == ERR_OK && judge(context, &h, columns)) {
-            code = block_decode_values(&in, &h, columns, rows, e);
+        if (code == ERR_OK) {
+            code = decoder(context, &in, &h, columns, e);
         }
         mem_free(columns);
     } while (rereads(s, &code, e));
@@ -301,21 +301,6 @@ static enum err_code read_own(struct part_source *s, bool only_last, struct rows
     return code;
 }
 
-static enum err_code read_last(struct part_source *s, struct rows *rows, struct err *e)
-{
-    const struct cache_key *file = &s->index->file->key;
-    const struct last_rows_key key = {file->part, file->reopened, s->block_at - 1};
-    if (s->last_rows != NULL && last_rows_find(s->last_rows, &key, rows)) {
-        s->rows_read++;
-        return ERR_OK;
-    }
-    enum err_code code = read_own(s, true, rows, e);
-    if (code == ERR_OK && s->last_rows != NULL && rows->count == 1) {
-        last_rows_put(s->last_rows, &key, rows);
-    }
-    return code;
-}
-
 /* --- decoded blocks --- */
 
 /* Never 0, which is the variant of index pages. */
@@ -336,24 +321,39 @@ static void free_decoded(struct cached *cached)
 {
     struct decoded_block *d = (struct decoded_block *)cached;
     shared_rows_deinit(&d->shared);
+    bundle_close(d->bundle);
     mem_free(d);
 }
 
-static enum err_code decode_shared(struct part_source *s, struct shared_rows *shared, struct err *e)
+static enum err_code decode_rows(struct part_source *s, const struct block_input *in,
+                                 struct shared_rows *shared, struct err *e)
 {
     const struct part_block *b = &s->block;
+    enum err_code code = shared_block_decode(in, shared, e);
+    if (code == ERR_OK &&
+        (shared->rows.count != b->row_count || shared->series_ids[0] != b->series_id ||
+         shared->series_ids[b->row_count - 1] != b->series_last)) {
+        code = err_set(e, ERR_CORRUPT, "the block is not the one that the index names");
+    }
+    s->rows_read += code == ERR_OK ? b->row_count : 0;
+    return code;
+}
+
+static enum err_code decode_shared(struct part_source *s, struct decoded_block *d, struct err *e)
+{
     enum err_code code = ERR_OK;
     do {
         struct block_reader r;
         const struct block_input in = open_input(s, &r);
-        code = shared_block_decode(&in, shared, e);
-        if (code == ERR_OK &&
-            (shared->rows.count != b->row_count || shared->series_ids[0] != b->series_id ||
-             shared->series_ids[b->row_count - 1] != b->series_last)) {
-            code = err_set(e, ERR_CORRUPT, "the block is not the one that the index names");
+        struct block_header h;
+        struct block_column *columns = NULL;
+        code = part_open_block(&in, &s->block, false, &h, &columns, e);
+        if (code == ERR_OK) {
+            code = bundle_is_one(&h, columns) ? bundle_open(&in, &h, columns, &d->bundle, e)
+                                              : decode_rows(s, &in, &d->shared, e);
         }
+        mem_free(columns);
     } while (rereads(s, &code, e));
-    s->rows_read += code == ERR_OK ? b->row_count : 0;
     return code;
 }
 
@@ -364,12 +364,13 @@ static enum err_code decode(struct part_source *s, const struct rows *wanted,
     struct shared_rows *shared = &d->shared;
     rows_init_like(&shared->rows, wanted);
     enum err_code code =
-        s->block.table_id != 0 ? decode_shared(s, shared, e) : read_own(s, false, &shared->rows, e);
+        s->block.table_id != 0 ? decode_shared(s, d, e) : read_own(s, false, &shared->rows, e);
     if (code != ERR_OK) {
         free_decoded(&d->cached);
         return code;
     }
     size_t size = sizeof *d + rows_size(&shared->rows) + shared->id_capacity * sizeof(uint64_t);
+    size += d->bundle != NULL ? bundle_size(d->bundle) : 0;
     d->cached = (struct cached){.key = *key, .size = size, .release = free_decoded};
     part_cache_put(s->index->file->cache, &d->cached);
     s->decoded = d;
@@ -386,6 +387,16 @@ static size_t find_rows(const struct part_source *s, const struct shared_rows *s
     return follows ? next : shared_rows_find(shared, s->series_id);
 }
 
+/* Finding a series reads one place of a bundle after another. A small one is loaded at once. */
+static void prefetch_bundle(const struct decoded_block *d)
+{
+    enum { CACHE_LINE_SIZE = 64, PREFETCHED_SIZE_MAX = 2048 };
+    size_t size = d != NULL && d->bundle != NULL ? d->cached.size : 0;
+    for (size_t at = 0; at < size && at < PREFETCHED_SIZE_MAX; at += CACHE_LINE_SIZE) {
+        __builtin_prefetch((const void *)((uintptr_t)d->bundle + at));
+    }
+}
+
 /* Sets s->decoded to the current block with the columns of 'rows'. After an error it is NULL. */
 static enum err_code hold_decoded(struct part_source *s, const struct rows *rows, struct err *e)
 {
@@ -395,8 +406,17 @@ static enum err_code hold_decoded(struct part_source *s, const struct rows *rows
     if (s->decoded == NULL || !cache_key_equal(&s->decoded->cached.key, &key)) {
         release_decoded(s);
         s->decoded = (struct decoded_block *)part_cache_find(s->index->file->cache, &key);
+        prefetch_bundle(s->decoded);
     }
     return s->decoded != NULL ? ERR_OK : decode(s, rows, &key, e);
+}
+
+static enum err_code read_bundle(struct part_source *s, struct rows *rows, struct err *e)
+{
+    const struct bundle_range range = {s->series_id, s->from, s->until};
+    enum err_code code = bundle_read(s->decoded->bundle, &s->bundle, &range, rows, e);
+    s->rows_read += s->bundle.count;
+    return part_note_read(s->part, &s->block, code, e);
 }
 
 static enum err_code read_shared(struct part_source *s, struct rows *rows, struct err *e)
@@ -404,6 +424,9 @@ static enum err_code read_shared(struct part_source *s, struct rows *rows, struc
     enum err_code code = hold_decoded(s, rows, e);
     if (s->decoded == NULL) {
         return code;
+    }
+    if (s->decoded->bundle != NULL) {
+        return read_bundle(s, rows, e);
     }
     const struct shared_rows *shared = &s->decoded->shared;
     size_t first = find_rows(s, shared);
@@ -420,6 +443,30 @@ static enum err_code read_shared(struct part_source *s, struct rows *rows, struc
 }
 
 /* --- rows --- */
+
+/* Whether it is a bundle whose series take longer to decode than to look up in last_rows.h. */
+static bool has_long_series(const struct part_block *b)
+{
+    return b->row_count > LIMIT_BLOCK_ROWS_MAX &&
+           part_block_series_rows(b) > SHARED_SERIES_ROWS_MAX;
+}
+
+static enum err_code read_last(struct part_source *s, struct rows *rows, struct err *e)
+{
+    const struct cache_key *file = &s->index->file->key;
+    bool is_shared = s->block.table_id != 0;
+    const struct last_rows_key key = {file->part, file->reopened,
+                                      is_shared ? ~s->series_id : s->block_at - 1};
+    if (s->last_rows != NULL && last_rows_find(s->last_rows, &key, rows)) {
+        s->rows_read++;
+        return ERR_OK;
+    }
+    enum err_code code = is_shared ? read_shared(s, rows, e) : read_own(s, true, rows, e);
+    if (code == ERR_OK && s->last_rows != NULL && rows->count == 1) {
+        last_rows_put(s->last_rows, &key, rows);
+    }
+    return code;
+}
 
 static enum err_code check_not_lost(const struct part_source *s, struct err *e)
 {
@@ -440,6 +487,16 @@ static enum err_code check_not_lost(const struct part_source *s, struct err *e)
     return ERR_OK;
 }
 
+static enum err_code append_from_bundle(struct part_source *s, struct rows *rows, struct err *e)
+{
+    struct rows found;
+    rows_init_like(&found, rows);
+    enum err_code code = read_bundle(s, &found, e);
+    rows_append(rows, &found, 0, found.count > 0 ? 1 : 0);
+    rows_deinit(&found);
+    return code;
+}
+
 enum err_code part_source_append_row(struct part_source *s, struct rows *rows, struct err *e)
 {
     CHECK(s->from == s->until);
@@ -449,6 +506,9 @@ enum err_code part_source_append_row(struct part_source *s, struct rows *rows, s
     enum err_code code = hold_decoded(s, rows, e);
     if (s->decoded == NULL) {
         return code;
+    }
+    if (s->decoded->bundle != NULL) {
+        return append_from_bundle(s, rows, e);
     }
     const struct shared_rows *d = &s->decoded->shared;
     bool is_shared = s->block.table_id != 0;
@@ -469,7 +529,8 @@ enum err_code part_source_next(struct part_source *s, struct rows *rows, struct 
     while (rows->count == 0 && part_source_peek(s) != NULL) {
         const struct part_block *b = &s->block;
         s->at++;
-        if (b->table_id == 0 && b->time_last == s->from && s->from <= s->until) {
+        if (b->time_last == s->from && s->from <= s->until &&
+            (b->table_id == 0 || has_long_series(b))) {
             return read_last(s, rows, e);
         }
         enum err_code code =

@@ -8,6 +8,7 @@
 #ifndef TIDEMARK_TSDB_STORE_PART_SOURCE_H
 #define TIDEMARK_TSDB_STORE_PART_SOURCE_H
 
+#include "tsdb/codec/bundle.h"
 #include "tsdb/store/part.h"
 #include "tsdb/store/read_ahead.h"
 
@@ -45,6 +46,7 @@ struct part_source {
     struct index_cursor shared;
     struct decoded_block *decoded;
     size_t decoded_next; /* the row behind those that were taken last */
+    struct bundle_cursor bundle;
 };
 
 /* Sets a source of zeros, or moves one on. The parts that it has read must still be open. */
@@ -76,13 +78,13 @@ MUST_CHECK enum err_code part_source_columns(struct part_source *s, struct block
 MUST_CHECK enum err_code part_source_block(struct part_source *s, struct block_header *h,
                                            struct block_column **columns, struct bytes *block,
                                            struct err *e);
-/* Whether the values of a block are needed, given its head. */
-typedef bool part_source_judge(void *context, const struct block_header *h,
-                               const struct block_column *columns);
-/* Reads that block's head, and its values without the times (block_decode_values()) if the judge
- * needs them. Otherwise 'rows' is left empty. The block remains the next one. */
-MUST_CHECK enum err_code part_source_values(struct part_source *s, part_source_judge *judge,
-                                            void *context, struct rows *rows, struct err *e);
+/* Loads and decodes what it needs of an open block. After ERR_CORRUPT it may be called again. */
+typedef enum err_code part_source_decoder(void *context, const struct block_input *in,
+                                          const struct block_header *h,
+                                          const struct block_column *columns, struct err *e);
+/* Reads that block's head, and calls the decoder. The block remains the next one. */
+MUST_CHECK enum err_code part_source_decode(struct part_source *s, part_source_decoder *decoder,
+                                            void *context, struct err *e);
 void part_source_skip(struct part_source *s); /* passes over it */
 
 #endif

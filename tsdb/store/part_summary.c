@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "base/sorted.h"
 #include "io/content_hash.h"
-#include "tsdb/codec/shared_block.h"
+#include "tsdb/codec/bundle.h"
 #include "tsdb/cold/cold_file.h"
 
 #define SUMMARY_MAGIC UINT32_C(0x55534d54) /* "TMSU" */
@@ -36,21 +36,39 @@ static void add_id(struct id_list *l, uint64_t id)
     }
 }
 
-static enum err_code add_shared_ids(struct id_list *l, const struct part_file *file,
-                                    const struct part_block *b, struct err *e)
+static enum err_code add_ids_of_rows(struct id_list *l, const struct block_input *in, struct err *e)
 {
     /* No column is decoded, so any table will do that allows equal times. */
     const struct table table = {.declared.kind = TABLE_HYPERTABLE};
     struct shared_rows shared = {0};
-    struct buf scratch = {0};
-    struct block_reader r;
     rows_init(&shared.rows, &table, NULL, 0);
-    const struct block_input in = part_block_input(&r, file, b, &scratch);
-    enum err_code code = shared_block_decode(&in, &shared, e);
+    enum err_code code = shared_block_decode(in, &shared, e);
     for (size_t i = 0; code == ERR_OK && i < shared.rows.count; i++) {
         add_id(l, shared.series_ids[i]);
     }
     shared_rows_deinit(&shared);
+    return code;
+}
+
+static enum err_code add_shared_ids(struct id_list *l, const struct part_file *file,
+                                    const struct part_block *b, struct err *e)
+{
+    struct buf scratch = {0};
+    struct block_reader r;
+    struct block_header h;
+    struct block_column *columns = NULL;
+    struct bundle *bundle = NULL;
+    const struct block_input in = part_block_input(&r, file, b, &scratch);
+    enum err_code code = part_open_block(&in, b, false, &h, &columns, e);
+    if (code == ERR_OK) {
+        code = bundle_is_one(&h, columns) ? bundle_open(&in, &h, columns, &bundle, e)
+                                          : add_ids_of_rows(l, &in, e);
+    }
+    for (size_t i = 0; bundle != NULL && i < h.row_count; i++) {
+        add_id(l, bundle_series_at(bundle, i));
+    }
+    bundle_close(bundle);
+    mem_free(columns);
     buf_deinit(&scratch);
     return code;
 }
@@ -179,7 +197,7 @@ enum err_code part_summary_decode(struct bytes encoded, uint64_t part_size,
     uint16_t part_version = cursor_u16(&in);
     if (is_summary && !in.bad &&
         (version != SUMMARY_VERSION || part_version < PART_VERSION ||
-         part_version > PART_VERSION_EQUAL_TIMES)) {
+         part_version > PART_VERSION_BUNDLES)) {
         return err_set(e, ERR_UNSUPPORTED,
                        "a cold part has summary version %u and part version %u, which this program "
                        "does not know; upgrade it",

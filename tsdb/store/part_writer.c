@@ -8,16 +8,29 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "io/content_hash.h"
-#include "tsdb/codec/shared_block.h"
+#include "tsdb/codec/bundle.h"
 #include "tsdb/core/index_map.h"
 
 /* So many waiting values, of all tables together, make all their blocks end. */
 enum { WAITING_VALUES_MAX = 1024 * 1024 };
 
+/* So does space for so many, which their buffers keep after a bundle. */
+enum { KEPT_VALUES_MAX = 2 * WAITING_VALUES_MAX };
+
+/* For tables other than those of metrics. */
+enum {
+    BUNDLED_ROWS_MAX = 1024, /* scans read a longer series faster from a block of its own */
+    UNBUNDLED_SERIES = 8,    /* so that a table with few series keeps the statistics of each */
+};
+
 /* The rows of one table that wait for their shared block. */
 struct waiting {
     struct shared_rows shared;
-    struct waiting *next; /* in the order of their first series */
+    bool is_bundle;
+    struct bundle_tally tally; /* of zeros if the table gets no bundles */
+    size_t long_count;         /* of its series so far, those that only a bundle could take */
+    size_t kept_values;        /* of its largest bundle */
+    struct waiting *next;      /* in the order of their first series */
 };
 
 struct part_writer {
@@ -34,6 +47,7 @@ struct part_writer {
     struct waiting *waiting_first;
     struct waiting *waiting_last;
     size_t waiting_values; /* a string counts its bytes in eights */
+    size_t kept_values;
     struct extents extents;
     char dir[IO_PATH_MAX];
     char path[IO_PATH_MAX]; /* of the unfinished file */
@@ -130,10 +144,19 @@ static bool has_small_steps(uint16_t version)
     return version >= PART_VERSION_EQUAL_TIMES;
 }
 
-bool part_writer_encodes_like(const struct part_writer *w, const struct part *p)
+/* Metrics are kept for long and mostly never read, so their size counts more than fast scans. */
+static bool favours_size(uint16_t version, const struct table *t)
+{
+    return version >= PART_VERSION_BUNDLES &&
+           table_find_tag(t, bytes_str("__name__"), 0) != SIZE_MAX;
+}
+
+bool part_writer_encodes_like(const struct part_writer *w, const struct part *p,
+                              const struct table *t)
 {
     const struct part_indexes *x = part_indexes(p);
-    return x != NULL && has_small_steps(x->version) == has_small_steps(w->version);
+    return x != NULL && has_small_steps(x->version) == has_small_steps(w->version) &&
+           favours_size(x->version, t) == favours_size(w->version, t);
 }
 
 /* A block that now ends what is pending: into index and counts. */
@@ -163,7 +186,11 @@ enum err_code part_writer_add(struct part_writer *w, uint64_t series_id, const s
                               size_t from, size_t to, struct err *e)
 {
     size_t before = w->pending.size;
-    block_encode(series_id, rows, from, to, has_small_steps(w->version), &w->pending);
+    if (favours_size(w->version, rows->table)) {
+        block_encode_strands(series_id, rows, from, to, &w->pending);
+    } else {
+        block_encode(series_id, rows, from, to, has_small_steps(w->version), &w->pending);
+    }
     const struct part_block b = {
         .series_id = series_id,
         .time_first = rows->times[from],
@@ -196,10 +223,27 @@ static size_t count_values(const struct rows *rows)
     return rows->count * (rows->column_count + 2) + rows->heap.size / sizeof(uint64_t);
 }
 
-static enum err_code add_shared(struct part_writer *w, struct shared_rows *s, struct err *e)
+static void note_kept(struct part_writer *w, struct waiting *x)
 {
+    size_t count = count_values(&x->shared.rows);
+    if (count > x->kept_values) {
+        w->kept_values += count - x->kept_values;
+        x->kept_values = count;
+    }
+}
+
+static enum err_code add_shared(struct part_writer *w, struct waiting *x, struct err *e)
+{
+    struct shared_rows *s = &x->shared;
     size_t before = w->pending.size;
-    shared_block_encode(s, has_small_steps(w->version), &w->pending);
+    if (x->is_bundle) {
+        bundle_encode(s, &w->pending);
+        note_kept(w, x);
+    } else {
+        shared_block_encode(s, has_small_steps(w->version), &w->pending);
+    }
+    x->is_bundle = false;
+    x->tally = (struct bundle_tally){0};
     struct part_block b = {
         .series_id = s->series_ids[0],
         .time_first = INT64_MAX,
@@ -227,6 +271,7 @@ static void free_waiting(struct part_writer *w)
         mem_free(x);
     }
     w->waiting_last = NULL;
+    w->kept_values = 0;
     index_map_deinit(&w->waiting_by_table);
 }
 
@@ -234,7 +279,7 @@ static enum err_code add_all_waiting(struct part_writer *w, struct err *e)
 {
     enum err_code code = ERR_OK;
     for (struct waiting *x = w->waiting_first; x != NULL && code == ERR_OK; x = x->next) {
-        code = x->shared.rows.count > 0 ? add_shared(w, &x->shared, e) : ERR_OK;
+        code = x->shared.rows.count > 0 ? add_shared(w, x, e) : ERR_OK;
     }
     free_waiting(w);
     return code;
@@ -260,21 +305,40 @@ static struct waiting *find_waiting(struct part_writer *w, const struct rows *ro
     return x;
 }
 
+/* Whether a series of a narrow table makes a bundle of the block that it joins. */
+static bool needs_bundle(struct part_writer *w, const struct rows *rows)
+{
+    if (favours_size(w->version, rows->table)) {
+        return rows->count < LIMIT_BLOCK_ROWS_MAX;
+    }
+    return rows->count > SHARED_SERIES_ROWS_MAX && rows->count <= BUNDLED_ROWS_MAX &&
+           ++find_waiting(w, rows)->long_count > UNBUNDLED_SERIES;
+}
+
 enum err_code part_writer_share(struct part_writer *w, uint64_t series_id, const struct rows *rows,
                                 bool *taken, struct err *e)
 {
-    *taken = w->version >= PART_VERSION_SHARED && rows->count > 0 && shared_rows_accept(rows);
+    bool has_bundles = w->version >= PART_VERSION_BUNDLES && bundle_suits(rows);
+    bool is_bundled = has_bundles && needs_bundle(w, rows);
+    *taken = w->version >= PART_VERSION_SHARED && rows->count > 0 &&
+             (is_bundled || shared_rows_accept(rows));
     if (!*taken) {
         return ERR_OK;
     }
-    struct shared_rows *s = &find_waiting(w, rows)->shared;
+    struct waiting *x = find_waiting(w, rows);
+    struct shared_rows *s = &x->shared;
     w->waiting_values -= count_values(&s->rows);
     shared_rows_append(s, series_id, rows);
     w->waiting_values += count_values(&s->rows);
-    if (w->waiting_values >= WAITING_VALUES_MAX) {
+    if (has_bundles) {
+        x->is_bundle = x->is_bundle || is_bundled;
+        bundle_tally_add(&x->tally, s);
+    }
+    if (w->waiting_values >= WAITING_VALUES_MAX || w->kept_values >= KEPT_VALUES_MAX) {
         return add_all_waiting(w, e);
     }
-    return shared_rows_are_full(s) ? add_shared(w, s, e) : ERR_OK;
+    bool is_full = x->is_bundle ? bundle_is_full(&x->tally) : shared_rows_are_full(s);
+    return is_full ? add_shared(w, x, e) : ERR_OK;
 }
 
 /* --- finishing --- */

@@ -18,7 +18,7 @@ void part_writer_name(const struct part_info *info, char dst[PART_NAME_SIZE]);
 MUST_CHECK enum err_code part_writer_open(struct io *io, const char *dir,
                                           const struct part_info *info, struct part_writer **out,
                                           struct err *e);
-/* Gives the part a later version than PART_VERSION. Before any block is added. */
+/* In place of PART_VERSION. Before any block is added. */
 void part_writer_set_version(struct part_writer *w, uint16_t version);
 /* Takes all rows of a series if they may go into a shared block, and then sets *taken. Series come
  * by rising id here too. */
@@ -28,10 +28,11 @@ MUST_CHECK enum err_code part_writer_share(struct part_writer *w, uint64_t serie
 MUST_CHECK enum err_code part_writer_add(struct part_writer *w, uint64_t series_id,
                                          const struct rows *rows, size_t from, size_t to,
                                          struct err *e);
-/* Whether it chooses among the same encodings as the writer of that part did. */
-bool part_writer_encodes_like(const struct part_writer *w, const struct part *p);
-/* A block of another part as it is, which is what part_writer_add() would make of its rows:
- * 'block' is checked, 'h' is its header. */
+/* Whether it chooses among the same encodings for the table as a writer of that part's version. */
+bool part_writer_encodes_like(const struct part_writer *w, const struct part *p,
+                              const struct table *t);
+/* A block of another part as it is. That is what part_writer_add() would make of its rows, unless
+ * the table has gained or lost the tag __name__ since. 'block' is checked, 'h' is its header. */
 MUST_CHECK enum err_code part_writer_add_block(struct part_writer *w, uint64_t table_id,
                                                const struct block_header *h, struct bytes block,
                                                struct err *e);

@@ -11,6 +11,8 @@ enum { KEEPING_SOURCES_MAX = 32 };
 
 /* When a summary must be fetched, those of so many more cold parts are requested. */
 enum { SUMMARIES_AHEAD = 3 };
+/* Fewer rows of a block are quicker to merge than to take as a run. */
+enum { ROW_RUN_ROWS_MIN = 32 };
 
 /* One place that holds rows. */
 struct source {
@@ -48,6 +50,7 @@ struct row_merge {
     struct buf kept_rows;                /* a byte for each row of a block */
     uint64_t rows_read;
     bool stops_at_blocks;
+    bool stops_at_runs;
     struct last_rows *last_rows; /* NULL: none */
     struct read_ahead ahead;
     struct buf scratch;         /* to read a block into; lent to: */
@@ -96,6 +99,11 @@ void row_merge_expect(struct row_merge *m, bool (*wants)(const void *context, ui
 void row_merge_stop_at_blocks(struct row_merge *m)
 {
     m->stops_at_blocks = true;
+}
+
+void row_merge_stop_at_runs(struct row_merge *m)
+{
+    m->stops_at_runs = true;
 }
 
 /* All parts read into the same buffer, one at a time. NULL: it is taken back. */
@@ -425,12 +433,12 @@ static struct source *find_first(struct row_merge *m)
     return first;
 }
 
-/* The place of the next row; NULL: there is none. A part that begins later waits for its turn:
+/* Moves on from the result of find_first() to the place of the next row; NULL: there is none.
+ * A part that begins later waits for its turn:
  * else a scan would read a block of each part, and hold them all, before it gives a row. */
 static enum err_code load_first(struct row_merge *m, struct source **first, struct err *e)
 {
     enum err_code code = ERR_OK;
-    *first = find_first(m);
     while (code == ERR_OK && *first != NULL && (*first)->waits) {
         code = load(m, *first, e);
         *first = find_first(m);
@@ -499,7 +507,7 @@ static struct choice choose(struct row_merge *m, struct source *winner)
 static struct choice choose_kept(struct row_merge *m, struct source *winner)
 {
     struct choice c = {.winner = winner};
-    bool is_newer = true;
+    bool is_newer = m->keeps_all;
     for (size_t i = 0; i < m->count; i++) {
         struct source *s = m->sources[i];
         int64_t bound = 0;
@@ -610,6 +618,10 @@ static enum err_code take_in_sequence(struct row_merge *m, struct rows *out, siz
         }
         s->waits = false;
         code = load_part(m, s, e);
+        s->at = 0;
+        if (out->count + s->head.count > max) {
+            break; /* a bundle may have more rows of a series than another shared block */
+        }
         if (s->head.count > 0) {
             rows_append(out, &s->head, 0, s->head.count);
         }
@@ -617,6 +629,14 @@ static enum err_code take_in_sequence(struct row_merge *m, struct rows *out, siz
         s->ended = code == ERR_OK;
     }
     return code;
+}
+
+static bool find_run(struct row_merge *m, struct source *s, int64_t *until);
+
+static bool stops_before(struct row_merge *m, struct source *first)
+{
+    int64_t until = 0;
+    return m->stops_at_runs && find_run(m, first, &until);
 }
 
 enum err_code row_merge_next(struct row_merge *m, struct rows *out, size_t max, bool *done,
@@ -629,8 +649,12 @@ enum err_code row_merge_next(struct row_merge *m, struct rows *out, size_t max, 
     if (first_code != ERR_OK) {
         return first_code;
     }
+    size_t count_before = out->count;
     while (out->count < max && out->heap.size <= ROWS_HEAP_SIZE) {
-        struct source *first = NULL;
+        struct source *first = find_first(m);
+        if (out->count > count_before && stops_before(m, first)) {
+            break;
+        }
         enum err_code code = load_first(m, &first, e);
         if (code != ERR_OK) {
             return code;
@@ -722,4 +746,43 @@ struct part_source *row_merge_whole_block(struct row_merge *m)
     }
     lend_scratch(m, &first->part);
     return &first->part;
+}
+
+/* Whether few rows of the block are likely to have these times, which end within it. */
+static bool is_short_run(const struct part_block *b, int64_t from, int64_t until)
+{
+    double length = (double)((uint64_t)until - (uint64_t)from) + 1;
+    double whole = (double)((uint64_t)b->time_last - (uint64_t)b->time_first) + 1;
+    return until < b->time_last && length * b->row_count < whole * (double)ROW_RUN_ROWS_MIN;
+}
+
+/* For the result of find_first(). */
+static bool find_run(struct row_merge *m, struct source *s, int64_t *until)
+{
+    if (s == NULL || !s->waits || s->unopened != NULL || s->part.lost ||
+        part_is_cold(s->part.part) || s->part.block.table_id != 0) {
+        return false;
+    }
+    struct choice c = choose_kept(m, s);
+    if ((c.has_limit && c.limit <= s->begins) || s->begins > m->range.until ||
+        hides_some(m, s->part.part, &s->part.block)) {
+        return false;
+    }
+    struct part_block run = s->part.block;
+    run.time_last = c.has_limit && c.limit <= m->range.until ? c.limit - 1 : m->range.until;
+    *until = hides_some(m, s->part.part, &run) ? s->part.block.time_last : run.time_last;
+    return !is_short_run(&s->part.block, s->begins, *until);
+}
+
+struct part_source *row_merge_next_run(struct row_merge *m, int64_t *until)
+{
+    for (size_t i = 0; i < m->count; i++) {
+        m->sources[i]->waits = m->sources[i]->unopened != NULL; /* a source may have been moved */
+    }
+    struct source *s = find_first(m);
+    if (!find_run(m, s, until)) {
+        return NULL;
+    }
+    s->waits = false;
+    return &s->part;
 }

@@ -49,6 +49,8 @@ void row_merge_expect(struct row_merge *m, bool (*wants)(const void *context, ui
 /* From now on, row_merge_next() also returns when a batch of a source is used up and a whole block
  * (row_merge_whole_block()) is next. */
 void row_merge_stop_at_blocks(struct row_merge *m);
+/* The same whenever a run (row_merge_next_run()) is next. */
+void row_merge_stop_at_runs(struct row_merge *m);
 /* Places of rows, newest first. A merge can be used for one series after the other. */
 void row_merge_begin(struct row_merge *m);
 /* Before the places are added: the deletes in force. */
@@ -63,6 +65,10 @@ void row_merge_add_beneath(struct row_merge *m, struct part *part, uint64_t seri
  * that source; who does not need its rows passes over it with part_source_skip(). NULL: it
  * is not so. */
 struct part_source *row_merge_whole_block(struct row_merge *m);
+/* Whether the next rows are those of one local part up to the time *until, all of them wanted and
+ * not yet read. Its next block has one series. The caller may take rows, by passing over blocks and
+ * raising the source's 'from'. NULL: it is not so, or they are a small piece of a block. */
+struct part_source *row_merge_next_run(struct row_merge *m, int64_t *until);
 /* Appends the next rows to 'out', until it holds 'max', or more than ROWS_HEAP_SIZE of
  * strings, or there are no more.
  * *done: there are no more. ERR_CORRUPT, ERR_IO: a block can't be read. ERR_UNAVAILABLE,

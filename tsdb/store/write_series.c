@@ -164,10 +164,12 @@ static enum err_code read_series(struct write_batch *w, struct bytes message, st
     return ERR_OK;
 }
 
-/* Whether the message holds one short, valid value for each tag, and nothing else. */
+/* Whether the message holds one valid value for each tag, and nothing else. Only the last may have
+ * a size of two bytes, as the labels of a metric often do. */
 static bool is_plain(const struct write_batch *w, struct bytes message, const struct tag_order *t)
 {
     size_t at = 0;
+    size_t checked = 0; /* bytes that need no further check for UTF-8 */
     for (size_t i = 0; i < t->count; i++) {
         if (at + 2 > message.size || message.data[at] != VALUE_TAG) {
             return false;
@@ -175,13 +177,23 @@ static bool is_plain(const struct write_batch *w, struct bytes message, const st
         size_t size = message.data[at + 1];
         const struct tag *tag = &w->table->tags[t->place[i]];
         uint32_t characters_max = declared_characters_max(&tag->declared);
-        if (size > ONE_BYTE_MAX || size > (characters_max > 0 ? characters_max : tag->size_max)) {
+        if (size > ONE_BYTE_MAX) {
+            size_t high = at + 2 < message.size ? message.data[at + 2] : 0;
+            if (i + 1 < t->count || high == 0 || high > ONE_BYTE_MAX ||
+                !utf8_is_valid(bytes_of(message.data, at))) {
+                return false;
+            }
+            size = (size & ONE_BYTE_MAX) | high << 7;
+            checked = ++at + 2;
+        }
+        if (size > (characters_max > 0 ? characters_max : tag->size_max)) {
             return false;
         }
         at += 2 + size;
     }
     /* The bytes between the values are ASCII, so the message is UTF-8 if and only if they are. */
-    return at == message.size && at <= LIMIT_SERIES_KEY_SIZE_MAX && utf8_is_valid(message);
+    return at == message.size && at <= LIMIT_SERIES_KEY_SIZE_MAX &&
+           utf8_is_valid(checked == 0 ? message : bytes_of(message.data + checked, at - checked));
 }
 
 /* The key of a plain series is its message, with the id of a tag in place of each field's tag. */

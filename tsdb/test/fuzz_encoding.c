@@ -14,10 +14,14 @@ static void check_words(const uint64_t *words, size_t n, enum encoding_kind kind
 {
     static uint64_t again[LIMIT_BLOCK_ROWS_MAX];
     struct buf b = {0};
-    enum encoding encoding = encoding_put_words(&b, words, n, kind, true);
-    bool good = encoding_get_words((uint8_t)encoding, buf_bytes(&b), again, n);
-    CHECK(good);
-    CHECK(memcmp(again, words, n * sizeof *words) == 0);
+    for (unsigned i = 0; i < 2; i++) {
+        buf_reset(&b);
+        enum encoding encoding = i == 0 ? encoding_put_words(&b, words, n, kind, true)
+                                        : encoding_put_strand(&b, words, n, kind);
+        bool good = encoding_get_words((uint8_t)encoding, buf_bytes(&b), again, n);
+        CHECK(good);
+        CHECK(memcmp(again, words, n * sizeof *words) == 0);
+    }
     buf_deinit(&b);
 }
 

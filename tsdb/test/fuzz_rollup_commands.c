@@ -39,7 +39,8 @@ static struct catalog *make_catalog(void)
                                                  {AGGREGATE_LAST, bytes_str("v"), true}};
     struct table *view = table_edit_new(TABLE_VIEW, "d", "fine");
     view->declared.query = declarations_keep_text(view, "SELECT");
-    code = rollup_define(view, c, source, &(struct rollup_wish){{10, 0}, aggregates, 2}, NULL);
+    code = rollup_define(view, c, source, &(struct rollup_wish){{10, 0}, aggregates, 2, 0, false},
+                         NULL);
     CHECK(code == ERR_OK);
     return add_table(c, view, VIEW_ID);
 }

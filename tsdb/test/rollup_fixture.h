@@ -55,7 +55,7 @@ UNUSED_OK static void step_view(struct fixture *f, struct buf *steps, const char
                                 uint64_t from_id, int64_t width)
 {
     struct table *view = draft_view(name, id);
-    const struct rollup_wish wish = {{width, 0}, all_aggregates, ALL_COUNT};
+    const struct rollup_wish wish = {{width, 0}, all_aggregates, ALL_COUNT, 0, false};
     REQUIRE_OK(rollup_define(view, f->db->versions.current->catalog, relation(f, from_id), &wish,
                              &f->err));
     step_exchange(steps, NULL, view);
@@ -81,6 +81,21 @@ UNUSED_OK static struct fixture open_views(void)
     struct fixture f = open_source();
     add_view(&f, "fine", FINE, SOURCE_ID, FINE_WIDTH);
     add_view(&f, "coarse", COARSE, FINE, COARSE_WIDTH);
+    return f;
+}
+
+/* d.fine as a state view. */
+UNUSED_OK static struct fixture open_state_view(void)
+{
+    struct fixture f = open_source();
+    struct buf steps = {0};
+    struct table *view = draft_view("fine", FINE);
+    const struct rollup_wish wish = {.scale = {FINE_WIDTH, 0}, .signature = 1};
+    EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_4));
+    REQUIRE_OK(rollup_define(view, f.db->versions.current->catalog, relation(&f, SOURCE_ID), &wish,
+                             &f.err));
+    step_exchange(&steps, NULL, view);
+    REQUIRE_OK(commit_steps(&f, &steps));
     return f;
 }
 
@@ -141,7 +156,7 @@ UNUSED_OK static struct buf make_slice(struct fixture *f, struct rollup_pass *pa
 {
     struct buf body = {0};
     struct tsdb_view *v = tsdb_view_pin(f->db);
-    EXPECT_OK(rollup_refresh_make(v, pass, &body, &f->err));
+    EXPECT_OK(rollup_refresh_make(v, NULL, pass, &body, &f->err));
     tsdb_view_unpin(v);
     return body;
 }

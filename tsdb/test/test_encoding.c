@@ -306,7 +306,7 @@ TEST(encoding, bytes_that_are_no_encoding_are_refused)
 {
     struct random random = random_seeded(4);
     static struct bytes strings[N_MAX];
-    static const uint8_t encodings[] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 15, 16, 17, 18, 255};
+    static const uint8_t encodings[] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 15, 16, 17, 18, 255};
     for (int round = 0; round < 20000; round++) {
         uint8_t bytes[64];
         size_t size = (size_t)random_below(&random, sizeof bytes + 1);
@@ -316,7 +316,7 @@ TEST(encoding, bytes_that_are_no_encoding_are_refused)
         uint8_t *copy = mem_dup(bytes, size); /* so that a read beyond it is seen */
         uint8_t encoding = encodings[random_below(&random, sizeof encodings)];
         size_t n = 1 + (size_t)random_below(&random, 20);
-        bool known = encoding <= 8 || encoding == 16 || encoding == 17;
+        bool known = encoding <= 9 || encoding == 16 || encoding == 17;
         bool good = encoding_get_words(encoding, bytes_of(copy, size), decoded, n);
         EXPECT(known || !good);
         good = encoding_get_strings(encoding, bytes_of(copy, size), strings, n);

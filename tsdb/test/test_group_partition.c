@@ -48,7 +48,8 @@ TEST(group_partition, all_of_them_together_have_every_row_once)
     size_t with_rows = 0;
     for (size_t vgroup = 0; vgroup < HASH_VGROUP_COUNT; vgroup++) {
         uint64_t before = counts[0] + counts[1] + counts[2];
-        struct group_partition *s = group_partition_new(v, &r, &g, vgroup);
+        struct group_partition *s = group_partition_new(
+            v, &r, &g, (struct series_choice){.by_vgroup = true, .vgroup = vgroup});
         add_partition(&g, s, counts);
         group_partition_close(s);
         with_rows += counts[0] + counts[1] + counts[2] > before ? 1 : 0;
@@ -82,7 +83,8 @@ TEST(group_partition, many_series_are_read_by_age_and_their_buckets_stand_by_gro
     series_groups_init(&g, v, &r);
     uint64_t counts[RACKS] = {0};
     for (size_t vgroup = 0; vgroup < HASH_VGROUP_COUNT; vgroup++) {
-        struct group_partition *s = group_partition_new(v, &r, &g, vgroup);
+        struct group_partition *s = group_partition_new(
+            v, &r, &g, (struct series_choice){.by_vgroup = true, .vgroup = vgroup});
         group_partition_begin(s, &(struct group_range){0, RACKS, 0, 9});
         REQUIRE_OK(group_partition_read(s, UINT32_MAX, &f.err));
         const struct buckets *buckets = group_partition_buckets(s);

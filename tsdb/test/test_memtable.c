@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/store/memtable.h"
 
+#include <stdio.h>
+
 #include "testkit/test.h"
 #include "tsdb/test/random_batch.h"
 
@@ -194,5 +196,47 @@ TEST(memtable, a_series_has_rows_in_each_generation)
     memtable_close(first);
     EXPECT_UINT(visible(second, s, 9), 2);
     memtable_close(second);
+    table_unref(t);
+}
+
+TEST(memtable, chunks_start_short_after_many_series_had_one_row_each)
+{
+    struct table *t = example_table();
+    struct small_batch b;
+    small_batch_begin(&b, t);
+    for (uint64_t i = 0; i < 5; i++) {
+        small_batch_put(&b, (int64_t)i, i * 7);
+    }
+    size_t column_count = t->column_count;
+    t->column_count = 3; /* those before the BOOL column */
+    t->row_size = 24;
+    b.w.absent_count = 1;
+    struct memtable *before = memtable_new(1, DEDUP_OVERRIDE);
+    struct series *s = NULL;
+    for (unsigned i = 1; i <= 5000; i++) {
+        char host[16];
+        (void)snprintf(host, sizeof host, "%u", i);
+        s = add_series(t, i, host);
+        memtable_append(before, s, 5, &b.w, 0, 1);
+    }
+    struct memtable *m = memtable_new(2, DEDUP_OVERRIDE);
+    memtable_follow(m, before);
+    memtable_append(m, s, 6, &b.w, 0, 5);
+    struct memory_chunk *c = memory_series_first(memtable_find(m, s));
+    EXPECT_UINT(c->capacity, 2);
+    size_t row = 0;
+    for (; c != NULL; c = memory_chunk_next(c)) {
+        for (size_t i = 0; i < memory_chunk_rows(c, 6); i++, row++) {
+            EXPECT_INT(memory_chunk_times(c)[i], (int64_t)row);
+            EXPECT_UINT(memory_chunk_word(c, 1, i), row * 7);
+            EXPECT(!memory_chunk_is_null(c, 1, i));
+            EXPECT(memory_chunk_is_null(c, 2, i));
+        }
+    }
+    EXPECT_UINT(row, 5);
+    t->column_count = column_count;
+    small_batch_end(&b);
+    memtable_close(m);
+    memtable_close(before);
     table_unref(t);
 }

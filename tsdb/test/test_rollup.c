@@ -9,7 +9,7 @@ static enum err_code define(struct fixture *f, uint64_t from_id, int64_t width, 
     struct table *view = draft_view("new", 99);
     enum err_code code =
         rollup_define(view, f->db->versions.current->catalog, relation(f, from_id),
-                      &(struct rollup_wish){{width, origin}, &aggregate, 1}, &f->err);
+                      &(struct rollup_wish){{width, origin}, &aggregate, 1, 0, false}, &f->err);
     table_unref(view);
     return code;
 }

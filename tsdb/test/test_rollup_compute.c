@@ -9,7 +9,7 @@ TEST(rollup_compute, a_long_series_is_computed_in_runs_of_whole_buckets)
     struct fixture f = open_views();
     put_many(&f, "a", ROWS, STEP);
     struct tsdb_view *v = tsdb_view_pin(f.db);
-    struct rollup_compute *c = rollup_compute_open(v, relation(&f, FINE), 0);
+    struct rollup_compute *c = rollup_compute_open(v, relation(&f, FINE), 0, NULL);
     const struct series *s = series_set_at(relation(&f, SOURCE_ID)->series, 0);
     uint64_t rows = 0;
     size_t buckets = 0;

@@ -11,7 +11,7 @@ static void print_copy(struct fixture *f, uint64_t id, size_t tag_count, struct 
     const struct table *view = relation(f, id);
     const struct table *source = relation(f, SOURCE_ID);
     const struct rollup_tag_source host = {source->tags[0].name, &source->tags[0], NULL};
-    struct rollup_copy *copy = rollup_copy_open(v, view, &host, tag_count);
+    struct rollup_copy *copy = rollup_copy_open(v, view, &host, tag_count, NULL);
     struct rollup_record record = {0};
     for (bool done = false; !done;) {
         struct bytes encoded = {0};

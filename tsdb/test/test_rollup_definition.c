@@ -46,7 +46,7 @@ TEST(rollup_definition, r13_a_column_of_a_view_is_not_widened_and_its_table_not_
     struct table *view = draft_view("v", FINE);
     const struct query_aggregate most = {AGGREGATE_MAX, COLUMN("narrow"), false};
     REQUIRE_OK(rollup_define(view, f.db->versions.current->catalog, relation(&f, SOURCE_ID),
-                             &(struct rollup_wish){{10, 0}, &most, 1}, &f.err));
+                             &(struct rollup_wish){{10, 0}, &most, 1, 0, false}, &f.err));
     step_exchange(&steps, NULL, view);
     EXPECT_OK(commit_steps(&f, &steps));
 

@@ -10,7 +10,7 @@ static struct buf export_view(struct fixture *f, uint64_t id, uint64_t load_ms)
     put_change(&body, relation(f, id)->name,
                (struct rollup_change){.action = ROLLUP_LOAD, .time_ms = load_ms});
     struct tsdb_view *v = tsdb_view_pin(f->db);
-    struct rollup_export *x = rollup_export_open(v, relation(f, id), INT64_MIN, INT64_MIN);
+    struct rollup_export *x = rollup_export_open(v, relation(f, id), INT64_MIN, INT64_MIN, NULL);
     for (bool done = false; !done;) {
         struct bytes record;
         REQUIRE_OK(rollup_export_next(x, &record, &done, &f->err));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/series/series_file.h"
 
+#include "base/random.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
 #include "tsdb/repair/manifest_rebuild.h"
@@ -96,16 +97,20 @@ TEST(series_file, a_rescue_loses_only_the_series_of_a_corrupt_file)
     fixture_close(&f);
 }
 
-TEST(series_file, tags_may_be_longer_than_a_string)
+static void check_long_tag(uint32_t cluster_version)
 {
     struct fixture f = open_with_files("10");
+    EXPECT_OK(raise_cluster_version(&f, cluster_version));
     struct table *t = NULL;
     struct buf tags = {0};
     static uint8_t value[LIMIT_STRING_SIZE_MAX];
     EXPECT_OK(put_hosts(&f, 0, 3, 1));
     REQUIRE_OK(
         catalog_find(f.db->versions.current->catalog, bytes_str("d"), bytes_str("m"), &t, &f.err));
-    memset(value, 'x', sizeof value);
+    struct random r = random_seeded(1);
+    for (size_t i = 0; i < sizeof value; i++) {
+        value[i] = (uint8_t)random_between(&r, ' ', '~');
+    }
     tags_put(&tags, t->tags[0].id, bytes_of(value, sizeof value));
     (void)series_set_add(t->series, f.db->series_id_next++, f.index, buf_bytes(&tags),
                          buf_bytes(&tags));
@@ -114,4 +119,31 @@ TEST(series_file, tags_may_be_longer_than_a_string)
     expect_same_after_restart(&f);
     buf_deinit(&tags);
     fixture_close(&f);
+}
+
+TEST(series_file, tags_may_be_longer_than_a_string)
+{
+    check_long_tag(CLUSTER_VERSION_2);
+    check_long_tag(CLUSTER_VERSION_4);
+}
+
+TEST(series_file, replicas_with_and_without_a_corrupt_file_agree_across_the_upgrade_to_version_4)
+{
+    struct fixture both[2] = {open_with_two_files(), open_with_two_files()};
+    for (uint32_t version = CLUSTER_VERSION_3; version <= CLUSTER_VERSION_4; version++) {
+        EXPECT_OK(raise_cluster_version(&both[0], version));
+        EXPECT_OK(raise_cluster_version(&both[1], version));
+        for (size_t file = 0; file < 2; file++) {
+            part_set_damaged(series_file_at(&both[1], file));
+            EXPECT_OK(checkpoint(&both[0], NULL));
+            EXPECT_OK(checkpoint(&both[1], NULL));
+            expect_same_manifest(&both[0], &both[1]);
+            expect_same_after_restart(&both[1]);
+        }
+        const struct part_indexes *x = part_indexes(series_file_at(&both[0], 0));
+        EXPECT(x != NULL &&
+               x->version == (version == CLUSTER_VERSION_4 ? PART_VERSION_BUNDLES : PART_VERSION));
+    }
+    fixture_close(&both[0]);
+    fixture_close(&both[1]);
 }

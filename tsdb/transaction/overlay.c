@@ -100,6 +100,7 @@ static void rest_on(struct overlay *o, const struct tsdb_view *snapshot)
     o->version.active = base->active;
     o->view.last_rows = snapshot->last_rows;
     o->view.key_cache = snapshot->key_cache;
+    o->view.column_cache = snapshot->column_cache;
     o->view.index = snapshot->index;
 }
 
@@ -312,6 +313,9 @@ static void change_tags(struct overlay *o, const struct series_step *change)
     struct series_set *set = private_series(o, change->table);
     struct buf tags = {0};
     o->is_movable = false;
+    if (rollup_reads_tags(&o->version, change->table->id)) {
+        note_change(o, change->table);
+    }
     for (size_t i = 0; i < change->key_count; i++) {
         struct series *s = series_set_find(set, series_key_hash(change->keys[i]), change->keys[i]);
         if (s != NULL && tag_values_change(&change->values, series_tags(s, UINT64_MAX), &tags)) {

@@ -113,10 +113,9 @@ static uint64_t shortest_digits(double real, size_t *decimals)
     uint64_t fraction = bits & ((UINT64_C(1) << 52) - 1);
     int exponent = (int)(bits >> 52) - 1023;
     int places = 17 - (((exponent * 78913) + (5 << 18)) >> 18) + 5; /* 78913 / 2^18 is log10(2) */
-    uint64_t fives = 1;
-    for (int i = 0; i < places; i++) {
-        fives *= 5;
-    }
+    static const uint64_t small_fives[] = {1, 5, 25, 125, 625, 3125, 15625, 78125};
+    static const uint64_t large_fives[] = {1, 390625, 152587890625, 59604644775390625};
+    uint64_t fives = small_fives[(unsigned)places % 8] * large_fives[(unsigned)places / 8 % 4];
     int shift = 54 - exponent - places;
     wide mantissa = fraction | UINT64_C(1) << 52;
     wide value = mantissa * 4 * fives;

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "csv/csv_decoder.h"
 #include "csv/time_text.h"
@@ -60,5 +61,18 @@ struct csv_options {
     const struct csv_target *targets; /* the time column first; none for a new table */
     size_t target_count;
 };
+
+/* Reads "auto", "tab" or one character. False: it is none of these. */
+static inline bool csv_options_read_separator(const char *text, char *separator)
+{
+    if (strcmp(text, "tab") == 0 || strcmp(text, "\t") == 0 || strcmp(text, "\\t") == 0) {
+        *separator = '\t';
+    } else if (strlen(text) == 1 && text[0] >= ' ' && text[0] <= '~' && text[0] != '"') {
+        *separator = text[0];
+    } else {
+        return strcmp(text, "auto") == 0;
+    }
+    return true;
+}
 
 #endif

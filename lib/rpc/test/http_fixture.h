@@ -157,11 +157,12 @@ static inline struct http_fixture *http_fixture_with(struct http_server_options 
     options.address = "127.0.0.1:0";
     enum err_code code = http_server_open(&options, &f->server, NULL);
     CHECK(code == ERR_OK);
-    f->routes[0] = (struct http_route){"POST", "/echo", HTTP_TEST_BODY_MAX, http_on_echo, f, NULL};
-    f->routes[1] = (struct http_route){"GET", "/echo", 0, http_on_echo, f, NULL};
+    f->routes[0] =
+        (struct http_route){"POST", "/echo", HTTP_TEST_BODY_MAX, http_on_echo, f, NULL, false};
+    f->routes[1] = (struct http_route){"GET", "/echo", 0, http_on_echo, f, NULL, false};
     f->routes[2] =
-        (struct http_route){"POST", "/later", HTTP_TEST_BODY_MAX, http_on_later, f, NULL};
-    f->routes[3] = (struct http_route){"GET", "/nothing", 0, http_on_nothing, f, NULL};
+        (struct http_route){"POST", "/later", HTTP_TEST_BODY_MAX, http_on_later, f, NULL, false};
+    f->routes[3] = (struct http_route){"GET", "/nothing", 0, http_on_nothing, f, NULL, false};
     http_server_add(f->server, f->routes, 4);
     f->client = http_client_open(&f->loop, http_server_port(f->server));
     return f;

@@ -188,6 +188,35 @@ TEST(http_server, body_is_sent_when_told_to_go_on)
     http_fixture_close(f);
 }
 
+static void on_segment(struct http_request *r, struct bytes body, void *context)
+{
+    (void)context;
+    char *segment = http_request_segment(r, 1);
+    char *text = mem_format("[%s] %zu", segment != NULL ? segment : "none", body.size);
+    EXPECT(http_request_segment(r, 3) == NULL);
+    http_request_answer(r, HTTP_OK, "text/plain", bytes_str(text));
+    mem_free(text);
+    mem_free(segment);
+}
+
+TEST(http_server, a_star_inside_a_route_is_one_segment)
+{
+    static const struct http_route route = {"POST", "/a/*/b", 9, on_segment, .unpacks_body = true};
+    static const char *const cases[][2] = {
+        {"/a/x%2F+%20/b", "[x/+ ] 2"}, {"/a/%00/b", "[none] 2"}, {"/a//b", "404"},
+        {"/a/x/y/b", "404"},           {"/a/x/b/", "404"},       {"/a/x", "404"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct http_fixture *f = http_fixture_with((struct http_server_options){0});
+        http_server_add(f->server, &route, 1);
+        send_text(f, "POST ");
+        send_text(f, cases[i][0]);
+        send_text(f, " HTTP/1.1\r\n" HOST "Content-Encoding: br\r\nContent-Length: 2\r\n\r\nhi");
+        expect_answer(f, cases[i][1]);
+        http_fixture_close(f);
+    }
+}
+
 TEST(http_server, gzip_body_is_unpacked)
 {
     struct http_fixture *f = http_fixture_with((struct http_server_options){0});

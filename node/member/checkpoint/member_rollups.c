@@ -6,6 +6,7 @@
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
+#include "sql/states/view_engine.h"
 #include "tsdb/rollup/rollup_refresh.h"
 #include "tsdb/rollup/rollup_status.h"
 
@@ -28,6 +29,7 @@ static const unsigned allowed[] = {
 struct slice_job {
     struct job job;
     struct member *member;
+    struct io *io;
     struct tsdb_view *view;
     struct rollup_pass pass;
     struct buf body;
@@ -107,7 +109,9 @@ static void work_slice(struct job *job)
 {
     struct slice_job *j = (struct slice_job *)job;
     struct rollup_pass pass = j->pass;
-    j->code = rollup_refresh_make(j->view, &pass, &j->body, &j->err);
+    struct rollup_engine *engine = sql_view_engine_open(j->io);
+    j->code = rollup_refresh_make(j->view, engine, &pass, &j->body, &j->err);
+    sql_view_engine_close(engine);
     j->needs_store = j->code == ERR_UNAVAILABLE && job->lane == LANE_POOL;
     if (!j->needs_store) {
         j->pass = pass;
@@ -146,6 +150,7 @@ static void begin_slice(struct member *m)
 {
     struct slice_job *j = mem_zalloc(sizeof *j);
     j->member = m;
+    j->io = storage_io(m->storage);
     j->pass = (struct rollup_pass){m->rollups.view_id, m->rollups.series_id};
     set_state(&m->rollups, REFRESHER_COMPUTING);
     member_view_opened(m);

@@ -9,11 +9,16 @@
 
 #include "node/archive/archiver.h"
 #include "node/cluster/bootstrap.h"
+#include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 #include "tsdb/tsdb_parsed.h"
 
 /* A batch takes no further entry then: replies and reads wait for the whole batch. */
 enum { BATCH_SIZE_MAX = 8 * LIMIT_MIB };
+
+/* An entry takes milliseconds from this size on. A view costs little, but keeps rows from being
+ * replaced in place. */
+enum { LARGE_ENTRY_SIZE = 512 * LIMIT_KIB };
 
 /* Entries being applied, and their results. */
 struct apply_batch {
@@ -26,6 +31,7 @@ struct apply_batch {
     struct parsed_writes proposed[MEMBER_APPLY_ENTRIES_MAX]; /* owned; from the proposer */
     struct parse_job *parse;                                 /* NULL: none */
     const struct parsed_writes *parsed;                      /* of one of these two */
+    _Atomic(struct tsdb_view *) before; /* pinned by the lane for a large change; else NULL */
     enum err_code code;
     struct err err;
     bool wait_copy; /* replies wait until the local copy is synced */
@@ -66,11 +72,24 @@ bool member_is_checkpoint(const struct entry *entry)
 
 /* --- on the lane --- */
 
+/* A change in parts takes effect with its last part, which may be small. */
+static bool is_large(const struct apply_batch *b)
+{
+    bool large = tsdb_has_open_change(b->member->db);
+    for (size_t i = 0; i < b->count && !large; i++) {
+        large = b->entries[i]->size >= LARGE_ENTRY_SIZE;
+    }
+    return large;
+}
+
 static void work_apply(struct job *job)
 {
     struct apply_batch *b = (struct apply_batch *)job;
     struct tsdb *db = b->member->db;
     b->code = ERR_OK;
+    if (is_large(b)) {
+        b->before = tsdb_view_pin(db);
+    }
     for (size_t i = 0; i < b->count && b->code == ERR_OK; i++) {
         const struct entry *entry = b->entries[i];
         const struct tsdb_entry input = {entry->index, entry->term, entry_payload(entry),
@@ -309,6 +328,9 @@ static void end_applying(struct member *m, struct apply_batch *b)
 {
     CHECK(m->apply.batch == b);
     m->apply.batch = NULL;
+    if (b->before != NULL) {
+        tsdb_view_unpin(atomic_exchange(&b->before, NULL));
+    }
     member_parse_release(b->parse);
     b->parse = NULL;
     for (size_t i = 0; i < b->count; i++) {
@@ -443,6 +465,12 @@ void member_apply_parsed(struct member *m, const struct parse_job *job)
     } else {
         submit_if_parsed(m, b);
     }
+}
+
+const struct tsdb_view *member_view_before_change(const struct member *m)
+{
+    const struct tsdb_view *v = m->apply.batch != NULL ? m->apply.batch->before : NULL;
+    return v != NULL && tsdb_view_index(v) == m->applied_index ? v : NULL;
 }
 
 bool member_apply_is_busy(const struct member *m)

@@ -10,6 +10,7 @@
 #include "node/member/member_internal.h"
 #include "proto/packed.h"
 #include "proto/transaction.h"
+#include "tsdb/metrics/metric_points.h"
 #include "tsdb/tsdb_parsed.h"
 
 /* What commands may hold in one entry: each adds a few bytes, and so does the commit time. */
@@ -115,6 +116,20 @@ static bool is_large(const struct member *m, const struct command *command)
     return command_adds_rows(command->kind) && command->body.size > m->options.part_size;
 }
 
+/* Writes of metrics repeat the labels for each sample, and shrink to about a tenth. */
+static enum packed_method method_for(const struct member *m, struct bytes commands)
+{
+    enum packed_method method = (enum packed_method)m->settings.wal_compression;
+    struct cursor c = cursor_of(commands);
+    struct command command;
+    while (method == PACKED_OFF && c.size > 0 && command_next(&c, &command, NULL) == ERR_OK) {
+        if (command.kind == COMMAND_WRITE && metric_points_are_in(command.body)) {
+            method = PACKED_LZ4;
+        }
+    }
+    return method;
+}
+
 /* The gathered commands as one compressed entry; NULL: they stay as they are. */
 static struct entry *pack_entry(const struct member *m)
 {
@@ -126,8 +141,7 @@ static struct entry *pack_entry(const struct member *m)
     }
     struct buf payload = {0};
     struct entry *entry = NULL;
-    if (packed_put(&payload, (enum packed_method)m->settings.wal_compression, all) &&
-        payload.size <= COMMANDS_SIZE_MAX) {
+    if (packed_put(&payload, method_for(m, all), all) && payload.size <= COMMANDS_SIZE_MAX) {
         entry = member_entry_new(m, buf_bytes(&payload));
     }
     buf_deinit(&payload);

@@ -8,6 +8,7 @@
 #include "sql/changes/row_changes.h"
 #include "sql/core/sql_strings.h"
 #include "sql/sql.h"
+#include "sql/states/view_engine.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/rollup/rollup_copy.h"
 
@@ -35,13 +36,25 @@ static bool keeps_field(const struct view_successors *s, const char *name)
            (before.in_storage == 0) == (after.in_storage == 0);
 }
 
+/* A state view tests a primary tag when it computes a bucket, and any other when it is read. */
+static bool keeps_primacy(const struct view_successors *s, const struct table *view,
+                          const char *name)
+{
+    struct stored_index before = {0};
+    struct stored_index after = {0};
+    return !rollup_has_states(&view->declared.rollup) ||
+           (table_find_field(s->removed, bytes_str(name), &before) &&
+            table_find_field(s->added, bytes_str(name), &after) &&
+            table_field(s->removed, before).is_key == table_field(s->added, after).is_key);
+}
+
 static bool check_fields(const struct view_successors *s, const struct table *view)
 {
     struct sql_context *c = s->x->context;
     for (size_t i = 0; i < view->declared.dependency_count; i++) {
         const struct dependency *d = &view->declared.dependencies[i];
         if (d->relation_id == table_relation_id(s->removed) && d->field != NULL &&
-            !keeps_field(s, d->field)) {
+            !(keeps_field(s, d->field) && keeps_primacy(s, view, d->field))) {
             sql_fail(c, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                      "cannot change how \"%s\" is stored, because a materialized view reads it",
                      d->field);
@@ -53,23 +66,6 @@ static bool check_fields(const struct view_successors *s, const struct table *vi
     return true;
 }
 
-/* No read sees such a change before its commit, so the copy would lack it. */
-static bool has_bucket_steps(const struct sql_transaction *t, const struct table *view)
-{
-    struct cursor steps = cursor_of(buf_bytes(&t->definitions.steps));
-    struct step step;
-    while (steps.size > 0 && transaction_next_step(&steps, &step, NULL) == ERR_OK) {
-        struct definition_step d;
-        struct rollup_change change;
-        if (definition_step_read(step.body, &d, NULL) == ERR_OK && d.command == COMMAND_ROLLUP &&
-            rollup_change_read(d.body, &change, NULL) == ERR_OK && change.view_id == view->id &&
-            change.action != ROLLUP_AWAIT) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool check_view(const struct view_successors *s, const struct table *view)
 {
     struct sql_context *c = s->x->context;
@@ -78,7 +74,7 @@ static bool check_view(const struct view_successors *s, const struct table *view
                  "this change would rewrite table \"%s\", which a materialized view uses",
                  s->removed->name);
         sql_hint(c, "That needs cluster version 4. Run `tidemark upgrade finalize`.");
-    } else if (has_bucket_steps(s->x->transaction, view)) {
+    } else if (sql_has_bucket_steps(s->x->transaction, view)) {
         sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                  "cannot rewrite table \"%s\", because this transaction has changed the buckets of "
                  "its materialized views",
@@ -241,7 +237,9 @@ static void copy_buckets(const struct view_successors *s, const struct table *vi
                          const struct table *hidden, const struct rollup_tag_source *tags)
 {
     struct sql_context *c = s->x->context;
-    struct rollup_copy *copy = rollup_copy_open(s->x->view, view, tags, s->added->tag_count);
+    struct rollup_engine *engine = sql_view_engine_open(c->settings->io);
+    struct rollup_copy *copy =
+        rollup_copy_open(s->x->view, view, tags, s->added->tag_count, engine);
     struct buf body = {0};
     for (bool done = false; !done && sql_continue(c);) {
         struct bytes record = {0};
@@ -259,6 +257,7 @@ static void copy_buckets(const struct view_successors *s, const struct table *vi
     }
     buf_deinit(&body);
     rollup_copy_close(copy);
+    sql_view_engine_close(engine);
 }
 
 /* A successor keeps the cutoff, so that it hides the rest of an expired bucket too. */

@@ -43,6 +43,8 @@ bool sql_transaction_keep_buckets(struct sql_transaction *t, struct sql_context 
                                   const struct table *table, const struct table *view,
                                   int64_t last);
 
+/* Whether the transaction has changed buckets of the view. No read sees that before the commit. */
+bool sql_has_bucket_steps(const struct sql_transaction *t, const struct table *view);
 /* Whether a statement with that list of columns loads exported buckets into the view. */
 bool sql_loads_buckets(const struct sql_context *c, const struct table *view,
                        struct sql_list names);
@@ -82,5 +84,21 @@ struct sql_bucket_delete;
 const struct sql_bucket_delete *sql_bind_bucket_delete(const struct sql_changed_table *t,
                                                        struct sql_node *where);
 void sql_run_bucket_delete(struct sql_execution *x, const struct sql_bucket_delete *plan);
+/* Fails with 55000. 'frozen' is the view's boundary. */
+void sql_refuse_live_bucket(struct sql_execution *x, const struct table *view, int64_t frozen);
+
+/* --- group_delete.c --- */
+
+/* The queries of a DELETE that selects by the stored keys of a state view. */
+struct sql_group_delete {
+    const struct table *view;
+    const struct table *source;
+    const struct sql_query *count;
+    struct sql_query stored;   /* for each selected group: the start, the primary tags, the keys */
+    struct sql_query unstored; /* gives a row if a selected group is not stored */
+    const struct sql_state_read *read;
+};
+
+void sql_run_group_delete(struct sql_execution *x, const struct sql_group_delete *plan);
 
 #endif

@@ -45,6 +45,22 @@ bool sql_transaction_keep_buckets(struct sql_transaction *t, struct sql_context 
     return add_step(t, c, table, &body);
 }
 
+bool sql_has_bucket_steps(const struct sql_transaction *t, const struct table *view)
+{
+    struct cursor steps = cursor_of(buf_bytes(&t->definitions.steps));
+    struct step step;
+    while (steps.size > 0 && transaction_next_step(&steps, &step, NULL) == ERR_OK) {
+        struct definition_step d;
+        struct rollup_change change;
+        if (definition_step_read(step.body, &d, NULL) == ERR_OK && d.command == COMMAND_ROLLUP &&
+            rollup_change_read(d.body, &change, NULL) == ERR_OK && change.view_id == view->id &&
+            change.action != ROLLUP_AWAIT) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* pg_dump --inserts names no column. */
 bool sql_loads_buckets(const struct sql_context *c, const struct table *view, struct sql_list names)
 {

@@ -4,7 +4,10 @@
 
 #include "sql/access/sql_rights.h"
 #include "sql/changes/rollups/bucket_changes.h"
+#include "sql/core/sql_guard.h"
+#include "sql/states/view_engine.h"
 #include "tsdb/query/series_span.h"
+#include "tsdb/rollup/rollup_refresh.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_status.h"
 #include "tsdb/view.h"
@@ -43,6 +46,31 @@ static void report_progress(const struct sql_execution *x, const struct tsdb_vie
     }
 }
 
+/* The leader would fail in the same way for as long as the rows stay. */
+static void check_computable(const struct sql_execution *x, const struct tsdb_view *v,
+                             const struct table *view)
+{
+    const struct rollup_state *s = rollups_find(v->version->rollups, view->id);
+    if (!rollup_has_states(&view->declared.rollup) || s == NULL || s->marks.count == 0) {
+        return;
+    }
+    bool was_paused = sql_guard_pause();
+    struct rollup_engine *engine = sql_view_engine_open(x->context->settings->io);
+    struct buf body = {0};
+    struct err e;
+    if (rollup_refresh_make(v, engine, &(struct rollup_pass){.view_id = view->id}, &body, &e) ==
+        ERR_INVALID) {
+        sql_fail(x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                 "cannot store a bucket of the %s", e.text);
+        sql_hint(x->context,
+                 "Correct the rows, or create the view again with a query that takes them. "
+                 "Until then those rows do not expire.");
+    }
+    buf_deinit(&body);
+    sql_view_engine_close(engine);
+    sql_guard_resume(was_paused);
+}
+
 /* True: the buckets are stored, or cannot be awaited. */
 static bool has_ended(struct bucket_wait *w, bool reports)
 {
@@ -64,6 +92,10 @@ static bool has_ended(struct bucket_wait *w, bool reports)
         }
         w->can_freeze = rollup_can_freeze(rollups_find(v->version->rollups, view->id), w->last);
         ended = w->can_freeze || s.pending_index > w->index;
+        if (!ended && reports) {
+            check_computable(x, v, view);
+        }
+        ended |= sql_failed(x->context);
         if (!ended && reports) {
             report_progress(x, v, view, &s);
         }

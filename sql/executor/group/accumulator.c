@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Feeds the rows of a batch to the states of one aggregate. With ORDER BY, or when growing
  * states have used up the memory, it holds the rows back and takes them in order at the end. */
+#include "sql/core/sql_guard.h"
 #include "sql/executor/group/groups.h"
 #include "sql/executor/sort/sql_sorter.h"
 #include "sql/types/sql_loops.h"
@@ -362,6 +363,7 @@ void sql_accumulator_merge(struct sql_accumulator *a, const struct sql_accumulat
     }
     size_t count = copy->blocks->count;
     for (size_t i = 0; i < count; i++) {
+        sql_charge(SQL_WORK_STEP);
         if (i + PREFETCH_DISTANCE < count) {
             __builtin_prefetch(state_of(a, numbers[i + PREFETCH_DISTANCE]));
         }

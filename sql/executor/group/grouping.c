@@ -19,6 +19,9 @@ enum {
     CLUSTERED_SLICE_SIZE_MAX = 4 * 1024 * 1024,
     CACHED_SIZE_MAX = 1024 * 1024, /* more states are prefetched */
     LATE_SIZE_MAX = 1024 * 1024,   /* more ends an output batch */
+    SORTED_GROUPS_MAX = 16,
+    SORTED_CALLS_MIN = 3,
+    SORTED_ROWS_MIN = 512,
 };
 
 struct grouping {
@@ -29,10 +32,36 @@ struct grouping {
     struct sql_run_finder finder;
     struct sql_overflow overflow; /* of the keys, then the columns of the input */
     struct sql_slices slices;
+    bool has_cheap_keys;
+    bool sorts_batches;         /* by group, while the groups are few */
     size_t position;            /* the next group to output */
     size_t postponed;           /* rows at the end of the input batch that are not added yet */
     struct sql_vector *resumed; /* by column of the input: those rows */
 };
+
+/* Whether to look a row up costs less than to find the end of a short run. */
+static bool has_cheap_keys(const struct sql_plan *plan)
+{
+    bool are_cheap = plan->values.count <= 2 && plan->sets.count == 0;
+    for (uint32_t i = 0; i < plan->values.count; i++) {
+        are_cheap &= sql_expr_at(plan->values, i)->kind == SQL_EXPR_COLUMN;
+    }
+    return are_cheap;
+}
+
+/* Floats are left out, because their sum by runs has other last digits. */
+static bool gains_from_runs(const struct sql_plan *plan)
+{
+    bool gains =
+        plan->calls.count >= SORTED_CALLS_MIN && plan->sets.count + plan->clusters.count == 0;
+    for (uint32_t i = 0; i < plan->calls.count; i++) {
+        const struct sql_plan_call *call = plan->calls.items[i];
+        gains &= call->call->function->aggregate->step_many != NULL && !call->distinct &&
+                 (call->call->type == SQL_NUMERIC ||
+                  sql_type_storage(call->call->type) == SQL_AS_INTEGER);
+    }
+    return gains;
+}
 
 static void prepare(struct grouping *g, bool is_copy)
 {
@@ -49,6 +78,8 @@ static void prepare(struct grouping *g, bool is_copy)
         sql_list_add(&op->arena, &columns, &g->blocks.number);
     }
     sql_rows_init_for(op, &g->groups.keys, columns);
+    g->has_cheap_keys = has_cheap_keys(plan);
+    g->sorts_batches = gains_from_runs(plan) && !op->run->program->is_volatile;
     sql_list_extend(&op->arena, &columns, plan->left->columns);
     g->overflow =
         (struct sql_overflow){.op = op, .columns = columns, .key_count = g->groups.keys.width};
@@ -79,7 +110,7 @@ static void add_groups(struct grouping *g, const struct sql_vector *keys, size_t
         b->capacity = g->groups.keys.capacity;
     }
     if (needed > b->count) {
-        memset(b->data + (b->count * b->size), 0, (needed - b->count) * b->size);
+        sql_clear(b->data + (b->count * b->size), (needed - b->count) * b->size);
         b->count = needed;
     }
 }
@@ -144,6 +175,44 @@ static struct sql_grouped divert_rows(struct grouping *g, const struct sql_vecto
     return sql_grouped_narrow(&op->scratch, rows, (struct sql_selection){known, known_count});
 }
 
+/* Turns the input batch into one run for each group, whose rows keep their order. It works on several
+ * parts of the batch in turn, so that a counter need not wait for its previous step. */
+static struct sql_grouped sort_by_group(struct grouping *g, const uint32_t *numbers, size_t count)
+{
+    enum { PARTS = 4 };
+    struct sql_operator *op = &g->op;
+    size_t group_count = g->blocks.count;
+    uint32_t *order = sql_take(&op->scratch, count * sizeof *order);
+    uint32_t *starts = sql_take(&op->scratch, (group_count + 1) * sizeof *starts);
+    uint32_t *groups = sql_take(&op->scratch, group_count * sizeof *groups);
+    size_t length = (count + PARTS - 1) / PARTS;
+    uint32_t *lists = sql_take(&op->scratch, group_count * PARTS * (length + 1) * sizeof *lists);
+    uint32_t *ends[SORTED_GROUPS_MAX * PARTS] = {0};
+    for (size_t list = 0; list < group_count * PARTS; list++) {
+        ends[list] = lists + (list * (length + 1));
+    }
+    for (size_t i = 0; i < length; i++) {
+#pragma GCC unroll 4
+        for (size_t part = 0; part < PARTS; part++) {
+            size_t row = (part * length) + i;
+            if (row < count) {
+                *ends[((size_t)numbers[row] * PARTS) + part]++ = (uint32_t)row;
+            }
+        }
+    }
+    starts[0] = 0;
+    for (size_t list = 0, total = 0; list < group_count * PARTS; list++) {
+        const uint32_t *rows = lists + (list * (length + 1));
+        memcpy(order + total, rows, (size_t)(ends[list] - rows) * sizeof *rows);
+        total += (size_t)(ends[list] - rows);
+        starts[(list / PARTS) + 1] = (uint32_t)total;
+    }
+    sql_loop_number_rows(0, group_count, groups);
+    struct sql_list columns = op->plan->left->columns;
+    sql_emit_selected(op, columns, sql_eval_all(op, columns, count), order, count);
+    return (struct sql_grouped){sql_all_rows(count), starts, groups, group_count};
+}
+
 /* Adds the first runs of the input batch. 'keys' has a row for each. */
 static void add_runs(struct grouping *g, const struct sql_vector *keys, struct sql_runs runs)
 {
@@ -165,6 +234,10 @@ static void add_runs(struct grouping *g, const struct sql_vector *keys, struct s
     if (runs.count > 1 && count < runs.count * RUN_LENGTH_MIN) {
         rows = sql_grouped_by_row(&op->scratch, rows);
     }
+    if (g->sorts_batches && rows.starts == NULL && rows.rows.rows == NULL &&
+        count >= SORTED_ROWS_MIN && g->blocks.count <= SORTED_GROUPS_MAX) {
+        rows = sort_by_group(g, rows.groups, count);
+    }
     for (uint32_t i = 0; i < op->plan->calls.count && !sql_failed(op->run->context); i++) {
         sql_accumulator_add(&g->accumulators[i], rows);
     }
@@ -183,7 +256,7 @@ static struct sql_runs find_runs(struct grouping *g, size_t count)
         /* The first rows are a sample. Either form is correct for any batch. */
         size_t sample = count < 64 ? count : 64;
         by_row = (f->time == NULL || f->time->id != id) &&
-                 sql_loop_count_changes(values, sample) > sample / 2;
+                 sql_loop_count_changes(values, sample) > sample / (g->has_cheap_keys ? 8 : 2);
     }
     struct sql_runs runs =
         by_row ? (struct sql_runs){NULL, count} : sql_find_runs(&g->finder, count);
@@ -310,7 +383,7 @@ static size_t next_input(struct grouping *g)
     }
     bool is_clustered = op->plan->clusters.count > 0;
     struct sql_reducer reducer = {add_slice_batch, merge_slice,
-                                  is_clustered ? CLUSTERED_SLICE_SIZE_MAX : 0, is_clustered};
+                                  is_clustered ? CLUSTERED_SLICE_SIZE_MAX : 0, is_clustered, NULL};
     g->slices.is_decided |= sql_overflow_is_on(&g->overflow);
     return sql_slices_pull(&g->slices, op, &reducer);
 }

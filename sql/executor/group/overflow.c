@@ -11,7 +11,8 @@ struct sql_waiting_partition {
 
 size_t sql_key_table_size(const struct sql_key_table *t)
 {
-    return sql_rows_size(&t->keys) + (t->capacity * sizeof *t->entries);
+    return sql_rows_size(&t->keys) + (t->capacity * sizeof *t->entries) +
+           (t->array.size * sizeof *t->array.numbers);
 }
 
 void sql_key_table_empty(struct sql_key_table *t, bool was_full)
@@ -32,6 +33,8 @@ void sql_key_table_empty(struct sql_key_table *t, bool was_full)
     sql_free(c, t->entries);
     t->entries = NULL;
     t->capacity = 0;
+    sql_free(c, t->array.numbers);
+    t->array = (struct sql_key_array){0};
 }
 
 void sql_overflow_check(struct sql_overflow *o, size_t held)

@@ -2,25 +2,37 @@
 /* The hash join. One input, the build side, is stored, with the rows of each key in a chain; without
  * keys there is one chain. The rows of the other input, the probe side, look up their partners.
  *
- * No statistics say which input is smaller. The join therefore reads both in turn, and the one that
- * ends first is the build side.
+ * The plan may name the input that it expects to be smaller, which is read first. An estimate can be
+ * wrong, so if that input goes on for long, the join reads both in turn. The one that ends first is
+ * the build side.
+ *
+ * A join with a test (semi, anti, mark) outputs no pairs. It notes which left rows have a partner,
+ * and looks no further for those.
  *
  * If memory runs out before that, both inputs go to disk in parts, which are joined one by one. A
  * part that is still too large is divided again. Where that does not help, as with one frequent key,
  * its build side is loaded piece by piece, and its probe side is read once for each piece. */
+#include <math.h>
+#include <stdatomic.h>
+
 #include "sql/executor/join/joins.h"
 #include "sql/executor/sql_slices.h"
 
 enum {
-    LINKS_SIZE = 48, /* about what the table and the chains need for a row, besides its keys */
-    PIECES_MAX = 3,  /* to read so many pieces costs less than another division */
+    LINKS_SIZE = 48,  /* about what the table and the chains need for a row, besides its keys */
+    FIRST_TRIES = 16, /* partners of a tested row, after which it may need no more */
+    ESTIMATE_SLACK =
+        8,          /* by this factor an input may exceed its estimate and still be read first */
+    PIECES_MAX = 3, /* to read so many pieces costs less than another division */
 };
 
-/* Which rows of a side have a partner. Only kept for a side whose other rows are output too. */
+/* Which rows of a side have a partner. Only kept for an input that notes its matches. */
 struct matches {
-    bool *matched;  /* NULL: not kept */
+    atomic_bool
+        *matched;   /* NULL: not kept. The forks of an outer join share those of its build side. */
     size_t count;   /* the rows to check for a missing partner */
     size_t checked; /* those that were */
+    size_t found;   /* of the build side: the rows that have one */
 };
 
 struct join {
@@ -51,14 +63,41 @@ struct join {
     uint64_t probed;       /* rows of the part that were noted there for this piece */
 };
 
+static bool is_matched(const struct matches *m, size_t row)
+{
+    return atomic_load_explicit(&m->matched[row], memory_order_relaxed);
+}
+
+static void set_matched(struct matches *m, size_t row)
+{
+    atomic_store_explicit(&m->matched[row], true, memory_order_relaxed);
+}
+
+/* It writes only once, because threads that write to one line of the cache wait for each other. */
+static void count_match(struct matches *m, size_t row)
+{
+    if (!is_matched(m, row)) {
+        set_matched(m, row);
+        m->found++;
+    }
+}
+
+static struct matches matches_new(struct sql_arena *a, size_t count)
+{
+    return (struct matches){.matched = sql_new(a, count, sizeof(atomic_bool)), .count = count};
+}
+
 /* --- the build side --- */
+
+static size_t size_held(const struct join *j, const struct sql_join_input *build)
+{
+    return sql_rows_size(&j->inputs[0].rows) + sql_rows_size(&j->inputs[1].rows) +
+           (build->rows.count * (LINKS_SIZE + (build->key_count * sizeof(struct sql_datum))));
+}
 
 static bool is_full(const struct join *j, const struct sql_join_input *build)
 {
-    size_t held =
-        sql_rows_size(&j->inputs[0].rows) + sql_rows_size(&j->inputs[1].rows) +
-        (build->rows.count * (LINKS_SIZE + (build->key_count * sizeof(struct sql_datum))));
-    return sql_spill_wanted(j->op.run->context, held, 0);
+    return sql_spill_wanted(j->op.run->context, size_held(j, build), 0);
 }
 
 static void link_rows(struct join *j)
@@ -80,8 +119,8 @@ static void link_rows(struct join *j)
             j->heads[key] = (uint32_t)row;
         }
     }
-    if (build->keeps_unmatched) {
-        j->build_matches = (struct matches){sql_new(&j->links, count, sizeof(bool)), count, 0};
+    if (build->notes_matches) {
+        j->build_matches = matches_new(&j->links, count);
     }
     j->probe_ended = false;
     j->probed = 0;
@@ -111,12 +150,61 @@ static void prepare(struct join *j)
     sql_join_input_init(&j->inputs[1], op, true, plan->right_values);
 }
 
+static bool is_within_estimate(const struct join *j)
+{
+    const struct sql_plan *plan = j->op.plan;
+    double own = (j->build->is_right ? plan->right : plan->left)->rows;
+    double other = (j->build->is_right ? plan->left : plan->right)->rows;
+    return (double)j->build->rows.count <=
+           fmin(other, own * (double)ESTIMATE_SLACK) + (double)SQL_JOIN_SMALL_ROWS;
+}
+
+static size_t add_slice_batch(struct sql_operator *op, size_t count)
+{
+    struct join *j = (struct join *)op;
+    if (j->build == NULL) {
+        prepare(j);
+        choose_build_side(j, op->plan->build == SQL_KEYS_OF_RIGHT);
+    }
+    sql_join_store_pulled(j->build, count);
+    return is_within_estimate(j) ? size_held(j, j->build) : SIZE_MAX;
+}
+
+static void merge_slice(struct sql_operator *op, struct sql_operator *copy)
+{
+    sql_join_store_copy(((struct join *)op)->build, ((struct join *)copy)->build);
+}
+
+/* Stores the input that the plan names. True: it has ended, and is the build side. A small one may
+ * still give way to a small right input, so that the rows of small joins keep the left order. */
+static bool read_first_input(struct join *j)
+{
+    static const struct sql_reducer reducer = {.add = add_slice_batch, .merge = merge_slice};
+    const struct sql_plan *plan = j->op.plan;
+    choose_build_side(j, plan->build == SQL_KEYS_OF_RIGHT);
+    j->build->reducer = &reducer;
+    j->build->slices.is_decided = false;
+    while (!is_full(j, j->build) && is_within_estimate(j) && sql_join_store(j->build)) {
+    }
+    j->build->reducer = NULL;
+    if (j->build->ended && plan->filtered_keys != 0 && !sql_failed(j->op.run->context)) {
+        sql_join_publish_sets(j->build);
+    }
+    return j->build->ended &&
+           (j->build->rows.count > SQL_JOIN_SMALL_ROWS || j->probe->keeps_unmatched ||
+            plan->right->rows > (double)SQL_JOIN_SMALL_ROWS);
+}
+
 static void start(struct join *j)
 {
     const struct sql_plan *plan = j->op.plan;
     prepare(j);
     if (plan->key_source != SQL_KEYS_OF_NONE) {
         sql_join_announce(&j->inputs[plan->key_source == SQL_KEYS_OF_LEFT ? 0 : 1]);
+    }
+    if (plan->build != SQL_KEYS_OF_NONE && read_first_input(j)) {
+        link_rows(j);
+        return;
     }
     for (;;) {
         choose_build_side(j,
@@ -160,7 +248,7 @@ static bool start_part(struct join *j)
         sql_join_divide(&j->parts, j->inputs);
         return false;
     }
-    if (j->unloaded > 0 && j->probe->keeps_unmatched) {
+    if (j->unloaded > 0 && j->probe->notes_matches) {
         size_t size = (spilled_count(j->probe) / 8) + 1;
         j->ever_matched = memset(sql_resize(j->op.run->context, NULL, size), 0, size);
     }
@@ -197,8 +285,13 @@ static void merge_matches(struct join *j)
     struct matches *m = &j->probe_matches;
     for (size_t row = 0; row < m->count; row++, j->probed++) {
         uint8_t bit = (uint8_t)(1U << (j->probed % 8));
-        j->ever_matched[j->probed / 8] |= m->matched[row] ? bit : 0;
-        m->matched[row] = j->unloaded > 0 || (j->ever_matched[j->probed / 8] & bit) != 0;
+        j->ever_matched[j->probed / 8] |= is_matched(m, row) ? bit : 0;
+        if ((j->ever_matched[j->probed / 8] & bit) != 0) {
+            set_matched(m, row);
+        }
+    }
+    if (j->unloaded > 0) {
+        m->checked = m->count;
     }
 }
 
@@ -216,18 +309,12 @@ static bool has_one_key(const struct sql_join_input *in)
     return same;
 }
 
-static void load_probe(struct join *j)
+static void look_up_batch(struct join *j)
 {
     struct sql_join_input *in = j->probe;
-    j->probe_ended = !sql_join_advance(in);
-    j->row = 0;
-    j->probe_matches = (struct matches){0};
-    if (j->probe_ended) {
-        return;
-    }
     struct sql_arena *a = &in->evaluator.scratch;
-    if (in->keeps_unmatched) {
-        j->probe_matches = (struct matches){sql_new(a, in->count, sizeof(bool)), in->count, 0};
+    if (in->notes_matches) {
+        j->probe_matches = matches_new(a, in->count);
     }
     j->has_one_key = has_one_key(in);
     size_t count = j->has_one_key ? 1 : in->count;
@@ -241,6 +328,16 @@ static void load_probe(struct join *j)
                 j->numbers[row] = SQL_NO_ROW;
             }
         }
+    }
+}
+
+static void load_probe(struct join *j)
+{
+    j->probe_ended = !sql_join_advance(j->probe);
+    j->row = 0;
+    j->probe_matches = (struct matches){0};
+    if (!j->probe_ended) {
+        look_up_batch(j);
     }
 }
 
@@ -276,46 +373,211 @@ static void pair_with_chains(struct join *j, struct sql_pairs *p)
     }
 }
 
+/* The tested rows are streamed. The pairs end early where a row has many partners, so that a match
+ * among its first ones saves the rest. */
+static void pair_tested_probe(struct join *j, struct sql_pairs *p)
+{
+    bool needs_one = j->op.plan->conditions.count == 0;
+    while (j->row < j->probe->count && p->count < SQL_LIMIT_BATCH_ROWS) {
+        uint32_t key = j->numbers[j->has_one_key ? 0 : j->row];
+        bool begins = j->next == SQL_NO_ROW;
+        uint32_t next = begins && key != SQL_NO_ROW ? j->heads[key] : j->next;
+        size_t end = sql_batch_size(begins ? p->count + FIRST_TRIES : SIZE_MAX);
+        if (is_matched(&j->probe_matches, j->row)) {
+            next = SQL_NO_ROW;
+        }
+        for (; next != SQL_NO_ROW && p->count < end;
+             next = needs_one ? SQL_NO_ROW : j->chain[next]) {
+            sql_pairs_add(p, j->row, next);
+        }
+        j->next = next;
+        if (next != SQL_NO_ROW) {
+            return;
+        }
+        j->row++;
+    }
+}
+
+/* The tested rows are stored. Those that have a partner leave their chains. */
+static void pair_tested_build(struct join *j, struct sql_pairs *p)
+{
+    while (j->row < j->probe->count && p->count < SQL_LIMIT_BATCH_ROWS) {
+        uint32_t key = j->numbers[j->has_one_key ? 0 : j->row];
+        uint32_t *link = j->next == SQL_NO_ROW && key != SQL_NO_ROW ? &j->heads[key] : &j->next;
+        while (*link != SQL_NO_ROW && p->count < SQL_LIMIT_BATCH_ROWS) {
+            if (is_matched(&j->build_matches, *link)) {
+                *link = j->chain[*link];
+            } else {
+                sql_pairs_add(p, j->row, *link);
+                link = &j->chain[*link];
+            }
+        }
+        j->next = *link;
+        j->row += j->next == SQL_NO_ROW ? 1 : 0;
+    }
+}
+
 static struct sql_stored_side stored_side(const struct join *j)
 {
     return (struct sql_stored_side){j->build, &j->build->rows};
+}
+
+/* Gives each row of the batch its only partner or none, so that the rows keep their order. */
+static void pad_in_place(struct join *j, struct sql_pairs *p)
+{
+    size_t count = j->probe->count;
+    uint32_t *partners = sql_take(&j->op.scratch, count * sizeof *partners);
+    memset(partners, 0xff, count * sizeof *partners);
+    for (size_t i = 0; i < p->count; i++) {
+        partners[sql_pair_row(p, i)] = sql_pair_partner(p, i);
+    }
+    memcpy(p->partners, partners, count * sizeof *partners);
+    p->count = count;
+    p->is_whole = true;
+    p->form = SQL_PARTNERS_LISTED;
+    j->probe_matches.checked = count;
 }
 
 static void find_matches(struct join *j, struct sql_pairs *p)
 {
     if (j->is_unique) {
         pair_with_unique(j, p);
-    } else {
+    } else if (j->op.plan->test == SQL_TEST_NONE) {
         pair_with_chains(j, p);
+    } else if (j->probe->is_right) {
+        pair_tested_build(j, p);
+    } else {
+        pair_tested_probe(j, p);
     }
     sql_pairs_filter(p, j->probe, stored_side(j));
     for (size_t i = 0; j->probe_matches.matched != NULL && i < p->count; i++) {
-        j->probe_matches.matched[sql_pair_row(p, i)] = true;
+        set_matched(&j->probe_matches, sql_pair_row(p, i));
     }
     for (size_t i = 0; j->build_matches.matched != NULL && i < p->count; i++) {
-        j->build_matches.matched[sql_pair_partner(p, i)] = true;
+        count_match(&j->build_matches, sql_pair_partner(p, i));
     }
     if (j->probe_matches.matched != NULL && j->ever_matched != NULL && j->row == j->probe->count) {
         merge_matches(j);
     }
+    if (j->op.plan->test != SQL_TEST_NONE) {
+        sql_pairs_clear(p);
+        /* The rest of the right input cannot change an answer. */
+        j->probe_ended |= j->probe->is_right && j->parts.levels == NULL &&
+                          j->build_matches.found == j->build_matches.count &&
+                          !j->op.run->program->has_effects;
+    } else if (j->op.plan->is_subquery && j->is_unique && j->probe->keeps_unmatched &&
+               j->ever_matched == NULL && p->count < j->probe->count) {
+        pad_in_place(j, p);
+    }
 }
 
-/* Pairs the rows of a side that have no partner with a row of nulls. */
-static void pad(struct matches *m, bool is_probe, struct sql_pairs *p)
+/* Pairs the rows of a side that have no partner with a row of nulls. With a test, it does so for the
+ * rows that pass. */
+static void pad(struct join *j, bool is_probe, struct sql_pairs *p)
 {
+    struct matches *m = is_probe ? &j->probe_matches : &j->build_matches;
+    enum sql_join_test test = j->op.plan->test;
+    size_t first = m->checked;
     for (; m->checked < m->count && p->count < SQL_LIMIT_BATCH_ROWS; m->checked++) {
         uint32_t row = (uint32_t)m->checked;
-        if (!m->matched[row]) {
+        if (test == SQL_TEST_MARK || is_matched(m, row) == (test == SQL_TEST_SEMI)) {
             sql_pairs_add(p, is_probe ? row : SQL_NO_ROW, is_probe ? SQL_NO_ROW : row);
         }
     }
+    if (test == SQL_TEST_MARK) {
+        union sql_value *marks = sql_take(&j->op.scratch, p->count * sizeof *marks);
+        for (size_t i = 0; i < p->count; i++) {
+            marks[i].integer = is_matched(m, first + i);
+        }
+        sql_emit(&j->op, j->op.plan->defined.items[0], (struct sql_vector){marks, NULL}, SQL_BOOL,
+                 p->count);
+    }
 }
+
+/* --- a test of the build side on several threads, each of which notes its own matches --- */
+
+static bool tests_build_side(const struct join *j)
+{
+    return j->op.plan->test != SQL_TEST_NONE && j->probe->is_right;
+}
+
+static void borrow_build_side(struct sql_operator *op, struct sql_operator *copy)
+{
+    const struct join *own = (const struct join *)op;
+    struct join *j = (struct join *)copy;
+    prepare(j);
+    choose_build_side(j, own->build->is_right);
+    sql_rows_deinit(&j->build->rows);
+    j->is_borrowed = true;
+    j->build->rows = own->build->rows;
+    j->keys = own->keys;
+    j->heads = own->heads;
+    j->chain = own->chain;
+    j->is_unique = own->is_unique;
+}
+
+static uint32_t *copy_links(struct join *j, const uint32_t *links, size_t count)
+{
+    return memcpy(sql_take(&j->links, count * sizeof *links), links, count * sizeof *links);
+}
+
+static void fork_test(struct sql_operator *op, struct sql_operator *copy)
+{
+    struct join *j = (struct join *)copy;
+    borrow_build_side(op, copy);
+    size_t count = j->build->rows.count;
+    j->build_matches = matches_new(&j->links, count);
+    if (!j->is_unique) {
+        j->heads = copy_links(j, j->heads, j->keys.keys.count);
+        j->chain = copy_links(j, j->chain, count);
+    }
+}
+
+/* When all rows have a partner, the other threads are stopped. */
+static size_t test_slice_batch(struct sql_operator *op, size_t count)
+{
+    struct join *j = (struct join *)op;
+    sql_join_take_pulled(j->probe, count);
+    look_up_batch(j);
+    for (j->row = 0; j->row < count && sql_continue(op->run->context);) {
+        sql_arena_reset(&op->scratch);
+        find_matches(j, &j->pairs);
+    }
+    return j->probe_ended && !j->is_borrowed ? SIZE_MAX : 0;
+}
+
+static void merge_test(struct sql_operator *op, struct sql_operator *copy)
+{
+    const struct matches *found = &((const struct join *)copy)->build_matches;
+    for (size_t row = 0; row < found->count; row++) {
+        if (is_matched(found, row)) {
+            count_match(&((struct join *)op)->build_matches, row);
+        }
+    }
+}
+
+/* A probe side that was read first may have been divided already. */
+static void allow_tests_in_slices(struct join *j)
+{
+    static const struct sql_reducer reducer = {
+        .add = test_slice_batch, .merge = merge_test, .fork = fork_test};
+    const struct sql_context *c = j->op.run->context;
+    size_t core_count = c->settings->helpers != NULL ? c->settings->helpers->core_count : 1;
+    if (tests_build_side(j) && j->op.plan->build == SQL_KEYS_OF_LEFT && j->parts.levels == NULL &&
+        j->links.size * core_count < sql_memory_left(c) / 2) {
+        j->probe->reducer = &reducer;
+        j->probe->slices.is_decided = false;
+    }
+}
+
+/* --- the operator --- */
 
 static size_t join_next(struct sql_operator *op)
 {
     struct join *j = (struct join *)op;
     if (!op->started) {
         start(j);
+        allow_tests_in_slices(j);
     }
     struct sql_pairs *p = &j->pairs;
     p->count = 0;
@@ -325,11 +587,11 @@ static size_t join_next(struct sql_operator *op)
         if (j->row < j->probe->count) {
             find_matches(j, p);
         } else if (j->probe_matches.checked < j->probe_matches.count) {
-            pad(&j->probe_matches, true, p);
+            pad(j, true, p);
         } else if (!j->probe_ended) {
             load_probe(j);
         } else if (j->build_matches.checked < j->build_matches.count) {
-            pad(&j->build_matches, false, p);
+            pad(j, false, p);
         } else if (j->probe->stays_open || !start_round(j)) {
             break;
         }
@@ -340,26 +602,30 @@ static size_t join_next(struct sql_operator *op)
 struct sql_operator *sql_join_divided_input(const struct sql_operator *op)
 {
     const struct join *j = (const struct join *)op;
-    if (!op->started || j->parts.levels != NULL || j->build->keeps_unmatched) {
+    if (!op->started || j->parts.levels != NULL || tests_build_side(j) ||
+        j->probe->slices.rest != NULL) {
         return NULL;
     }
     return j->probe->is_right ? op->right : op->left;
 }
 
-void sql_join_fork(struct sql_operator *op, struct sql_operator *copy, struct sql_operator *input)
+bool sql_join_needs_last_fork(const struct sql_operator *op)
+{
+    return ((const struct join *)op)->build->notes_matches;
+}
+
+void sql_join_fork(struct sql_operator *op, struct sql_operator *copy, struct sql_operator *input,
+                   bool is_last)
 {
     struct join *own = (struct join *)op;
     struct join *j = (struct join *)copy;
     *(own->probe->is_right ? &copy->right : &copy->left) = input;
-    prepare(j);
-    choose_build_side(j, own->build->is_right);
-    sql_rows_deinit(&j->build->rows);
-    j->is_borrowed = true;
-    j->build->rows = own->build->rows;
-    j->keys = own->keys;
-    j->heads = own->heads;
-    j->chain = own->chain;
-    j->is_unique = own->is_unique;
+    borrow_build_side(op, copy);
+    own->build_matches.checked = own->build_matches.count;
+    j->build_matches = own->build_matches;
+    if (is_last) {
+        j->build_matches.checked = 0;
+    }
     j->probe->stays_open = true;
     own->probe->stays_open = true;
     copy->started = true;

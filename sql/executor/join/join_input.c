@@ -29,11 +29,13 @@ void sql_join_input_init(struct sql_join_input *in, struct sql_operator *join, b
     *in = (struct sql_join_input){
         .join = join,
         .is_right = is_right,
+        .slices = {.reads_right = is_right},
         .keeps_unmatched = plan->join == SQL_JOIN_FULL ||
                            plan->join == (is_right ? SQL_JOIN_RIGHT : SQL_JOIN_LEFT),
         .key_count = keys.count,
         .uses = sql_new(&join->arena, keys.count + columns.count, sizeof *in->uses),
         .evaluator = {.run = join->run, .plan = plan, .arena = empty, .scratch = empty}};
+    in->notes_matches = in->keeps_unmatched || (plan->test != SQL_TEST_NONE && !is_right);
     sql_list_extend(&join->arena, &in->values, keys);
     for (uint32_t i = 0; i < columns.count; i++) {
         in->uses[in->values.count] = use_of(plan, columns.items[i]);
@@ -49,7 +51,8 @@ void sql_join_input_deinit(struct sql_join_input *in)
     if (in->join == NULL) {
         return;
     }
-    in->join->run->notices[in->join->plan->id].keys = NULL;
+    in->join->run->notices[in->join->plan->id] = (struct sql_notice){0};
+    sql_slices_deinit(&in->slices);
     sql_spill_close(in->spill);
     sql_rows_deinit(&in->rows);
     sql_key_table_deinit(&in->announced);
@@ -60,10 +63,12 @@ void sql_join_input_deinit(struct sql_join_input *in)
 static void pull_batch(struct sql_join_input *in)
 {
     struct sql_operator **source = in->is_right ? &in->join->right : &in->join->left;
-    in->count = in->is_right ? sql_pull_right(in->join) : sql_pull_left(in->join);
+    in->slices.is_decided |= in->reducer == NULL;
+    in->count = sql_slices_pull(&in->slices, in->join, in->reducer);
     if (in->count > 0) {
         in->batch = sql_eval_all(&in->evaluator, in->values, in->count);
     } else if (!in->stays_open) {
+        sql_slices_deinit(&in->slices);
         sql_operator_close(*source);
         *source = NULL;
     }
@@ -108,6 +113,33 @@ static const struct sql_vector *stored_batch(struct sql_join_input *in, size_t f
         batch[i] = sql_rows_vector(&in->rows, i, first);
     }
     return batch;
+}
+
+void sql_join_take_pulled(struct sql_join_input *in, size_t count)
+{
+    sql_arena_reset(&in->evaluator.scratch);
+    in->batch = sql_eval_all(&in->evaluator, in->values, count);
+    in->count = count;
+}
+
+void sql_join_store_pulled(struct sql_join_input *in, size_t count)
+{
+    sql_arena_reset(&in->evaluator.scratch);
+    sql_rows_append(&in->rows, sql_eval_all(&in->evaluator, in->values, count), NULL, count);
+}
+
+void sql_join_store_copy(struct sql_join_input *in, const struct sql_join_input *copy)
+{
+    size_t count = copy->rows.count;
+    struct sql_vector *batch = sql_take(&in->evaluator.scratch, in->values.count * sizeof *batch);
+    sql_rows_reserve(&in->rows, in->rows.count + count);
+    for (size_t first = 0; first < count && sql_continue(in->join->run->context);
+         first += SQL_LIMIT_BATCH_ROWS) {
+        for (uint32_t i = 0; i < in->values.count; i++) {
+            batch[i] = sql_rows_vector(&copy->rows, i, first);
+        }
+        sql_rows_append(&in->rows, batch, NULL, sql_batch_size(count - first));
+    }
 }
 
 bool sql_join_advance(struct sql_join_input *in)

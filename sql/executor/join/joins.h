@@ -9,6 +9,7 @@
 #define TIDEMARK_SQL_EXECUTOR_JOIN_JOINS_H
 
 #include "sql/executor/spill/sql_spill.h"
+#include "sql/executor/sql_slices.h"
 
 enum { SQL_JOIN_SMALL_ROWS = 16 * SQL_LIMIT_BATCH_ROWS }; /* such an input is read alone */
 
@@ -21,6 +22,7 @@ struct sql_join_input {
     struct sql_operator *join;
     bool is_right;
     bool keeps_unmatched;
+    bool notes_matches; /* such an input, and the left one of a join with a test */
     uint32_t key_count;
     struct sql_list values; /* of a row */
     uint8_t *uses;          /* by value: enum sql_column_use */
@@ -31,6 +33,8 @@ struct sql_join_input {
     struct sql_rows rows;    /* those that were stored */
     size_t replayed;         /* stored rows that were in a batch */
     struct sql_key_table announced;
+    const struct sql_reducer *reducer; /* takes rows on several threads; NULL: none may */
+    struct sql_slices slices;
 
     struct sql_operator evaluator; /* its scratch arena lives as long as the batch */
     const struct sql_vector *batch;
@@ -42,6 +46,11 @@ void sql_join_input_init(struct sql_join_input *in, struct sql_operator *join, b
 void sql_join_input_deinit(struct sql_join_input *in); /* one of zeros is fine */
 /* Adds the next batch to the stored rows. False at the end. */
 bool sql_join_store(struct sql_join_input *in);
+/* For a reducer: makes the batch that was pulled the current one. */
+void sql_join_take_pulled(struct sql_join_input *in, size_t count);
+/* For a reducer: stores the batch that was pulled, or the rows of a copy. */
+void sql_join_store_pulled(struct sql_join_input *in, size_t count);
+void sql_join_store_copy(struct sql_join_input *in, const struct sql_join_input *copy);
 /* Moves to the next batch, which comes from the stored rows while there are any. False at the end. */
 bool sql_join_advance(struct sql_join_input *in);
 /* Frees the stored rows. */
@@ -50,6 +59,11 @@ void sql_join_forget(struct sql_join_input *in);
 void sql_join_announce(struct sql_join_input *in);
 /* Adds the keys of all stored rows to a table, and gives their numbers unless 'numbers' is NULL. */
 void sql_join_add_keys(struct sql_join_input *in, struct sql_key_table *table, uint32_t *numbers);
+
+/* --- key_sets.c --- */
+
+/* Gives the filters below the other input the keys of this one, whose rows are all stored. */
+void sql_join_publish_sets(struct sql_join_input *in);
 
 /* --- join_pairs.c --- */
 

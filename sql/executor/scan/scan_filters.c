@@ -109,7 +109,7 @@ static struct query_range rounded_range(struct sql_operator *op, const struct sq
     enum { FLOAT_BITS = 50 };
     int64_t near = INT64_MAX;
     if (type == SQL_NUMERIC) {
-        if (value.numeric->kind != SQL_NUMERIC_FINITE ||
+        if (sql_numeric_kind(value.numeric) != SQL_NUMERIC_FINITE ||
             !sql_numeric_integer(sql_numeric_round(&op->scratch, value.numeric, 0, SQL_ROUND_FLOOR),
                                  &near)) {
             near = INT64_MAX;
@@ -342,7 +342,9 @@ bool sql_scan_filters(struct sql_operator *op, struct tsdb_query *query)
     }
     if (op->plan->scan.rollup.view != NULL) {
         /* A scan of rows would lack the frozen buckets. */
-        possible = SQL_CHECK(op->run->context, op->plan->scan.aggregates.count > 0) && possible;
+        possible = SQL_CHECK(op->run->context, op->plan->scan.aggregates.count > 0 ||
+                                                   op->plan->scan.rollup.states != NULL) &&
+                   possible;
         sql_widen_to_buckets(op, query);
     }
     return possible;

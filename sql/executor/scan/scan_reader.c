@@ -2,6 +2,7 @@
 /* Fetches the batches of a scan, and converts their words to SQL values. */
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
+#include "sql/executor/repeats.h"
 #include "sql/executor/scan/scans.h"
 #include "sql/types/sql_loops.h"
 #include "tsdb/catalog/series.h"
@@ -30,7 +31,7 @@ void sql_reader_take(struct sql_reader *r, struct sql_operator *op, struct tsdb_
 {
     *r = (struct sql_reader){.op = op,
                              .scan = scan,
-                             .is_by_series = true,
+                             .is_by_series = !table_has_row_ids(op->plan->scan.table),
                              .fetch_size = FETCH_SIZE_MAX,
                              .arena = {.context = op->run->context}};
 }
@@ -43,16 +44,19 @@ void sql_reader_open(struct sql_reader *r, struct sql_operator *op, const struct
                       (1 + query->column_count + query->aggregate_count);
         r->fetch_size = size < FETCH_SIZE_MAX ? size : FETCH_SIZE_MAX;
     }
-    /* Helpers begin after the first batch. If a single row is worth them, that batch is tiny. */
     const struct sql_helpers *helpers = op->run->context->settings->helpers;
-    if (helpers != NULL && helpers->rows_min == 1) {
+    if (sql_scan_begins_tiny(op)) {
         r->fetch_size = 1;
     }
-    r->is_by_series = query->order == SCAN_BY_SERIES && query->aggregate_count == 0;
+    r->is_by_series &= query->order == SCAN_BY_SERIES && query->aggregate_count == 0;
+    struct tsdb_query own = *query;
+    own.shares_strings = true;
+    own.thread_count = helpers != NULL ? helpers->core_count : 1;
+    own.rows_min = helpers != NULL ? helpers->rows_min : UINT64_MAX;
     struct err e;
     const struct table *table = op->plan->scan.table;
     bool was_paused = sql_guard_pause();
-    if (tsdb_scan_open_query(view_of_table(op->run->view, &table), query, &r->scan, &e) != ERR_OK) {
+    if (tsdb_scan_open_query(view_of_table(op->run->view, &table), &own, &r->scan, &e) != ERR_OK) {
         sql_fail_with(op->run->context, &e);
     }
     sql_guard_resume(was_paused);
@@ -70,8 +74,8 @@ void sql_reader_close(struct sql_reader *r)
 
 struct slice_reads {
     struct tsdb_scan *scan;
-    enum err_code codes[VGROUP_COUNT];
-    struct err errors[VGROUP_COUNT];
+    enum err_code codes[SCAN_PARTITIONS_MAX];
+    struct err errors[SCAN_PARTITIONS_MAX];
 };
 
 static void read_slice(void *argument, size_t index)
@@ -88,7 +92,7 @@ static bool read_ahead(struct sql_reader *r)
     if (helpers == NULL || count < 2) {
         return true;
     }
-    CHECK(count <= VGROUP_COUNT);
+    CHECK(count <= SCAN_PARTITIONS_MAX);
     struct slice_reads reads = {.scan = r->scan};
     helpers->run(helpers->threads, count, read_slice, &reads);
     for (size_t i = 0; i < count; i++) {
@@ -167,6 +171,11 @@ const union sql_value *sql_reader_values(struct sql_reader *r, const struct sql_
     struct sql_arena *scratch = &r->op->scratch;
     size_t count = r->count;
     union sql_value *values = sql_take(scratch, count * sizeof *values);
+    if (sql_stored_scale(type) >= 0 &&
+        sql_loop_to_numerics((const union sql_value *)words, sql_stored_scale(type), count,
+                             values)) {
+        return values;
+    }
     int64_t unit = sql_time_unit(r->batch->table);
     uint64_t exact = type->stored == VALUE_TIMESTAMP ? (uint64_t)(SQL_TIME_EXACT / unit) : 0;
     if (exact > 0 && sql_loop_scale(words, exact, (uint32_t)unit, count, values)) {
@@ -184,12 +193,12 @@ const union sql_value *sql_reader_values(struct sql_reader *r, const struct sql_
 
 /* Turns the stored forms of a declared type into its values. */
 static struct sql_vector decode_texts(struct sql_reader *r, const struct sql_stored_type *type,
-                                      struct sql_vector stored)
+                                      struct sql_vector stored, size_t count)
 {
     struct sql_arena *scratch = &r->op->scratch;
-    union sql_value *values = sql_take(scratch, r->count * sizeof *values);
-    uint8_t *nulls = sql_take(scratch, r->count);
-    for (size_t i = 0; i < r->count; i++) {
+    union sql_value *values = sql_take(scratch, count * sizeof *values);
+    uint8_t *nulls = sql_take(scratch, count);
+    for (size_t i = 0; i < count; i++) {
         struct sql_datum datum = {.null = true};
         if (!sql_is_null(stored, i)) {
             datum = sql_stored_decode(scratch, type,
@@ -198,7 +207,21 @@ static struct sql_vector decode_texts(struct sql_reader *r, const struct sql_sto
         values[i] = datum.value;
         nulls[i] = datum.null;
     }
-    return (struct sql_vector){values, memchr(nulls, 1, r->count) != NULL ? nulls : NULL};
+    return (struct sql_vector){values, memchr(nulls, 1, count) != NULL ? nulls : NULL};
+}
+
+/* Rows that share a stored text also share its value. */
+static struct sql_vector decode_repeats(struct sql_reader *r, const struct sql_stored_type *type,
+                                        struct sql_vector stored)
+{
+    struct sql_arena *scratch = &r->op->scratch;
+    struct sql_repeats repeats;
+    if (!sql_find_repeats(&stored, 1, r->count, &repeats)) {
+        return decode_texts(r, type, stored, r->count);
+    }
+    struct sql_vector firsts = sql_gather(scratch, stored, repeats.firsts, repeats.count);
+    return sql_gather(scratch, decode_texts(r, type, firsts, repeats.count), repeats.places,
+                      r->count);
 }
 
 struct sql_vector sql_reader_column(struct sql_reader *r, size_t index,
@@ -214,15 +237,8 @@ struct sql_vector sql_reader_column(struct sql_reader *r, size_t index,
         v.values = sql_reader_values(r, type, words);
         return v;
     }
-    union sql_value *values = sql_take(&r->op->scratch, r->count * sizeof *values);
-    struct bytes *texts = sql_take(&r->op->scratch, r->count * sizeof *texts);
-    for (size_t i = 0; i < r->count; i++) {
-        texts[i] = sql_is_null(v, i) ? (struct bytes){0} : scan_batch_string(r->batch, words[i]);
-        texts[i] = texts[i].size > 0 ? texts[i] : bytes_of("", 0);
-        values[i].text = &texts[i];
-    }
-    v.values = values;
-    return type->is_declared && type->type != SQL_VARCHAR ? decode_texts(r, type, v) : v;
+    v.values = sql_scan_texts(&r->op->scratch, r->batch->strings, words, r->count);
+    return type->is_declared && type->type != SQL_VARCHAR ? decode_repeats(r, type, v) : v;
 }
 
 static struct sql_stored_type type_of_tag(const struct scan_batch *b, size_t index)

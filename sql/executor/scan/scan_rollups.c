@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a scan does for a materialized view (sql/planner/push_rollups.c). */
 #include "sql/executor/scan/scans.h"
+#include "sql/planner/push_down.h"
 #include "sql/planner/view_buckets.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/view.h"
@@ -33,8 +34,8 @@ void sql_widen_to_buckets(const struct sql_operator *op, struct tsdb_query *quer
     int64_t first = first_unexpired(op);
     const struct table *view = scan->rollup.view;
     sql_wide from = bucket_start(view, query->from);
-    sql_wide until = bucket_start(view, (sql_wide)query->until +
-                                            (scan->rollup.reach / sql_time_unit(scan->table)) + 1);
+    sql_wide until = bucket_start(
+        view, (sql_wide)query->until + (scan->rollup.reach / sql_bucket_unit(scan->table)) + 1);
     query->from = from > first ? (int64_t)from : first;
     query->has_until = query->has_until && until < INT64_MAX;
     query->until = query->has_until && until > query->from ? (int64_t)until : query->from;
@@ -62,6 +63,14 @@ bool sql_needs_view_buckets(const struct sql_operator *op)
         }
     }
     return false;
+}
+
+struct bucket_scale sql_scale_of_grain(const struct table *t, struct sql_grain grain)
+{
+    int64_t unit = t->columns[0].type == VALUE_TIMESTAMP ? sql_time_unit(t) : 1;
+    return grain.width % unit == 0
+               ? (struct bucket_scale){grain.width / unit, (grain.origin + unit - 1) / unit}
+               : (struct bucket_scale){1, 0};
 }
 
 void sql_count_buckets(struct sql_reader *r)

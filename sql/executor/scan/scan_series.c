@@ -77,6 +77,9 @@ static void find(struct lister *l, struct tsdb_query query)
     /* A series without selected rows must not make the statement fail, but it may have buckets. */
     query.newest = l->may_fail && op->plan->scan.rollup.view == NULL;
     query.series_only = !query.newest;
+    if (l->may_fail) { /* as a cast to JSON may */
+        sql_narrow_by_labels(op, &query);
+    }
     struct sql_reader reader;
     sql_reader_open(&reader, op, &query);
     struct sql_undo undo = {.release = close_reader, .object = &reader};

@@ -17,7 +17,7 @@
 struct sql_reader {
     struct sql_operator *op; /* its plan is the scan; its scratch arena holds the vectors */
     struct tsdb_scan *scan;
-    bool is_by_series; /* the rows of a series are adjacent */
+    bool is_by_series; /* the rows of a series are adjacent, and its tags may be read */
     const struct scan_batch *batch;
     size_t first; /* the current rows of the batch */
     size_t count;
@@ -49,6 +49,12 @@ void sql_reader_emit_tag(struct sql_reader *r, const struct sql_expr *column, si
 const union sql_value *sql_reader_values(struct sql_reader *r, const struct sql_stored_type *type,
                                          const uint64_t *words);
 
+/* --- scan_texts.c --- */
+
+/* The values of string handles, which borrow from the heap. A null has the empty text. */
+const union sql_value *sql_scan_texts(struct sql_arena *a, struct bytes heap,
+                                      const uint64_t *handles, size_t count);
+
 /* --- scan_filters.c --- */
 
 /* Sets the table, the time range and the filters of a query, in op->arena. False: no row can
@@ -61,6 +67,11 @@ struct query_range sql_test_range(struct sql_operator *op, const struct sql_push
 struct bytes sql_stored_bytes(const struct sql_stored_type *type, union sql_value value);
 /* The values of which a test accepts any, in op->scratch. False: its join does not know them. */
 bool sql_test_values(struct sql_operator *op, const struct sql_pushed *test, struct sql_array *out);
+
+/* --- scan_sieves.c --- */
+
+/* For a query of rows. 'places' has the position of each column of the table in a batch, or 0. */
+void sql_scan_sieves(struct sql_operator *op, const size_t *places, struct tsdb_query *query);
 
 /* --- scan_keys.c --- */
 
@@ -110,6 +121,11 @@ struct sql_series_list {
 /* The series that pass the query's tag filters and the plan's conditions, in the plan's order. */
 struct sql_series_list sql_list_series(struct sql_operator *op, const struct tsdb_query *query);
 
+/* --- scan_labels.c --- */
+
+/* Gives the query a list of series, if the label index can rule out the others. */
+void sql_narrow_by_labels(struct sql_operator *op, struct tsdb_query *query);
+
 /* --- scan_rollups.c. The first two are for a scan with a view in its struct sql_rollup_read. --- */
 
 /* Turns the bounds on the starts of buckets into a range of times. It leaves out a bucket whose
@@ -118,8 +134,34 @@ void sql_widen_to_buckets(const struct sql_operator *op, struct tsdb_query *quer
 void sql_request_view_buckets(const struct sql_operator *op, struct tsdb_query *query);
 /* Whether it reads a view that the rows alone cannot give, because one of the two has expired. */
 bool sql_needs_view_buckets(const struct sql_operator *op);
+/* In stored times. Its width is 1 if the grain divides them. */
+struct bucket_scale sql_scale_of_grain(const struct table *t, struct sql_grain grain);
 /* Adds to the counts of EXPLAIN ANALYZE, after each batch. */
 void sql_count_buckets(struct sql_reader *r);
+
+/* --- scan_states.c: the scans with a struct sql_state_read --- */
+
+/* Times of a series that no clean bucket covers. */
+struct sql_unstored {
+    int64_t first;
+    int64_t last;
+    size_t position; /* of the series */
+};
+
+/* Divides the scan of those rows into one scan for each range of times. */
+struct sql_unstored_reader {
+    struct sql_series_list list;
+    struct sql_unstored *items; /* by their times */
+    size_t count;
+    size_t next;
+    const struct series **series; /* of the current scan */
+};
+
+/* For a query with its filters. False: there are no such rows. */
+bool sql_unstored_begin(struct sql_unstored_reader *u, struct sql_operator *op,
+                        struct tsdb_query *query);
+/* Prepares the query for the next scan. Returns whether another one follows. */
+bool sql_unstored_next(struct sql_unstored_reader *u, struct tsdb_query *query);
 
 /* --- scan_partials.c --- */
 
@@ -132,5 +174,12 @@ void sql_emit_partial(struct sql_reader *r, size_t index);
 /* The same for a scan of rows, each of which is a group of its own. 'place' is the position of the
  * aggregated column in the batch. */
 void sql_emit_row_as_partial(struct sql_reader *r, size_t index, size_t place);
+
+/* Helpers begin after the first batch. If a single row is worth them, that batch is tiny. */
+static inline bool sql_scan_begins_tiny(const struct sql_operator *op)
+{
+    const struct sql_helpers *helpers = op->run->context->settings->helpers;
+    return helpers != NULL && helpers->rows_min == 1;
+}
 
 #endif

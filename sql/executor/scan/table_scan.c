@@ -17,12 +17,14 @@ struct table_scan {
     bool has_cold_rest;          /* unless the query gives a row, this one follows: */
     struct tsdb_query cold_rest; /* the same for the times of the cold parts */
     struct sql_key_reader keys;
+    struct sql_unstored_reader unstored;
     struct sql_reader reader;
 };
 
 static void request_column(struct table_scan *s, struct bytes *names, size_t source)
 {
     const struct table *t = s->op.plan->scan.table;
+    s->query.ignores_times &= source != 0;
     if (source > 0 && source < t->column_count && s->places[source] == 0) {
         s->places[source] = s->query.column_count;
         names[s->query.column_count++] = bytes_str(t->columns[source].name);
@@ -38,6 +40,7 @@ static void request_rows(struct table_scan *s)
     s->query.columns = names;
     s->query.column_count = 1;
     s->query.newest = plan->scan.newest;
+    s->query.ignores_times = plan->scan.aggregates.count == 0;
     for (uint32_t i = 0; i < plan->columns.count; i++) {
         request_column(s, names, sql_info(s->op.run->program, plan->columns.items[i])->source);
     }
@@ -79,6 +82,11 @@ static void prepare(struct table_scan *s)
         return;
     }
     s->places = sql_new(&op->arena, t->column_count + t->tag_count, sizeof *s->places);
+    if (plan->scan.rollup.states != NULL) {
+        s->more = sql_unstored_begin(&s->unstored, op, &s->query);
+        request_rows(s);
+        return;
+    }
     if (sql_key_reader_begin(&s->keys, op, &s->query)) {
         request_rows(s);
         s->query.newest = false; /* the plan chooses among the rows in any case */
@@ -98,6 +106,7 @@ static void prepare(struct table_scan *s)
         }
     } else {
         request_rows(s);
+        sql_scan_sieves(op, s->places, &s->query);
     }
     size_t offset = 0;
     size_t needed = sql_rows_needed(op, &offset);
@@ -150,6 +159,13 @@ static void open_next_by_key(struct table_scan *s)
     }
 }
 
+static void open_next_unstored(struct table_scan *s)
+{
+    sql_reader_close(&s->reader);
+    s->more = sql_unstored_next(&s->unstored, &s->query);
+    sql_reader_open(&s->reader, &s->op, &s->query);
+}
+
 static void emit_columns(struct table_scan *s)
 {
     struct sql_operator *op = &s->op;
@@ -188,6 +204,8 @@ static size_t scan_next(struct sql_operator *op)
         }
         if (s->keys.phase != SQL_KEYS_UNUSED) {
             open_next_by_key(s);
+        } else if (s->unstored.count > 0) {
+            open_next_unstored(s);
         } else {
             open_next(s);
         }
@@ -200,19 +218,37 @@ static size_t scan_next(struct sql_operator *op)
     return count;
 }
 
-struct tsdb_scan *sql_scan_divisible(const struct sql_operator *op)
+/* The storage engine's scan can be divided only if it has all the remaining rows. */
+static struct scan_progress scan_progress(const struct sql_operator *op)
 {
     const struct table_scan *s = (const struct table_scan *)op;
-    return s->more || s->has_cold_rest || op->plan->limit != NULL ? NULL : s->reader.scan;
+    if (s->more || s->has_cold_rest || op->plan->limit != NULL || s->reader.scan == NULL) {
+        return (struct scan_progress){0};
+    }
+    return tsdb_scan_progress(s->reader.scan);
 }
 
-void sql_scan_fork(const struct sql_operator *op, struct sql_operator *copy, struct tsdb_scan *fork)
+static void scan_cut(struct sql_operator *op, size_t count, uint64_t rows_min)
 {
+    tsdb_scan_cut(((struct table_scan *)op)->reader.scan, count, rows_min);
+}
+
+static void scan_fork(const struct sql_operator *op, struct sql_operator *copy, size_t first,
+                      size_t end)
+{
+    const struct table_scan *whole = (const struct table_scan *)op;
     struct table_scan *s = (struct table_scan *)copy;
-    s->places = ((const struct table_scan *)op)->places;
-    sql_reader_take(&s->reader, copy, fork);
+    s->places = whole->places;
+    sql_reader_take(&s->reader, copy, tsdb_scan_fork(whole->reader.scan, first, end));
     copy->started = true;
 }
+
+static void scan_trim(struct sql_operator *op, size_t end)
+{
+    tsdb_scan_trim(((struct table_scan *)op)->reader.scan, end);
+}
+
+const struct sql_divisible sql_divisible_rows = {scan_progress, scan_cut, scan_fork, scan_trim};
 
 static void scan_close(struct sql_operator *op)
 {

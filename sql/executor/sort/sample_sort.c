@@ -278,6 +278,7 @@ struct sample_sort *sample_sort_open(struct sql_arena *arena, struct sql_rows *r
     struct sort_key *items = sql_take(arena, keys.count * sizeof *items);
     for (uint32_t i = 0; i < keys.count; i++) {
         items[i] = sort_key_of(keys.items[i], rows->columns[i].type, sql_rows_vector(rows, i, 0));
+        sort_key_simplify(&items[i], rows->count);
     }
     s->context = arena->context;
     s->rows = rows;

@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "sql/core/sql_guard.h"
+#include "sql/types/sql_numeric.h"
 
 enum {
     COMPARED_COUNT_MAX = 8,  /* a merge sort leaves that many rows to an insertion sort */
@@ -58,6 +59,25 @@ struct sort_key sort_key_of(const struct sql_sort_key *key, enum sql_type type,
         code = SORT_BY_TEXT;
     }
     return (struct sort_key){vector, type, code, key->descending, key->nulls_first};
+}
+
+void sort_key_simplify(struct sort_key *key, size_t count)
+{
+    if (key->type != SQL_NUMERIC) {
+        return;
+    }
+    int64_t any = 1;
+    int64_t all = -1;
+    for (size_t i = 0; i < count; i++) {
+        if (!sql_is_null(key->vector, i)) {
+            any |= key->vector.values[i].integer;
+            all &= key->vector.values[i].integer;
+        }
+    }
+    sql_charge(count);
+    if (((any ^ all) & SQL_SHORT_TAG_MASK) == 0) {
+        key->code = SORT_BY_INTEGER;
+    }
 }
 
 static int compare_values(const struct sort_key *key, union sql_value a, union sql_value b)

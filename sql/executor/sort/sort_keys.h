@@ -35,6 +35,10 @@ struct sort_keys {
 struct sort_key sort_key_of(const struct sql_sort_key *key, enum sql_type type,
                             struct sql_vector vector);
 
+/* Lets numerics sort as integers, if the first 'count' rows have short ones of one scale. Only those
+ * rows may then be compared with each other. */
+void sort_key_simplify(struct sort_key *key, size_t count);
+
 /* The first code of a row whose key has codes. A null has the lowest or the highest of all. */
 uint64_t sort_key_code(const struct sort_key *key, size_t row);
 

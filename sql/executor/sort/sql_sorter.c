@@ -5,6 +5,7 @@
 #include "sql/executor/sort/run_merge.h"
 #include "sql/executor/sort/sample_sort.h"
 #include "sql/executor/sort/sort_keys.h"
+#include "sql/types/sql_numeric.h"
 
 enum {
     MERGED_RUNS_MIN = 4,
@@ -103,17 +104,25 @@ static void keep_best(struct sql_sorter *s)
     s->bounded = s->needed > 0 && s->rows.count == s->needed;
 }
 
+static bool starts_with_number(const struct sort_key *key)
+{
+    return !sql_is_null(key->vector, 0) &&
+           (key->code <= SORT_BY_REAL ||
+            (key->type == SQL_NUMERIC && sql_numeric_is_short(key->vector.values[0].numeric)));
+}
+
 /* Selects the rows that a number in the first key does not rule out. Nearly all rows end here. */
 static size_t select_by_number(const struct sort_key *key, union sql_value worst, size_t count,
                                uint32_t *selected)
 {
     const union sql_value *values = key->vector.values;
     size_t kept = 0;
-    if (key->code == SORT_BY_INTEGER) {
+    if (key->code != SORT_BY_REAL) {
         int64_t flip = key->descending ? -1 : 0;
+        int64_t tag = key->type == SQL_NUMERIC ? SQL_SHORT_TAG_MASK : 0;
         for (uint32_t i = 0; i < count; i++) {
             if ((values[i].integer ^ flip) <= (worst.integer ^ flip) ||
-                sql_is_null(key->vector, i)) {
+                ((values[i].integer ^ worst.integer) & tag) != 0 || sql_is_null(key->vector, i)) {
                 selected[kept++] = i;
             }
         }
@@ -137,8 +146,7 @@ static size_t select_better(struct sql_sorter *s, const struct sql_vector *vecto
         s->worst[k] = s->offered[k];
         s->worst[k].vector = sql_rows_vector(&s->rows, k, s->needed - 1);
     }
-    if (offered.rows == NULL && s->keys.count > 0 && s->worst->code <= SORT_BY_REAL &&
-        !sql_is_null(s->worst->vector, 0)) {
+    if (offered.rows == NULL && s->keys.count > 0 && starts_with_number(s->worst)) {
         offered.count =
             select_by_number(s->offered, s->worst->vector.values[0], offered.count, selected);
         offered.rows = selected;

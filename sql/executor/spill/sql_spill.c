@@ -62,7 +62,7 @@ static size_t object_size(enum sql_storage storage, union sql_value value)
     case SQL_AS_TEXT:
         return sizeof *value.text + value.text->size;
     case SQL_AS_NUMERIC:
-        return sizeof *value.numeric + (value.numeric->count * sizeof *value.numeric->limbs);
+        return sql_numeric_size(value.numeric);
     case SQL_AS_INTERVAL:
         return sizeof *value.interval;
     case SQL_AS_ARRAY:
@@ -150,6 +150,10 @@ static void put_value(struct spill_stream *s, enum sql_storage storage, union sq
     case SQL_AS_NUMERIC:
     case SQL_AS_INTERVAL:
         put_u32(s, object_size(storage, value));
+        if (object_size(storage, value) == 0) { /* a short number */
+            spill_stream_put(s, &value, sizeof value);
+            break;
+        }
         spill_stream_put(s,
                          storage == SQL_AS_NUMERIC ? (const void *)value.numeric : value.interval,
                          object_size(storage, value));
@@ -170,6 +174,11 @@ static union sql_value get_object(struct sql_spill *s, enum sql_storage storage,
         *text = bytes_of(text + 1, first);
         spill_stream_get(&s->stream, text + 1, first);
         return (union sql_value){.text = text};
+    }
+    if (storage == SQL_AS_NUMERIC && first == 0) {
+        union sql_value value = {0};
+        spill_stream_get(&s->stream, &value, sizeof value);
+        return sql_integer(value.integer | 1); /* short, also if the stream has failed */
     }
     void *object = sql_take(&s->objects, first);
     spill_stream_get(&s->stream, object, first);

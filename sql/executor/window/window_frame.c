@@ -10,7 +10,8 @@ static bool is_valid_offset(enum sql_type type, union sql_value offset)
         return sql_interval_span(offset.interval) >= 0;
     }
     if (type == SQL_NUMERIC) {
-        return !offset.numeric->negative && offset.numeric->kind != SQL_NUMERIC_NAN;
+        return !sql_numeric_is_negative(offset.numeric) &&
+               sql_numeric_kind(offset.numeric) != SQL_NUMERIC_NAN;
     }
     return type == SQL_FLOAT8 ? offset.real >= 0 : offset.integer >= 0;
 }
@@ -58,7 +59,7 @@ static size_t count_off(const struct sql_window_call *w, size_t edge, size_t cur
 
 static bool is_nan(struct sql_vector numbers, size_t row)
 {
-    return numbers.values[row].numeric->kind == SQL_NUMERIC_NAN;
+    return sql_numeric_kind(numbers.values[row].numeric) == SQL_NUMERIC_NAN;
 }
 
 /* Infinity minus infinity is a bound that includes all numbers, but not NaN. */

@@ -285,7 +285,7 @@ static void put_scientific(struct sql_call *call, const struct layout *l, struct
 {
     struct sql_arena *a = call->arena;
     const struct sql_numeric *x = call->types[0] > SQL_NUMERIC ? NULL : numeric_argument(call);
-    if (x == NULL ? !isfinite(call->args[0].real) : x->kind != SQL_NUMERIC_FINITE) {
+    if (x == NULL ? !isfinite(call->args[0].real) : sql_numeric_kind(x) != SQL_NUMERIC_FINITE) {
         buf_put_u8(out, ' ');
         for (int i = 1; i < l->before + l->after + 6; i++) {
             buf_put_u8(out, i == l->before + 1 ? '.' : '#');
@@ -293,8 +293,8 @@ static void put_scientific(struct sql_call *call, const struct layout *l, struct
     } else if (x == NULL) {
         buf_printf(out, "% .*e", l->after, call->args[0].real);
     } else {
-        int exponent = x->count > 0 ? sql_numeric_magnitude(x) - 1 : 0;
-        buf_put(out, " ", x->negative ? 0 : 1);
+        int exponent = sql_numeric_limb_count(x) > 0 ? sql_numeric_magnitude(x) - 1 : 0;
+        buf_put(out, " ", sql_numeric_is_negative(x) ? 0 : 1);
         sql_numeric_print(
             sql_numeric_divide_to(a, x, power_of_ten(a, exponent), l->after, SQL_ROUND_HALF_AWAY),
             out);
@@ -426,13 +426,13 @@ static bool to_number(struct sql_call *call)
     }
     const struct sql_numeric *x = sql_numeric_parse(a, buf_bytes(&r.digits));
     buf_deinit(&r.digits);
-    if (x->count > 0 && sql_numeric_magnitude(x) > l.before) {
+    if (sql_numeric_limb_count(x) > 0 && sql_numeric_magnitude(x) > l.before) {
         return sql_fail(call->context, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
                         "the number has more digits than the template");
     }
     if (l.shift > 0) {
         x = sql_numeric_round(a, sql_numeric_multiply(a, x, power_of_ten(a, -l.shift)),
-                              16 + x->scale, SQL_ROUND_HALF_AWAY);
+                              16 + sql_numeric_scale(x), SQL_ROUND_HALF_AWAY);
     }
     call->result.numeric = r.negative ? sql_numeric_negate(a, x) : x;
     return !sql_failed(call->context);

@@ -135,6 +135,11 @@ static bool make_candle(struct sql_call *call)
     for (size_t i = 0; i < PRICE_COUNT; i++) {
         c.prices[i] = (struct sql_point){call->args[0].integer, call->args[1 + i].real};
     }
+    if (c.prices[HIGH].value < c.prices[LOW].value) {
+        return sql_fail(call->context, SQLSTATE_INVALID_PARAMETER_VALUE,
+                        "the high of a candlestick is below its low: the order of the prices is "
+                        "open, high, low, close");
+    }
     c.volume = c.lacks_volume ? 0 : call->args[VOLUME].real;
     c.turnover =
         (c.prices[HIGH].value + c.prices[LOW].value + c.prices[CLOSE].value) / 3 * c.volume;

@@ -51,7 +51,7 @@ static uint64_t hash_numeric(const struct sql_numeric *x)
 {
     struct buf text = {0};
     sql_numeric_print(x, &text);
-    if (x->kind == SQL_NUMERIC_FINITE && x->scale > 0) {
+    if (sql_numeric_kind(x) == SQL_NUMERIC_FINITE && sql_numeric_scale(x) > 0) {
         while (text.data[text.size - 1] == '0') {
             text.size--;
         }

@@ -258,31 +258,76 @@ static inline bool is_key(int64_t key, unsigned level)
     return magnitude <= (2 * BIAS) >> level || magnitude == INFINITE_KEY || key == NAN_KEY;
 }
 
-/* The buckets of the sketch move to the end of their array, and both lists merge into its start. */
+/* Adds counts in place, up to the first bucket that the sketch lacks. A sketch that has merged a few
+ * others mostly has them all, and few gaps between its keys. So the distance from the last key gives
+ * the place without a search. Returns how many buckets it has not read. */
+static size_t add_to_known(const struct sql_sketch *s, const struct sql_sketch *head,
+                           struct walk *walk)
+{
+    struct sql_sketch_bucket *buckets = s->buckets;
+    const size_t count = s->bucket_count;
+    const unsigned level = head->level;
+    const unsigned levels = s->level - level;
+    int64_t origin = 0; /* a key minus its place */
+    struct walk read = *walk;
+    size_t left = head->bucket_count;
+    for (; left > 0; left--) {
+        struct walk w = read;
+        struct sql_sketch_bucket b = next_bucket(&w);
+        if (w.bad || !is_key(b.key, level)) {
+            break;
+        }
+        int64_t key = raise_key(b.key, levels);
+        size_t at = (size_t)(key - origin);
+        if (at >= count || buckets[at].key != key) {
+            at = find(s, key);
+            if (at == count || buckets[at].key != key) {
+                break;
+            }
+            origin = key - (int64_t)at;
+        }
+        buckets[at].count += b.count;
+        read = w;
+    }
+    *walk = read;
+    return left;
+}
+
+/* The buckets of the sketch move up by 'count', and both lists merge into the start of the array. */
+static void merge_lists(struct sql_sketch *s, unsigned level, struct walk *walk, size_t count)
+{
+    struct sql_sketch merged = {.buckets = s->buckets};
+    const struct sql_sketch_bucket *next = s->buckets + count;
+    const struct sql_sketch_bucket *end = next + s->bucket_count;
+    struct walk w = *walk;
+    memmove(s->buckets + count, s->buckets, s->bucket_count * sizeof *s->buckets);
+    for (size_t i = 0; i < count; i++) {
+        struct sql_sketch_bucket b = next_bucket(&w);
+        w.bad = w.bad || !is_key(b.key, level);
+        if (w.bad) {
+            break;
+        }
+        b.key = raise_key(b.key, s->level - level);
+        while (next < end && next->key <= b.key) {
+            merged.buckets[merged.bucket_count++] = *next++;
+        }
+        append(&merged, b);
+    }
+    size_t rest = (size_t)(end - next);
+    memmove(merged.buckets + merged.bucket_count, next, rest * sizeof *next);
+    s->bucket_count = merged.bucket_count + rest;
+    *walk = w;
+}
+
 static void merge_buckets(struct sql_sketch *s, const struct sql_sketch *head, struct cursor *in)
 {
-    size_t end = s->bucket_count + head->bucket_count;
-    size_t next = head->bucket_count;
-    memmove(s->buckets + next, s->buckets, s->bucket_count * sizeof *s->buckets);
-    s->bucket_count = 0;
     struct walk w = walk_of(in, head->count);
-    for (size_t i = 0; i < head->bucket_count; i++) {
-        struct sql_sketch_bucket b = next_bucket(&w);
-        if (w.bad || !is_key(b.key, head->level)) {
-            in->bad = true;
-            return;
-        }
-        b.key = raise_key(b.key, s->level - head->level);
-        while (next < end && s->buckets[next].key <= b.key) {
-            s->buckets[s->bucket_count++] = s->buckets[next++];
-        }
-        append(s, b);
-    }
-    while (next < end) {
-        s->buckets[s->bucket_count++] = s->buckets[next++];
+    size_t left = add_to_known(s, head, &w);
+    if (left > 0) {
+        merge_lists(s, head->level, &w, left);
     }
     (void)cursor_take(in, (size_t)(w.at - in->data));
-    in->bad |= w.left != 0;
+    in->bad |= w.bad || w.left != 0;
 }
 
 void sql_sketch_merge(struct sql_call *call, void *state, struct cursor *in)

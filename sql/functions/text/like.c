@@ -85,6 +85,119 @@ static bool like(struct sql_call *call)
     return sql_return_integer(call, found != ((variant & NEGATED) != 0));
 }
 
+/* --- many texts, and a pattern whose only special character is % --- */
+
+enum { PLAIN_PATTERN_SIZE_MAX = 64 };
+
+typedef uint8_t sixteen_bytes __attribute__((vector_size(16)));
+
+/* The texts before, between and after the % signs. In UTF-8, their bytes match only at characters. */
+struct plain_pattern {
+    size_t count;
+    struct bytes parts[PLAIN_PATTERN_SIZE_MAX + 1];
+};
+
+static bool split_pattern(struct bytes pattern, struct plain_pattern *out)
+{
+    if (pattern.size == 0 || pattern.size > PLAIN_PATTERN_SIZE_MAX ||
+        memchr(pattern.data, '_', pattern.size) != NULL ||
+        memchr(pattern.data, '\\', pattern.size) != NULL) {
+        return false;
+    }
+    out->count = 0;
+    for (size_t first = 0, at = 0; at <= pattern.size; at++) {
+        if (at == pattern.size || pattern.data[at] == '%') {
+            out->parts[out->count++] = sql_part(pattern, first, at);
+            first = at + 1;
+        }
+    }
+    return out->count > 1;
+}
+
+static bool has_part_at(struct bytes text, size_t at, struct bytes part)
+{
+    size_t i = 0;
+    while (i < part.size && text.data[at + i] == part.data[i]) {
+        i++;
+    }
+    return i == part.size;
+}
+
+/* Whether the part has its first and its last byte at one of 16 places. */
+static bool may_start_within(const uint8_t *places, struct bytes part)
+{
+    sixteen_bytes firsts;
+    sixteen_bytes lasts;
+    uint64_t hits[2];
+    memcpy(&firsts, places, sizeof firsts);
+    memcpy(&lasts, places + part.size - 1, sizeof lasts);
+    firsts = (sixteen_bytes)((firsts == part.data[0]) & (lasts == part.data[part.size - 1]));
+    memcpy(hits, &firsts, sizeof hits);
+    return (hits[0] | hits[1]) != 0;
+}
+
+/* Moves *at behind the next occurrence of a part that is not empty. */
+static bool find_part(struct bytes text, size_t *at, struct bytes part)
+{
+    enum { STEP = sizeof(sixteen_bytes) };
+    size_t end = text.size >= part.size ? text.size - part.size + 1 : 0;
+    for (size_t first = *at; first < end; first += STEP) {
+        size_t stop = end - first < STEP ? end : first + STEP;
+        if (stop >= STEP && !may_start_within(text.data + stop - STEP, part)) {
+            continue;
+        }
+        sql_charge(STEP * part.size);
+        for (size_t i = first; i < stop; i++) {
+            if (has_part_at(text, i, part)) {
+                *at = i + part.size;
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool matches_plainly(struct bytes text, const struct plain_pattern *p)
+{
+    struct bytes head = p->parts[0];
+    struct bytes tail = p->parts[p->count - 1];
+    if (text.size < head.size + tail.size || !has_part_at(text, 0, head) ||
+        !has_part_at(text, text.size - tail.size, tail)) {
+        return false;
+    }
+    text.size -= tail.size;
+    size_t at = head.size;
+    for (size_t i = 1; i + 1 < p->count; i++) {
+        if (p->parts[i].size > 0 && !find_part(text, &at, p->parts[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool like_rows(struct sql_call *call, const union sql_value *const *args, size_t count,
+                      union sql_value *results)
+{
+    bool is_negated = (call->function->variant & NEGATED) != 0;
+    struct plain_pattern plain;
+    for (size_t row = 0; row < count && !sql_failed(call->context);) {
+        struct match m = {.pattern = *args[1][row].text, .bytewise = call->types[0] == SQL_BYTEA};
+        bool is_plain = split_pattern(m.pattern, &plain);
+        size_t first = row;
+        for (size_t end = sql_run_end(args[1], row, count); row < end; row++) {
+            if (row > first && args[0][row].text == args[0][row - 1].text) {
+                results[row] = results[row - 1];
+                continue;
+            }
+            m.text = *args[0][row].text;
+            sql_charge(SQL_WORK_STEP + m.text.size + m.pattern.size);
+            results[row].integer =
+                (is_plain ? matches_plainly(m.text, &plain) : matches(call, m)) != is_negated;
+        }
+    }
+    return !sql_failed(call->context);
+}
+
 static bool check_escape(struct sql_call *call, struct bytes escape)
 {
     return (call->types[0] == SQL_BYTEA ? escape.size : sql_char_count(escape)) <= 1 ||
@@ -191,16 +304,20 @@ static bool similar_to_escape(struct sql_call *call)
 }
 
 static const struct sql_function functions[] = {
-    {"~~", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, .call = like},
-    {"!~~", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, like, .variant = NEGATED},
+    {"~~", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, like, .kernel = like_rows},
+    {"!~~", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, like, .variant = NEGATED, .kernel = like_rows},
     {"~~*", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, like, .variant = ANY_CASE},
     {"!~~*", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, like, .variant = NEGATED | ANY_CASE},
-    {"~~", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, .call = like}, /* a pattern sees the padding */
-    {"!~~", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, like, .variant = NEGATED},
+    {"~~",
+     SQL_BOOL,
+     {SQL_BPCHAR, SQL_TEXT},
+     like,
+     .kernel = like_rows}, /* a pattern sees the padding */
+    {"!~~", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, like, .variant = NEGATED, .kernel = like_rows},
     {"~~*", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, like, .variant = ANY_CASE},
     {"!~~*", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, like, .variant = NEGATED | ANY_CASE},
-    {"~~", SQL_BOOL, {SQL_BYTEA, SQL_BYTEA}, .call = like},
-    {"!~~", SQL_BOOL, {SQL_BYTEA, SQL_BYTEA}, like, .variant = NEGATED},
+    {"~~", SQL_BOOL, {SQL_BYTEA, SQL_BYTEA}, like, .kernel = like_rows},
+    {"!~~", SQL_BOOL, {SQL_BYTEA, SQL_BYTEA}, like, .variant = NEGATED, .kernel = like_rows},
     {"like_escape", SQL_TEXT, {SQL_TEXT, SQL_TEXT}, .call = like_escape},
     {"like_escape", SQL_BYTEA, {SQL_BYTEA, SQL_BYTEA}, .call = like_escape},
     {"similar_to_escape", SQL_TEXT, {SQL_TEXT}, .call = similar_to_escape},

@@ -579,10 +579,6 @@ bool sql_regex_translate(struct sql_context *c, struct bytes pattern,
                          struct sql_regex_syntax *syntax, struct buf *out)
 {
     struct translator t = {.context = c, .pattern = pattern, .out = out, .syntax = syntax};
-    if (pattern.size > SQL_LIMIT_REGEX_SIZE) {
-        return sql_fail(c, SQLSTATE_INVALID_REGULAR_EXPRESSION,
-                        "a regular expression may have at most %d bytes", SQL_LIMIT_REGEX_SIZE);
-    }
     if (!has(&t, SQL_REGEX_LITERAL)) {
         read_options(&t);
     }

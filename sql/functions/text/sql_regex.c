@@ -25,6 +25,7 @@ struct sql_regex {
     pcre2_general_context *memory; /* borrowed from the cache */
     struct buf pattern;
     struct buf source; /* the pattern in PCRE2's syntax */
+    struct buf names;  /* see struct sql_regex_syntax */
     unsigned options;  /* as the caller gave them */
     struct sql_regex_syntax syntax;
     pcre2_code *code;    /* NULL: this entry of the cache is free */
@@ -63,6 +64,7 @@ static void clear(struct sql_regex *r)
     pcre2_code_free(r->watched);
     buf_deinit(&r->pattern);
     buf_deinit(&r->source);
+    buf_deinit(&r->names);
     *r = (struct sql_regex){0};
 }
 
@@ -103,7 +105,8 @@ static bool fail(struct sql_context *c, const char *state, const char *what, int
 
 static pcre2_code *compile_with(const struct sql_regex *r, uint32_t options, int *code)
 {
-    options |= PCRE2_UTF | PCRE2_UCP | PCRE2_DOTALL;
+    options |= PCRE2_UTF | PCRE2_DOTALL;
+    options |= (r->options & SQL_REGEX_RE2) == 0 ? PCRE2_UCP : 0;
     options |= (r->syntax.options & SQL_REGEX_ANY_CASE) != 0 ? PCRE2_CASELESS : 0;
     options |= r->syntax.shortest ? PCRE2_NO_AUTO_POSSESS : 0;
     size_t offset = 0;
@@ -139,18 +142,35 @@ static const pcre2_code *watched_code(struct sql_regex *r)
     return r->watched != NULL ? r->watched : r->code;
 }
 
-struct sql_regex *sql_regex_of(struct sql_call *call, struct bytes pattern, unsigned options)
+static struct cache *new_cache(struct sql_context *c)
 {
-    struct cache *cache = call->site->cache;
-    if (cache == NULL) {
-        cache = memset(sql_resize(call->context, NULL, sizeof *cache), 0, sizeof *cache);
-        call->site->cache = cache;
-        cache->context = call->context;
-        bool was_paused = sql_guard_pause();
-        cache->memory = pcre2_general_context_create(allocate, release, call->context);
-        sql_guard_resume(was_paused);
-        sql_defer(call->context, release_cache, cache);
+    struct cache *cache = memset(sql_resize(c, NULL, sizeof *cache), 0, sizeof *cache);
+    cache->context = c;
+    bool was_paused = sql_guard_pause();
+    cache->memory = pcre2_general_context_create(allocate, release, c);
+    sql_guard_resume(was_paused);
+    sql_defer(c, release_cache, cache);
+    return cache;
+}
+
+static bool translate(struct sql_regex *r, struct bytes pattern)
+{
+    if (pattern.size > SQL_LIMIT_REGEX_SIZE) {
+        return sql_fail(r->context, SQLSTATE_INVALID_REGULAR_EXPRESSION,
+                        "a regular expression may have at most %d bytes", SQL_LIMIT_REGEX_SIZE);
     }
+    bool whole = (r->options & SQL_REGEX_WHOLE) != 0;
+    buf_printf(&r->source, "%s(?C%d)(?:", whole ? "\\A" : "", CALLOUT_START);
+    bool ok = (r->options & SQL_REGEX_RE2) != 0
+                  ? sql_regex_translate_re2(r->context, pattern, &r->syntax, &r->source)
+                  : sql_regex_translate(r->context, pattern, &r->syntax, &r->source);
+    buf_printf(&r->source, ")%s(?C%d)", whole ? "\\z" : "", CALLOUT_END);
+    return ok;
+}
+
+static struct sql_regex *find_or_compile(struct cache *cache, struct bytes pattern,
+                                         unsigned options)
+{
     for (struct sql_regex *r = cache->entries; r < cache->entries + CACHE_SIZE; r++) {
         if (r->code != NULL && r->options == options &&
             bytes_equal(buf_bytes(&r->pattern), pattern)) {
@@ -159,19 +179,41 @@ struct sql_regex *sql_regex_of(struct sql_call *call, struct bytes pattern, unsi
     }
     struct sql_regex *r = &cache->entries[cache->replaced++ % CACHE_SIZE];
     clear(r);
-    *r = (struct sql_regex){.context = call->context,
+    *r = (struct sql_regex){.context = cache->context,
                             .memory = cache->memory,
                             .options = options,
-                            .syntax = {.options = options}};
-    buf_printf(&r->source, "(?C%d)(?:", CALLOUT_START);
-    if (sql_regex_translate(call->context, pattern, &r->syntax, &r->source)) {
-        buf_printf(&r->source, ")(?C%d)", CALLOUT_END);
+                            .syntax = {.options = options, .names = &r->names}};
+    if (translate(r, pattern)) {
         buf_put_bytes(&r->pattern, pattern);
         bool was_paused = sql_guard_pause();
         compile(r);
         sql_guard_resume(was_paused);
     }
     return r->code != NULL ? r : NULL;
+}
+
+struct sql_regex *sql_regex_of(struct sql_call *call, struct bytes pattern, unsigned options)
+{
+    if (call->site->cache == NULL) {
+        call->site->cache = new_cache(call->context);
+    }
+    return find_or_compile(call->site->cache, pattern, options);
+}
+
+struct sql_regex *sql_regex_compile(struct sql_context *c, struct bytes pattern, unsigned options)
+{
+    return find_or_compile(new_cache(c), pattern, options);
+}
+
+size_t sql_regex_group_named(const struct sql_regex *r, struct bytes name, size_t after)
+{
+    for (struct cursor names = cursor_of(buf_bytes(&r->names)); names.size > 0;) {
+        size_t group = (size_t)cursor_varint(&names);
+        if (bytes_equal(cursor_blob(&names), name) && group > after) {
+            return group;
+        }
+    }
+    return SQL_NOT_FOUND;
 }
 
 size_t sql_regex_group_count(const struct sql_regex *r)

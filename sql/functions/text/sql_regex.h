@@ -7,6 +7,9 @@
  * can matter, PCRE2's automaton finds the end of the match, and backtracking then finds the groups.
  * The automaton also takes over when backtracking reaches its limit.
  *
+ * With SQL_REGEX_RE2 a pattern has RE2's syntax, as in Go, PromQL and InfluxQL. regex_re2.c parses
+ * it, and the match is the first that backtracking finds. Go's default is SQL_REGEX_NEWLINE_STOPS.
+ *
  * Errors: 2201B for a wrong pattern and for a match that reaches a limit; 0A000 for a pattern that
  * PCRE2 cannot express. A long search can be interrupted. */
 #ifndef TIDEMARK_SQL_FUNCTIONS_TEXT_SQL_REGEX_H
@@ -27,6 +30,8 @@ enum sql_regex_option {
     SQL_REGEX_NEWLINE_ANCHORS = 4, /* ^ and $ match at a newline */
     SQL_REGEX_EXPANDED = 8,        /* blanks and comments are ignored */
     SQL_REGEX_LITERAL = 16,
+    SQL_REGEX_RE2 = 32,   /* not with EXPANDED or LITERAL */
+    SQL_REGEX_WHOLE = 64, /* a match spans the whole text */
 };
 
 /* Changes the options as a flag letter such as i asks. False: there is no such flag. */
@@ -37,7 +42,11 @@ struct sql_regex;
 /* The compiled pattern, which the site of the call keeps. Valid until the next call with that
  * site. NULL after an error. */
 struct sql_regex *sql_regex_of(struct sql_call *call, struct bytes pattern, unsigned options);
+/* The same without a call. It lives as long as the context. The pattern must be valid UTF-8. */
+struct sql_regex *sql_regex_compile(struct sql_context *c, struct bytes pattern, unsigned options);
 size_t sql_regex_group_count(const struct sql_regex *r);
+/* The first group above 'after' that has this name, or SQL_NOT_FOUND. Only RE2 names groups. */
+size_t sql_regex_group_named(const struct sql_regex *r, struct bytes name, size_t after);
 /* Whether the pattern matches anywhere. False after an error. */
 bool sql_regex_test(struct sql_regex *r, struct bytes text);
 /* Finds the first match at or after offset 'from', which is the start of a character. */
@@ -51,18 +60,21 @@ struct sql_regex_span {
 /* A group of the last match that was found. Group 0 is the whole match. */
 struct sql_regex_span sql_regex_group(const struct sql_regex *r, size_t group);
 
-/* --- between sql_regex.c and regex_syntax.c --- */
+/* --- between sql_regex.c and the parsers of the two syntaxes --- */
 
 struct sql_regex_syntax {
     unsigned options; /* a pattern can change them */
     size_t group_count;
-    bool shortest;  /* the pattern prefers the shortest match */
-    bool ambiguous; /* backtracking may find a match of another length first */
-    bool refers;    /* it has a back reference, which the automaton cannot run */
+    bool shortest;     /* the pattern prefers the shortest match */
+    bool ambiguous;    /* backtracking may find a match of another length first */
+    bool refers;       /* it has a back reference, which the automaton cannot run */
+    struct buf *names; /* of each named group: its number as a varint, its name as a blob */
 };
 
 /* Appends the pattern in the syntax of PCRE2. 'syntax' has the options at first. */
 bool sql_regex_translate(struct sql_context *c, struct bytes pattern,
                          struct sql_regex_syntax *syntax, struct buf *out);
+bool sql_regex_translate_re2(struct sql_context *c, struct bytes pattern,
+                             struct sql_regex_syntax *syntax, struct buf *out);
 
 #endif

@@ -59,17 +59,19 @@ static bool return_interval(struct sql_call *call, struct sql_interval interval)
     return !sql_failed(call->context);
 }
 
+static bool check_finite(struct sql_call *call, int64_t a, int64_t b)
+{
+    return (sql_time_is_finite(a) && sql_time_is_finite(b)) ||
+           sql_fail(call->context, SQLSTATE_DATETIME_FIELD_OVERFLOW,
+                    "cannot subtract infinite dates or timestamps");
+}
+
 static bool difference(struct sql_call *call)
 {
     int64_t a = call->args[0].integer;
     int64_t b = call->args[1].integer;
-    if (!sql_time_is_finite(a) || !sql_time_is_finite(b)) {
-        return sql_fail(call->context, SQLSTATE_DATETIME_FIELD_OVERFLOW,
-                        "cannot subtract infinite dates or timestamps");
-    }
-    if (call->result_type == SQL_INT4) {
-        call->result.integer = a - b;
-        return true;
+    if (!check_finite(call, a, b)) {
+        return false;
     }
     sql_wide nanos = sql_time_nanos(a) - sql_time_nanos(b);
     int64_t days = call->types[0] == SQL_TIME || (nanos > -SQL_DAY && nanos < SQL_DAY)
@@ -77,6 +79,18 @@ static bool difference(struct sql_call *call)
                        : (int64_t)(nanos / SQL_DAY);
     return return_interval(
         call, sql_interval_make(call->context, 0, days, nanos - ((sql_wide)days * SQL_DAY)));
+}
+
+static bool subtract_dates(struct sql_call *call, const union sql_value *const *args, size_t count,
+                           union sql_value *results)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (!check_finite(call, args[0][i].integer, args[1][i].integer)) {
+            return false;
+        }
+        results[i].integer = args[0][i].integer - args[1][i].integer;
+    }
+    return true;
 }
 
 static bool add_intervals(struct sql_call *call)
@@ -117,7 +131,7 @@ static const struct sql_function functions[] = {
     {"-", SQL_INTERVAL, {SQL_TIMESTAMPTZ, SQL_TIMESTAMPTZ}, .call = difference},
     {"-", SQL_INTERVAL, {SQL_TIMESTAMP, SQL_TIMESTAMP}, .call = difference},
     {"-", SQL_INTERVAL, {SQL_TIME, SQL_TIME}, .call = difference},
-    {"-", SQL_INT4, {SQL_DATE, SQL_DATE}, .call = difference},
+    {"-", SQL_INT4, {SQL_DATE, SQL_DATE}, .kernel = subtract_dates},
     {"+", SQL_INTERVAL, {SQL_INTERVAL, SQL_INTERVAL}, .call = add_intervals},
     {"-", SQL_INTERVAL, {SQL_INTERVAL, SQL_INTERVAL}, .call = add_intervals},
     {"-", SQL_INTERVAL, {SQL_INTERVAL}, .call = add_intervals},

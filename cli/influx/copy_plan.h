@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What an InfluxDB holds, and where it goes.
+ *
+ * Each retention policy becomes a database. The default policy of "plant" goes to "plant", and its
+ * policy "year" to "plant_year", unless a mapping says otherwise. No two policies with data share
+ * a database, because their rows would replace each other. */
+#ifndef TIDEMARK_CLI_INFLUX_COPY_PLAN_H
+#define TIDEMARK_CLI_INFLUX_COPY_PLAN_H
+
+#include "cli/import/line_export.h"
+#include "cli/influx/copy_source.h"
+#include "cli/influx/copy_table.h"
+
+struct copy_policy {
+    char *database, *name;
+    char *target;
+    uint64_t retention_ms; /* 0: for ever */
+    bool is_default;
+    struct copy_table *tables; /* those with fields in this policy */
+    size_t table_count, table_capacity;
+};
+
+struct copy_query {
+    char *database, *name, *text;
+};
+
+/* Starts as zeros, and owns all that it points to. */
+struct copy_plan {
+    struct copy_policy *policies;
+    size_t policy_count, policy_capacity;
+    struct copy_query *queries; /* continuous ones */
+    size_t query_count, query_capacity;
+    struct err queries_failure; /* why InfluxDB has not listed them */
+    /* Names that are left out, because they are not UTF-8 or hold a zero, so that no statement can
+     * name them. Each is a line of JSON. */
+    struct buf unreadable;
+};
+
+void copy_plan_deinit(struct copy_plan *p);
+
+/* Adds a database. NULL adds all that the user can read, except InfluxDB's own "_internal". */
+MUST_CHECK enum err_code copy_plan_survey(struct copy_plan *p, struct copy_source *source,
+                                          const char *database, struct err *e);
+/* Once, after the surveys. Lists the continuous queries, and sets the targets. ERR_INVALID: a
+ * mapping matches nothing, or two policies have one target. */
+MUST_CHECK enum err_code copy_plan_finish(struct copy_plan *p, struct copy_source *source,
+                                          struct line_mapping *mappings, size_t mapping_count,
+                                          struct err *e);
+
+/* A policy without data gets no database, unless it is the default one. */
+static inline bool copy_policy_has_target(const struct copy_policy *policy)
+{
+    return policy->table_count > 0 || policy->is_default;
+}
+
+/* 'name' NULL: any policy of the database. NULL: there is none. */
+const struct copy_policy *copy_plan_find(const struct copy_plan *p, const char *database,
+                                         const char *name);
+/* Appends " FROM policy.measurement WHERE" and the range to the source's statement. */
+void copy_plan_put_from(struct copy_source *source, const struct copy_policy *policy,
+                        const struct copy_table *table, struct copy_range range);
+
+#endif

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The SQL script that replaces InfluxDB's retention policies and continuous queries. Its comments
+ * name each of them, and each field that is stored under another name. */
+#ifndef TIDEMARK_CLI_INFLUX_COPY_SCRIPT_H
+#define TIDEMARK_CLI_INFLUX_COPY_SCRIPT_H
+
+#include "cli/influx/copy_plan.h"
+
+/* Appends the part for the policy's target database, in which the statements must run. The views
+ * come before the retention, so that they get the buckets of all rows. */
+void copy_script_put(const struct copy_plan *plan, const struct copy_policy *policy,
+                     struct buf *out);
+
+#endif

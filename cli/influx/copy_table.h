@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One measurement of one retention policy, and the columns that its fields become.
+ *
+ * A field can have another type in each shard, and a column has one type. The type that InfluxDB
+ * shows across shards keeps the field's name. The others get columns such as "value_string".
+ * Numbers of several types share one column of floats. An integer that no float equals is also
+ * stored exactly, in "value_integer" or "value_unsigned". */
+#ifndef TIDEMARK_CLI_INFLUX_COPY_TABLE_H
+#define TIDEMARK_CLI_INFLUX_COPY_TABLE_H
+
+#include "proto/line_protocol.h"
+
+/* The times that InfluxDB can store. */
+#define COPY_TIME_MIN (INT64_MIN + 2)
+#define COPY_TIME_MAX (INT64_MAX - 1)
+
+/* In nanoseconds. Both ends belong to it. */
+struct copy_range {
+    int64_t first, last;
+};
+
+struct copy_field {
+    char *name;
+    unsigned types; /* a bit for each enum line_type */
+};
+
+struct copy_column {
+    const char *field;
+    char *name;
+    enum line_type type;
+    bool is_remainder; /* it has only the integers that the column 'floats' rounds */
+    size_t floats;
+    uint64_t source_count, target_count; /* of values, once they are compared */
+};
+
+/* Owns all that it points to. */
+struct copy_table {
+    char *name;
+    char **tags;
+    size_t tag_count, tag_capacity;
+    struct copy_field *fields;
+    size_t field_count, field_capacity;
+    struct copy_column *columns;
+    size_t column_count, column_capacity;
+};
+
+void copy_table_deinit(struct copy_table *t);
+void copy_table_add_tag(struct copy_table *t, const char *name);
+/* 'type' is InfluxDB's word. A field may come again with another. False: the type is unknown. */
+bool copy_table_add_field(struct copy_table *t, const char *name, const char *type);
+/* Once, after all tags and fields. */
+void copy_table_choose_columns(struct copy_table *t);
+
+bool copy_table_has_tag(const struct copy_table *t, const char *name);
+const char *copy_type_name(enum line_type type); /* InfluxDB's word */
+
+#endif

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the target of a copy has done with the samples, summed over its responses. */
+#ifndef TIDEMARK_CLI_PROMETHEUS_COPY_TALLY_H
+#define TIDEMARK_CLI_PROMETHEUS_COPY_TALLY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+
+struct s3_http;
+
+/* Each has a header in the response. */
+enum copy_loss { COPY_EXPIRED, COPY_FROZEN, COPY_TAG_VALUES, COPY_FUTURE, COPY_LOSS_COUNT };
+
+struct copy_tally {
+    uint64_t sent_count, stored_count;
+    uint64_t refused_count; /* dropped, but not for their age */
+    uint64_t losses[COPY_LOSS_COUNT];
+};
+
+/* Adds a WriteRequest and the last response of 'http'. False: the response counts no samples, so
+ * the write has failed as a whole. */
+bool copy_tally_add(struct copy_tally *t, struct bytes request, struct s3_http *http, long status);
+/* Prints the total and the remedy of each kind of loss. */
+void copy_tally_warn(const struct copy_tally *t, FILE *out);
+/* ERR_INVALID if something is missing from a table or a view. */
+enum err_code copy_tally_check(const struct copy_tally *t, struct err *e);
+
+#endif

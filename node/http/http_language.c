@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs a request of a query language other than SQL on a thread, and responds. */
+#include "node/http/http_handlers.h"
+#include "node/sql/sql_http_query.h"
+#include "node/sql/sql_http_response.h"
+#include "node/sql/sql_server.h"
+#include "rpc/http_pairs.h"
+#include "sql/session/sql_language.h"
+
+struct query {
+    struct http_request *http;
+    struct http_language_options options;
+    struct sql_language_call call;
+    struct sql_language_parameter *parameters;
+    char *form_text;
+    char *database;
+};
+
+struct http_refusal http_language_admit(const struct service *s, struct http_request *r)
+{
+    if (!http_request_end_with_input(r)) { /* it may have left while its login was checked */
+        return (struct http_refusal){
+            HTTP_BAD_REQUEST, "the client has closed its sending side, which cancels the request"};
+    }
+    struct http_server_stats stats;
+    http_server_stats(s->http, &stats);
+    struct actor actor = http_request_pass(r)->actor;
+    if (sql_task_queue_is_full(&s->sql_calls, s->sql, actor) ||
+        (stats.output_size > service_limit(s, LIMIT_ANSWERS_SIZE) &&
+         !sql_server_is_admin(s->sql, actor))) {
+        return (struct http_refusal){
+            HTTP_UNAVAILABLE,
+            "too many SQL requests are in progress; retry later, or use the SQL port"};
+    }
+    return (struct http_refusal){0};
+}
+
+void http_language_answer(struct http_request *r, const struct sql_language_call *call)
+{
+    enum http_status status = (enum http_status)call->status;
+    if (call->content_encoding != NULL) {
+        http_request_put_header(r, "Content-Encoding", call->content_encoding);
+    }
+    http_request_put_header(r, "X-Content-Type-Options", "nosniff");
+    http_request_put_advice(r, status);
+    http_request_answer(r, status, call->body.size > 0 ? call->content_type : NULL,
+                        buf_bytes(&call->body));
+}
+
+static void finish(void *query)
+{
+    struct query *q = query;
+    http_request_watch(q->http, NULL, NULL);
+    if (q->options.done != NULL) {
+        q->options.done(q->options.owner, &q->call);
+    } else {
+        http_language_answer(q->http, &q->call);
+    }
+    buf_deinit(&q->call.body);
+    mem_free(q->parameters);
+    mem_free(q->form_text);
+    mem_free(q->database);
+    mem_free(q);
+}
+
+static void on_cancelled(struct http_request *r, void *task)
+{
+    (void)r;
+    sql_task_abandon(task);
+}
+
+static void add_parameters(struct query *q, const struct http_pairs *pairs)
+{
+    const char *name = pairs->first;
+    for (size_t i = 0; i < pairs->count; i++) {
+        const char *value = name + strlen(name) + 1;
+        q->parameters[q->call.parameter_count++] = (struct sql_language_parameter){name, value};
+        name = value + strlen(value) + 1;
+    }
+}
+
+static bool read_parameters(struct query *q)
+{
+    const struct http_pairs *url = http_request_parameters(q->http);
+    struct http_pairs form = {0};
+    struct bytes body = q->options.body;
+    if (q->options.body_is_form && body.size > 0) {
+        size_t written = 0;
+        q->form_text = mem_alloc(http_pairs_room(body.size));
+        if (!http_pairs_decode(body, q->form_text, &form, &written)) {
+            return false;
+        }
+    }
+    q->parameters = mem_array(url->count + form.count + 1, sizeof *q->parameters);
+    q->call.parameters = q->parameters;
+    add_parameters(q, url);
+    add_parameters(q, &form);
+    return true;
+}
+
+static int status_of(const char *state)
+{
+    return (int)sql_http_response_status(state);
+}
+
+void http_language_run(struct service *s, struct http_request *r,
+                       const struct http_language_options *options)
+{
+    const char *accept = http_request_header(r, "accept");
+    struct query *q = mem_zalloc(sizeof *q);
+    q->http = r;
+    q->options = *options;
+    q->database = mem_strdup(options->database != NULL ? options->database : "");
+    q->call = (struct sql_language_call){.path = http_request_path(r),
+                                         .accept = accept != NULL ? accept : "",
+                                         .request_body = options->body,
+                                         .argument = options->argument,
+                                         .status_of = status_of,
+                                         .status = HTTP_OK,
+                                         .content_type = "application/json"};
+    struct http_refusal refusal = {HTTP_BAD_REQUEST, "the form has an invalid % escape"};
+    if (read_parameters(q)) {
+        refusal = http_language_admit(s, r);
+    }
+    if (refusal.status != HTTP_NOT_REFUSED) {
+        q->call.status = (int)refusal.status;
+        options->language->refuse(&q->call,
+                                  refusal.status == HTTP_UNAVAILABLE ? SQLSTATE_TOO_MANY_CONNECTIONS
+                                                                     : SQLSTATE_PROTOCOL_VIOLATION,
+                                  refusal.reason);
+        finish(q);
+        return;
+    }
+    struct sql_task *task = sql_http_query_open_language(&(struct sql_http_language_options){
+        .language = options->language,
+        .call = &q->call,
+        .database = q->database,
+        .actor = http_request_pass(r)->actor,
+        .client = service_http_client(r),
+        .done = finish,
+        .owner = q,
+    });
+    http_request_watch(r, on_cancelled, task);
+    sql_task_enqueue(task, &s->sql_calls, s->sql);
+}

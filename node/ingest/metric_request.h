@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One request of a metrics protocol, from its body to the count of its samples. The pool unpacks and
+ * decodes it (tsdb/metrics/metric_write.h), and ingest.h stores the rows. Loop only. */
+#ifndef TIDEMARK_NODE_INGEST_METRIC_REQUEST_H
+#define TIDEMARK_NODE_INGEST_METRIC_REQUEST_H
+
+#include "node/ingest/ingest.h"
+#include "proto/ingest/body_encoding.h"
+#include "tsdb/metrics/metric_write.h"
+
+struct metric_outcome {
+    uint64_t sample_count; /* that the sender need not send again */
+    uint64_t histogram_count;
+    uint64_t dropped_count;
+    const char *message; /* what was dropped, and why; NULL: nothing */
+};
+
+struct metric_protocol {
+    enum err_code (*decode)(struct bytes message, struct metric_write *w, struct err *e);
+    void (*answer)(struct call *c, const struct metric_outcome *outcome);
+    /* Answers an HTTP request whose body is malformed or too large. */
+    void (*refuse)(struct call *c, enum http_status status, const char *text);
+};
+
+/* The second segment of the path names the database. 'usual' is the encoding of a body without the
+ * header Content-Encoding. */
+void metric_request_post(struct service *s, struct http_request *http, struct bytes body,
+                         const struct metric_protocol *protocol, enum body_encoding usual);
+/* The service is ready. */
+void metric_request_serve(struct service *s, struct grpc_call *grpc, struct bytes message,
+                          const struct metric_protocol *protocol, const char *database);
+/* Whether the Content-Type is that of protobuf, or missing. */
+bool metric_request_is_protobuf(const struct http_request *http);
+
+#endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The threads of SQL connections and of HTTP queries. A few are kept for the next ones, because a
+ * new thread and the pages of its stack cost more than a short query.
+ *
+ * One thread makes all calls. */
+#ifndef TIDEMARK_NODE_SQL_SQL_THREADS_H
+#define TIDEMARK_NODE_SQL_SQL_THREADS_H
+
+#include <stddef.h>
+
+enum { SQL_THREADS_IDLE_MAX = 4 };
+
+struct sql_thread;
+
+/* It starts as zeros, apart from 'work'. */
+struct sql_threads {
+    void (*work)(void *argument);
+    struct sql_thread *idle[SQL_THREADS_IDLE_MAX];
+    size_t idle_count;
+};
+
+/* Ends the threads that are kept. */
+void sql_threads_deinit(struct sql_threads *all);
+
+/* Calls work(argument) on a thread, which the caller owns. 'argument' is not NULL. Returns NULL if
+ * the system refuses a thread. */
+struct sql_thread *sql_threads_run(struct sql_threads *all, void *argument);
+/* Takes a thread whose work has reported that it is about to return. */
+void sql_threads_keep(struct sql_threads *all, struct sql_thread *t);
+/* Takes the thread, and waits for the end of its work. */
+void sql_thread_join(struct sql_thread *t);
+
+#endif

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The content encodings of Prometheus's protocols: Snappy's block format, and zstd.
+ *
+ *   block:    size varint, unpacked | element ...
+ *   element:  tag u8, whose bits 0-1 are the kind:
+ *     0  literal  bits 2-7 are its size less 1, or 60 to 63 if that follows in 1 to 4 bytes
+ *     1  copy     bits 2-4 are its size less 4; bits 5-7 and the next byte are the distance
+ *     2  copy     bits 2-7 are its size less 1; the distance follows as u16
+ *     3  copy     the same with u32
+ *
+ * Any thread. */
+#ifndef TIDEMARK_PROTO_INGEST_BODY_ENCODING_H
+#define TIDEMARK_PROTO_INGEST_BODY_ENCODING_H
+
+#include "base/bytes.h"
+
+enum body_encoding { BODY_PLAIN, BODY_SNAPPY, BODY_ZSTD };
+
+/* Replaces the content of 'out'. ERR_INVALID: the body is malformed. ERR_RANGE: it unpacks to more
+ * than 'size_max' bytes. The encoding is not BODY_PLAIN. */
+MUST_CHECK enum err_code body_encoding_unpack(enum body_encoding encoding, struct bytes body,
+                                              size_t size_max, struct buf *out, struct err *e);
+/* Appends a Snappy block. 'plain' has less than 4 GiB. */
+void body_encoding_put_snappy(struct buf *out, struct bytes plain);
+
+#endif

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/core/sql_spare_blocks.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <sys/queue.h>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mem.h"
+
+enum { EXPIRY_STEP_SIZE = 8 * LIMIT_MIB }; /* the event loop frees about so much at a time */
+
+/* The start of a block while it is kept. */
+struct spare {
+    TAILQ_ENTRY(spare) entry;
+    size_t size;
+    uint64_t end_ms; /* 0: not set yet */
+};
+
+struct sql_spare_blocks {
+    pthread_mutex_t mutex;
+    TAILQ_HEAD(spares, spare) list; /* the newest first */
+    atomic_size_t size;             /* may be read without the mutex */
+};
+
+struct sql_spare_blocks *sql_spare_blocks_open(void)
+{
+    struct sql_spare_blocks *s = mem_zalloc(sizeof *s);
+    int rv = pthread_mutex_init(&s->mutex, NULL);
+    CHECK(rv == 0);
+    TAILQ_INIT(&s->list);
+    return s;
+}
+
+void sql_spare_blocks_close(struct sql_spare_blocks *s)
+{
+    sql_spare_blocks_trim(s, 0);
+    pthread_mutex_destroy(&s->mutex);
+    mem_free(s);
+}
+
+void sql_spare_blocks_put(struct sql_spare_blocks *s, void *block, size_t size)
+{
+    struct spare *b = block;
+    CHECK(size >= sizeof *b);
+    *b = (struct spare){.size = size};
+    pthread_mutex_lock(&s->mutex);
+    TAILQ_INSERT_HEAD(&s->list, b, entry);
+    s->size += size;
+    pthread_mutex_unlock(&s->mutex);
+}
+
+static void unlink_spare(struct sql_spare_blocks *s, struct spare *b)
+{
+    if (b != NULL) {
+        TAILQ_REMOVE(&s->list, b, entry);
+        s->size -= b->size;
+    }
+}
+
+void *sql_spare_blocks_take(struct sql_spare_blocks *s, size_t size)
+{
+    pthread_mutex_lock(&s->mutex);
+    struct spare *b = TAILQ_FIRST(&s->list);
+    while (b != NULL && b->size != size) {
+        b = TAILQ_NEXT(b, entry);
+    }
+    unlink_spare(s, b);
+    pthread_mutex_unlock(&s->mutex);
+    return b;
+}
+
+void sql_spare_blocks_trim(struct sql_spare_blocks *s, size_t size_max)
+{
+    while (s->size > size_max) {
+        pthread_mutex_lock(&s->mutex);
+        struct spare *b = TAILQ_LAST(&s->list, spares);
+        unlink_spare(s, b);
+        pthread_mutex_unlock(&s->mutex);
+        mem_free(b);
+    }
+}
+
+bool sql_spare_blocks_expire(struct sql_spare_blocks *s, uint64_t now_ms)
+{
+    size_t expired = 0;
+    struct spare *b;
+    pthread_mutex_lock(&s->mutex);
+    TAILQ_FOREACH(b, &s->list, entry)
+    {
+        b->end_ms = b->end_ms > 0 ? b->end_ms : now_ms + SQL_SPARE_BLOCKS_AGE_MS;
+        expired += b->end_ms <= now_ms ? b->size : 0;
+    }
+    size_t size_max = s->size - (expired < EXPIRY_STEP_SIZE ? expired : EXPIRY_STEP_SIZE);
+    pthread_mutex_unlock(&s->mutex);
+    if (expired > 0) {
+        sql_spare_blocks_trim(s, size_max);
+    }
+    return s->size > 0;
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells the storage engine which rows the filters above a scan will drop in any case: those that
+ * lack a key of a join, or a text of a list. */
+#include "sql/executor/scan/scans.h"
+
+enum { TEXTS_MAX = 16 }; /* each is compared */
+
+struct sieves {
+    struct sql_operator *op;
+    const size_t *places;
+    struct query_sieve *items; /* by rising share */
+    double *shares;            /* of the rows that are likely to pass */
+    size_t count;
+};
+
+static bool is_read(const struct sieves *s, size_t source)
+{
+    return source < s->op->plan->scan.table->column_count && s->places[source] > 0;
+}
+
+static struct sql_stored_type type_of(const struct sieves *s, size_t source)
+{
+    return sql_stored_type_of(s->op->plan->scan.table, table_column_index(source));
+}
+
+static void insert(struct sieves *s, struct query_sieve sieve, double share)
+{
+    size_t at = s->count++;
+    for (; at > 0 && s->shares[at - 1] > share; at--) {
+        s->items[at] = s->items[at - 1];
+        s->shares[at] = s->shares[at - 1];
+    }
+    s->items[at] = sieve;
+    s->shares[at] = share;
+}
+
+static void add_keys(struct sieves *s, const struct sql_key_filter *filter)
+{
+    size_t source = sql_info(s->op->run->program, filter->column)->source;
+    double share = 1;
+    const struct word_set *words = sql_key_filter_words(s->op->run, filter, &share);
+    if (words == NULL || !is_read(s, source)) {
+        return;
+    }
+    struct sql_stored_type type = type_of(s, source);
+    if (sql_stored_is_value(&type)) {
+        insert(s, (struct query_sieve){.column = s->places[source] - 1, .words = words}, share);
+    }
+}
+
+static void add_texts(struct sieves *s, const struct sql_pushed *test)
+{
+    if (test->join != NULL || test->value->traits != 0 || !is_read(s, test->source)) {
+        return;
+    }
+    struct sql_stored_type type = type_of(s, test->source);
+    struct sql_array values;
+    if (type.stored != VALUE_STRING || !sql_test_values(s->op, test, &values) ||
+        values.count > TEXTS_MAX) {
+        return;
+    }
+    struct sql_arena *a = &s->op->arena;
+    struct bytes *texts = sql_take(a, values.count * sizeof *texts);
+    struct query_sieve sieve = {.column = s->places[test->source] - 1, .texts = texts};
+    for (size_t i = 0; i < values.count; i++) {
+        if (values.nulls[i] == 0) {
+            texts[sieve.text_count++] =
+                *sql_text(a, sql_stored_bytes(&type, values.values[i])).text;
+        }
+    }
+    insert(s, sieve, 0);
+}
+
+void sql_scan_sieves(struct sql_operator *op, const size_t *places, struct tsdb_query *query)
+{
+    const struct sql_scan *scan = &op->plan->scan;
+    size_t count = scan->key_filters.count + scan->listed.count;
+    if (count == 0 || op->run->program->is_volatile) {
+        return;
+    }
+    struct sieves s = {op, places, sql_new(&op->arena, count, sizeof *s.items),
+                       sql_new(&op->scratch, count, sizeof *s.shares), 0};
+    for (uint32_t i = 0; i < scan->key_filters.count; i++) {
+        add_keys(&s, scan->key_filters.items[i]);
+    }
+    for (uint32_t i = 0; i < scan->listed.count; i++) {
+        add_texts(&s, scan->listed.items[i]);
+    }
+    query->sieves = s.items;
+    query->sieve_count = s.count;
+}

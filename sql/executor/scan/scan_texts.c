@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Turns the string handles of a scan into values. Equal short texts get one address while there are
+ * few different ones, so that later operators can compare addresses (executor/repeats.h). */
+#include "base/hash.h"
+#include "sql/executor/repeats.h"
+#include "sql/executor/scan/scans.h"
+#include "tsdb/codec/string_handle.h"
+
+enum {
+    SHORT_SIZE_MAX = 64,
+    HANDLE_SLOTS = 256,
+    TEXT_SLOTS = 512,
+    TEXTS_MAX = 200,
+    SAMPLE_ROWS = 32, /* if nearly all of the first rows differ, no more are compared */
+    SAMPLE_TEXTS_MAX = 30,
+};
+
+struct known_texts {
+    /* The rows of one block that have one text mostly have one handle too. */
+    uint64_t handles[HANDLE_SLOTS];
+    uint8_t text_of_handle[HANDLE_SLOTS];
+    uint8_t slots[TEXT_SLOTS]; /* 1 + a position among the texts; 0: free */
+    struct bytes *texts;
+    size_t count;
+};
+
+/* The position of the text, which is added if it is new. */
+static size_t find_text(struct known_texts *k, struct bytes text)
+{
+    size_t at = hash64(text) % TEXT_SLOTS;
+    for (; k->slots[at] != 0; at = (at + 1) % TEXT_SLOTS) {
+        if (bytes_equal(k->texts[k->slots[at] - 1], text)) {
+            return k->slots[at] - 1U;
+        }
+    }
+    k->texts[k->count++] = text;
+    k->slots[at] = (uint8_t)k->count;
+    return k->count - 1;
+}
+
+/* Returns the number of rows that it has converted. */
+static size_t share_texts(struct sql_arena *a, struct bytes heap, const uint64_t *handles,
+                          size_t count, union sql_value *values)
+{
+    struct known_texts k = {.texts = sql_take(a, TEXTS_MAX * sizeof *k.texts)};
+    memset(k.handles, 0xff, sizeof k.handles);
+    for (size_t row = 0; row < count; row++) {
+        size_t slot = string_handle_slot(handles[row]);
+        if (k.handles[slot] != handles[row]) {
+            if (string_handle_size(handles[row]) > SHORT_SIZE_MAX || k.count == TEXTS_MAX ||
+                (k.count == SAMPLE_TEXTS_MAX && row < SAMPLE_ROWS)) {
+                return row;
+            }
+            k.handles[slot] = handles[row];
+            k.text_of_handle[slot] = (uint8_t)find_text(&k, string_handle_text(heap, handles[row]));
+        }
+        values[row].text = &k.texts[k.text_of_handle[slot]];
+    }
+    return count;
+}
+
+const union sql_value *sql_scan_texts(struct sql_arena *a, struct bytes heap,
+                                      const uint64_t *handles, size_t count)
+{
+    union sql_value *values = sql_take(a, count * sizeof *values);
+    size_t first = count >= SQL_REPEATS_ROWS_MIN ? share_texts(a, heap, handles, count, values) : 0;
+    struct bytes *texts = sql_take(a, (count - first) * sizeof *texts);
+    for (size_t row = first; row < count; row++) {
+        texts[row - first] = string_handle_text(heap, handles[row]);
+        values[row].text = &texts[row - first];
+    }
+    return values;
+}

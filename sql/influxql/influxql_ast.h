@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The syntax tree of InfluxQL, and its parser. Trees live in the parser's arena. Their texts are
+ * terminated and valid UTF-8. */
+#ifndef TIDEMARK_SQL_INFLUXQL_INFLUXQL_AST_H
+#define TIDEMARK_SQL_INFLUXQL_INFLUXQL_AST_H
+
+#include "base/check.h"
+#include "sql/core/sql_strings.h"
+
+enum {
+    INFLUXQL_LIMIT_STATEMENTS = 100, /* of a request */
+    INFLUXQL_LIMIT_DEPTH = 100,      /* of parentheses, calls and subqueries */
+    INFLUXQL_LIMIT_HEIGHT = 2000,    /* of an expression, in which each operator of a row counts */
+};
+
+/* If measurements give a name several types, the first one after NULL wins. */
+enum influxql_type {
+    INFLUXQL_NULL, /* of a name: it is unknown, or has no cast */
+    INFLUXQL_FLOAT,
+    INFLUXQL_INTEGER,
+    INFLUXQL_UNSIGNED,
+    INFLUXQL_STRING,
+    INFLUXQL_BOOLEAN,
+    INFLUXQL_TAG,   /* only of a name, whose values are strings */
+    INFLUXQL_FIELD, /* only of a cast */
+};
+
+struct influxql_value {
+    enum influxql_type type;
+    union {
+        double real;
+        int64_t integer; /* also a boolean */
+        uint64_t natural;
+        const struct bytes *text;
+    };
+};
+
+enum influxql_expr_kind {
+    INFLUXQL_LITERAL,
+    INFLUXQL_DURATION, /* 'value' has the nanoseconds */
+    INFLUXQL_PATTERN,  /* 'name' has its text */
+    INFLUXQL_WILDCARD,
+    INFLUXQL_NAME,
+    INFLUXQL_CALL, /* 'name' is in lower case */
+    INFLUXQL_OPERATION,
+};
+
+enum influxql_operator {
+    INFLUXQL_OR,
+    INFLUXQL_AND,
+    INFLUXQL_MATCHES, /* from here to GREATER: comparisons */
+    INFLUXQL_MISMATCHES,
+    INFLUXQL_EQUAL,
+    INFLUXQL_UNEQUAL,
+    INFLUXQL_AT_MOST,
+    INFLUXQL_AT_LEAST,
+    INFLUXQL_LESS,
+    INFLUXQL_GREATER,
+    INFLUXQL_ADD,
+    INFLUXQL_SUBTRACT,
+    INFLUXQL_BIT_OR,
+    INFLUXQL_BIT_XOR,
+    INFLUXQL_MULTIPLY,
+    INFLUXQL_DIVIDE,
+    INFLUXQL_MODULO,
+    INFLUXQL_BIT_AND,
+};
+
+struct influxql_function;
+struct sql_regex;
+
+struct influxql_expr {
+    enum influxql_expr_kind kind;
+    enum influxql_operator op;
+    enum influxql_type type; /* the cast of a name or wildcard; in a plan, the type of the values */
+    const char *name;
+    struct influxql_value value;
+    struct sql_list args; /* struct influxql_expr; an operation has two */
+    uint32_t height;
+
+    /* Only in a plan: */
+    uint32_t slot; /* of a name or an aggregate, in the row from which it is evaluated */
+    const struct influxql_function *function;
+    struct sql_regex *regex;
+};
+
+static inline struct influxql_expr *influxql_arg(const struct influxql_expr *e, size_t index)
+{
+    CHECK(index < e->args.count);
+    return e->args.items[index];
+}
+
+static inline bool influxql_is_comparison(enum influxql_operator op)
+{
+    return op >= INFLUXQL_MATCHES && op <= INFLUXQL_GREATER;
+}
+
+const char *influxql_operator_symbol(enum influxql_operator op);
+const char *influxql_type_name(enum influxql_type type); /* as in a cast */
+
+struct influxql_field {
+    struct influxql_expr *expr;
+    const char *alias; /* may be NULL */
+};
+
+/* One of the last three is set. */
+struct influxql_source {
+    const char *database; /* may be NULL, as may the policy */
+    const char *policy;
+    const char *name;
+    const char *pattern;
+    const struct influxql_statement *subquery;
+};
+
+enum influxql_fill {
+    INFLUXQL_FILL_NULL,
+    INFLUXQL_FILL_NONE,
+    INFLUXQL_FILL_NUMBER,
+    INFLUXQL_FILL_PREVIOUS,
+    INFLUXQL_FILL_LINEAR,
+};
+
+enum influxql_statement_kind {
+    INFLUXQL_SELECT,
+    INFLUXQL_SHOW_DATABASES,
+    INFLUXQL_SHOW_POLICIES,
+    INFLUXQL_SHOW_MEASUREMENTS,
+    INFLUXQL_SHOW_SERIES,
+    INFLUXQL_SHOW_TAG_KEYS,
+    INFLUXQL_SHOW_TAG_VALUES,
+    INFLUXQL_SHOW_FIELD_KEYS,
+    INFLUXQL_DELETE, /* from here on, statements that delete */
+    INFLUXQL_DROP_SERIES,
+    INFLUXQL_DROP_MEASUREMENT,
+};
+
+struct influxql_page {
+    uint64_t limit; /* 0: none */
+    uint64_t offset;
+};
+
+struct influxql_statement {
+    enum influxql_statement_kind kind;
+    struct bytes text;               /* points into the parsed text */
+    const char *database;            /* after ON; may be NULL */
+    struct sql_list sources;         /* struct influxql_source; none: all measurements */
+    struct influxql_expr *condition; /* may be NULL */
+    struct influxql_page rows;
+    struct influxql_page series;
+
+    /* SELECT: */
+    struct sql_list fields;     /* struct influxql_field */
+    struct sql_list dimensions; /* struct influxql_expr */
+    enum influxql_fill fill;
+    struct influxql_value fill_value;
+    bool is_ordered;
+    bool descends;
+    const char *zone; /* may be NULL */
+    bool explains;
+    bool analyzes;
+
+    /* SHOW: */
+    struct sql_list keys; /* struct influxql_expr: the names or the pattern of WITH KEY */
+    bool excludes_keys;
+    bool counts; /* CARDINALITY */
+    bool is_exact;
+};
+
+/* Appends a struct influxql_statement for each statement. 'parameters' is a JSON object with the
+ * values of $names, or empty. A statement that Tidemark lacks fails with 0A000. */
+MUST_CHECK bool influxql_parse(struct sql_arena *a, struct bytes text, struct bytes parameters,
+                               struct sql_list *out);
+
+#endif

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Prometheus's HTTP API for reading, as a query language (sql_language.h).
+ *
+ *   query, query_range                            promql_queries.c
+ *   series, labels, label/NAME/values, metadata   promql_listings.c
+ *   status/buildinfo, rules, alerts, query_exemplars
+ *
+ * A request is one statement. The argument of the call is its path after /api/v1/, unescaped. */
+#ifndef TIDEMARK_SQL_PROMQL_PROMQL_API_H
+#define TIDEMARK_SQL_PROMQL_PROMQL_API_H
+
+#include "sql/session/sql_language.h"
+
+extern const struct sql_language promql_language;
+
+#endif

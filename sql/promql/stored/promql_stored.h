@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds and reads the series in the tables of metrics (tsdb/metrics/metric_tables.h).
+ *
+ * The context gives the database, the view and the user, who needs SELECT on the tables. A table
+ * that does not exist has no series. */
+#ifndef TIDEMARK_SQL_PROMQL_STORED_PROMQL_STORED_H
+#define TIDEMARK_SQL_PROMQL_STORED_PROMQL_STORED_H
+
+#include "sql/promql/syntax/promql_syntax.h"
+#include "tsdb/metrics/series_gaps.h"
+#include "tsdb/query/scan.h"
+
+enum promql_table { PROMQL_FLOATS, PROMQL_HISTOGRAMS, PROMQL_TABLE_COUNT };
+
+struct promql_stored {
+    struct bytes labels;
+    const struct series *series[PROMQL_TABLE_COUNT]; /* NULL: that table does not have it */
+    uint32_t positions[PROMQL_TABLE_COUNT];          /* among the series of each table */
+};
+
+/* Both ends are included. */
+struct promql_period {
+    int64_t from_ms;
+    int64_t to_ms;
+};
+
+/* --- promql_search.c --- */
+
+/* For a caller that lists only the names of labels, or the values of one. */
+struct promql_items {
+    bool are_names;
+    struct bytes name;                            /* whose values they are otherwise */
+    bool (*lacks)(void *self, struct bytes item); /* despite the series that it was given */
+};
+
+struct promql_search {
+    struct sql_context *context;
+    struct sql_list matchers;
+    struct promql_period period; /* a series that is found may still have no sample in it */
+    void (*visit)(void *self, const struct promql_stored *s); /* borrows 's' */
+    void *self;
+    /* Not NULL: the search may skip series that add no item, and visit others twice. */
+    const struct promql_items *items;
+};
+
+/* Visits the series of one table after those of the other. */
+void promql_search(const struct promql_search *search);
+/* The same as a list of struct promql_stored, in which a series of both tables occurs once. */
+struct sql_list promql_select(struct sql_arena *a, struct sql_list matchers,
+                              struct promql_period period);
+
+/* --- promql_history.c: samples from the frozen buckets of a materialized view --- */
+
+/* What stands for a bucket. If the view lacks that aggregate, its ends do. */
+enum promql_summary {
+    PROMQL_ENDS,          /* its first and its last sample */
+    PROMQL_ENDS_AND_PEAK, /* and between them its greatest value, if the last is less */
+    PROMQL_LEAST,         /* these three are one sample, at the time of the last */
+    PROMQL_GREATEST,
+    PROMQL_TOTAL, /* the sum */
+};
+
+struct promql_history {
+    const struct table *table;
+    const struct table *view; /* NULL: none has frozen buckets in the period */
+    int64_t width_ms;
+    int64_t frozen_ms; /* where the frozen buckets end */
+    enum promql_summary summary;
+    /* Of the series that was read last. */
+    size_t count;          /* so many of its first samples end with the last bucket */
+    const double *weights; /* the stored samples that each of those counts for */
+};
+
+/* Chooses among the views of 'samples' that have last(value, time) and that the user may read. */
+struct promql_history promql_find_history(struct sql_context *c, struct promql_period period,
+                                          enum promql_summary summary);
+/* Adds the buckets whose samples 's' lacks. 'series' may be NULL. */
+void promql_add_history(struct sql_arena *a, struct promql_history *h, const struct series *series,
+                        struct promql_period period, struct promql_series *s);
+
+/* --- promql_reader.c --- */
+
+struct promql_reading {
+    struct sql_context *context;
+    struct sql_list stored;
+    struct promql_period period;
+    bool only_newest; /* the caller needs only the last sample of each series */
+    /* Gets each series that has samples or stale markers, in the order of the list. A histogram
+     * has the hint METRIC_RESET_GAUGE or METRIC_RESET_UNKNOWN. All is borrowed. */
+    void (*take)(void *self, const struct promql_series *s);
+    void *self;
+    struct promql_history *history; /* may be NULL */
+    bool only_times;                /* each sample is given as the float 0 */
+};
+
+void promql_read(const struct promql_reading *reading);
+
+/* --- promql_scans.c: a scan under a guard --- */
+
+struct promql_scan {
+    struct sql_context *context;
+    struct tsdb_scan *scan;
+    const struct scan_batch *batch; /* NULL before the first */
+    size_t accounted;
+    struct sql_undo undo;
+};
+
+/* NULL: there is none. Checks the user's right, and the types of the fields. */
+const struct table *promql_find_table(struct sql_context *c, const char *name);
+const struct table *promql_find_samples(struct sql_context *c, enum promql_table table);
+/* The position of a text tag in the batches of the table. */
+size_t promql_find_tag(struct sql_context *c, const struct table *t, const char *name);
+/* Its table is the same as 't', with the series of its view. */
+struct series_gaps promql_gaps_of(struct sql_context *c, const struct table *t,
+                                  struct promql_period period);
+/* Adds the table and the period to the query. Scans are closed in the reverse order. */
+void promql_scan_open(struct promql_scan *s, struct sql_context *c, const struct table *t,
+                      struct tsdb_query query, struct promql_period period);
+bool promql_scan_next(struct promql_scan *s); /* false: the end */
+void promql_scan_close(struct promql_scan *s);
+
+#endif

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* REFRESH MATERIALIZED VIEW ... LOAD FROZEN FROM: turns finished values into frozen buckets. This
+ * header joins its files. */
+#ifndef TIDEMARK_SQL_ROLLUPS_HISTORY_H
+#define TIDEMARK_SQL_ROLLUPS_HISTORY_H
+
+#include "sql/functions/sql_state.h"
+#include "sql/sql.h"
+#include "tsdb/catalog/table.h"
+
+#define HISTORY_ABSENT SIZE_MAX
+
+/* How a row of the history gives one state or measure. */
+struct history_source {
+    const struct sql_function *restore; /* of a state view; its arguments begin at 'value' */
+    size_t value;                       /* both are columns of the query, or HISTORY_ABSENT */
+    size_t count;
+};
+
+/* The query gives the start of a bucket, the tags, the stored keys and then the other values. It is
+ * sorted by tags, start and keys. */
+struct history_plan {
+    const struct sql_query *query;
+    size_t *tag_places; /* in the table */
+    size_t tag_count;
+    size_t key_count;
+    size_t row_count;               /* the column with that number, or HISTORY_ABSENT */
+    struct history_source *sources; /* for each state or measure */
+    size_t source_count;
+};
+
+/* --- history_plan.c --- */
+
+/* Fails unless the columns of the relation 'history' determine the view's buckets. */
+bool history_plan_make(struct sql_arena *a, const struct table *view, struct sql_table_name history,
+                       struct history_plan *out);
+
+/* --- history_load.c --- */
+
+struct sql_execution;
+
+void history_load(struct sql_execution *x, const struct table *view, struct sql_table_name history);
+
+#endif

@@ -1,0 +1,441 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/codec/flat_column.h"
+
+#include "base/check.h"
+#include "base/cpu.h"
+#include "base/hash.h"
+#include "base/mem.h"
+#include "tsdb/codec/column_loops.h"
+#include "tsdb/codec/string_handle.h"
+
+enum {
+    ENTRY_SIZE_MAX = 64, /* rows multiply a shared string without growing the heap */
+    ENTRY_SLOTS = 4 * FLAT_ENTRIES_MAX,
+    HANDLE_SLOTS = 256,
+    CACHE_LINE_SIZE = 64,
+};
+
+/* --- loops over codes. Each is compiled for each width, with and without base/cpu.h. --- */
+
+#define LOOP __attribute__((always_inline)) static inline
+
+enum loop_kind { LOOP_NARROW, LOOP_WIDEN, LOOP_KEEP, LOOP_LIST };
+
+struct loop {
+    enum loop_kind kind;
+    struct flat_rows rows;
+    uint64_t base;      /* is added to a code */
+    uint64_t span;      /* the greatest sum that is kept, or the bits of a set */
+    const uint64_t *in; /* words, or these bits */
+    void *out;
+};
+
+LOOP uint64_t code_at(const void *codes, size_t width, size_t i)
+{
+    if (width <= 2) {
+        return width == 1 ? ((const uint8_t *)codes)[i] : ((const uint16_t *)codes)[i];
+    }
+    return width == 4 ? ((const uint32_t *)codes)[i] : ((const uint64_t *)codes)[i];
+}
+
+LOOP void narrow(struct loop l, void *restrict codes, size_t width)
+{
+    for (size_t i = 0; i < l.rows.count; i++) {
+        uint64_t code = l.in[i] - l.base;
+        if (width == 1) {
+            ((uint8_t *)codes)[i] = (uint8_t)code;
+        } else if (width == 2) {
+            ((uint16_t *)codes)[i] = (uint16_t)code;
+        } else if (width == 4) {
+            ((uint32_t *)codes)[i] = (uint32_t)code;
+        } else {
+            ((uint64_t *)codes)[i] = code;
+        }
+    }
+}
+
+LOOP void widen(struct loop l, const void *codes, size_t width, uint64_t *restrict words)
+{
+    if (l.rows.listed == NULL) {
+        for (size_t i = 0; i < l.rows.count; i++) {
+            words[i] = code_at(codes, width, i) + l.base;
+        }
+        return;
+    }
+#pragma GCC unroll 4
+    for (size_t i = 0; i < l.rows.count; i++) {
+        words[i] = code_at(codes, width, l.rows.listed[i]) + l.base;
+    }
+}
+
+/* The sums wrap around at the width, so that a vector holds many. */
+LOOP void keep_within(struct loop l, const void *codes, size_t width, uint8_t *restrict keep)
+{
+    for (size_t i = 0; i < l.rows.count; i++) {
+        uint64_t code = code_at(codes, width, i);
+        if (width == 1) {
+            keep[i] &= (uint8_t)(code + l.base) <= (uint8_t)l.span;
+        } else if (width == 2) {
+            keep[i] &= (uint16_t)(code + l.base) <= (uint16_t)l.span;
+        } else if (width == 4) {
+            keep[i] &= (uint32_t)(code + l.base) <= (uint32_t)l.span;
+        } else {
+            keep[i] &= code + l.base <= l.span;
+        }
+    }
+}
+
+LOOP size_t list_members(struct loop l, const void *codes, size_t width, uint16_t *out)
+{
+    size_t kept = 0;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < l.rows.count; i++) {
+        size_t row = l.rows.listed != NULL ? l.rows.listed[i] : i;
+        uint64_t bit = code_at(codes, width, row) + l.base;
+        bit = bit < l.span ? bit : l.span;
+        out[kept] = (uint16_t)row;
+        kept += l.in[bit / 64] >> (bit % 64) & 1;
+    }
+    return kept;
+}
+
+LOOP size_t run_at_width(const struct flat_column *c, struct loop l, size_t width)
+{
+    void *codes = (uint8_t *)c->codes + l.rows.first * width;
+    switch (l.kind) {
+    case LOOP_NARROW:
+        narrow(l, codes, width);
+        break;
+    case LOOP_WIDEN:
+        widen(l, codes, width, l.out);
+        break;
+    case LOOP_KEEP:
+        keep_within(l, codes, width, l.out);
+        break;
+    case LOOP_LIST:
+        return list_members(l, codes, width, l.out);
+    }
+    return 0;
+}
+
+LOOP size_t choose_width(const struct flat_column *c, struct loop l)
+{
+    if (c->width <= 2) {
+        return c->width == 1 ? run_at_width(c, l, 1) : run_at_width(c, l, 2);
+    }
+    return c->width == 4 ? run_at_width(c, l, 4) : run_at_width(c, l, 8);
+}
+
+CPU_VECTORS static size_t run_wide_loop(const struct flat_column *c, const struct loop *l)
+{
+    return choose_width(c, *l);
+}
+
+static size_t run_loop(const struct flat_column *c, const struct loop *l)
+{
+    return cpu_uses_vectors() ? run_wide_loop(c, l) : choose_width(c, *l);
+}
+
+/* --- making a column --- */
+
+/* Returns 'more' aligned bytes behind the codes. Copies the flags that c->nulls refers to. */
+static void *allocate(struct flat_column *c, size_t count, size_t more)
+{
+    size_t codes_size = ((count + 1) * c->width + 7) / 8 * 8;
+    c->size = codes_size + more + (c->nulls != NULL ? count : 0);
+    c->codes = mem_alloc(c->size);
+    uint8_t *rest = (uint8_t *)c->codes + codes_size;
+    if (c->nulls != NULL) {
+        c->nulls = memcpy(rest + more, c->nulls, count);
+    }
+    return rest;
+}
+
+static void init_words(struct flat_column *c, const uint64_t *words, size_t count)
+{
+    struct whole_bounds b = column_loops()->bound_whole(0, words, count);
+    uint64_t span = (uint64_t)b.greatest - (uint64_t)b.least;
+    c->least = b.least;
+    c->greatest = b.greatest;
+    while (c->width < sizeof span && span >> (8 * c->width) != 0) {
+        c->width *= 2;
+    }
+    (void)allocate(c, count, 0);
+    (void)run_loop(
+        c, &(struct loop){
+               .kind = LOOP_NARROW, .rows.count = count, .base = (uint64_t)b.least, .in = words});
+}
+
+struct dictionary {
+    struct bytes texts[FLAT_ENTRIES_MAX];
+    size_t count;
+    size_t size;                 /* of all texts */
+    uint16_t slots[ENTRY_SLOTS]; /* 1 + a position; 0: free */
+};
+
+/* False: the text is new and does not fit. */
+static bool find_entry(struct dictionary *d, struct bytes text, uint8_t *position)
+{
+    size_t at = hash64(text) % ENTRY_SLOTS;
+    while (d->slots[at] != 0 && !bytes_equal(d->texts[d->slots[at] - 1], text)) {
+        at = (at + 1) % ENTRY_SLOTS;
+    }
+    if (d->slots[at] == 0) {
+        if (d->count == FLAT_ENTRIES_MAX || text.size > ENTRY_SIZE_MAX) {
+            return false;
+        }
+        d->texts[d->count++] = text;
+        d->size += text.size;
+        d->slots[at] = (uint16_t)d->count;
+    }
+    *position = (uint8_t)(d->slots[at] - 1);
+    return true;
+}
+
+/* The rows of a block that have one string mostly have one handle. */
+static bool find_entries(struct dictionary *d, struct bytes heap, const uint64_t *handles,
+                         size_t count, uint8_t *codes)
+{
+    uint64_t known[HANDLE_SLOTS];
+    uint8_t positions[HANDLE_SLOTS] = {0};
+    memset(known, 0xff, sizeof known);
+    for (size_t i = 0; i < count; i++) {
+        size_t slot = string_handle_slot(handles[i]);
+        if (known[slot] != handles[i]) {
+            known[slot] = handles[i];
+            if (!find_entry(d, string_handle_text(heap, handles[i]), &positions[slot])) {
+                return false;
+            }
+        }
+        codes[i] = positions[slot];
+    }
+    return true;
+}
+
+static void init_dictionary(struct flat_column *c, const struct dictionary *d, const uint8_t *codes,
+                            size_t count)
+{
+    uint64_t *entries = allocate(c, count, d->count * sizeof *entries + d->size);
+    uint8_t *heap = (uint8_t *)(entries + d->count);
+    memcpy(c->codes, codes, count);
+    for (size_t i = 0, offset = 0; i < d->count; offset += d->texts[i++].size) {
+        entries[i] = string_handle_of(offset, d->texts[i].size);
+        memcpy(heap + offset, d->texts[i].data, d->texts[i].size);
+    }
+    c->entries = entries;
+    c->entry_count = d->count;
+    c->greatest = (int64_t)d->count - 1;
+    c->heap = bytes_of(heap, d->size);
+}
+
+static void init_strings(struct flat_column *c, struct bytes from, const uint64_t *handles,
+                         size_t count)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < count; i++) {
+        size += string_handle_size(handles[i]);
+    }
+    CHECK(size <= UINT32_MAX);
+    c->width = sizeof(uint32_t);
+    uint8_t *heap = allocate(c, count, size);
+    uint32_t *starts = c->codes;
+    starts[0] = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct bytes text = string_handle_text(from, handles[i]);
+        memcpy(heap + starts[i], text.data, text.size);
+        starts[i + 1] = starts[i] + (uint32_t)text.size;
+    }
+    c->heap = bytes_of(heap, size);
+}
+
+void flat_column_init(struct flat_column *c, const struct rows *rows,
+                      const struct rows_column *from)
+{
+    CHECK(rows->count > 0);
+    *c = (struct flat_column){.width = 1,
+                              .nulls = from != NULL && from->any_null ? from->nulls : NULL};
+    if (from == NULL || !value_is_long(from->type)) {
+        init_words(c, from != NULL ? from->words : (const uint64_t *)rows->times, rows->count);
+        return;
+    }
+    struct dictionary d = {0};
+    uint8_t *codes = mem_alloc(rows->count);
+    c->has_strings = true;
+    if (find_entries(&d, buf_bytes(&rows->heap), from->words, rows->count, codes)) {
+        init_dictionary(c, &d, codes, rows->count);
+    } else {
+        init_strings(c, buf_bytes(&rows->heap), from->words, rows->count);
+    }
+    mem_free(codes);
+}
+
+void flat_column_deinit(struct flat_column *c)
+{
+    mem_free(c->codes);
+    *c = (struct flat_column){0};
+}
+
+/* --- reading --- */
+
+static size_t row_at(struct flat_rows rows, size_t i)
+{
+    return rows.first + (rows.listed != NULL ? rows.listed[i] : i);
+}
+
+void flat_column_prefetch(const struct flat_column *c, size_t first, size_t count)
+{
+    size_t end = (first + count) * c->width;
+    for (size_t at = first * c->width; at < end && at < c->size; at += CACHE_LINE_SIZE) {
+        __builtin_prefetch((const uint8_t *)c->codes + at);
+    }
+}
+
+int64_t flat_column_word(const struct flat_column *c, size_t row)
+{
+    return (int64_t)(code_at(c->codes, c->width, row) + (uint64_t)c->least);
+}
+
+struct bytes flat_column_text(const struct flat_column *c, size_t row)
+{
+    const uint32_t *starts = c->codes;
+    return bytes_of(c->heap.data + starts[row], starts[row + 1] - starts[row]);
+}
+
+void flat_column_words(const struct flat_column *c, struct flat_rows wanted, uint64_t *words)
+{
+    struct loop l = {.kind = LOOP_WIDEN, .rows = wanted, .base = (uint64_t)c->least};
+    l.out = words;
+    (void)run_loop(c, &l);
+}
+
+/* Turns handles of the column's heap into those of copies. */
+static void copy_strings(const struct flat_column *c, uint64_t *handles, size_t count,
+                         struct buf *heap)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct bytes text = string_handle_text(c->heap, handles[i]);
+        __builtin_prefetch(text.data);
+        size += text.size;
+    }
+    if (size == 0) {
+        memset(handles, 0, count * sizeof *handles);
+        return;
+    }
+    size_t offset = heap->size;
+    (void)buf_extend(heap, size);
+    for (size_t i = 0; i < count; i++) {
+        struct bytes text = string_handle_text(c->heap, handles[i]);
+        memcpy(heap->data + offset, text.data, text.size);
+        handles[i] = string_handle_of(offset, text.size);
+        offset += text.size;
+    }
+}
+
+static void read_entries(const struct flat_column *c, struct flat_rows wanted, bool shares_strings,
+                         struct buf *heap, uint64_t *restrict handles)
+{
+    const uint8_t *codes = c->codes;
+    bool is_shared = shares_strings && wanted.count >= c->entry_count;
+    uint64_t shift = is_shared ? string_handle_of(heap->size, 0) : 0;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < wanted.count; i++) {
+        handles[i] = c->entries[codes[row_at(wanted, i)]] + shift;
+    }
+    if (is_shared) {
+        buf_put_bytes(heap, c->heap);
+    } else {
+        copy_strings(c, handles, wanted.count, heap);
+    }
+}
+
+static void read_strings(const struct flat_column *c, struct flat_rows wanted, struct buf *heap,
+                         uint64_t *restrict handles)
+{
+    const uint32_t *starts = c->codes;
+    size_t first = starts[wanted.first];
+    size_t shift = wanted.listed == NULL ? heap->size - first : 0;
+    for (size_t i = 0; i < wanted.count; i++) {
+        size_t row = row_at(wanted, i);
+        handles[i] = string_handle_of(starts[row] + shift, starts[row + 1] - starts[row]);
+    }
+    if (wanted.listed == NULL) {
+        buf_put(heap, c->heap.data + first, starts[wanted.first + wanted.count] - first);
+    } else {
+        copy_strings(c, handles, wanted.count, heap);
+    }
+}
+
+void flat_column_read(const struct flat_column *c, struct flat_rows wanted, bool shares_strings,
+                      struct rows *rows, struct rows_column *to)
+{
+    CHECK(rows->count + wanted.count <= rows->capacity);
+    uint64_t *words = to->words + rows->count;
+    uint8_t *nulls = to->nulls + rows->count;
+    if (c->entry_count > 0) {
+        read_entries(c, wanted, shares_strings, &rows->heap, words);
+    } else if (c->has_strings) {
+        read_strings(c, wanted, &rows->heap, words);
+    } else {
+        flat_column_words(c, wanted, words);
+    }
+    const uint8_t *flags = c->nulls;
+    if (flags == NULL) {
+        memset(nulls, 0, wanted.count);
+        return;
+    }
+    for (size_t i = 0; i < wanted.count; i++) {
+        nulls[i] = flags[row_at(wanted, i)];
+        words[i] &= (uint64_t)nulls[i] - 1;
+    }
+    to->any_null |= memchr(nulls, 1, wanted.count) != NULL;
+}
+
+/* --- tests --- */
+
+void flat_column_keep_range(const struct flat_column *c, struct flat_rows tested, int64_t low,
+                            int64_t high, uint8_t *keep)
+{
+    CHECK(tested.listed == NULL);
+    low = low > c->least ? low : c->least;
+    high = high < c->greatest ? high : c->greatest;
+    if (low > high) {
+        memset(keep, 0, tested.count);
+    } else if (low > c->least || high < c->greatest) {
+        (void)run_loop(c, &(struct loop){LOOP_KEEP, tested, (uint64_t)c->least - (uint64_t)low,
+                                         (uint64_t)high - (uint64_t)low, NULL, keep});
+    }
+}
+
+void flat_column_keep_entries(const struct flat_column *c, struct flat_rows tested,
+                              const uint8_t *passes, uint8_t *keep)
+{
+    CHECK(tested.listed == NULL);
+    int64_t count = 0;
+    int64_t low = 0;
+    int64_t high = -1;
+    for (int64_t i = 0; i <= c->greatest; i++) {
+        low = count == 0 && passes[i] != 0 ? i : low;
+        high = passes[i] != 0 ? i : high;
+        count += passes[i];
+    }
+    if (count == high - low + 1) {
+        flat_column_keep_range(c, tested, low, high, keep);
+        return;
+    }
+    const uint8_t *codes = (const uint8_t *)c->codes + tested.first;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < tested.count; i++) {
+        keep[i] &= passes[codes[i]];
+    }
+}
+
+size_t flat_column_list_members(const struct flat_column *c, struct flat_rows tested,
+                                const struct word_set *set, uint16_t *out)
+{
+    CHECK(!c->has_strings);
+    struct loop l = {LOOP_LIST,  tested,    (uint64_t)c->least - set->first,
+                     set->count, set->bits, NULL};
+    l.out = out;
+    return run_loop(c, &l);
+}

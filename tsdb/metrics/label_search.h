@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Narrows the series of a table to candidates, by intersecting lists of label indexes.
+ *
+ * Every series that has the wanted labels stays a candidate. Others may stay too, so the caller
+ * tests each. One thread at a time. */
+#ifndef TIDEMARK_TSDB_METRICS_LABEL_SEARCH_H
+#define TIDEMARK_TSDB_METRICS_LABEL_SEARCH_H
+
+#include "tsdb/catalog/table.h"
+#include "tsdb/metrics/label_index.h"
+
+/* A series fits if it is listed under one of the values. */
+struct label_term {
+    struct label_index *index;
+    const struct label_value **values;
+    size_t value_count;
+    size_t series_count; /* set by label_search_narrow() */
+};
+
+struct label_search {
+    const struct table *table;
+    struct scan_stop stop;
+    size_t visible_count; /* the first series of the table */
+    uint32_t *positions;  /* of the candidates, ascending; NULL: all visible series */
+    size_t count;
+};
+
+void label_search_init(struct label_search *s, const struct table *t, size_t visible_count,
+                       struct scan_stop stop);
+/* Frees its memory. All visible series are candidates again. */
+void label_search_reset(struct label_search *s);
+
+/* The index of the tag at that place. NULL: the tag is no primary text, or the search is stopped. */
+struct label_index *label_search_index(const struct label_search *s, size_t place, bool is_packed);
+/* The term of the series whose label may have one of the texts, of which none is empty. It borrows
+ * 'room', which has count + 1 items. */
+struct label_term label_term_of(struct label_index *x, struct bytes name, const struct bytes *texts,
+                                size_t count, const struct label_value **room);
+/* Keeps the candidates that fit all terms. It changes the order of the terms. */
+void label_search_narrow(struct label_search *s, struct label_term *terms, size_t count);
+/* Replaces the candidates with the newest visible series of each value. */
+void label_search_sample(struct label_search *s, const struct label_term *term);
+
+static inline size_t label_search_position(const struct label_search *s, size_t i)
+{
+    return s->positions != NULL ? s->positions[i] : i;
+}
+
+#endif

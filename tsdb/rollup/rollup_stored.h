@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the stored buckets of a state view (tsdb/catalog/rollup_definition.h), one series at a time.
+ *
+ *   rollup_stored_begin() ── rollup_stored_next() until there is none ── again
+ *
+ * It knows no marks, so its caller takes the times from rollup_pieces.h. One thread at a time. The
+ * tsdb view must outlive it. */
+#ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_STORED_H
+#define TIDEMARK_TSDB_ROLLUP_ROLLUP_STORED_H
+
+#include "tsdb/view.h"
+
+struct rollup_stored;
+
+struct rollup_bucket {
+    int64_t start;
+    uint64_t row_count; /* 0: there is no bucket */
+    struct bytes states;
+};
+
+struct rollup_stored *rollup_stored_open(const struct tsdb_view *v, const struct table *view);
+void rollup_stored_close(struct rollup_stored *r); /* NULL is fine */
+/* The buckets of a series of the source that start within these times, which are both included. */
+void rollup_stored_begin(struct rollup_stored *r, uint64_t series_id, int64_t first, int64_t last);
+/* The states are valid until the next call. ERR_CORRUPT, ERR_IO, ERR_UNAVAILABLE: a block cannot
+ * be read. */
+MUST_CHECK enum err_code rollup_stored_next(struct rollup_stored *r, struct rollup_bucket *out,
+                                            struct err *e);
+
+#endif
