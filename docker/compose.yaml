@@ -7,6 +7,7 @@
 #                          psql postgresql://root@127.0.0.1:26257,127.0.0.1:26258,127.0.0.1:26259/defaultdb
 # The web console:         http://127.0.0.1:8080/console/ (n2: 8081, n3: 8082)
 # With a broker and simulated devices: docker-compose --profile devices up -d
+# With Prometheus and a node exporter: docker-compose --profile prometheus up -d
 # With a daily backup:                 docker-compose --profile backup up -d
 # No "name:" and no "start_interval:", which docker-compose 1.29 does not know.
 
@@ -30,6 +31,10 @@ x-node: &node
     timeout: 5s
     retries: 3
     start_period: 60s
+  # For clients that take only one address.
+  networks:
+    default:
+      aliases: [nodes]
   # A name that is gone (a stopped node has none) fails at once, not in 10 s.
   dns_opt:
     - timeout:1
@@ -148,6 +153,25 @@ services:
     volumes:
       - subscriber:/var/lib/tidemark
 
+  prometheus:
+    <<: *side-service
+    profiles: [prometheus]
+    build: &prometheus-build
+      context: prometheus
+      args:
+        BASE: ${TIDEMARK_BASE:-debian:12-slim}
+    ports:
+      - "127.0.0.1:${TIDEMARK_PROMETHEUS_PORT:-9090}:9090"
+    depends_on: [node-exporter, n1, n2, n3]
+    volumes:
+      - prometheus:/var/lib/prometheus
+
+  node-exporter:
+    <<: *side-service
+    profiles: [prometheus]
+    build: *prometheus-build
+    command: [prometheus-node-exporter]
+
   # Backs up, verifies and prunes at its start and then once a day. It repeats a failed run soon.
   backup:
     <<: *side-service
@@ -182,6 +206,7 @@ services:
 volumes:
   backup:
   broker:
+  prometheus:
   subscriber:
   n1:
   n2:

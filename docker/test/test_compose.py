@@ -498,6 +498,31 @@ def play(cluster, folder, full):
     say(f"{load.sent} rows found, none lost, states equal")
 
 
+def play_prometheus(cluster):
+    """Samples must arrive while any one node is stopped."""
+    def scraped_after(moment, node):
+        url = (f"http://127.0.0.1:{cluster.http_ports[node]}/prometheus/metrics/api/v1/query"
+               f"?query=node_time_seconds%3E{moment:.0f}")
+        return '"value"' in run(["curl", "-s", "--noproxy", "*", url], check=False).stdout
+
+    cluster.environment["TIDEMARK_PROMETHEUS_PORT"] = str(free_ports(1)[0])
+    profile, services = ["--profile", "prometheus"], ["prometheus", "node-exporter"]
+    try:
+        cluster.compose(*profile, "up", "-d", "--no-deps", *services, seconds=BUILD_SECONDS)
+        for stopped, asked in zip(NODES, [*NODES[1:], NODES[0]]):
+            cluster.compose("stop", stopped)
+            moment = time.time()
+            wait(f"a sample without {stopped}", 120, lambda: scraped_after(moment, asked))
+            cluster.compose("start", stopped)
+            cluster.wait_healthy()
+    finally:
+        cluster.compose(*profile, "rm", "-sf", *services, check=False)
+        # The two versions of Compose name the images differently.
+        docker("image", "rm", *(cluster.project + mark + name for mark in "_-" for name in services),
+               check=False)
+    say("Prometheus has written through each stop of a node")
+
+
 def play_secure(cluster, folder):
     """The commands of "A secure cluster" in README.md."""
     docker("rm", "-f", *cluster.made("container"))
@@ -555,6 +580,8 @@ def main():
     with tempfile.TemporaryDirectory(prefix=cluster.project) as folder:
         try:
             play(cluster, pathlib.Path(folder), full)
+            if full:
+                play_prometheus(cluster)
             play_secure(cluster, pathlib.Path(folder))
         except Failure as failure:
             signal.alarm(0)
