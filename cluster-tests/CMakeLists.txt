@@ -70,6 +70,20 @@ foreach(part Inputs Comparison)
         python3 "${CMAKE_CURRENT_SOURCE_DIR}/influxdb.py" "${CMAKE_BINARY_DIR}/bin" ${part})
     set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
 endforeach()
+# InfluxQL, also compared with InfluxDB. The long one has 10,000 generated queries.
+set(influxql /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/influxql.py" "${CMAKE_BINARY_DIR}/bin")
+tidemark_add_ctest(cluster.influxql.tables cluster ${SECONDS_MAX} ${influxql} Tables)
+tidemark_add_ctest(cluster.influxql.comparison cluster ${SECONDS_MAX} ${influxql} Comparison)
+tidemark_add_ctest(cluster.influxql.long nightly 3600 ${influxql} Long)
+set_tests_properties(cluster.influxql.comparison cluster.influxql.long PROPERTIES
+    SKIP_REGULAR_EXPRESSION "skipped: ")
+# "tidemark influx copy" from a real InfluxDB. The large one has 10 million values.
+tidemark_add_ctest(cluster.influx_copy.small cluster ${SECONDS_MAX}
+    python3 "${CMAKE_CURRENT_SOURCE_DIR}/influx_copy.py" "${CMAKE_BINARY_DIR}/bin" Small)
+tidemark_add_ctest(cluster.influx_copy.large nightly 3600
+    python3 "${CMAKE_CURRENT_SOURCE_DIR}/influx_copy.py" "${CMAKE_BINARY_DIR}/bin" Large)
+set_tests_properties(cluster.influx_copy.small cluster.influx_copy.large PROPERTIES
+    SKIP_REGULAR_EXPRESSION "skipped: ")
 # SQL through psql, a driver and tidemark sql: failovers, limits and slow readers.
 foreach(part Cluster Standalone)
     string(TOLOWER cluster.sql_server.${part} name)
@@ -101,7 +115,7 @@ tidemark_add_ctest(cluster.tls.failover cluster ${SECONDS_MAX}
     failover.a_killed_leader_is_replaced_and_nothing_acknowledged_is_lost)
 set_tests_properties(cluster.tls.failover PROPERTIES RESOURCE_LOCK cluster)
 # The answers to SQL queries, compared with PostgreSQL's.
-foreach(part Corpus Listed Random Types Views)
+foreach(part Corpus Joins Listed Random Types Views)
     string(TOLOWER cluster.sql-comparison.${part} name)
     tidemark_add_ctest(${name} cluster ${SECONDS_MAX} /usr/bin/python3
         "${CMAKE_CURRENT_SOURCE_DIR}/sql-comparison/compare.py" "${CMAKE_BINARY_DIR}/bin" ${part})
@@ -207,6 +221,28 @@ tidemark_add_ctest(cluster.line_tables cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/line_tables.py" "${CMAKE_BINARY_DIR}/bin")
 tidemark_add_ctest(cluster.json_tables cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/json_tables.py" "${CMAKE_BINARY_DIR}/bin")
+tidemark_add_ctest(cluster.metrics.protocols cluster ${SECONDS_MAX}
+    python3 "${CMAKE_CURRENT_SOURCE_DIR}/metrics/test_protocols.py" "${CMAKE_BINARY_DIR}/bin")
+tidemark_add_ctest(cluster.metrics.promql cluster ${SECONDS_MAX}
+    python3 "${CMAKE_CURRENT_SOURCE_DIR}/metrics/test_promql.py" "${CMAKE_BINARY_DIR}/bin")
+tidemark_threaded(cluster.metrics.promql tidemarkd tidemark)
+# Prometheus's own suites, which Go fetches.
+foreach(name promql_suite promql_compliance)
+    tidemark_add_ctest(cluster.metrics.${name} nightly 3600
+        python3 "${CMAKE_CURRENT_SOURCE_DIR}/metrics/${name}.py" "${CMAKE_BINARY_DIR}/bin")
+    set_tests_properties(cluster.metrics.${name} PROPERTIES
+        RUN_SERIAL ON SKIP_REGULAR_EXPRESSION "skipped: ")
+endforeach()
+tidemark_add_ctest(cluster.metrics.features cluster ${SECONDS_MAX}
+    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/metrics/test_features.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.metrics.features PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
+foreach(part Failover Pair OpenTelemetry)
+    string(TOLOWER cluster.metrics.${part} name)
+    tidemark_add_ctest(${name} cluster ${SECONDS_MAX}
+        python3 "${CMAKE_CURRENT_SOURCE_DIR}/metrics/test_senders.py" "${CMAKE_BINARY_DIR}/bin" ${part})
+    set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
+endforeach()
+set_property(TEST cluster.metrics.pair cluster.metrics.opentelemetry APPEND PROPERTY LABELS nightly)
 set_tests_properties(cluster.line_tables cluster.json_tables PROPERTIES SKIP_RETURN_CODE 77)
 tidemark_add_ctest(cluster.parquet_readers cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/parquet_readers.py" "${CMAKE_BINARY_DIR}/bin")
@@ -232,8 +268,14 @@ set_tests_properties(cluster.slow_queries PROPERTIES RESOURCE_LOCK cluster SKIP_
 # interface comes or goes, so no test creates a container network meanwhile.
 tidemark_add_ctest(cluster.console cluster ${SECONDS_MAX}
     python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/console.py" "${CMAKE_BINARY_DIR}/bin")
-set_tests_properties(cluster.console PROPERTIES
+tidemark_add_ctest(cluster.console_data cluster ${SECONDS_MAX}
+    python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/console_data.py" "${CMAKE_BINARY_DIR}/bin")
+tidemark_add_ctest(cluster.console_large nightly 3600 "${CMAKE_COMMAND}" -E env TIDEMARK_LARGE_TABLE=1
+    python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/console_data.py" "${CMAKE_BINARY_DIR}/bin" -k large_table)
+set_tests_properties(cluster.console cluster.console_data cluster.console_large PROPERTIES
     RESOURCE_LOCK "cluster;host_network" SKIP_RETURN_CODE 77)
+tidemark_add_ctest(cluster.http_files cluster ${SECONDS_MAX}
+    python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/http_files.py" "${CMAKE_BINARY_DIR}/bin")
 tidemark_add_ctest(cluster.sql_http cluster ${SECONDS_MAX}
     python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/sql_http.py" "${CMAKE_BINARY_DIR}/bin")
 # Replication slots and the change stream.

@@ -3,109 +3,30 @@
 
     console.py PROGRAMS [unittest arguments]
 
-A script error or a violation of the content security policy fails a test. With
-TIDEMARK_SCREENSHOTS=DIR, each page and state is saved there in light, dark and a phone's width.
+console_data.py tests the exploring of tables, links, uploads, plans and metrics.
 """
 
-import csv
-import io
 import json
 import os
-import pathlib
 import signal
-import sys
 import time
 import unittest
 from urllib.parse import urlencode
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-import browser  # noqa: E402
-import demo  # noqa: E402
-import demo_load  # noqa: E402
-from browser import CONTROL, ENTER, LAPTOP, OTHER_HOST, PHONE, RELEASE, TAB  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from console_steps import (CHART, EDITOR, PROGRAMS, Console, await_idle, choose, download,
+                           editor_text, go_to, literal, log_in, name, page, run, shoot)
+import demo
+import demo_load
+from browser import CONTROL, ENTER, LAPTOP, OTHER_HOST, PHONE, TAB
+from sql_nodes import SqlCluster
 
-if not browser.is_installed():
-    print("skipped: chromium or chromium-driver is not installed")
-    sys.exit(77)
-
-PROGRAMS = sys.argv.pop(1)
-SCREENSHOTS = os.environ.get("TIDEMARK_SCREENSHOTS")
 PASSWORD = "sécret:<b>"
 LONG_AGO = range(1500000000, 1500007200, 5)
 SLEEP = "SELECT pg_sleep(600)"
-EDITOR = "document.querySelector('.CodeMirror').CodeMirror"
-CHART = "Chart.getChart(document.querySelector('#chart canvas'))"
-
-page = browser.Browser()
 
 
 def setUpModule():
     unittest.enterModuleContext(page)
-
-
-def name(text):
-    return '"' + text.replace('"', '""') + '"'
-
-
-def literal(text):
-    return "'" + text.replace("'", "''") + "'"
-
-
-def shoot(state):
-    if SCREENSHOTS:
-        for look, size, scheme in (("dark", LAPTOP, "dark"), ("phone", PHONE, "light"),
-                                   ("light", LAPTOP, "light")):
-            page.emulate(size, scheme)
-            page.screenshot(pathlib.Path(SCREENSHOTS, f"{state}-{look}.png"))
-
-
-def editor_text():
-    return page.script(f"return {EDITOR}.getValue()")
-
-
-def run(text, control="#run"):
-    page.find(".CodeMirror")
-    page.script(f"{EDITOR}.setValue(arguments[0])", text)
-    page.click(control)
-
-
-def await_idle():
-    page.find(".workspace:not(.busy)")
-
-
-def go_to(title):
-    page.click("#navigation a", title)
-
-
-def log_in(user, password):
-    page.click("#login-user")
-    page.press(f"{CONTROL}a{RELEASE}{user}{TAB}")
-    page.press(password + ENTER)
-
-
-def download():
-    page.click("#download")
-    return list(csv.reader(io.StringIO(page.take_download("result.csv").decode(), newline="")))
-
-
-class Console(unittest.TestCase):
-    node = 0
-
-    def sql(self, text, **options):
-        status, body = self.nodes.http_sql(text, self.node, **options)
-        self.assertEqual(status, 200, body)
-        return body["rows"]
-
-    def open(self, fragment=""):
-        page.open(f"{self.nodes.url(self.node)}/console/{fragment}")
-
-    def tearDown(self):
-        self.assertEqual(page.take_problems(), [])
-        origins = page.script("return performance.getEntriesByType('resource')"
-                              ".map(entry => new URL(entry.name).origin)")
-        self.assertLessEqual(set(origins), {page.script("return location.origin")})
-        page.call("POST", "/url", url="about:blank")
 
 
 class Journey:
@@ -128,7 +49,7 @@ class Journey:
         await_idle()
         self.assertEqual(page.script(f"const [a, b] = {CHART}.data.datasets[0].data; "
                                      "return b.x - a.x"), LONG_AGO.step * 1000)
-        page.click("#chart-reset")
+        choose("#chart-span", "Newest")
         page.wait("the newest hour", lambda: "time_bucket('10 seconds'" in editor_text())
 
     def test_a_wrong_query_is_marked_and_a_right_one_can_be_downloaded(self):
@@ -159,7 +80,10 @@ class Journey:
                                      (self.node + 1) % self.nodes.count)
         self.addCleanup(other.close)
         self.await_sleepers(1)
+        self.nodes.http_sql("SELECT pg_sleep(0.3) AS far", (self.node + 1) % self.nodes.count)
         go_to("Activity")
+        page.find("#statements tr", f"AS far\t{'admin' if self.nodes.password else 'root'}\t"
+                  f"n{(self.node + 1) % self.nodes.count + 1}\t1\t")
         page.find("#connections tr", SLEEP)
         page.find("#statements td", "pg_stat_cluster_activity")
         shoot("activity")
@@ -167,7 +91,9 @@ class Journey:
             "SELECT count(*) FROM pg_stat_statements WHERE query LIKE '%mean_time%' AND calls > 2"
         ) != [["0"]])
         self.assertNotRegex("|".join(page.texts("#statements td")), "mean_time|state_change")
-        page.click("#connections button", "Cancel")
+        # The page may also list one of the queries above, with a button of its own.
+        page.script("arguments[0].id = 'sleeper'", page.find("#connections tr", SLEEP))
+        page.click("#sleeper button", "Cancel")
         self.assertEqual(json.load(other.getresponse())["sqlstate"], "57014")
 
 
@@ -234,7 +160,10 @@ class Standalone(Journey, Console):
         page.click("#tree .name", "zt")
         await_idle()
         self.assertEqual(page.texts("#messages .bad"), [])
-        values = f"return {CHART}.data.datasets[0].data.map(point => point.y)"
+        values = f"return {CHART}.data.datasets[0].data.map(point => point.y).filter(Boolean)"
+        self.assertEqual(page.script(values), [1, 2])
+        choose("#chart-span", "All time")
+        await_idle()
         self.assertEqual(page.script(values), [1, 2, 3])
         page.click("#chart-out")
         await_idle()
@@ -265,9 +194,9 @@ class Standalone(Journey, Console):
     def test_a_large_result_says_that_it_is_cut_off(self):
         run("SELECT to_timestamp(n) AS t, (n % 150)::text, n FROM generate_series(1, 20000) n")
         page.find("#messages", "cut off after 10,000 rows")
-        page.find("#messages", "100 of 150 lines")
+        page.find("#chart-count", "The 10 highest of 150 series")
         shoot("truncated")
-        self.assertEqual(len(download()), 10001)
+        self.assertEqual(len(download()), 20001)
 
     def test_tables_of_every_shape_have_a_chart_or_say_why_not(self):
         self.addCleanup(self.sql, "DROP DATABASE shapes CASCADE")
@@ -282,8 +211,8 @@ class Standalone(Journey, Console):
                  "FROM generate_series(1, 50) n; INSERT INTO notes VALUES (now(), 'a')",
                  database="shapes")
         page.click("#tree-refresh")
-        for table, lines, points in (("crowd", ["avg", "max", "min"], 1), ("notes", ["count"], 1),
-                                     ("pg_class", ["0", "1"], 25)):
+        for table, lines, points in (("crowd", [str(n) for n in range(491, 501)], 1),
+                                     ("notes", ["rows"], 1), ("pg_class", ["0", "1"], 25)):
             page.click("#tree .name", table)
             page.find("#chart-title", table)
             self.assertEqual(page.texts("#chart .legend button"), lines)
@@ -303,7 +232,7 @@ class Standalone(Journey, Console):
             page.click("#tree .name", relation)
             page.wait("the query", lambda: relation in editor_text())
             await_idle()
-            self.assertEqual(download(), rows)
+            self.assertEqual(download(file=f"{relation}.csv"), rows)
         self.assertNotIn("items_id_seq", page.texts("#tree .name"))
         go_to("Tables")
         page.click("#databases .expander", "labels")
@@ -467,11 +396,19 @@ class ReadReplica(Console):
         self.nodes = self.enterContext(SqlCluster(PROGRAMS, 2, replicas=1))
         self.open("#cluster")
         page.find("#nodes .badge", "read replica")
+        self.assertEqual(
+            page.script("return [...document.querySelectorAll('#nodes a')].map(a => a.href)"),
+            [f"{self.nodes.url(i)}/console/#cluster" for i in range(3)])
         self.nodes.stop(2, signal.SIGKILL)
         page.find("#health .good", "Read replicas that do not answer: n3")
         page.find("#nodes .badge.warn", "unreachable")
         self.assertEqual(page.texts("#nodes .bad"), [])
         shoot("cluster-lost-replica")
+        self.nodes.stop(0, signal.SIGKILL)
+        page.find("#health .bad", "Other consoles")
+        shoot("cluster-links")
+        page.click("#health a", "n2")
+        page.find("#identity", "n2")
 
 
 class Secured(Journey, Console):

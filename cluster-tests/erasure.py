@@ -133,6 +133,8 @@ class Case(unittest.TestCase):
             ALTER TABLE r ADD old text;
             CREATE MATERIALIZED VIEW r_1d AS
                 SELECT time_bucket('1 day', ts) d, who, sum(n) FROM r GROUP BY 1, 2;
+            CREATE MATERIALIZED VIEW r_notes AS
+                SELECT time_bucket('1 day', ts) d, note, max(mail || note) FROM r GROUP BY 1, 2;
             INSERT INTO r (ts, who, n) SELECT to_timestamp(i), 'w' || i % 40, i
                 FROM generate_series(1, 4000) i;
             INSERT INTO r (ts, who, mail, note, n, x) VALUES
@@ -144,6 +146,7 @@ class Case(unittest.TestCase):
                 (to_timestamp(1), 'b', NULL, '{v["dropped_tag"]}', '{v["replaced"]}', NULL),
                 (to_timestamp(1), 'c', '{kept}', NULL, '{kept}', '{v["dropped_column"]}');
             REFRESH MATERIALIZED VIEW r_1d;
+            REFRESH MATERIALIZED VIEW r_notes;
             CREATE TABLE h (ts timestamptz NOT NULL, note text, old text) WITH (tsdb.hypertable);
             INSERT INTO h VALUES (to_timestamp(1), '{v["hyper_deleted"]}', NULL),
                 (to_timestamp(1), '{v["hyper_updated"]}', '{v["hyper_column"]}');

@@ -16,7 +16,6 @@ import random
 import re
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import unittest
@@ -24,6 +23,7 @@ import urllib.parse
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
+import influxd  # noqa: E402
 import nodes  # noqa: E402
 
 PROGRAMS = sys.argv.pop(1)
@@ -240,7 +240,7 @@ class Generator:
 
 
 def is_within_limits(name):
-    """As docs/line-protocol.md states them."""
+    """As docs/reference/limits.md states them."""
     return 0 < len(name.encode()) <= 255 and not any(c < " " or c == "\x7f" for c in name)
 
 
@@ -258,38 +258,13 @@ class Comparison(WithNode):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        backup, cls.peer = (f"127.0.0.1:{port}" for port in nodes.free_ports(2))
-        config = cls.folder / "influxdb.conf"
-        config.write_text(  # Debian's build and upstream's name the first option differently
-            f'reporting-enabled = false\nreporting-disabled = true\nbind-address = "{backup}"\n'
-            f'[meta]\ndir = "{cls.folder}/meta"\n[monitor]\nstore-enabled = false\n'
-            f'[data]\ndir = "{cls.folder}/data"\nwal-dir = "{cls.folder}/wal"\n'
-            f'[http]\nbind-address = "{cls.peer}"\n')
-        process = subprocess.Popen(["influxd", "-config", config], stdout=subprocess.DEVNULL,
-                                   stderr=subprocess.DEVNULL)
-        cls.addClassCleanup(process.wait)
-        cls.addClassCleanup(process.kill)
-        cls.node.wait("InfluxDB", cls.peer_is_up)
-
-    @classmethod
-    def peer_is_up(cls):
-        try:
-            return post(cls.peer, "/query", q="SHOW DATABASES")[0] == 200
-        except OSError:
-            return False
-
-    def ask_peer(self, database, statement):
-        status, text = post(self.peer, "/query", q=statement, db=database, epoch="ns")
-        self.assertEqual(status, 200, text)
-        [result] = json.loads(text)["results"]
-        self.assertNotIn("error", result)
-        return result.get("series", [])
+        cls.peer = cls.enterClassContext(influxd.Influxd())
 
     def peer_points(self, database, table):
         """{(tags, time): fields}. A query over several measurements would convert types."""
         quoted = table.replace("\\", "\\\\").replace('"', '\\"')
         points = {}
-        for series in self.ask_peer(database, f'SELECT * FROM "{quoted}" GROUP BY *'):
+        for series in self.peer.query(f'SELECT * FROM "{quoted}" GROUP BY *', database):
             tags = frozenset(item for item in series.get("tags", {}).items() if item[1] != "")
             for moment, *values in series["values"]:
                 points[tags, moment] = {
@@ -316,7 +291,7 @@ class Comparison(WithNode):
     def compare(self, database, sent):
         """Returns the number of measurements that were compared."""
         types = {series["name"]: dict(series["values"])
-                 for series in self.ask_peer(database, "SHOW FIELD KEYS")}
+                 for series in self.peer.query("SHOW FIELD KEYS", database)}
         count = 0
         for table, kinds in types.items():
             if table[:5] not in sent:  # InfluxDB stored a fragment of a line that it refused
@@ -336,21 +311,20 @@ class Comparison(WithNode):
     def run_seed(self, seed):
         generator = Generator(seed)
         database = f"Seed-{seed}.x"
-        self.ask_peer(database, f'CREATE DATABASE "{database}"')
+        self.peer.query(f'CREATE DATABASE "{database}"', database)
         sent = {}
         for i, tag_count in enumerate([0, 1, 2, 3, 5, 8, 40, 400]):
             lines = list(generator.lines(f"v{i:04}", 240, tag_count))
             sent[f"v{i:04}"] = f"valid lines with {tag_count} tags"
             for start in range(0, len(lines), 80):
                 body = "\n".join(lines[start:start + 80])
-                status, text = post(self.peer, "/write", body.encode(), db=database)
-                self.assertEqual(status, 204, text)
+                self.peer.write(database, body)
                 self.write(database, body)
         for i in range(150):
             line = generator.changed(f"c{i:04}")
             if is_misread_by_influxdb(line):
                 continue
-            if post(self.peer, "/write", line.encode(), db=database)[0] == 204:
+            if post(self.peer.address, "/write", line.encode(), db=database)[0] == 204:
                 sent[line[:5]] = line, post(self.node.https[0], "/write", line.encode(),
                                             db=database)
         self.assertGreater(self.compare(database, sent), 40)
@@ -372,7 +346,7 @@ def typed(fields, kinds):
 
 
 if __name__ == "__main__":
-    if sys.argv[1:] == ["Comparison"] and shutil.which("influxd") is None:
-        print("skipped: influxd is not installed (Debian package influxdb)")
+    if sys.argv[1:] == ["Comparison"] and influxd.MISSING:
+        print(f"skipped: {influxd.MISSING}")
         sys.exit(0)
     unittest.main()

@@ -29,6 +29,8 @@ ROW = {"tag_names": ["host"], "series": [{"values": [b"a"]}],
 DEFINITION = {**POWER, "columns": [{"name": "ts", "type": "TIMESTAMP", "not_null": True}],
               "tags": [{"name": "host", "type": "STRING", "primary": True, "not_null": True}]}
 LINE = "power,host=a v=1 1000000000"
+SAMPLE = "\25\120\12\23\12\15\12\10__name__\22\1m\22\2\20\7"  # in remote write
+GAUGE = "\12\13\22\11\22\7\12\1m\52\2\12\0"  # in OTLP
 REFLECT = {"list_services": "*"}
 SETTING = {"name": "ts.wal.checkpoint_interval"}
 
@@ -100,11 +102,15 @@ ROUTES: list[tuple[str, str, set[str], int]] = [
     ("GET /console", "", ANYONE, 302),
     ("GET /console/*", "", ANYONE, 404),
     ("POST /api/v1/sql", "{}", USERS, 415),  # sql_users.py has the matrix of statements
+    ("POST /api/v1/sql/stream", "{}", USERS, 415),
+    ("POST /api/v1/csv?db=plant&table=power", "ts,host\n2026-01-01,a", WRITER, 200),
+    ("POST /api/v1/preview?db=plant&table=power", "ts,host\n2026-01-01,a", WRITER, 200),
     ("GET /metrics", "", USERS, 200),
     ("GET /api/v1/status", "", USERS, 200),
     ("GET /api/v1/nodes", "", USERS, 200),
     ("GET /api/v1/settings", "", USERS, 200),
     ("GET /api/v2/orgs", "", USERS, 200),
+    ("POST /api/v2/query", "", USERS, 400),
     ("GET /api/v2/buckets", "", USERS, 200),
     ("POST /api/v2/buckets", '{"name": "plant"}', PLANT, 422),
     ("POST /api/v2/buckets", '{"name": "spare"}', ADMIN, 201),
@@ -113,9 +119,19 @@ ROUTES: list[tuple[str, str, set[str], int]] = [
     ("POST /api/v1/json?db=plant&table=power", '{"host": "a", "v": 1}', WRITER, 204),
     ("POST /api/v1/json?db=plant&table=fresh", '{"v": 1}', OWNER, 204),
     ("POST /write?db=plant", LINE + "\nfresh v=1", OWNER, 204),
+    ("POST /prometheus/plant/api/v1/write", SAMPLE, OWNER, 204),
+    ("POST /prometheus/plant/api/v1/otlp/v1/metrics", GAUGE, OWNER, 200),
+    ("POST /prometheus/plant/api/v1/read", "\2\4\12\0", READER, 200),
+    ("GET /prometheus/plant/api/v1/query?query=m", "", READER, 200),
+    ("POST /prometheus/plant/api/v1/labels", "", READER, 200),
     ("POST /write?db=fresh", LINE, ADMIN, 204),
     ("GET /query?q=SHOW+DATABASES", "", USERS, 200),
     ("GET /query?q=SHOW+RETENTION+POLICIES+ON+plant", "", PLANT, 200),
+    ("GET /query?db=plant&q=SELECT+*+FROM+power", "", READER, 200),
+    ("GET /query?q=SHOW+SERIES+ON+plant+FROM+power", "", READER, 200),
+    ("GET /query?db=plant&q=SHOW+MEASUREMENTS", "", PLANT, 200),
+    ("POST /query", "db=plant&q=DELETE+WHERE+time+<+0", WRITER, 200),
+    ("POST /query", "db=plant&q=DROP+MEASUREMENT+fresh", OWNER, 200),
     ("POST /query", "q=CREATE+DATABASE+plant", PLANT, 200),
     ("POST /query", "q=CREATE+DATABASE+spare", ADMIN, 200),
     ("POST /query", "q=CREATE+RETENTION+POLICY+p+ON+plant+DURATION+1d+REPLICATION+1", OWNER, 200),

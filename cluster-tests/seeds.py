@@ -3,9 +3,9 @@
 
 seeds.py PROGRAMS [Standalone | Follower]
 
-The seeds are the manuals that the design began with. They are not part of the repository: the test
-reads them from $SEEDS, or else from ../shared/seeds beside the checkout. Only the path of
-the archive is replaced. A statement without a check fails the test.
+The seed is seeds.txt. The manuals that the design began with are further seeds, which are not part
+of the repository. If $SEEDS or else ../shared/seeds has them, they run too, on a new cluster. Only
+the path of the archive is replaced. A statement without a check fails the test.
 """
 
 import csv
@@ -158,8 +158,15 @@ class Seeds:
         return running
 
     def test_every_block(self):
+        self.check_blocks([ROOT / "cluster-tests" / "seeds.txt"])
+
+    if any(SEEDS.glob("*.txt")):
+        def test_every_block_of_the_further_seeds(self):
+            self.check_blocks(sorted(SEEDS.glob("*.txt")))
+
+    def check_blocks(self, paths):
         self.used = set()
-        for path in sorted(SEEDS.glob("*.txt")):
+        for path in paths:
             for number, block in enumerate(read_blocks(path.read_text(encoding="utf-8")), 1):
                 with self.subTest(seed=path.name, block=number):
                     self.choose_node()
@@ -445,9 +452,6 @@ class Follower(Seeds, unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not any(SEEDS.glob("*.txt")):
-        print(f"skipped: {SEEDS} has no seeds")
-        sys.exit(77)
     if shutil.which("psql") is None or psycopg is None:
         print("skipped: psql or python3-psycopg is missing; scripts/setup installs them")
         sys.exit(77)

@@ -74,6 +74,7 @@ CASES = [
     Case("", "SELECT * FROM t", READERS),
     Case("", "EXPLAIN SELECT * FROM t", READERS),
     Case("", "SELECT * FROM other.t", ADMIN | {"stranger"}),
+    Case("", "SELECT * FROM promql('up')", READERS),
     Case("", "SELECT pg_reload_conf()", ADMIN),
     Case("", "SELECT sys_stat_statements_reset()", ADMIN),
     Case("", "SELECT * FROM pg_logical_slot_peek_changes('none', NULL, NULL)", ADMIN,

@@ -137,7 +137,9 @@ class Rights(unittest.TestCase):
         self.assertEqual(set(matrix.CALLS), set(Grpc.methods))
         table = (ROOT / "node/http/http_routes.c").read_text()
         routes = {" ".join(found) for found in re.findall(r'ROUTE\("(\w+)", "(.*?)",', table)}
-        self.assertEqual({what.split("?")[0] for what, *_ in matrix.ROUTES}, routes)
+        variable = r"(?<=/prometheus/)\w+|(?<=plant/api/v1/)(query|labels)$"
+        self.assertEqual({re.sub(variable, "*", what.split("?")[0])
+                          for what, *_ in matrix.ROUTES}, routes)
         manual = (ROOT / "docs/reference/rights.md").read_text()
         for name in [*(n for n in matrix.CALLS if "/" not in n), *(r.split()[1] for r in routes)]:
             self.assertIn(name + "`", manual)

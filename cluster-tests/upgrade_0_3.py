@@ -4,6 +4,7 @@
 scripts/build-commit builds that release from the git history. It writes tables with constraints and
 stacked views with frozen buckets. Old and new nodes then change them in turn, and must keep the
 same state. The features of cluster version 4 warn until the finalization, and work after it.
+The release's backup, dump and export must give the same buckets as its directories.
 """
 
 import json
@@ -39,6 +40,9 @@ HOURS = " ".join(str(24 * days) for days in (31, 29, 31, 30, 31, 30, 31, 31, 30,
 KEEP_BUCKETS = "SELECT add_continuous_aggregate_policy('daily', interval '7 days', NULL, '1 hour')"
 EXPIRE_LATER = ("SELECT add_retention_policy('spare', interval '1 day', "
                 "initial_start => now() + interval '1 year')")
+SPREADS = ("CREATE MATERIALIZED VIEW spreads AS SELECT time_bucket('1 day', ts), stddev(kwh * 2) "
+           "FROM meter GROUP BY 1")
+BUCKETS = "SELECT * FROM daily ORDER BY 1; SELECT * FROM monthly ORDER BY 1"
 SHARE_NAME = "CREATE INDEX notes_site ON notes (site)"
 
 
@@ -93,8 +97,9 @@ class Upgrade(unittest.TestCase):
         for statement in (KEEP_BUCKETS, EXPIRE_LATER):
             self.assertRegex(messages(self.cluster, statement, node), "WARNING.*cluster version 4")
         self.cluster.psql("SELECT remove_retention_policy('spare')", node)
-        with self.assertRaisesRegex(Failure, "cluster version 4"):
-            self.cluster.psql(SHARE_NAME, node)
+        for statement in (SHARE_NAME, SPREADS):
+            with self.assertRaisesRegex(Failure, "cluster version 4"):
+                self.cluster.psql(statement, node)
 
     def check_features_work(self, cluster, month):
         cluster.psql(f"DELETE FROM meter WHERE ts < '2020-{month}-20Z';"
@@ -102,6 +107,16 @@ class Upgrade(unittest.TestCase):
         self.assertEqual(cluster.psql(MONTHS), HOURS)
         self.assertEqual(cluster.psql("SELECT min(ts) FROM meter"), f"2020-{month}-20 00:00:00+00")
         self.assertIn("retention_start", cluster.psql("SHOW CREATE TABLE spare"))
+
+    def check_copies(self, dump, buckets):
+        c = self.cluster
+        c.psql("CREATE DATABASE dumped")
+        c.psql(dump, database="dumped")
+        c.run("--timeout=60s", "import", f"{self.folder}/export", "--database", "imported")
+        for database in ("dumped", "imported"):
+            self.assertEqual(c.psql("SELECT min(ts) FROM meter", database=database),
+                             "2020-02-11 00:00:00+00")
+            self.assertEqual(c.psql(BUCKETS, database=database), buckets)
 
     def restore(self, name):
         node = SqlCluster(NEW)
@@ -114,6 +129,10 @@ class Upgrade(unittest.TestCase):
         c.psql(SCHEMA)
         self.change(0)
         c.run("--timeout=60s", "backup", f"{self.folder}/old")
+        buckets = c.psql(BUCKETS)
+        dump = subprocess.run(["pg_dump", c.dsn()], check=True, capture_output=True, text=True,
+                              timeout=WAIT_SECONDS).stdout
+        c.run("--timeout=60s", "export", "defaultdb", f"{self.folder}/export")
 
         self.restart(0, NEW, signal.SIGKILL)
         for leader in (1, 0):
@@ -128,15 +147,17 @@ class Upgrade(unittest.TestCase):
         for node in range(c.count):
             self.restart(node, NEW)
         c.run("--timeout=60s", "upgrade", "finalize", "--yes")
-        for statement in (KEEP_BUCKETS, EXPIRE_LATER, SHARE_NAME):
+        for statement in (KEEP_BUCKETS, EXPIRE_LATER, SHARE_NAME, SPREADS):
             self.assertNotIn("WARNING", messages(c, statement))
         self.check_features_work(c, 10)
         self.restart(2, NEW, signal.SIGKILL)
         self.check(4)
+        self.assertEqual(c.psql(BUCKETS), buckets)
+        self.check_copies(dump, buckets)
 
         c.run("--timeout=60s", "backup", f"{self.folder}/new")
         with self.restore("old") as node:
-            self.assertEqual(node.psql(MONTHS), HOURS)
+            self.assertEqual(node.psql(BUCKETS), buckets)
         with self.restore("new") as node:
             self.check_features_work(node, 11)
 

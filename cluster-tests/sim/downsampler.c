@@ -137,7 +137,8 @@ static void make_definitions(struct catalog *c, struct buf *steps)
     define(&c, t, steps);
     for (uint64_t id = FINE_ID; id <= COARSE_ID; id++) {
         struct table *view = table_edit_new(TABLE_VIEW, "sim", id == FINE_ID ? "fine" : "coarse");
-        const struct rollup_wish wish = {{id == FINE_ID ? FINE_MS : COARSE_MS, 0}, aggregates, 2};
+        const struct rollup_wish wish = {
+            {id == FINE_ID ? FINE_MS : COARSE_MS, 0}, aggregates, 2, 0, false};
         view->id = id;
         view->retention_ms = id == FINE_ID ? FINE_RETENTION_MS : 0;
         view->declared.query = declarations_keep_text(view, "SELECT");
@@ -229,7 +230,7 @@ static void make_refresh(struct downsampler *d, struct tsdb *db, struct buf *out
     d->slice = (struct buf){0};
     struct rollup_pass pass = {.view_id = FINE_ID + random_below(&d->random, 2)};
     struct tsdb_view *v = tsdb_view_pin(db);
-    (void)!rollup_refresh_make(v, &pass, &d->slice, NULL);
+    (void)!rollup_refresh_make(v, NULL, &pass, &d->slice, NULL);
     tsdb_view_unpin(v);
 }
 

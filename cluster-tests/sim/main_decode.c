@@ -11,7 +11,9 @@
 #include "proto/large_change.h"
 #include "proto/packed.h"
 #include "proto/row_change.h"
+#include "tsdb/codec/bundle.h"
 #include "tsdb/codec/encoding.h"
+#include "tsdb/codec/text_copies.h"
 #include "tsdb/store/part.h"
 #include "wal/wal_record.h"
 
@@ -35,9 +37,70 @@ static bool put_column(const struct block_column *c, struct buf *out)
     return ok;
 }
 
+/* The values of a column. The id 0 gives the times. */
+static bool put_strands(const struct bundle *b, size_t series_count, uint32_t id, struct buf *out)
+{
+    struct table t = {.declared.kind = TABLE_HYPERTABLE, .column_count = 2};
+    t.columns = mem_array(t.column_count, sizeof *t.columns);
+    t.columns[1].id = id;
+    bool has_values = bundle_find_type(b, id, &t.columns[1].type);
+    struct rows rows;
+    struct bundle_cursor cursor = {0};
+    rows_init(&rows, &t, &(uint32_t){1}, has_values ? 1 : 0);
+    bool ok = true;
+    for (size_t i = 0; ok && (has_values || id == 0) && i < series_count; i++) {
+        const struct bundle_range all = {bundle_series_at(b, i), INT64_MIN, INT64_MAX};
+        ok = bundle_read(b, &cursor, &all, &rows, NULL) == ERR_OK;
+        for (size_t row = 0; row < rows.count; row++) {
+            buf_put_u64(out, has_values ? rows.columns[0].words[row] : (uint64_t)rows.times[row]);
+        }
+    }
+    bundle_cursor_deinit(&cursor);
+    rows_deinit(&rows);
+    mem_free(t.columns);
+    return ok;
+}
+
+static bool put_bundle(const struct block_input *in, const struct block_header *h,
+                       const struct block_column *columns, struct buf *out)
+{
+    struct bundle *b = NULL;
+    bool ok = bundle_open(in, h, columns, &b, NULL) == ERR_OK;
+    for (size_t i = 0; ok && i < h->column_count; i++) {
+        ok = put_strands(b, h->row_count, columns[i].id, out);
+    }
+    bundle_close(b);
+    return ok;
+}
+
+/* Of a compressed series file. */
+static bool put_tags(const struct block_header *h, const struct block_column *columns,
+                     struct buf *out)
+{
+    enum { FIRST_PIECE = 2 };
+    struct bytes *strings = mem_array(h->row_count, sizeof *strings);
+    struct buf *joined = mem_array(h->row_count, sizeof *joined);
+    bool ok = true;
+    for (size_t i = FIRST_PIECE; ok && i < h->column_count; i++) {
+        ok = encoding_get_strings(columns[i].encoding, columns[i].data, strings, h->row_count);
+        for (size_t row = 0; ok && row < h->row_count; row++) {
+            buf_put_bytes(&joined[row], strings[row]);
+        }
+    }
+    for (size_t row = 0; row < h->row_count; row++) {
+        ok = ok && text_copies_get(buf_bytes(&joined[row]), UINT32_MAX, out);
+        buf_deinit(&joined[row]);
+    }
+    mem_free(joined);
+    mem_free(strings);
+    return ok;
+}
+
 static bool put_part(struct bytes file, struct buf *out)
 {
     uint64_t end = bytes_get_u64(file.data + file.size - PART_FOOTER_SIZE);
+    bool has_copies = bytes_get_u16(file.data + 4) >= PART_VERSION_BUNDLES &&
+                      vgroup_number(bytes_get_u16(file.data + 6)) == PART_GROUP_SERIES;
     bool ok = end <= file.size - PART_FOOTER_SIZE;
     for (size_t at = PART_HEADER_SIZE, size = 0; ok && at < end; at += size) {
         size = bytes_get_u32(file.data + at);
@@ -48,6 +111,8 @@ static bool put_part(struct bytes file, struct buf *out)
         for (size_t i = 0; ok && i < h.column_count; i++) {
             ok = put_column(&columns[i], out);
         }
+        ok = ok && (!bundle_is_one(&h, columns) || put_bundle(&in, &h, columns, out));
+        ok = ok && (!has_copies || put_tags(&h, columns, out));
         mem_free(columns);
     }
     return ok;

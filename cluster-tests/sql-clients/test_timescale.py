@@ -79,9 +79,6 @@ class FirstSteps(WithConnection):
             SELECT time_bucket(INTERVAL '1 day', "time") AS day, ticker, max(price) AS high,
                 first(price, time) AS open, last(price, time) AS close, sum(volume) AS volume
             FROM trades t GROUP BY day, ticker WITH NO DATA"""
-        with self.assertRaises(psycopg.errors.FeatureNotSupported) as refusal:
-            self.connection.execute(candles)
-        self.query(refusal.exception.diag.message_hint.split(": ")[1].rstrip("."))
         self.query(f"""{candles};
             SELECT add_continuous_aggregate_policy('candles', start_offset => INTERVAL '3 days',
                 end_offset => NULL, schedule_interval => INTERVAL '1 day');
@@ -104,7 +101,51 @@ class FirstSteps(WithConnection):
             ORDER BY 1"""), "99|4|1|4\n80|40\ncandles|732d\ncandles|trades\nmonths|candles")
         self.assertRegex(self.query("""REFRESH MATERIALIZED VIEW candles;
             EXPLAIN ANALYZE SELECT time_bucket('2 days', time), max(price) FROM trades GROUP BY 1
-            """), r"Materialized view: (candles|months)  \(buckets: 20 stored, 0 computed\)")
+            """), r"Materialized view: (candles|months)  \(buckets: 10 stored\)")
+
+    def test_continuous_aggregates_of_expressions_and_summaries_also_when_dumped(self):
+        views = {
+            "bars": """SELECT time_bucket('1 hour', time) AS hour, ticker, first(price, time),
+                max(price) - min(price) AS spread, sum(price * volume) / sum(volume) AS mean,
+                candlestick_agg(time, price, volume) AS candle, percentile_agg(price) AS sketch
+                FROM trades WHERE price > 0 GROUP BY hour, ticker HAVING count(*) > 0""",
+            "venues": """SELECT time_bucket('1 day', time, 'Europe/Berlin') AS day,
+                details ->> 'venue' AS venue, stddev(volume), hyperloglog(64, ticker) AS tickers,
+                count(*) FILTER (WHERE volume > 2) FROM trades GROUP BY 1, 2""",
+            "days": """SELECT time_bucket('1 day', hour) AS day, ticker, max(spread),
+                close(rollup(candle)), approx_percentile(0.9, rollup(sketch))
+                FROM bars GROUP BY 1, 2""",
+            "levels": """SELECT time_bucket(100, step) AS bucket, avg(level),
+                average(stats_agg(level)) FROM steps GROUP BY 1"""}
+        self.query("""
+            CREATE TABLE trades (time timestamptz NOT NULL, ticker text, price numeric,
+                volume int, details jsonb);
+            SELECT create_hypertable('trades', 'time');
+            INSERT INTO trades SELECT timestamptz '2024-03-29Z' + n * interval '7 minutes',
+                'T' || n % 2, n % 9 * 0.25, 1 + n % 4, jsonb_build_object('venue', n % 3)
+                FROM generate_series(1, 900) n;
+            CREATE TABLE steps (step bigint NOT NULL, level float8);
+            SELECT create_hypertable('steps', 'step', chunk_time_interval => 1000);
+            INSERT INTO steps SELECT n, n % 2 FROM generate_series(0, 999) n""")
+        wanted = {}
+        for name, query in views.items():
+            wanted[name] = self.query(f"{query} ORDER BY 1, 2")
+            self.query(f"CREATE MATERIALIZED VIEW {name} WITH (timescaledb.continuous) AS {query}")
+        self.query("""
+            SELECT add_continuous_aggregate_policy('levels', start_offset => 500,
+                end_offset => 100, schedule_interval => interval '1 hour');
+            CALL refresh_continuous_aggregate('levels', 0, 1000);
+            SELECT drop_chunks('trades', timestamptz '2024-04-01Z');
+            SELECT drop_chunks('steps', 500)""")
+        copy = f"{self.database}_copy"
+        self.query(f"CHECKPOINT; CREATE DATABASE {copy}")
+        self.cluster.psql(self.run_program("pg_dump", self.dsn).stdout, self.node, copy)
+        for database in (self.database, copy):
+            self.assertEqual(self.cluster.psql("SELECT count(*) FROM steps", self.node, database),
+                             "500")
+            for name, rows in wanted.items():
+                self.assertEqual(self.cluster.psql(f"TABLE {name} ORDER BY 1, 2", self.node,
+                                                   database), rows)
 
     def test_the_arguments_may_be_parameters(self):
         self.connection.execute("CREATE TABLE h (ts timestamp, k int)")

@@ -2,17 +2,18 @@
 """Compares the answers of a node with PostgreSQL's, with push-down on and off.
 
 compare.py PROGRAMS Random   generated statements over generated rows
+compare.py PROGRAMS Joins    generated joins and subqueries, with the rewrites on and off
 compare.py PROGRAMS Listed   the statements in statements/
 compare.py PROGRAMS Views    both kinds as views, whose definitions also move between the servers
 compare.py PROGRAMS Types    a table for each declared type of stored_types.py
-compare.py PROGRAMS Corpus   ../shared/sql-corpus, which has recorded answers
+compare.py PROGRAMS Corpus   corpus.sql on three nodes; also ../shared/sql-corpus, if it exists
 
 Random runs 300 statements from seed 1, and 20,000 from a new seed with TIDEMARK_ROUNDS=full.
 TIDEMARK_SEED sets the first seed and TIDEMARK_SQL_STATEMENTS the number. Each seed makes its own
-rows and 100 statements.
+rows and 100 statements. Joins is the same, with 400 and 100,000 statements.
 
-The modes of modes.py take turns by seed in Random. TIDEMARK_SQL_MODE chooses one mode for all
-parts but Corpus.
+The modes of modes.py take turns by seed in Random and Joins. TIDEMARK_SQL_MODE chooses one mode
+for all parts but Corpus.
 """
 
 import collections
@@ -33,6 +34,7 @@ try:
 except ModuleNotFoundError as missing:
     print(f"skipped: {missing}; scripts/setup installs it")
     sys.exit(0)
+import join_trees  # noqa: E402
 import modes  # noqa: E402
 import postgres  # noqa: E402
 import stored_types  # noqa: E402
@@ -52,6 +54,8 @@ EXPLAINED_EVERY = 2  # statements, in the mode spill
 
 
 class Comparison(unittest.TestCase):
+    switch = "push_down"  # each statement runs with this setting on and off
+
     def setUp(self):
         if postgres.program_folder() is None:
             print("skipped: PostgreSQL is not installed; scripts/setup installs it")
@@ -105,13 +109,13 @@ class Comparison(unittest.TestCase):
         """Returns PostgreSQL's answer."""
         expected = ask(self.other, answers.dialect(text, postgres=True))
         text = answers.dialect(text, postgres=False)
-        for push_down in ("on", "off"):
+        for value in ("on", "off"):
             self.end_failed_transactions()
-            self.own.execute(f"SET push_down = {push_down}")
+            self.own.execute(f"SET {self.switch} = {value}")
             found = answers.difference(ask(self.own, text), expected, ordered)
             if found:
                 self.differences.append(
-                    f"{place}, mode {self.mode}, push_down {push_down}:\n{text}\n  => {found}")
+                    f"{place}, mode {self.mode}, {self.switch} {value}:\n{text}\n  => {found}")
                 break
         if (self.mode == "spill" and expected.rows and not found and ask is answers.ask
                 and self.outcomes["rows"] % EXPLAINED_EVERY == 0):
@@ -131,15 +135,20 @@ class Comparison(unittest.TestCase):
             self.assertGreater(modes.helper_threads(self.cluster, 0), 0, "no query ran in parallel")
 
 
+def seeds_of(part, quick_count, full_count):
+    """The counts are those of statements."""
+    full = os.environ.get("TIDEMARK_ROUNDS") == "full"
+    count = int(os.environ.get("TIDEMARK_SQL_STATEMENTS", full_count if full else quick_count))
+    first = int(os.environ.get("TIDEMARK_SEED", random.randrange(10**9) if full else 1))
+    chosen = f"TIDEMARK_SQL_MODE={MODE} " if MODE else ""
+    print(f"To replay one seed: {chosen}TIDEMARK_SEED={first} TIDEMARK_SQL_STATEMENTS="
+          f"{STATEMENTS_PER_SEED} {sys.executable} {__file__} {PROGRAMS} {part}", flush=True)
+    return range(first, first - (-count // STATEMENTS_PER_SEED))
+
+
 class Random(Comparison):
     def test_generated_statements_have_the_same_answers(self):
-        full = os.environ.get("TIDEMARK_ROUNDS") == "full"
-        count = int(os.environ.get("TIDEMARK_SQL_STATEMENTS", 20000 if full else 300))
-        first = int(os.environ.get("TIDEMARK_SEED", random.randrange(10**9) if full else 1))
-        chosen = f"TIDEMARK_SQL_MODE={MODE} " if MODE else ""
-        print(f"To replay one seed: {chosen}TIDEMARK_SEED={first} TIDEMARK_SQL_STATEMENTS="
-              f"{STATEMENTS_PER_SEED} {sys.executable} {__file__} {PROGRAMS} Random", flush=True)
-        for seed in range(first, first - (-count // STATEMENTS_PER_SEED)):
+        for seed in seeds_of("Random", 300, 20000):
             self.enter_mode(modes.mode_of(seed, MODE))
             data = Data(random.Random(seed), scale=5 if seed % 4 == 3 else 1)  # beyond one batch
             self.load(data, uncommitted=seed % 4 == 2)
@@ -153,6 +162,32 @@ class Random(Comparison):
         self.check_differences()
         self.assertLessEqual(self.outcomes["errors"], ERRORS_MAX * self.outcomes.total())
         self.assertLessEqual(self.outcomes["empty"], EMPTY_MAX * self.outcomes.total())
+
+
+class Joins(Comparison):
+    switch = "query_rewrites"
+
+    def test_generated_joins_have_the_same_answers(self):
+        seen = collections.Counter()
+        for seed in seeds_of("Joins", 400, 100000):
+            self.enter_mode(modes.mode_of(seed, MODE))
+            generator = join_trees.Generator(random.Random(seed), is_large=seed % 4 == 0)
+            for own, other in generator.definitions():
+                self.own.execute(own)
+                self.other.execute(other)
+            for number in range(STATEMENTS_PER_SEED):
+                text = generator.query(lambda text: answers.ask(self.other, text).rows)
+                if number % EXPLAINED_EVERY == 0:
+                    self.own.execute("SET query_rewrites = on")
+                    plan = str(answers.ask(self.own, f"EXPLAIN {text}").rows)
+                    seen.update(step for step in join_trees.STEPS if step in plan)
+                self.compare(f"seed {seed}", text, False)
+        print(f"plans with these steps: {dict(seen)}")
+        self.check_differences()
+        self.assertEqual(self.outcomes["errors"], 0)
+        self.assertLessEqual(self.outcomes["empty"], EMPTY_MAX * self.outcomes.total())
+        if self.outcomes.total() > STATEMENTS_PER_SEED:
+            self.assertEqual(set(seen), set(join_trees.STEPS))
 
 
 class Listed(Comparison):
@@ -256,24 +291,54 @@ class Types(Comparison):
 
 
 class Corpus(unittest.TestCase):
-    def run_corpus(self, dsn, *options):
+    def check_own(self, dsn, is_loaded):
+        with answers.connect(dsn) as own:
+            if not is_loaded:
+                self.load_own(own)
+            for line, expected in self.expected.items():
+                answer = answers.ask(own, answers.dialect(line, postgres=False))
+                self.assertTrue(expected.rows, f"{line}\n{expected.message}")
+                self.assertIsNone(answers.difference(answer, expected, line.endswith("-- ordered")),
+                                  line)
+        print(f"corpus.sql: {len(self.expected)} passed")
+
+    def load_own(self, own):
+        """Loads both servers without a checkpoint, and keeps PostgreSQL's answers."""
+        lines = (HERE / "corpus.sql").read_text(encoding="utf-8").splitlines()
+        with (postgres.Postgres({"fsync": "off", "jit": "off"}) as server,
+              answers.connect(server.dsn) as other):
+            other.execute(answers.POSTGRES_FUNCTIONS + "SET TIME ZONE 'UTC'")
+            for ours, theirs in Data(random.Random(1), start=0).history():
+                if ours != "CHECKPOINT":
+                    own.execute(ours)
+                    other.execute(theirs)
+            self.expected = {line: answers.ask(other, answers.dialect(line, postgres=True))
+                             for line in lines if not line.startswith("--")}
+        self.assertTrue(self.expected)
+
+    def check_shared(self, dsn, is_loaded):
+        """That corpus has its own tables, and recorded answers."""
         done = subprocess.run([sys.executable, "-B", CORPUS / "run.py", "--names", "--dsn", dsn,
-                               *options, CORPUS / "open.jsonl"], capture_output=True, text=True)
+                               "--loaded" if is_loaded else "--keep", CORPUS / "open.jsonl"],
+                              capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         print(done.stdout, end="")
 
     def test_all_cases_pass_in_memory_after_a_checkpoint_and_on_a_follower(self):
-        if not CORPUS.is_dir():
-            print(f"skipped: there is no {CORPUS}")
-            self.skipTest("no corpus")
-        with SqlCluster(PROGRAMS, 3) as cluster:
-            followers = cluster.followers()
-            (leader,) = {0, 1, 2} - set(followers)
-            self.run_corpus(cluster.dsn(leader), "--keep")
-            self.run_corpus(cluster.dsn(followers[0]), "--loaded")
-            cluster.psql("CHECKPOINT")
-            self.run_corpus(cluster.dsn(leader), "--loaded")
-            self.run_corpus(cluster.dsn(followers[0]), "--loaded")
+        checks = [self.check_own] if postgres.program_folder() else []
+        checks += [self.check_shared] if CORPUS.is_dir() else []
+        if not checks:
+            print("skipped: PostgreSQL is not installed; scripts/setup installs it")
+            self.skipTest("no PostgreSQL")
+        for check in checks:
+            with SqlCluster(PROGRAMS, 3) as cluster:
+                followers = cluster.followers()
+                (leader,) = {0, 1, 2} - set(followers)
+                check(cluster.dsn(leader), is_loaded=False)
+                check(cluster.dsn(followers[0]), is_loaded=True)
+                cluster.psql("CHECKPOINT")
+                check(cluster.dsn(leader), is_loaded=True)
+                check(cluster.dsn(followers[0]), is_loaded=True)
 
 
 if __name__ == "__main__":

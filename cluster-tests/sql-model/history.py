@@ -8,10 +8,11 @@ import alters
 import writes
 from column_types import TYPES
 from grpc_writes import write_by_grpc
+from influxql_deletes import delete_by_influxql, drop_table
 from line_writes import write_lines
 from queries import Generator
 from shapes import FORMS, TAG
-from steps import BatchedIfValid, Connect, Control, Define, Kill, Query, Setting, Verify, upkeep
+from steps import BatchedIfValid, Connect, Control, Kill, Query, Setting, Verify, upkeep
 from tables import ODD, STARTS
 
 NODES = 3
@@ -90,8 +91,7 @@ def create_table(h, name):
 
 def replace_table(h, shape):
     h.shapes.remove(shape)
-    drop = f"DROP TABLE {shape.name}"
-    return [Define(drop, drop, shape.name), *create_table(h, shape.name)]
+    return [drop_table(h, shape.name), *create_table(h, shape.name)]
 
 
 def query(h, _):
@@ -155,6 +155,7 @@ IN_TRANSACTIONS = [*ANYWHERE, (8, lambda h, shape: [Verify(shape.name)]), (2, al
 OUTSIDE_TRANSACTIONS = [
     (4, writes.import_file),
     (8, write_by_grpc),
+    (4, delete_by_influxql),
     *ANYWHERE, (14, transaction), (8, write_lines), (8, alters.alter), (1, replace_table),
     (2, setting), (8, in_batches), (6, lambda h, _: [Connect(h.node())]),
 ]

@@ -24,6 +24,7 @@ except ModuleNotFoundError as missing:
     sys.exit(SKIPPED)
 import frozen.history  # noqa: E402
 import history  # noqa: E402
+import metric_writes  # noqa: E402
 import modes  # noqa: E402
 import postgres  # noqa: E402
 import relational.history  # noqa: E402
@@ -37,13 +38,15 @@ from shrink import shrink  # noqa: E402
 # A seed has a history of each family. These functions take the seed and the Oracle.
 FAMILIES = {"series": history.steps_of, "relational": relational.history.steps_of,
             "rollups": rollups.steps_of, "frozen": frozen.history.steps_of,
-            "writers": writers.steps_of}
+            "writers": writers.steps_of, "metrics": metric_writes.steps_of}
 # What a long run of a family must have met.
 EVIDENCE = {"series": ["requests of gRPC"], "relational": ["refused locks"],
-            "rollups": ["stored buckets", "dropped rows"],
+            "rollups": ["stored buckets", "stored states", "loaded buckets", "dropped rows"],
             "frozen": ["compared frozen rows", "dropped buckets", "expiries", "protected rows",
                        "partly protected buckets", "recomputed rows"],
-            "writers": ["concurrent commits", "retries"]}
+            "writers": ["concurrent commits", "retries"], "metrics": ["requests of metrics"]}
+VIEW_FAMILIES = ["rollups", "frozen"]
+SHORT_VIEWS = {"rounds": 8, "sql_share": 0.85}
 BATCH_SEEDS = 25
 REFUSED_MAX = 0.2  # the share of the statements that both servers may refuse, in a long run
 
@@ -56,6 +59,9 @@ def parse_arguments():
                         help="the first seed (1, or a new one with TIDEMARK_ROUNDS=full)")
     parser.add_argument("--seeds", type=int, default=300, help="the number of seeds (300)")
     parser.add_argument("--only", choices=FAMILIES, help="play only this family of histories")
+    parser.add_argument("--views", action="store_true",
+                        help="play only short histories of materialized views, most of which "
+                             "have expressions")
     parser.add_argument("--mode", choices=modes.MODES,
                         help="for all seeds and nodes; without it, the modes take turns among "
                              "the seeds and the nodes")
@@ -70,6 +76,8 @@ def parse_arguments():
     parser.add_argument("--statistics", action="store_true",
                         help="print how often each kind of statement succeeded and failed")
     arguments = parser.parse_args()
+    if arguments.views and arguments.only not in (None, *VIEW_FAMILIES):
+        parser.error(f"--views plays only the families {' and '.join(VIEW_FAMILIES)}")
     arguments.deadline = float("inf") if full else time.monotonic() + arguments.seconds
     return arguments
 
@@ -85,7 +93,9 @@ class Test:
     def __init__(self, arguments, servers):
         self.arguments, self.servers = arguments, servers
         self.seeds = collections.deque(range(arguments.first, arguments.first + arguments.seeds))
-        self.families = [arguments.only] if arguments.only else list(FAMILIES)
+        self.families = ([arguments.only] if arguments.only else
+                         VIEW_FAMILIES if arguments.views else list(FAMILIES))
+        self.options = SHORT_VIEWS if arguments.views else {}
         self.outcomes, self.kinds = collections.Counter(), collections.Counter()
         self.passed = self.failures = 0
 
@@ -97,7 +107,7 @@ class Test:
         return (f"{sys.executable} {sys.argv[0]} {self.arguments.programs}"
                 f" --first {first} --seeds {last - first + 1}" + f" --only {family}" * bool(family)
                 + f" --mode {self.arguments.mode}" * bool(self.arguments.mode)
-                + " --tier" * self.arguments.tier)
+                + " --tier" * self.arguments.tier + " --views" * self.arguments.views)
 
     def report(self, run, batch_first, difference, end_check=None):
         self.failures += 1
@@ -121,7 +131,7 @@ class Test:
                 seed = self.seeds.popleft()
                 for family in self.families:
                     runs.append(run := Run(self.servers, seed, family))
-                    steps = FAMILIES[family](seed, run.oracle)
+                    steps = FAMILIES[family](seed, run.oracle, **self.options)
                     if self.arguments.tier:
                         steps = tiering.with_tiering(seed, family, steps)
                     run.play(printed(seed, steps) if self.arguments.print else steps)

@@ -6,6 +6,7 @@ a history lie in the past, so every write is late.
 """
 
 import dataclasses
+import datetime
 import re
 
 import alters
@@ -17,6 +18,7 @@ from runner import expect_answers
 from shapes import COLUMN, PRIMARY, TAG, TIME, Column, Shape, names, new_column
 from steps import Connect, Control, Query, Write
 from tables import literal
+from view_expressions import Expressions
 
 ROUNDS = 22
 DAY = 24 * 60
@@ -57,6 +59,8 @@ class View:
     used: list  # Column
     source: "View" = None
     query: str = ""
+    computed: dict = dataclasses.field(default_factory=dict)  # from a key to its expression
+    conditions: list = dataclasses.field(default_factory=list)
 
 
 @dataclasses.dataclass
@@ -69,8 +73,9 @@ class Refresh:
         if self.view in run.oracle.names("v"):
             run.succeed(run.own, f"REFRESH MATERIALIZED VIEW {self.view}")
             plan = run.succeed(run.own, f"EXPLAIN ANALYZE SELECT * FROM {self.view}").rows
-            run.outcomes["stored buckets"] += sum(
-                int(count) for line, in plan for count in re.findall(rb"(\d+) stored", line))
+            for name, pattern in ("buckets", rb"(\d+) stored,"), ("states", rb"(\d+) stored\)"):
+                run.outcomes[f"stored {name}"] += sum(
+                    int(count) for line, in plan for count in re.findall(pattern, line))
 
     def __str__(self):
         return f"REFRESH MATERIALIZED VIEW {self.view};"
@@ -111,6 +116,40 @@ class Drop:
 
 
 @dataclasses.dataclass
+class Load:
+    """LOAD FROZEN into a view on an empty copy of the table must give the result of the query."""
+    table: str
+    time: str
+    query: str  # with {} for the table
+    options: str
+
+    def history(self):
+        """A load leaves out the buckets that have not ended (R15). No bucket exceeds a quarter."""
+        end = datetime.date.today().replace(day=1) - datetime.timedelta(days=100)
+        return self.query.format(f"{self.table} WHERE {self.time} < '{end} 00:00Z'")
+
+    def texts(self):
+        return [f"CREATE TABLE copied AS SELECT * FROM {self.table} LIMIT 0",
+                f"SELECT create_hypertable('copied', '{self.time}')",
+                f"CREATE MATERIALIZED VIEW loaded{self.options} AS {self.query.format('copied')}",
+                f"CREATE TABLE history AS {self.history()}",
+                "REFRESH MATERIALIZED VIEW loaded LOAD FROZEN FROM history"]
+
+    def play(self, run):
+        run.end_transaction()
+        if self.table in run.oracle.table_names():
+            for text in self.texts():
+                run.succeed(run.own, text)
+            wanted = answers.ask(run.oracle.connection, self.history())
+            expect_answers("after LOAD FROZEN", run.own, {"view loaded": ("TABLE loaded", wanted)})
+            run.outcomes["loaded buckets"] += len(wanted.rows)
+            run.succeed(run.own, "DROP TABLE copied, history CASCADE")
+
+    def __str__(self):
+        return "; ".join(self.texts()) + "; -- the view is compared, and all three are dropped"
+
+
+@dataclasses.dataclass
 class Views:
     """The end checks ask the same of every node, of a backup and of an import.
 
@@ -136,8 +175,9 @@ class Views:
 
 
 class History(history.History):
-    def __init__(self, seed):
+    def __init__(self, seed, sql_share):
         super().__init__(seed)
+        self.sql_share = sql_share  # of the views that have expressions
         self.hypertables, self.views = [], []
 
     def any_shape(self):
@@ -192,12 +232,15 @@ def tag_condition(h, tags):
 
 def define(h, view, source, time, tags, aggregates):
     view.combiners = {f"a{i}": combiner for i, (_, combiner) in enumerate(aggregates) if combiner}
-    where = ""
+    conditions = list(view.conditions)
     if tags and h.chance(0.25):
         tag, condition = tag_condition(h, tags)
         view.used.append(tag)
-        where = f" WHERE {condition}"
-    items = [f"{view.bucket.template.format(time)} AS bucket", *(key.name for key in view.keys)]
+        conditions.append(condition)
+    where = f" WHERE {' AND '.join(conditions)}" * bool(conditions)
+    items = [f"{view.bucket.template.format(time)} AS bucket",
+             *(f"{view.computed[key]} AS {key.name}" if key in view.computed else key.name
+               for key in view.keys)]
     view.query = (f"SELECT {', '.join(items)}, "
                   + ", ".join(f"{text} AS a{i}" for i, (text, _) in enumerate(aggregates))
                   + f" FROM {source}{where} GROUP BY "
@@ -212,6 +255,18 @@ def define(h, view, source, time, tags, aggregates):
                   view.shape.name, counted=False)]
 
 
+def add_expressions(h, view, aggregates):
+    """Makes it a view that SQL's executor computes."""
+    made = Expressions(h, view.shape)
+    aggregates += [made.aggregate() for _ in range(h.rng.randint(1, 3))]
+    view.conditions = [made.make("bool") for _ in range(h.rng.choice([0, 0, 1, 1, 2]))]
+    for _ in range(h.rng.choice([0, 0, 1, 2])):
+        kind, type_name = h.rng.choice([("int", "int4"), ("text", "text"), ("bool", "bool")])
+        view.keys.append(Column(h.name("key"), type_name, COLUMN))
+        view.computed[view.keys[-1]] = made.make(kind)
+    view.used += made.used
+
+
 def create_view(h, shape):
     tags = shape.having(TAG, PRIMARY)
     keys = h.some(tags)
@@ -220,6 +275,8 @@ def create_view(h, shape):
     aggregates += [("count(*)", "sum")] * h.chance(0.6)
     view = View(h.name("view"), shape, h.rng.choice(BUCKETS), keys, {},
                 [*shape.having(TIME), *keys, *columns])
+    if h.chance(h.sql_share):
+        add_expressions(h, view, aggregates)
     return define(h, view, shape.name, shape.key()[-1].name, tags, aggregates)
 
 
@@ -230,6 +287,8 @@ def stack_view(h, shape):
     source = h.rng.choice(sources)
     bucket = h.rng.choice([b for b in BUCKETS if b.grain % source.bucket.minutes == 0])
     aggregates = [(f"{combiner}({name})", combiner) for name, combiner in source.combiners.items()]
+    if h.chance(0.2):  # such a view stores the buckets of its source as they are
+        aggregates = [(f"count({name})", "sum") for name in source.combiners]
     view = View(h.name("view"), shape, bucket, h.some(source.keys), {}, [], source)
     return define(h, view, source.name, "bucket", source.keys,
                   h.shuffled(aggregates)[:h.rng.randint(1, 3)])
@@ -369,6 +428,21 @@ ROUND = [
 ]
 
 
+def load(h, shape):
+    """Each column has its count, which an average needs."""
+    time = shape.key()[-1].name
+    keys = [tag.name for tag in h.some(shape.having(PRIMARY)) if tag.type_name in TAG_TYPES]
+    calls = ["count(*)"]
+    for column in shape.having(COLUMN):
+        found = [text for text, _ in aggregates_of(h, shape, column, [])
+                 if "«" not in text and not (column.extreme and text.startswith("avg"))]
+        calls += found[:1] + h.some(found[1:])
+    items = [f"{h.rng.choice(BUCKETS).template.format(time)} AS bucket", *keys,
+             *(f"{text} AS a{i}" for i, text in enumerate(calls))]
+    query = f"SELECT {', '.join(items)} FROM {{}} GROUP BY {', '.join(['1', *keys])}"
+    return Load(shape.name, time, query, " WITH (computed_by = 'sql')" * h.chance(0.4))
+
+
 def ending(h):
     """A last write leaves dirty buckets for the drops. Most cutoffs lie within a bucket."""
     last_writes, drops, reads = [], [], []
@@ -383,15 +457,15 @@ def ending(h):
     return [*last_writes, Views(drops, reads)]
 
 
-def steps_of(seed, _oracle):
-    h = History(seed)
+def steps_of(seed, _oracle, rounds=ROUNDS, sql_share=0.5):
+    h = History(seed, sql_share)
     steps = [Connect(h.node()), *history.create_table(h, h.name("tab")), *create_hypertable(h)]
     for shape in h.shapes + h.hypertables:
         steps += create_view(h, shape) + stack_view(h, shape)
-    for _ in range(ROUNDS):
+    for _ in range(rounds):
         shape = h.any_shape()
         steps += refresh(h, shape) if h.chance(0.4) else []
         steps += h.pick(ROUND)(h, shape)
         steps += refresh(h, shape) if h.chance(0.3) else []
         steps += compare(h, shape)
-    return [*steps, *ending(h)]
+    return [*steps, load(h, h.any_shape()), *ending(h)]

@@ -10,6 +10,7 @@ import re
 import signal
 import time
 import urllib.error
+import urllib.parse
 import urllib.request
 
 import answers
@@ -317,6 +318,27 @@ class Run:
         self.connect(node).close()
         self.cluster.wait("the answer to line protocol", attempt)
         self.outcomes["requests of JSON" if is_json else "requests of lines"] += 1
+
+    def post_influxql(self, node, text):
+        """A statement that deletes, which may be repeated."""
+        url = f"http://{self.cluster.https[node]}/query?db={self.database}"
+        form = urllib.parse.urlencode({"q": text}).encode()
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+        def attempt():
+            try:
+                with opener.open(url, form, WAIT_SECONDS) as response:
+                    body = response.read().decode()
+            except urllib.error.HTTPError as error:
+                if error.code in (503, 504):
+                    return False
+                raise Difference(f"status {error.code}", error.read().decode()) from None
+            if '"error":' in body:
+                raise Difference("InfluxQL has failed", body)
+            return True
+        self.connect(node).close()
+        self.cluster.wait("the answer to InfluxQL", attempt)
+        self.outcomes["deletes of InfluxQL"] += 1
 
     def call_write(self, node, request):
         """The id of the request makes it safe to send it again."""

@@ -15,6 +15,21 @@ def own(text):
     return answers.dialect(text, postgres=False)
 
 
+def execute_many(cursor, text, parameters):
+    """If the commit fails, psycopg 3.1.7 does not read the end of the pipeline, and hides the error
+    behind one of its own."""
+    try:
+        cursor.executemany(text, parameters)
+    except psycopg.OperationalError as error:
+        if "cannot exit pipeline mode" not in str(error) or not error.__context__:
+            raise
+        connection = cursor.connection.pgconn
+        if connection.get_result().status != psycopg.pq.ExecStatus.PIPELINE_SYNC:
+            raise
+        connection.exit_pipeline_mode()
+        raise error.__context__ from None
+
+
 @dataclasses.dataclass
 class Write:
     text: str
@@ -24,7 +39,7 @@ class Write:
 
     def send(self, cursor, text):
         if self.parameters and len(self.parameters) > 1:
-            cursor.executemany(text, self.parameters)
+            execute_many(cursor, text, self.parameters)
         else:
             cursor.execute(text, self.parameters and self.parameters[0])
         return cursor.rowcount if self.counted else None

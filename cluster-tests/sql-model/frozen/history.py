@@ -29,8 +29,9 @@ DAYS = [datetime.datetime(*day, tzinfo=UTC) for day in [
 
 
 class History(history.History):
-    def __init__(self, seed):
+    def __init__(self, seed, sql_share):
         super().__init__(f"frozen {seed}")
+        self.sql_share = sql_share  # of the views on the table that have expressions
         r = self.rng
         days = [day + r.randint(-reach, reach) * DAY
                 for day in r.sample(DAYS, 3) for reach in (0, 6, 25)]
@@ -82,7 +83,7 @@ def create_table(h):
 
 
 def create_view(h):
-    view = View(h.name("view"), (random_period(h),), TABLE, h.chance(0.6))
+    view = View(h.name("view"), (random_period(h),), TABLE, h.chance(0.6), h.chance(h.sql_share))
     h.views.append(view)
     return [statements.Create(view)]
 
@@ -196,15 +197,15 @@ ROUND = [
 ]
 
 
-def steps_of(seed, _oracle):
+def steps_of(seed, _oracle, rounds=ROUNDS, sql_share=0.5):
     """Expiry takes up to five seconds, so a history waits for it at most once."""
-    h = History(seed)
+    h = History(seed, sql_share)
     steps = [Connect(h.node()), create_table(h), *writes.insert(h, h.table, 90), *create_view(h)]
     for _ in range(h.rng.randint(1, 3)):
         steps += h.rng.choice([create_view, stack_view])(h)
     expiry_round = h.rng.randrange(ROUNDS * 3 // 2)
-    for number in range(ROUNDS):
-        h.progress = (number + 1) / ROUNDS
+    for number in range(rounds):
+        h.progress = (number + 1) / rounds
         steps += [statements.Refresh(h.view().name)] if h.chance(0.3) else []
         steps += (expire if number == expiry_round else h.pick(ROUND))(h)
         steps += [statements.Read(h.view().name, *h.period())] if h.chance(0.4) else []

@@ -41,6 +41,7 @@ class View:
     periods: tuple  # from the lowest view of its stack up to its own
     source: str
     has_host: bool
+    by_sql: bool = False  # the same results from expressions, which SQL's executor computes
 
     def bucket(self, time):
         for period in self.periods:
@@ -63,10 +64,13 @@ class View:
 
     def query(self):
         is_stacked = self.source != TABLE
+        value = "(v + 0)" if self.by_sql else "(v)"
+        where = " WHERE coalesce(v, 0) > -3000000000" * self.by_sql
         return (f"SELECT {self.periods[-1].call('bucket' if is_stacked else 'ts')} AS bucket,"
                 f" {'host, ' * self.has_host}"
-                + ", ".join(f"{calls[is_stacked]} AS {name}" for name, calls in AGGREGATES.items())
-                + f" FROM {self.source} GROUP BY 1{', 2' * self.has_host}")
+                + ", ".join(f"{calls[is_stacked].replace('(v)', value)} AS {name}"
+                            for name, calls in AGGREGATES.items())
+                + f" FROM {self.source}{where} GROUP BY 1{', 2' * self.has_host}")
 
     def reading(self, relation=None, where="true"):
         """The query whose result answer() predicts."""

@@ -1,0 +1,196 @@
+# SPDX-License-Identifier: Apache-2.0
+"""PromQL on a real node: HTTP, rights, cancellation, threads and materialized views.
+
+test_promql.py PROGRAMS [unittest options]
+"""
+
+import base64
+import contextlib
+import http.client
+import json
+import math
+import pathlib
+import random
+import sys
+import time
+import unittest
+import urllib.parse
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
+import messages  # noqa: E402
+from messages import STALE, Series  # noqa: E402
+from sql_nodes import SqlCluster  # noqa: E402
+
+PROGRAMS = sys.argv.pop(1)
+HOUR = 3600
+START = (int(time.time()) // HOUR - 48) * HOUR
+ENDLESS = "quantile_over_time(0.5, vector(time())[5d:1s])[5d:1s]"
+RUNNING = "FROM pg_stat_activity WHERE application_name = 'promql' AND state = 'active'"
+HOURS = """CREATE MATERIALIZED VIEW hours AS
+    SELECT time_bucket('1 hour', time) AS hour, __name__, job, instance, labels,
+           first(value, time), last(value, time), min(value), max(value), sum(value)
+    FROM samples GROUP BY 1, 2, 3, 4, 5"""
+
+
+class Promql(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.nodes = cls.enterClassContext(
+            SqlCluster(PROGRAMS, flags=["--test-parallel"], password="secret-word"))
+
+    def setUp(self):
+        self.database = self.id().rpartition(".")[2][:50]
+        self.login = self.nodes.login_headers()
+        self.write(Series({"__name__": "up"}, [(START * 1000, 1)]))
+
+    def sql(self, text):
+        return self.nodes.psql(text, database=self.database)
+
+    def write(self, *series):
+        response = messages.write(self.nodes.https[0], self.database, series,
+                                  headers=self.nodes.login_headers())
+        self.assertEqual(response.status, 204, response.body)
+
+    def log_in_as_new_user(self, name, grant):
+        self.sql(f"CREATE USER {name} PASSWORD 'long-enough'; GRANT {grant} TO {name}")
+        pair = base64.b64encode(f"{name}:long-enough".encode()).decode()
+        self.login = {"Authorization": f"Basic {pair}"}
+
+    def send(self, route, method="POST", **parameters):
+        connection = http.client.HTTPConnection(self.nodes.https[0], timeout=messages.WAIT_SECONDS)
+        path = f"/prometheus/{self.database}/api/v1/{route}"
+        form = urllib.parse.urlencode(parameters)
+        connection.request(method, *([path, form] if method == "POST" else [f"{path}?{form}"]),
+                           headers=self.login |
+                           {"Content-Type": "application/x-www-form-urlencoded; charset=utf-8"})
+        return contextlib.closing(connection)
+
+    def ask(self, route, method="POST", status=200, **parameters):
+        with self.send(route, method, **parameters) as connection:
+            response = connection.getresponse()
+            body = json.load(response)
+        self.assertEqual(response.status, status, body)
+        return body
+
+    def values(self, query, at):
+        """By the label 'pod', and the warnings."""
+        body = self.ask("query", query=query, time=at)
+        return ({s["metric"].get("pod"): float(s["value"][1]) for s in body["data"]["result"]},
+                body.get("warnings", []))
+
+    def test_parameters_come_from_the_url_and_from_a_form(self):
+        self.write(Series({"__name__": "up", "a/b c": "x"}, [(START * 1000, 2)]))
+        for route, method in ("query", "GET"), ("query", "POST"), ("query?limit=5", "POST"):
+            body = self.ask(route, method, query='sum(up) + 0.5', time=START)
+            self.assertEqual(body["data"]["result"], [{"metric": {}, "value": [START, "3.5"]}])
+        self.assertEqual(self.ask("label/a%2Fb%20c/values", "GET")["data"], ["x"])
+        self.assertEqual(self.ask("status/buildinfo", "GET")["data"]["version"], "3.16.0")
+        self.database = "missing"
+        self.assertIn("missing", self.ask("labels", status=400)["error"])
+
+    def test_a_user_needs_select_on_each_table_that_exists(self):
+        self.log_in_as_new_user("viewer", "SELECT ON samples")
+        self.assertEqual(self.values("up", START), ({None: 1}, []))
+        self.write(Series({"__name__": "h"}, [], [messages.histogram(START * 1000, [1], 1.0)]))
+        self.assertIn("histograms", self.ask("query", status=403, query="up")["error"])
+
+    def test_a_timeout_a_cancel_and_a_closed_connection_end_a_query(self):
+        body = self.ask("query", status=503, query=ENDLESS, timeout="50ms")
+        self.assertEqual(body["errorType"], "timeout")
+        for cancels in True, False:
+            with self.send("query", query=ENDLESS) as connection:
+                self.nodes.wait("the query", lambda: self.sql(f"SELECT query {RUNNING}") == ENDLESS)
+                if cancels:
+                    self.sql(f"SELECT pg_cancel_backend(pid) {RUNNING}")
+                    self.assertIn("user request", json.load(connection.getresponse())["error"])
+            self.nodes.wait("its end", lambda: self.sql(f"SELECT count(*) {RUNNING}") == "0")
+
+    def test_threads_give_the_results_of_one_thread(self):
+        draw = random.Random(48)
+        self.write(*(
+            Series({"__name__": "m", "pod": str(i % 3), "n": str(i)},
+                   [((START + 60 * k) * 1000, draw.choice([STALE, 1.5e308, *[draw.random()] * 9])
+                     if i % 3 else draw.random()) for k in range(draw.randrange(20), 40)])
+            for i in range(40)))
+        for name in "sum", "avg", "min", "max", "count", "group", "stddev", "stdvar":
+            for operand in "m", "rate(m[4m])":
+                # Only an aggregation of a selector or of a function of it is divided.
+                divided, alone = (
+                    self.ask("query_range", query=f"{name} by (pod) ({operand}{more})", start=START,
+                             end=START + HOUR, step=200) for more in ("", " * 1"))
+                self.assertEqual(divided.get("infos"), alone.get("infos"))
+                # Only pod 0 has no values whose variance overflows.
+                got, want = ([(s["metric"]["pod"], at, float(value)) for s in body["data"]["result"]
+                              if not name.startswith("std") or s["metric"]["pod"] == "0"
+                              for at, value in s["values"]]
+                             for body in (divided, alone))
+                self.assertEqual([point[:2] for point in got], [point[:2] for point in want])
+                self.assertGreater(len(got), 10)
+                for (*_, x), (*_, y) in zip(got, want):
+                    self.assertTrue(math.isclose(x, y) or (math.isnan(x) and math.isnan(y)),
+                                    (name, operand, x, y))
+
+    def test_frozen_buckets_stand_for_rows_that_are_gone(self):
+        times = range(START + 30, START + 8 * HOUR, 60)
+        self.write(
+            Series({"__name__": "c_total", "pod": "steady"},
+                   [(t * 1000, t - START) for t in times]),
+            Series({"__name__": "c_total", "pod": "restarts"},
+                   [(t * 1000, (t - START) % 10_000) for t in times]),
+            Series({"__name__": "c_total", "pod": "ended"},
+                   [(t * 1000, t % 7) for t in times[:100]] + [(times[100] * 1000, STALE)]))
+        self.write(Series({"__name__": "g"},
+                          [(t * 1000, math.nan if t == times[9] else t) for t in times[:60]]))
+        queries = [(f"{name}_over_time(c_total[{hours}h])", START + hours * HOUR)
+                   for name in ("min", "max", "sum", "avg", "count") for hours in (3, 8)]
+        queries += [('increase(c_total{pod!="ended"}[8h] anchored)', START + 8 * HOUR),
+                    ("sum(last_over_time(c_total{pod='steady'}[2h]))", START + 2 * HOUR),
+                    ("max_over_time(g[1h])", START + HOUR),
+                    ("c_total", START + 3 * HOUR)]
+        before = [self.values(*query) for query in queries]
+        self.sql(HOURS)
+        self.sql(f"SELECT drop_chunks('samples', to_timestamp({START + 6 * HOUR}))")
+        self.assertEqual(self.sql("SELECT count(*) FROM samples"), "240")
+        for query, (want, no_warnings) in zip(queries, before):
+            got, warnings = self.values(*query)
+            self.assertEqual((got, no_warnings), (want, []), query)
+            self.assertRegex(" ".join(warnings), 'view "hours", whose resolution is 1h')
+        self.assertEqual(self.values("c_total", START + 2.5 * HOUR)[0].keys(),
+                         {"steady", "restarts"})
+        self.assertEqual(self.values("c_total{pod='steady'}", START + 7 * HOUR),
+                         ({"steady": 7 * HOUR - 30}, []))
+        self.assertEqual(self.ask("label/pod/values", end=START + HOUR)["data"],
+                         ["ended", "restarts", "steady"])
+        self.log_in_as_new_user("recent", "SELECT ON samples")
+        self.assertEqual(self.values("c_total", START + 3 * HOUR), ({}, []))
+
+    def freeze_four_hours(self):
+        self.write(Series({"__name__": "m"},
+                          [(t * 1000, 1) for t in range(START + 30, START + 8 * HOUR, 60)]))
+        self.sql(HOURS)
+        self.sql(f"SELECT drop_chunks('samples', to_timestamp({START + 4 * HOUR}))")
+
+    def test_a_newer_view_serves_only_the_times_that_it_has(self):
+        self.freeze_four_hours()
+        self.sql(HOURS.replace("hours", "fine").replace("1 hour", "10 min"))
+        self.sql(f"SELECT drop_chunks('samples', to_timestamp({START + 6 * HOUR}))")
+        for _ in range(2):
+            for hours, view in (8, "hours"), (3, "fine"):
+                got, warnings = self.values(f"count_over_time(m[{hours}h])", START + 8 * HOUR)
+                self.assertEqual(got, {None: 60 * hours})
+                self.assertIn(f'view "{view}"', " ".join(warnings))
+            self.sql("CHECKPOINT")
+
+    def test_late_samples_hide_no_frozen_bucket(self):
+        self.freeze_four_hours()
+        late = [(START - 20, 5), (START - 10, STALE), (START + HOUR + 5, 9)]
+        self.write(Series({"__name__": "m"}, [(t * 1000, value) for t, value in late]))
+        self.assertEqual(self.sql("SELECT count(*) FROM samples"), "243")
+        for name, want in ("count", 481), ("sum", 485), ("max", 5):
+            self.assertEqual(self.values(f"{name}_over_time(m[9h])", START + 8 * HOUR)[0],
+                             {None: want})
+
+
+if __name__ == "__main__":
+    unittest.main()

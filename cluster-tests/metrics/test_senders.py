@@ -1,0 +1,185 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Real senders: Prometheus, a pair of them, and OpenTelemetry's exporters.
+
+test_senders.py PROGRAMS [unittest options]
+
+With TIDEMARK_ROUNDS=full, ten leaders are killed, and Prometheus 3 is used if
+'scripts/build-go-peers prometheus' has built it.
+"""
+
+import itertools
+import json
+import math
+import os
+import pathlib
+import shutil
+import signal
+import struct
+import subprocess
+import sys
+import time
+import unittest
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
+import messages  # noqa: E402
+import prometheus  # noqa: E402
+from nodes import WAIT_SECONDS  # noqa: E402
+from prometheus import Prometheus, go_peer, query  # noqa: E402
+from sql_nodes import SqlCluster  # noqa: E402
+
+PROGRAMS = sys.argv.pop(1)
+FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+VERSION_3 = go_peer("prometheus") if FULL else None
+PROGRAM = VERSION_3 or shutil.which("prometheus")
+NO_PROGRAM = "skipped: Prometheus is not installed; run scripts/setup"
+QUERIES = ["work_total", "visitor", "count by (__name__) ({job='target'})", "max(work_total)",
+           "count(up == 1)", "count_over_time(work_total[1h])", "min_over_time(visitor[1h])",
+           "irate(work_total[1h])"]
+QUERIES_3 = ["sum(rate(work_total[3s]))", "histogram_quantile(0.9, sum(increase("
+             "prometheus_http_request_duration_seconds[1h])))"]
+
+
+def now_ms():
+    return int(time.time() * 1000)
+
+
+def job(name, address, interval):
+    return {"job_name": name, "scrape_interval": interval,
+            "static_configs": [{"targets": [address]}]}
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.nodes = self.enterContext(SqlCluster(PROGRAMS, count=3))
+
+    def base(self, database, node=0):
+        return f"{self.nodes.url(node)}/prometheus/{database}"
+
+    def read(self, database, node=0, **options):
+        """Empty while the node or the database is not there."""
+        try:
+            return messages.read(self.nodes.https[node], f"/prometheus/{database}", **options)
+        except OSError:
+            return {}
+
+    def await_sample(self, database, from_ms, seconds=WAIT_SECONDS):
+        self.nodes.wait(f"a sample of {from_ms}", lambda: bool(self.read(
+            database, matchers=[("__name__", "=", "odd")], period=(from_ms, 2**50))), seconds)
+
+    def expect_same(self, ours, theirs):
+        self.assertEqual(sorted(ours), sorted(theirs))
+        for labels, samples in theirs.items():
+            self.assertEqual(ours[labels], samples, labels)
+
+
+@unittest.skipUnless(PROGRAM, NO_PROGRAM)
+class Failover(Case):
+    def start_sender(self, databases):
+        sender = Prometheus(PROGRAM)
+        own = job("own", sender.address, "1s") | ({"scrape_native_histograms": True}
+                                                  if VERSION_3 else {})
+        queue = {"batch_send_deadline": "200ms", "max_backoff": "500ms", "min_shards": 2}
+        writes = [{"url": f"{self.base(name)}/api/v1/write", "queue_config": queue, **options}
+                  for name, options in databases.items()]
+        scrapes = [job("target", self.enterContext(prometheus.target()), "200ms"), own]
+        return self.enterContext(
+            sender.running({"scrape_configs": scrapes, "remote_write": writes}))
+
+    def test_every_sample_of_prometheus_survives_killed_leaders(self):
+        databases = {"one": {"send_native_histograms": True}}
+        if VERSION_3:
+            databases["two"] = databases["one"] | {
+                "protobuf_message": "io.prometheus.write.v2.Request"}
+        sender = self.start_sender(databases)
+        for kill in range(10 if FULL else 2):
+            self.await_sample("one", now_ms())
+            if kill % 2 == 0:  # the node that Prometheus writes to
+                self.nodes.run("node", "transfer", "n1", check=False)
+            leader = self.nodes.await_leader()
+            self.nodes.stop(leader, signal.SIGKILL)
+            self.nodes.await_leader()
+            self.nodes.start(leader)
+            self.nodes.wait("a healthy cluster", self.nodes.healthy)
+
+        # A visitor leaves only once a second, and the kills can take less.
+        stale = struct.pack("<d", messages.STALE)
+        self.nodes.wait("a stale marker", lambda: any(
+            stale in samples.values() for samples in messages.read(sender.address, "").values()))
+        end = now_ms()
+        self.await_sample("one", end + 1100)  # the scrapes that had begun have ended
+        theirs = messages.read(sender.address, "", period=(0, end))
+        values = [value for samples in theirs.values() for value in samples.values()]
+        self.assertIn(stale, values)
+        self.assertEqual(any(isinstance(value, dict) for value in values), bool(VERSION_3))
+        for database in databases:
+            self.nodes.wait("all samples", lambda: sum(map(len, self.read(
+                database, period=(0, end)).values())) >= len(values))
+            for node in range(3):
+                self.expect_same(self.read(database, node, period=(0, end)), theirs)
+        print(f"compared {len(values)} samples of {len(theirs)} series")
+
+        copied = self.nodes.run("prometheus", "copy", sender.url, self.base("copy"),
+                                f"--from={end // 1000 - 9000}", f"--until={end + 1}",
+                                "--format=json")
+        self.assertEqual(json.loads(copied.stdout), {"samples": len(values)})
+        self.expect_same(self.read("copy"), theirs)
+
+        reader = self.enterContext(Prometheus(PROGRAM).running(
+            {"remote_read": [{"url": f"{self.base('one')}/api/v1/read", "read_recent": True}]}))
+        for text, base in itertools.product(QUERIES + QUERIES_3 * bool(VERSION_3),
+                                            [reader.url, *map(self.base, databases)]):
+            expected, answer = query(sender.url, text, end), query(base, text, end)
+            self.assertTrue(expected, text)
+            self.assertEqual(sorted(answer), sorted(expected), (base, text))
+            for labels, value in expected.items():
+                self.assertTrue(math.isclose(answer[labels], value, rel_tol=1e-12), (base, text))
+
+
+@unittest.skipUnless(PROGRAM, NO_PROGRAM)
+class Pair(Case):
+    def test_the_other_sender_takes_over_without_a_gap(self):
+        scrapes = [job("target", self.enterContext(prometheus.target()), "1s")]
+        senders = {name: self.enterContext(Prometheus(PROGRAM).running({
+            "global": {"external_labels": {"cluster": "eu", "__replica__": name}},
+            "scrape_configs": scrapes,
+            "remote_write": [{"url": f"{self.base('pair', node)}/api/v1/write"}]}))
+            for node, name in enumerate("ab")}
+        self.await_sample("pair", 0)
+        settled = now_ms() + 10_000
+        self.await_sample("pair", settled + 30_000, 2 * WAIT_SECONDS)
+        chosen = self.nodes.psql("SELECT last(replica, time) FROM replicas", database="pair")
+        senders[chosen].process.kill()
+        killed = now_ms()
+        self.await_sample("pair", killed + 35_000, 3 * WAIT_SECONDS)
+
+        stored = self.read("pair", matchers=[("pod", "=", "p0")])
+        ((labels, samples),) = stored.items()
+        self.assertNotIn("__replica__", dict(labels))
+        self.assertLess(max(b - a for a, b in itertools.pairwise(samples)), 1500)
+        self.assertIn(sum(settled <= ms < settled + 5000 for ms in samples), (4, 5, 6))
+
+
+@unittest.skipUnless(go_peer("prometheus") and go_peer("otel-sender"),
+                     "skipped: run scripts/build-go-peers prometheus otel-sender")
+class OpenTelemetry(Case):
+    def test_the_exporters_give_the_series_of_prometheus_3(self):
+        peer = self.enterContext(
+            Prometheus(go_peer("prometheus"), "--web.enable-otlp-receiver").running({}))
+        follower = self.nodes.followers()[0]
+        done = subprocess.run(
+            [go_peer("otel-sender"), f"{peer.url}/api/v1/otlp/v1/metrics",
+             f"{self.base('by_http', follower)}/api/v1/otlp/v1/metrics",
+             f"grpc://{self.nodes.clients[follower]}/by_grpc"],
+            capture_output=True, text=True, timeout=WAIT_SECONDS,
+            env={k: v for k, v in os.environ.items() if not k.startswith("OTEL_")})
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        theirs = messages.read(peer.address, "")
+        self.assertGreater(len(theirs), 100)
+        for database in ("by_http", "by_grpc"):
+            self.expect_same(self.read(database), theirs)
+        print(f"compared {len(theirs)} series")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

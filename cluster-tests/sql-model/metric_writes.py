@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Histories of the table 'samples', which remote write and OTLP create and fill."""
+
+import dataclasses
+import datetime
+import json
+
+import history
+from column_types import ticks
+from metrics import messages
+from runner import Difference
+from shapes import COLUMN, PRIMARY, TIME, Column, Shape, names
+from steps import Connect
+from tables import literal
+
+ROUNDS = 12
+LABELS = [{}, {"a": "1"}, {"a": 'é"\\', "b": "x"}]
+TAGS = {"__name__": ["up", "load"], "job": ["node", None], "instance": ["a:1", "b:1", None],
+        "labels": [json.dumps(d, ensure_ascii=False, separators=",:") for d in LABELS]}
+PROTOCOLS = ["write 1", "write 2", "OTLP"]
+
+
+@dataclasses.dataclass
+class Samples:
+    protocol: str
+    rows: list  # the time, the value and the tags
+    node: int
+    definition: str  # for the oracle, if the request creates the table
+    insert: str
+
+    def send(self, address, database):
+        series = []
+        for time, value, *tags, others in self.rows:
+            labels = {name: tag for name, tag in zip(TAGS, tags) if tag} | json.loads(others)
+            series.append((labels, ticks(time, 3), value))
+        if self.protocol != "OTLP":
+            return messages.write(address, database, [
+                messages.Series(labels, [(ms, messages.STALE if value is None else value)])
+                for labels, ms, value in series], int(self.protocol[-1]))
+        gauges = [messages.field(1, labels.pop("__name__")) + messages.field(5, messages.field(
+            1, messages.attributes(7, labels) + messages.fixed(3, ms * 10**6) +
+            (messages.field(8, 1) if value is None else messages.field(4, value))))
+            for labels, ms, value in series]
+        return messages.post(address, f"/prometheus/{database}/api/v1/otlp/v1/metrics",
+                             messages.otlp_request({}, gauges))
+
+    def play(self, run):
+        def attempt():
+            try:
+                response = self.send(run.cluster.https[self.node], run.database)
+            except ConnectionRefusedError:  # the node is starting
+                return False
+            if response.status != 503 and (response.status > 204 or response.body):
+                raise Difference(f"status {response.status}", response.body)
+            return response.status != 503
+
+        run.end_transaction()
+        if self.definition:
+            run.oracle.define(self.definition, "samples")
+        run.oracle.connection.execute(self.insert)
+        run.cluster.wait("samples to be stored", attempt)
+        run.succeed(run.own, "DROP TABLE IF EXISTS metadata")  # which OTLP fills
+        run.outcomes["requests of metrics"] += 1
+        run.changed("samples")
+
+    def __str__(self):
+        return f"-- by {self.protocol} to n{self.node + 1}:\n{self.insert};"
+
+
+def write_samples(h, shape, definition=""):
+    """A request has at most one sample for a series and a time."""
+    rows = {}
+    for _ in range(h.rng.choice([1, 4, 20])):
+        time, value, *tags = (column.value(h) for column in shape.columns)
+        time = time.replace(microsecond=time.microsecond // 1000 * 1000)
+        rows[(time, *tags)] = [time, None if value is None else float(value), *tags]
+    has_old = any(time.astimezone(datetime.UTC).year < 1970 for time, *_ in rows)
+    values = ", ".join(f"({', '.join(map(literal, row))})" for row in rows.values())
+    return [Samples(h.rng.choice(PROTOCOLS[:2] if has_old else PROTOCOLS), list(rows.values()),
+                    h.node(), definition,
+                    f"INSERT INTO samples ({names(shape.columns)}) VALUES {values}")]
+
+
+STEPS = [*history.ANYWHERE, (70, write_samples), (8, history.transaction), (2, history.setting)]
+
+
+def steps_of(seed, _oracle):
+    h = history.History(f"metrics {seed}")
+    columns = [Column("time", "time", TIME, True), Column("value", "float8", COLUMN, extreme=True),
+               *(Column(name, "text", PRIMARY, name == "__name__", choices=choices)
+                 for name, choices in TAGS.items())]
+    for column in columns[1:]:
+        h.note_values(column)
+    shape = Shape("samples", columns, precision=3, tags_last=True)
+    steps = [Connect(h.node()), *write_samples(h, shape, shape.created_in_oracle())]
+    h.shapes.append(shape)
+    for _ in range(ROUNDS):
+        steps += h.pick(STEPS)(h, shape)
+    return steps
