@@ -53,5 +53,7 @@ tidemark_add_ctest(unit.bench.tsbs_lines unit 120 sh -c
 set_tests_properties(unit.bench.tsbs_lines PROPERTIES
     PASS_REGULAR_EXPRESSION "^3[4-7][0-9][0-9]\nredis,hostname=host_1,.*=[0-9]+i 1767225620000000000\n$")
 
+tidemark_program(NAME metrics_requests DEPS tsdb proto base LIBS m SOURCES metrics_requests_main.c)
+
 tidemark_add_ctest(unit.bench.baseline unit 120
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/test/test_baseline.py")

@@ -159,18 +159,18 @@ def comparable(value: str | None) -> tuple[str, float]:
     try:
         return "", float(value or "")
     except ValueError:
-        return (value or "NULL").removesuffix("+00"), 0
+        return (value or "NULL").removesuffix("+00").removesuffix(" 00:00:00"), 0
 
 
-def compare(query: Query, ours: Rows, theirs: Rows) -> None:
+def compare(name: str, ours: Rows, theirs: Rows) -> None:
     if len(ours) != len(theirs) or not ours:
-        raise Failure(f"{query.name}: {len(ours)} rows from Tidemark, {len(theirs)} from DuckDB")
+        raise Failure(f"{name}: {len(ours)} rows from Tidemark, {len(theirs)} from DuckDB")
     sides = (sorted([comparable(value) for value in row] for row in rows)
              for rows in (ours, theirs))
     for mine, other in zip(*sides):
         if not all(a[0] == b[0] and math.isclose(a[1], b[1], rel_tol=TOLERANCE)
                    for a, b in zip(mine, other, strict=True)):
-            raise Failure(f"{query.name}: {mine} from Tidemark, {other} from DuckDB")
+            raise Failure(f"{name}: {mine} from Tidemark, {other} from DuckDB")
 
 
 def ask_all(report: Report, node: SqlCluster, texts: dict[Query, str], peer: dict[str, Any],
@@ -187,7 +187,7 @@ def ask_all(report: Report, node: SqlCluster, texts: dict[Query, str], peer: dic
         ours = usual(node.processes[0].pid, lambda: client.milliseconds(text, 1))[unit]
         case = f"{query.kind}: {query.name}"
         if text in peer:
-            compare(query, rows, peer[text]["rows"])
+            compare(query.name, rows, peer[text]["rows"])
             ratios.append(ours / peer[text][unit])
             report.add(case, unit, ours, peer[text][unit], "DuckDB", TARGET_EACH, at_most=True)
         else:

@@ -70,6 +70,8 @@ def post(connection, path, body, headers={}):
 class Lines:
     """The fleet as line protocol in a file, and where each request begins."""
 
+    header_size = 0  # in the file, before each request
+
     def __init__(self, programs, folder, values):
         self.path = os.path.join(folder, f"fleet-{values}.lines")
         self.values = values
@@ -97,7 +99,7 @@ class Lines:
                           else http.client.HTTPConnection(address, timeout=LOAD_SECONDS))
             with open(self.path, "rb") as file:
                 for i in numbers:
-                    begin, end = self.offsets[i : i + 2]
+                    begin, end = self.offsets[i] + self.header_size, self.offsets[i + 1]
                     body = os.pread(file.fileno(), end - begin, begin)
                     status, text = post(connection, path, body, headers)
                     if status != 204:
@@ -184,7 +186,8 @@ def ask(node, peer, folder, values, seed):
     """The questions, as ask_all() gives them; both hold the same lines."""
     ours = Ours(node.cluster.clients[0], folder)
     try:
-        return ask_all(ours, Theirs(peer.address, folder), HOSTS, values // FIGURES // HOSTS * STEP, seed)
+        sides = {"": ours, ", in InfluxQL": Theirs(node.address, folder)}
+        return ask_all(sides, Theirs(peer.address, folder), HOSTS, values // FIGURES // HOSTS * STEP, seed)
     finally:
         ours.close()
 

@@ -130,6 +130,8 @@ class Ours:
 
 
 class Theirs:
+    """Any server that answers InfluxQL."""
+
     def __init__(self, address, folder):
         self.url = f"http://{address}/query"
         self.folder = folder
@@ -146,7 +148,7 @@ class Theirs:
         with urllib.request.urlopen(self.url, self.request(question), LIMIT_SECONDS) as answer:
             result = json.loads(answer.read())["results"][0]
         if "error" in result or "partial" in result:
-            raise Failure(f"InfluxDB: {question.influx}: {result.get('error', 'a part is missing')}")
+            raise Failure(f"{self.url}: {question.influx}: {result.get('error', 'a part is missing')}")
         found = []
         for series in result.get("series", []):
             columns = series["columns"]
@@ -177,12 +179,17 @@ def milliseconds(side, question):
 
 
 def ask_all(ours, theirs, hosts, seconds, seed):
-    """name -> [(our milliseconds, theirs), ...], taken in turns."""
+    """name -> [(our milliseconds, theirs), ...], taken in turns. 'ours' has our interfaces, each
+    under what it adds to the name of a question."""
     found = {}
     chance = random.Random(seed)
     for _ in range(TURNS):
         for question in questions(hosts, seconds, chance):
-            compare(question, ours.ask(question), theirs.ask(question))
-            times = milliseconds(ours, question), milliseconds(theirs, question)
-            found.setdefault(question.name, []).append(times)
+            answer = theirs.ask(question)
+            for side in ours.values():
+                compare(question, side.ask(question), answer)
+            times = {suffix: milliseconds(side, question) for suffix, side in ours.items()}
+            other = milliseconds(theirs, question)
+            for suffix, time in times.items():
+                found.setdefault(question.name + suffix, []).append((time, other))
     return found

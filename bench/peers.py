@@ -89,9 +89,7 @@ def forget_peak(pid):
 
 def processor_seconds(pid):
     """What the process used so far, all threads; of a busy machine the steadier figure."""
-    with open(f"/proc/{pid}/stat") as file:
-        fields = file.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    return time.clock_gettime(~pid << 3 | 2)  # the clock that clock_getcpuclockid() gives
 
 
 class Peer:
@@ -115,7 +113,7 @@ class Peer:
 
     def is_ready(self):
         try:
-            self.get("/ping" if self.name == "InfluxDB" else "/health")
+            self.get(self.ready_path)
             return True
         except OSError:
             return False
@@ -149,6 +147,7 @@ class InfluxDB(Peer):
 
     name = "InfluxDB"
     program = "influxd"
+    ready_path = "/ping"
     write_path = "/write?db=bench"
 
     def start(self, cold="10m"):
@@ -187,7 +186,9 @@ class InfluxDB(Peer):
 class VictoriaMetrics(Peer):
     name = "VictoriaMetrics"
     program = "victoria-metrics"
+    ready_path = "/health"
     write_path = "/write"
+    flags: tuple[str, ...] = ()
 
     def start(self):
         self.run([
@@ -197,6 +198,7 @@ class VictoriaMetrics(Peer):
             "-retentionPeriod=100y",
             "-loggerLevel=ERROR",
             "-selfScrapeInterval=0",
+            *self.flags,
         ])
 
     def settle(self):

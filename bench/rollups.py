@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Two stacked materialized views on the fleet, on a standalone node: what they cost ingest, and
-how much faster they make a query of the table.
+"""Materialized views on the fleet, on a standalone node: what they cost ingest, and how much faster
+they make a query of the table. Storage computes two stacked views of means, and SQL's executor
+computes one of candles and one of percentiles.
 
 Each ingest runs with and without the views, in turns. Its rows lie in the past, so every write
 marks buckets and the refresher works during the load.
@@ -29,6 +30,7 @@ DAYS = 30
 ROUNDS = 5
 LATE_SHARE, LATE_SECONDS = 0.01, 3600
 IN_ORDER_TARGET, LATE_TARGET, QUERY_TARGET = 0.95, 0.9, 20
+STATES_INGEST_TARGET, STATES_QUERY_TARGET = 0.85, 10
 WRITE_PATH = "/write?db=bench"
 
 VIEWS = """
@@ -40,8 +42,25 @@ CREATE MATERIALIZED VIEW cpu_1h AS
 SELECT time_bucket('1 hour', start) AS hour, hostname, sum(total) / sum(samples) AS mean,
        max(peak) AS peak
 FROM cpu_10m GROUP BY 1, 2;
+REFRESH MATERIALIZED VIEW cpu_10m; REFRESH MATERIALIZED VIEW cpu_1h;
 """
-REFRESH = "REFRESH MATERIALIZED VIEW cpu_10m; REFRESH MATERIALIZED VIEW cpu_1h;"
+STATE_VIEWS = """
+CREATE MATERIALIZED VIEW candles AS
+SELECT time_bucket('1 hour', {time}) AS hour, hostname,
+       candlestick_agg({time}, usage_user, usage_system)
+FROM cpu GROUP BY 1, 2;
+CREATE MATERIALIZED VIEW percentiles AS
+SELECT time_bucket('1 hour', {time}) AS hour, hostname, percentile_agg(usage_user)
+FROM cpu GROUP BY 1, 2;
+REFRESH MATERIALIZED VIEW candles; REFRESH MATERIALIZED VIEW percentiles;
+"""
+STATE_QUERIES = {
+    "candles": "SELECT hour, open(c), high(c), low(c), close(c), vwap(c) FROM (SELECT time_bucket("
+               "'1 hour', ts) AS hour, candlestick_agg(ts, usage_user, usage_system) AS c "
+               "FROM cpu GROUP BY 1) q ORDER BY 1",
+    "percentiles": "SELECT time_bucket('1 hour', ts), approx_percentile(0.95, "
+                   "percentile_agg(usage_user)) FROM cpu GROUP BY 1 ORDER BY 1",
+}
 QUERY = "SELECT time_bucket('1 hour', ts), avg(usage_user) FROM cpu GROUP BY 1 ORDER BY 1"
 
 
@@ -64,14 +83,14 @@ def with_late_rows(lines: Lines) -> Lines:
     return late
 
 
-def ingest(programs: str, folder: str, lines: Lines, has_views: bool) -> tuple[float, float]:
+def ingest(programs: str, folder: str, lines: Lines, views: str) -> tuple[float, float]:
     """Returns values a second, and the node's processor seconds."""
     first = copy.copy(lines)
     first.offsets = lines.offsets[:2]
     with started(programs, folder, 1) as node:
         first.post(node.https[0], WRITE_PATH)  # creates the table
-        if has_views:
-            client_of(node).run(VIEWS.format(time="time") + REFRESH)
+        if views:
+            client_of(node).run(views.format(time="time"))
         before = processor_seconds(node.processes[0].pid)
         rate = lines.post(node.https[0], WRITE_PATH)
         seconds = processor_seconds(node.processes[0].pid) - before
@@ -80,12 +99,13 @@ def ingest(programs: str, folder: str, lines: Lines, has_views: bool) -> tuple[f
 
 
 def compare_ingest(report: Report, programs: str, folder: str, case: str, lines: Lines,
-                   target: float, rounds: int) -> None:
+                   target: float, rounds: int, views: str = VIEWS) -> None:
     progress(case)
     pairs = []
     for number in range(rounds):
         order = (True, False) if number % 2 == 0 else (False, True)
-        found = {has_views: ingest(programs, folder, lines, has_views) for has_views in order}
+        found = {has_views: ingest(programs, folder, lines, views * has_views)
+                 for has_views in order}
         pairs.append((found[True], found[False]))
     for at, name, unit, goal in ((0, case, "values/s", target),
                                  (1, f"{case}, processor time", "s", None)):
@@ -94,8 +114,29 @@ def compare_ingest(report: Report, programs: str, folder: str, case: str, lines:
                    ratio=statistics.median(ours[at] / plain[at] for ours, plain in pairs))
 
 
-def means_of(client: SqlClient) -> list[float]:
-    return [float(line.split("\t")[1]) for line in client.run(QUERY).splitlines()]
+def numbers_of(client: SqlClient, query: str) -> list[float]:
+    lines = client.run(query).splitlines()
+    if len(lines) != DAYS * 24:
+        raise Failure(f"{len(lines)} hours are in the result of: {query}")
+    return [float(field) for line in lines for field in line.split("\t")[1:]]
+
+
+def compare_views(report: Report, node: Cluster, hosts: int, views: str, queries: dict[str, str],
+                  target: float) -> float:
+    """Returns the seconds that filling the views takes."""
+    client = client_of(node)
+    wanted = {name: numbers_of(client, query) for name, query in queries.items()}
+    plain_ms = {name: client.milliseconds(query, 9) for name, query in queries.items()}
+    begin = time.monotonic()
+    client.run(views.format(time="ts"))
+    fill_seconds = time.monotonic() - begin
+    settle(node)
+    for name, query in queries.items():
+        if not all(map(math.isclose, numbers_of(client, query), wanted[name])):
+            raise Failure(f"the hourly {name} differ with the views")
+        report.add(f"hourly {name} of {DAYS} days and {hosts} hosts", "queries/s",
+                   1000 / client.milliseconds(query, 31), 1000 / plain_ms[name], "no views", target)
+    return fill_seconds
 
 
 def compare_query(report: Report, programs: str, folder: str, hosts: int) -> None:
@@ -105,20 +146,12 @@ def compare_query(report: Report, programs: str, folder: str, hosts: int) -> Non
                                  "--in-flight=4", f"--hosts={hosts}",
                                  f"--duration={DAYS * 86400}s"))
         settle(node)
-        client = client_of(node)
-        wanted = means_of(client)
-        plain_ms = client.milliseconds(QUERY, 9)
-        begin = time.monotonic()
-        client.run(VIEWS.format(time="ts") + REFRESH)
-        fill_seconds = time.monotonic() - begin
-        settle(node)
-        found = means_of(client)
-        if len(found) != DAYS * 24 or not all(map(math.isclose, found, wanted)):
-            raise Failure("the hourly means differ with the views")
-        view_ms = client.milliseconds(QUERY, 31)
-    report.add(f"hourly means of {DAYS} days and {hosts} hosts", "queries/s", 1000 / view_ms,
-               1000 / plain_ms, "no views", QUERY_TARGET)
-    report.add("filling both views", "rows/s", hosts * DAYS * 86400 // STEP / fill_seconds)
+        rows = hosts * DAYS * 86400 // STEP
+        seconds = compare_views(report, node, hosts, VIEWS, {"means": QUERY}, QUERY_TARGET)
+        report.add("filling both views", "rows/s", rows / seconds)
+        seconds = compare_views(report, node, hosts, STATE_VIEWS, STATE_QUERIES,
+                                STATES_QUERY_TARGET)
+        report.add("filling candles and percentiles", "rows/s", rows / seconds)
 
 
 def measure(report: Report, programs: str, folder: str, quick: bool) -> None:
@@ -127,6 +160,8 @@ def measure(report: Report, programs: str, folder: str, quick: bool) -> None:
     compare_ingest(report, programs, folder, "ingest in order", lines, IN_ORDER_TARGET, rounds)
     compare_ingest(report, programs, folder, "ingest with 1% late rows", with_late_rows(lines),
                    LATE_TARGET, rounds)
+    compare_ingest(report, programs, folder, "ingest with candles and percentiles", lines,
+                   STATES_INGEST_TARGET, rounds, STATE_VIEWS)
     compare_query(report, programs, folder, QUICK_HOSTS if quick else HOSTS)
 
 

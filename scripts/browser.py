@@ -41,6 +41,7 @@ class Browser:
         with contextlib.ExitStack() as stack:
             folder = stack.enter_context(
                 tempfile.TemporaryDirectory(prefix="tidemark-", ignore_cleanup_errors=True))
+            self.folder = pathlib.Path(folder)
             self.downloads = pathlib.Path(folder, "downloads")
             self.port = free_ports(1)[0]
             self.session = ""
@@ -96,7 +97,8 @@ class Browser:
                 last = error
             time.sleep(0.1)
         if self.session:
-            last = last, self.take_problems(), self.script("return document.body.innerText")[:2000]
+            last = last, self.take_problems(), self.script(
+                "return (document.querySelector('main') || document.body).innerText")[:2000]
         raise Failure(f"waited {WAIT_SECONDS} s for {what}: {last}")
 
     def devtools(self, command: str, **parameters: object) -> Any:
@@ -140,6 +142,10 @@ class Browser:
         """Types into the element that has the focus."""
         element, = self.call("GET", "/element/active").values()
         self.call("POST", f"/element/{element}/value", text=keys)
+
+    def choose_file(self, selector: str, path: pathlib.Path) -> None:
+        element, = self.find(selector).values()
+        self.call("POST", f"/element/{element}/value", text=str(path))
 
     def drag(self, selector: str, left: int, right: int) -> None:
         """The ends are in pixels from the element's centre."""

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Runs statements on a DuckDB database file, for scripts/bench analytics.
+// Runs statements on a DuckDB database file, for scripts/bench analytics and tpch.
 //
 // Each line of the standard input is a request in JSON. Each line of the standard output is the
 // response to one request.
@@ -97,11 +97,17 @@ func serve(path string) error {
 }
 
 func main() {
-	if len(os.Args) != 2 || os.Args[1] == "--help" {
-		fmt.Fprintln(os.Stderr, "usage: duckdb FILE")
+	var err error
+	switch {
+	case len(os.Args) == 2 && os.Args[1] != "--help":
+		err = serve(os.Args[1])
+	case len(os.Args) == 4 && os.Args[2] == "--generate-tpch":
+		err = generateTPCH(os.Args[1], os.Args[3])
+	default:
+		fmt.Fprintln(os.Stderr, "usage: duckdb FILE [--generate-tpch SCALE]")
 		os.Exit(2)
 	}
-	if err := serve(os.Args[1]); err != nil {
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "duckdb:", err)
 		os.Exit(1)
 	}
