@@ -112,7 +112,10 @@ class Charts(Page):
             f"const {{ctx, scales}} = {CHART}; return ctx.getImageData(scales.x.getPixelForValue("
             "arguments[0]), scales.y.getPixelForValue(75), 1, 1).data[3]", spike["x"]), 0)
         shoot("explorer")
+        page.click("#chart-in")  # within one second, the last hour would be the same chart again
+        await_idle()
         choose("#chart-span", "From … to …")
+        page.find("#chart-ends")
         self.explore("pumps")
         self.assertEqual(page.texts("#chart-ends"), [])
         page.click("#messages button", "Show them")
