@@ -86,6 +86,8 @@ struct probe {
     struct net_conn conn; /* first */
     struct peer_net *net;
     uint64_t id;
+    struct net_address address;
+    bool is_repeated;
     LIST_ENTRY(probe) entry;
 };
 LIST_HEAD(probe_list, probe);
@@ -152,7 +154,7 @@ void peer_target_close(struct peer_target *t);
 void peer_target_link_ended(struct peer_target *t, bool refused);
 /* The peer has no link any more: dial it again soon. */
 void peer_target_wake(struct peer_target *t);
-/* Dials once to see whether somebody still listens. */
+/* Dials to see whether somebody still listens. */
 void peer_probe(struct peer_net *n, const struct net_address *address, uint64_t id);
 void peer_probe_end(struct probe *p);
 

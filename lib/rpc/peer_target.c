@@ -99,10 +99,8 @@ void peer_probe_end(struct probe *p)
     net_conn_close(&p->conn);
 }
 
-static void on_probe_connected(struct net_conn *c)
-{
-    peer_probe_end((struct probe *)c); /* somebody listens */
-}
+static struct probe *start_probe(struct peer_net *n, const struct net_address *address,
+                                 uint64_t id);
 
 static void on_probe_read(struct net_conn *c, struct bytes input)
 {
@@ -110,12 +108,16 @@ static void on_probe_read(struct net_conn *c, struct bytes input)
     (void)input;
 }
 
+/* The kernel may close the port of a killed process after its links. A probe then connects, and is
+ * reset when the port closes. A live peer closes the probe in order. */
 static void on_probe_ended(struct net_conn *c, int status)
 {
     struct probe *p = (struct probe *)c;
     peer_probe_end(p);
     if (status == UV_ECONNREFUSED) {
         peer_refused_dial(p->net, p->id);
+    } else if (status == UV_ECONNRESET && !p->is_repeated) {
+        start_probe(p->net, &p->address, p->id)->is_repeated = true;
     }
 }
 
@@ -124,16 +126,23 @@ static void on_probe_closed(struct net_conn *c)
     mem_free(c);
 }
 
-static const struct net_conn_ops probe_ops = {.connected = on_probe_connected,
+static const struct net_conn_ops probe_ops = {.connected = net_conn_finish,
                                               .read = on_probe_read,
                                               .ended = on_probe_ended,
                                               .closed = on_probe_closed};
 
-void peer_probe(struct peer_net *n, const struct net_address *address, uint64_t id)
+static struct probe *start_probe(struct peer_net *n, const struct net_address *address, uint64_t id)
 {
     struct probe *p = mem_zalloc(sizeof *p);
     p->net = n;
     p->id = id;
+    p->address = *address;
     LIST_INSERT_HEAD(&n->probes, p, entry);
     net_conn_dial(&p->conn, &n->loop, &probe_ops, address, PROBE_MS);
+    return p;
+}
+
+void peer_probe(struct peer_net *n, const struct net_address *address, uint64_t id)
+{
+    (void)start_probe(n, address, id);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "rpc/peer_net.h"
 
+#include <poll.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -461,6 +462,32 @@ TEST(peer_net, closed_link_and_refused_address_mean_dead)
     EXPECT_UINT(a->downs, 1);
     turn(f, 5);
     EXPECT_UINT(a->deads, 1); /* once */
+    fixture_close(f);
+}
+
+TEST(peer_net, port_that_closes_after_the_link_means_dead)
+{
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t size = sizeof at;
+    struct pollfd port = {.fd = socket(AF_INET, SOCK_STREAM, 0), .events = POLLIN};
+    REQUIRE(port.fd >= 0);
+    REQUIRE_INT(bind(port.fd, (const struct sockaddr *)&at, size), 0);
+    REQUIRE_INT(listen(port.fd, 1), 0);
+    REQUIRE_INT(getsockname(port.fd, (struct sockaddr *)&at, &size), 0);
+    struct fixture *f = fixture_open(1);
+    struct node *a = &f->nodes[0];
+    struct node *b = &f->nodes[1];
+    (void)snprintf(b->options.hello.peer_address, sizeof b->options.hello.peer_address, "%s",
+                   loop_address(ntohs(at.sin_port)));
+    node_open(f, 1, "127.0.0.1:0");
+    dial(b, a); /* so only a probe can find the port closed */
+    WAIT_FOR(&f->loop, linked(a, b));
+    node_close(b);
+    WAIT_FOR(&f->loop, poll(&port, 1, 0) == 1);
+    turn(f, 3);
+    EXPECT_UINT(a->deads, 0);
+    EXPECT_INT(close(port.fd), 0);
+    WAIT_FOR(&f->loop, a->deads == 1);
     fixture_close(f);
 }
 
