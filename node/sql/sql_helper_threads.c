@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/fatal_signal.h"
-#include "sql/limits.h"
+#include "node/sql/sql_threads.h"
 #include "tsdb/cold/cold_wait.h"
 
 enum { EAGER_HELPER_COUNT = 3 };
@@ -167,14 +167,9 @@ static struct sql_helper *start_helper(struct sql_helper_threads *t, int nicenes
 {
     struct sql_helper *h = mem_alloc(sizeof *h);
     *h = (struct sql_helper){.pool = t, .niceness = niceness};
-    pthread_attr_t attributes;
     int rv = pthread_cond_init(&h->woken, NULL);
-    rv |= pthread_attr_init(&attributes);
-    rv |= pthread_attr_setstacksize(&attributes, SQL_LIMIT_STACK_SIZE);
     CHECK(rv == 0);
-    rv = pthread_create(&h->thread, &attributes, run_helper, h);
-    pthread_attr_destroy(&attributes);
-    if (rv != 0) {
+    if (!sql_thread_create(&h->thread, run_helper, h)) {
         pthread_cond_destroy(&h->woken);
         mem_free(h);
         return NULL;

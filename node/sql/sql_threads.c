@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sql/sql_threads.h"
 
-#include <pthread.h>
-
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/fatal_signal.h"
@@ -16,6 +14,17 @@ struct sql_thread {
     void *argument;        /* of work that has not begun; may be NULL */
     bool is_ending;
 };
+
+bool sql_thread_create(pthread_t *thread, void *(*run)(void *argument), void *argument)
+{
+    pthread_attr_t attributes;
+    int rv = pthread_attr_init(&attributes);
+    rv |= pthread_attr_setstacksize(&attributes, SQL_LIMIT_STACK_SIZE);
+    CHECK(rv == 0);
+    rv = pthread_create(thread, &attributes, run, argument);
+    pthread_attr_destroy(&attributes);
+    return rv == 0;
+}
 
 /* NULL: the thread ends. */
 static void *await_work(struct sql_thread *t)
@@ -52,15 +61,10 @@ static struct sql_thread *start_thread(const struct sql_threads *all, void *argu
 {
     struct sql_thread *t = mem_alloc(sizeof *t);
     *t = (struct sql_thread){.work = all->work, .argument = argument};
-    pthread_attr_t attributes;
     int rv = pthread_mutex_init(&t->mutex, NULL);
     rv |= pthread_cond_init(&t->changed, NULL);
-    rv |= pthread_attr_init(&attributes);
-    rv |= pthread_attr_setstacksize(&attributes, SQL_LIMIT_STACK_SIZE);
     CHECK(rv == 0);
-    rv = pthread_create(&t->thread, &attributes, run_thread, t);
-    pthread_attr_destroy(&attributes);
-    if (rv != 0) {
+    if (!sql_thread_create(&t->thread, run_thread, t)) {
         free_thread(t);
         return NULL;
     }

@@ -2,10 +2,12 @@
 /* The threads of SQL connections and of HTTP queries. A few are kept for the next ones, because a
  * new thread and the pages of its stack cost more than a short query.
  *
- * One thread makes all calls. */
+ * One thread makes all calls on a struct sql_threads. */
 #ifndef TIDEMARK_NODE_SQL_SQL_THREADS_H
 #define TIDEMARK_NODE_SQL_SQL_THREADS_H
 
+#include <pthread.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 enum { SQL_THREADS_IDLE_MAX = 4 };
@@ -18,6 +20,9 @@ struct sql_threads {
     struct sql_thread *idle[SQL_THREADS_IDLE_MAX];
     size_t idle_count;
 };
+
+/* Starts a thread with the stack that SQL needs. False: the system refuses it. Any thread. */
+bool sql_thread_create(pthread_t *thread, void *(*run)(void *argument), void *argument);
 
 /* Ends the threads that are kept. */
 void sql_threads_deinit(struct sql_threads *all);
