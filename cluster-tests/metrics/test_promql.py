@@ -182,6 +182,18 @@ class Promql(unittest.TestCase):
                 self.assertIn(f'view "{view}"', " ".join(warnings))
             self.sql("CHECKPOINT")
 
+    def test_the_frozen_buckets_of_two_spellings_are_one_series(self):
+        self.write(Series({"__name__": "m"},
+                          [(t * 1000, 1) for t in range(START + 30, START + 5 * HOUR, 60)]))
+        self.sql("INSERT INTO samples (time, value, __name__, labels) "
+                 "SELECT time + interval '3 hours', 2, 'm', '{ }' FROM samples "
+                 "WHERE __name__ = 'm'")
+        self.sql(HOURS)
+        self.sql(f"SELECT drop_chunks('samples', to_timestamp({START + 4 * HOUR}))")
+        for name, want in ("count", 480), ("sum", 780), ("min", 1):
+            got, warnings = self.values(f"sum({name}_over_time(m[8h]))", START + 8 * HOUR)
+            self.assertEqual((got, len(warnings)), ({None: want}, 1))
+
     def test_late_samples_hide_no_frozen_bucket(self):
         self.freeze_four_hours()
         late = [(START - 20, 5), (START - 10, STALE), (START + HOUR + 5, 9)]

@@ -23,13 +23,15 @@ static void ask(struct promql_fixture *f, struct bytes request)
     buf_deinit(&block);
 }
 
-TEST(promql_remote_read, each_query_gets_its_result_with_stale_markers)
+TEST(promql_remote_read, each_query_gets_its_result_with_stale_markers_and_merged_twins)
 {
     struct promql_fixture f;
     struct buf wanted = {0};
     struct buf got = {0};
     struct err e;
     promql_fixture_open(&f);
+    promql_prepare(&f, bytes_str("INSERT INTO samples (time, value, __name__, labels) SELECT time,"
+                                 " value, __name__, labels::jsonb::text FROM samples"));
     ask(&f, bytes_str(QUERY_GONE QUERY_GONE));
     for (int i = 0; i < 2; i++) {
         size_t result = wire_begin(&wanted, REMOTE_READ_RESULT);

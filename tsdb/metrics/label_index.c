@@ -13,6 +13,7 @@ struct label_index {
     struct series_annex annex; /* first */
     pthread_mutex_t mutex;
     atomic_size_t series_count;
+    atomic_bool has_empty_tags;
     struct arena arena; /* names and values */
     struct index_map names;
     _Atomic(struct label_name *) newest;
@@ -126,7 +127,11 @@ static void add_some(struct label_index *x, const struct series_set *set, uint32
     size_t at = atomic_load(&x->series_count);
     for (size_t end = at + STEP_SERIES; at < end && at < count; at++) {
         struct bytes tag;
-        if (!tags_find(series_set_at(set, at)->key, tag_id, &tag)) {
+        bool is_null = !tags_find(series_set_at(set, at)->key, tag_id, &tag);
+        if (is_null || tag.size == 0) {
+            atomic_store(&x->has_empty_tags, true);
+        }
+        if (is_null) {
             continue;
         }
         if (is_packed) {
@@ -174,6 +179,11 @@ const struct label_value *label_name_find_value(const struct label_name *n, stru
 const struct label_value *label_index_malformed(const struct label_index *x)
 {
     return &x->malformed;
+}
+
+bool label_index_has_empty_tags(const struct label_index *x)
+{
+    return atomic_load(&x->has_empty_tags);
 }
 
 void label_index_lock(struct label_index *x)

@@ -48,6 +48,8 @@ const struct label_name *label_index_find_name(const struct label_index *x, stru
 const struct label_value *label_name_find_value(const struct label_name *n, struct bytes text);
 /* Lists the series whose tag is no JSON object of strings. They are under no other value. */
 const struct label_value *label_index_malformed(const struct label_index *x);
+/* Whether the tag of some series is null or empty. */
+bool label_index_has_empty_tags(const struct label_index *x);
 
 /* For reading positions. A thread holds at most one such lock, and builds no index meanwhile. */
 void label_index_lock(struct label_index *x);

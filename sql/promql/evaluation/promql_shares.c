@@ -44,7 +44,7 @@ static size_t count_shares(const struct promql_task *t, struct sql_list stored,
 {
     const struct sql_helpers *helpers = t->arena->context->settings->helpers;
     for (uint32_t i = 0; i < stored.count; i++) {
-        if (((const struct promql_stored *)stored.items[i])->series[PROMQL_HISTOGRAMS] != NULL) {
+        if (((const struct promql_stored *)stored.items[i])->table == PROMQL_HISTOGRAMS) {
             return 1;
         }
     }

@@ -209,8 +209,7 @@ static void pass_late_rows(struct points *p, const struct promql_history *h, int
     int64_t start = 0;
     int64_t end = 0;
     bucket_range(&(struct bucket_scale){d->width, d->origin}, last_time, &start, &end);
-    while (next_row_ms(p) < last_ms &&
-           (promql_has_float(p->rows, p->row) || !promql_has(p->rows, p->row))) {
+    while (next_row_ms(p) < last_ms) {
         size_t row = p->row++;
         if (p->rows->times[row] < ms_of(h, start) &&
             (h->summary == PROMQL_ENDS || promql_has(p->rows, row))) {
@@ -296,16 +295,11 @@ void promql_add_history(struct sql_arena *a, struct promql_history *h, const str
     }
     size_t rest = s->count - p.row;
     reserve(&p, rest);
-    const struct metric_histogram **histograms =
-        s->histograms != NULL ? sql_new(a, h->count + rest, sizeof(void *)) : NULL;
     for (size_t i = 0; i < rest; i++) {
         p.times[p.count + i] = s->times[p.row + i];
         p.values[p.count + i] = s->values[p.row + i];
-        if (histograms != NULL) {
-            histograms[h->count + i] = s->histograms[p.row + i];
-        }
     }
     h->weights = p.weights + first;
-    *s = (struct promql_series){s->labels, h->count + rest, p.times + first, p.values + first,
-                                histograms};
+    *s =
+        (struct promql_series){s->labels, h->count + rest, p.times + first, p.values + first, NULL};
 }

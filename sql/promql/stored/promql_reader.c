@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the samples of one series after another, and merges those of the two tables. */
+/* Reads the samples of one series after another, and merges those of twins. */
 #include "base/text/calendar.h"
 #include "sql/promql/stored/promql_stored.h"
 
@@ -20,6 +20,7 @@ struct source {
 
 struct reader {
     const struct promql_reading *reading;
+    struct promql_history *history; /* never NULL */
     struct source sources[PROMQL_TABLE_COUNT];
     struct metric_histogram decoded;
     struct sql_arena arena;
@@ -31,21 +32,32 @@ static void release(void *reader)
     metric_histogram_deinit(&((struct reader *)reader)->decoded);
 }
 
+/* Returns their number. 'out' may be NULL. */
+static size_t list_series(struct sql_list stored, enum promql_table table,
+                          const struct series **out)
+{
+    size_t count = 0;
+    for (uint32_t i = 0; i < stored.count; i++) {
+        for (const struct promql_stored *s = stored.items[i]; s != NULL; s = s->twin) {
+            if (s->table == table && out != NULL) {
+                out[count] = s->series;
+            }
+            count += s->table == table;
+        }
+    }
+    return count;
+}
+
 static void open_source(struct reader *r, enum promql_table table)
 {
     const struct promql_reading *reading = r->reading;
-    const struct series **list = sql_take(&r->arena, reading->stored.count * sizeof(void *));
-    size_t count = 0;
-    for (uint32_t i = 0; i < reading->stored.count; i++) {
-        const struct promql_stored *stored = reading->stored.items[i];
-        if (stored->series[table] != NULL) {
-            list[count++] = stored->series[table];
-        }
-    }
+    size_t count = list_series(reading->stored, table, NULL);
     const struct table *t = count > 0 ? promql_find_samples(reading->context, table) : NULL;
     if (t == NULL) {
         return;
     }
+    const struct series **list = sql_take(&r->arena, count * sizeof(void *));
+    list_series(reading->stored, table, list);
     const struct bytes columns[] = {bytes_str(METRIC_VALUE_COLUMN), bytes_str(METRIC_COUNT_COLUMN),
                                     bytes_str(METRIC_SUM_COLUMN), bytes_str(METRIC_BUCKETS_COLUMN)};
     struct tsdb_query query = {.columns = table == PROMQL_FLOATS ? columns : columns + 1,
@@ -158,12 +170,11 @@ static void round_times(struct source *s)
     s->count = kept;
 }
 
-static struct promql_series read_source(struct reader *r, enum promql_table table,
-                                        const struct promql_stored *stored)
+static struct promql_series read_rows(struct reader *r, const struct promql_stored *stored)
 {
-    struct source *s = &r->sources[table];
+    struct source *s = &r->sources[stored->table];
     s->count = 0;
-    while (s->is_open && stored->series[table] != NULL) {
+    while (s->is_open) {
         const struct scan_batch *b = s->scan.batch;
         if (b == NULL || s->next == b->series_count) {
             if (!promql_scan_next(&s->scan)) {
@@ -172,17 +183,17 @@ static struct promql_series read_source(struct reader *r, enum promql_table tabl
             s->next = 0;
             continue;
         }
-        if (b->series[s->next].series != stored->series[table]) {
+        if (b->series[s->next].series != stored->series) {
             break;
         }
         size_t first = b->series[s->next++].first_row;
         size_t end = s->next < b->series_count ? b->series[s->next].first_row : b->row_count;
         if (end > first) {
-            append_rows(r, table, first, end - first);
+            append_rows(r, stored->table, first, end - first);
         }
     }
-    if (s->is_open && stored->series[table] != NULL && s->count == 0) {
-        series_gaps_note(&s->gaps, stored->positions[table]);
+    if (s->is_open && s->count == 0) {
+        series_gaps_note(&s->gaps, stored->position);
     }
     if (s->units_per_ms > 1) {
         round_times(s);
@@ -190,54 +201,88 @@ static struct promql_series read_source(struct reader *r, enum promql_table tabl
     return (struct promql_series){stored->labels, s->count, s->times, s->values, s->histograms};
 }
 
-/* At the same time, a histogram wins over a float, and a sample over a stale marker. */
-static struct promql_series merge(struct sql_arena *a, const struct promql_series *floats,
-                                  const struct promql_series *histograms)
+/* Valid until the next call. */
+static struct promql_series read_series(struct reader *r, const struct promql_stored *stored)
 {
-    size_t count = floats->count + histograms->count;
+    struct promql_series s = read_rows(r, stored);
+    if (r->history->view != NULL) {
+        bool is_needed =
+            stored->table == PROMQL_FLOATS && (!r->reading->only_newest || s.count == 0);
+        promql_add_history(&r->scratch, r->history, is_needed ? stored->series : NULL,
+                           r->reading->period, &s);
+    }
+    return s;
+}
+
+/* One input of a merge. */
+struct side {
+    struct promql_series samples;
+    struct promql_history history;
+    size_t at;
+};
+
+static int64_t next_ms(const struct side *s)
+{
+    return s->at < s->samples.count ? s->samples.times[s->at] : INT64_MAX;
+}
+
+/* At the same time, 'first' wins unless it has a stale marker. Sets the reader's history. */
+static struct promql_series merge(struct reader *r, struct side *first, struct side *second)
+{
+    struct sql_arena *a = &r->scratch;
+    size_t count = first->samples.count + second->samples.count;
     int64_t *times = sql_take(a, count * sizeof *times);
+    double *weights = sql_take(a, count * sizeof *weights);
     struct promql_series *out =
-        promql_series_new(a, floats->labels, (struct promql_grid){times, count});
+        promql_series_new(a, first->samples.labels, (struct promql_grid){times, count});
     size_t n = 0;
-    for (size_t f = 0, h = 0; f + h < count; n++) {
-        int64_t float_ms = f < floats->count ? floats->times[f] : INT64_MAX;
-        int64_t histogram_ms = h < histograms->count ? histograms->times[h] : INT64_MAX;
-        times[n] = float_ms < histogram_ms ? float_ms : histogram_ms;
-        if (f < floats->count && float_ms == times[n]) {
-            promql_set(a, out, n, promql_at(floats, f++));
+    r->history->count = 0;
+    r->history->weights = weights;
+    while (first->at + second->at < count) {
+        struct side *s = next_ms(first) < next_ms(second) ? first : second;
+        if (next_ms(first) == next_ms(second)) {
+            s = promql_has(&first->samples, first->at) ? first : second;
+            (s == first ? second : first)->at++;
         }
-        if (h < histograms->count && histogram_ms == times[n]) {
-            if (promql_has(histograms, h)) {
-                promql_set(a, out, n, promql_at(histograms, h));
-            }
-            h++;
+        size_t at = s->at++;
+        /* A range drops its stale markers later, which would shift the weights. */
+        if (r->history->summary == PROMQL_ENDS || promql_has(&s->samples, at)) {
+            times[n] = s->samples.times[at];
+            weights[n] = at < s->history.count ? s->history.weights[at] : 1;
+            promql_set(a, out, n++, promql_at(&s->samples, at));
+            r->history->count = at < s->history.count ? n : r->history->count;
         }
     }
     out->count = n;
     return *out;
 }
 
+static struct promql_series read_twins(struct reader *r, const struct promql_stored *stored)
+{
+    struct promql_series s = read_series(r, stored);
+    if (s.count > 0 && stored->twin != NULL && stored->twin->table == stored->table) {
+        s = *promql_series_copy(&r->scratch, &s); /* the twin's rows take the same place */
+    }
+    for (stored = stored->twin; stored != NULL; stored = stored->twin) {
+        struct side first = {s, *r->history, 0};
+        s = read_series(r, stored);
+        s = merge(r, &first, &(struct side){s, *r->history, 0});
+    }
+    return s;
+}
+
 void promql_read(const struct promql_reading *reading)
 {
     struct sql_context *c = reading->context;
     struct reader r = {.reading = reading, .arena = {.context = c}, .scratch = {.context = c}};
+    struct promql_history none = {0};
+    r.history = reading->history != NULL ? reading->history : &none;
     struct sql_undo undo = {.release = release, .object = &r};
     sql_undo_push(&undo);
     open_source(&r, PROMQL_FLOATS);
     open_source(&r, PROMQL_HISTOGRAMS);
     for (uint32_t i = 0; i < reading->stored.count; i++) {
-        struct promql_series s = read_source(&r, PROMQL_FLOATS, reading->stored.items[i]);
-        struct promql_series other = read_source(&r, PROMQL_HISTOGRAMS, reading->stored.items[i]);
-        if (other.count > 0) {
-            s = s.count > 0 ? merge(&r.scratch, &s, &other) : other;
-        }
-        if (reading->history != NULL && reading->history->view != NULL) {
-            const struct promql_stored *stored = reading->stored.items[i];
-            bool is_needed = !reading->only_newest || s.count == 0;
-            promql_add_history(&r.scratch, reading->history,
-                               is_needed ? stored->series[PROMQL_FLOATS] : NULL, reading->period,
-                               &s);
-        }
+        struct promql_series s = read_twins(&r, reading->stored.items[i]);
         if (s.count > 0) {
             reading->take(reading->self, &s);
         }

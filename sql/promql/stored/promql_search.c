@@ -53,8 +53,15 @@ static bool tag_fits(struct searcher *s, size_t tag, struct bytes value)
 }
 
 /* Invalid labels fail only the queries that may mean them. */
-static bool may_fit(struct sql_list matchers, struct bytes json)
+static bool may_fit(struct searcher *s, const struct bytes tags[METRIC_TAG_COUNT])
 {
+    struct sql_list matchers = s->matchers[METRIC_TAG_LABELS];
+    struct bytes json = tags[METRIC_TAG_LABELS];
+    for (size_t tag = 0; tag < METRIC_TAG_LABELS; tag++) {
+        if (!tag_fits(s, tag, tags[tag])) {
+            return false;
+        }
+    }
     for (uint32_t i = 0; i < matchers.count && json.size > 0; i++) {
         const struct promql_matcher *m = matchers.items[i];
         if (m->is_equality && m->values[0].size > 0 &&
@@ -66,19 +73,38 @@ static bool may_fit(struct sql_list matchers, struct bytes json)
     return true;
 }
 
-/* False: a matcher of one of the first three tags does not fit. */
-static bool read_tags(struct searcher *s, const struct series *series,
+/* False: it also has an empty tag or a further one, which add no label. */
+static bool read_tags(const struct searcher *s, const struct series *series,
                       struct bytes tags[METRIC_TAG_COUNT])
 {
     struct cursor c = cursor_of(series_tags(series, s->gaps.view->index));
     uint32_t id = 0;
+    bool is_plain = true;
     for (struct bytes value; tags_next(&c, &id, &value);) {
-        for (size_t tag = 0; tag < METRIC_TAG_COUNT; tag++) {
-            tags[tag] = s->gaps.table->tags[s->places[tag]].id == id ? value : tags[tag];
+        size_t tag = 0;
+        while (tag < METRIC_TAG_COUNT && s->gaps.table->tags[s->places[tag]].id != id) {
+            tag++;
+        }
+        if (tag < METRIC_TAG_COUNT && value.size > 0) {
+            tags[tag] = value;
+        } else {
+            is_plain = false;
         }
     }
-    for (size_t tag = 0; tag < METRIC_TAG_LABELS; tag++) {
-        if (s->matchers[tag].count > 0 && !tag_fits(s, tag, tags[tag])) {
+    return is_plain;
+}
+
+/* A label whose own tag is empty may stand in the tag 'labels'. */
+static bool is_for_json(const struct bytes tags[METRIC_TAG_COUNT], size_t tag)
+{
+    return tag == METRIC_TAG_LABELS || tags[tag].size == 0;
+}
+
+static bool labels_fit(struct sql_list matchers, struct bytes labels)
+{
+    for (uint32_t i = 0; i < matchers.count; i++) {
+        const struct promql_matcher *m = matchers.items[i];
+        if (!promql_matches(m, promql_labels_get(labels, m->name))) {
             return false;
         }
     }
@@ -99,34 +125,46 @@ static bool has_rows(const struct searcher *s, const struct series *series)
     return has;
 }
 
-static void examine(struct searcher *s, const struct series *series, uint32_t position)
+/* Reads any spelling. False: the labels are invalid, and the query does not need them. */
+static bool parse_labels(struct searcher *s, const struct bytes tags[METRIC_TAG_COUNT],
+                         struct promql_stored *found)
 {
-    struct sql_list others = s->matchers[METRIC_TAG_LABELS];
-    struct bytes tags[METRIC_TAG_COUNT] = {0};
-    if (!read_tags(s, series, tags)) {
-        return;
-    }
     struct err e;
     bool was_paused = sql_guard_pause();
     enum err_code code = metric_labels_from_tags(&s->labels, tags, &e);
     sql_guard_resume(was_paused);
-    if (code != ERR_OK && (!may_fit(others, tags[METRIC_TAG_LABELS]) || !has_rows(s, series))) {
-        return;
+    if (code == ERR_OK) {
+        found->labels = promql_labels_pack(&s->scratch, &s->labels);
+        return true;
     }
-    if (code != ERR_OK) {
+    if (may_fit(s, tags) && has_rows(s, found->series)) {
         promql_fail(s->search->context, SQLSTATE_INVALID_PARAMETER_VALUE,
                     "a series of metric %s in table \"%s\" has invalid labels: %s; delete its rows",
                     promql_quote(&s->scratch, tags[METRIC_TAG_NAME]), s->gaps.table->name, e.text);
     }
-    for (uint32_t i = 0; i < others.count; i++) {
-        const struct promql_matcher *m = others.items[i];
-        if (!promql_matches(m, metric_labels_get(&s->labels, m->name))) {
+    return false;
+}
+
+static void examine(struct searcher *s, const struct series *series, uint32_t position)
+{
+    struct bytes tags[METRIC_TAG_COUNT] = {0};
+    bool has_plain_tags = read_tags(s, series, tags);
+    for (size_t tag = 0; tag < METRIC_TAG_LABELS; tag++) {
+        if (s->matchers[tag].count > 0 && !is_for_json(tags, tag) && !tag_fits(s, tag, tags[tag])) {
             return;
         }
     }
-    struct promql_stored found = {.labels = promql_labels_pack(&s->scratch, &s->labels)};
-    found.series[s->table] = series;
-    found.positions[s->table] = position;
+    struct promql_stored found = {.series = series, .position = position, .table = s->table};
+    found.is_plain =
+        has_plain_tags && promql_labels_of_plain_tags(&s->scratch, tags, &found.labels);
+    if (!found.is_plain && !parse_labels(s, tags, &found)) {
+        return;
+    }
+    for (size_t tag = 0; tag < METRIC_TAG_COUNT; tag++) {
+        if (is_for_json(tags, tag) && !labels_fit(s->matchers[tag], found.labels)) {
+            return;
+        }
+    }
     s->search->visit(s->search->self, &found);
 }
 
@@ -172,6 +210,18 @@ static struct label_index *index_of(const struct searcher *s, enum metric_tag ta
     return x;
 }
 
+/* The index that lists all series with that label. NULL: there is none. */
+static struct label_index *index_for(const struct searcher *s, struct bytes name)
+{
+    enum metric_tag tag = metric_tag_of(name);
+    struct label_index *x = index_of(s, tag);
+    if (x == NULL || tag == METRIC_TAG_LABELS || !label_index_has_empty_tags(x)) {
+        return x;
+    }
+    const struct label_index *json = index_of(s, METRIC_TAG_LABELS);
+    return json != NULL && label_index_find_name(json, name) == NULL ? x : NULL;
+}
+
 static struct bytes name_in_index(struct bytes name)
 {
     return metric_tag_of(name) == METRIC_TAG_LABELS ? name : (struct bytes){0};
@@ -198,7 +248,7 @@ static void narrow_by_lists(struct searcher *s)
     size_t count = 0;
     for (uint32_t i = 0; i < matchers.count; i++) {
         const struct promql_matcher *m = matchers.items[i];
-        struct label_index *x = is_list(m) ? index_of(s, metric_tag_of(m->name)) : NULL;
+        struct label_index *x = is_list(m) ? index_for(s, m->name) : NULL;
         if (x != NULL) {
             terms[count++] =
                 label_term_of(x, name_in_index(m->name), m->values, m->value_count,
@@ -237,7 +287,7 @@ static void narrow_by_values(struct searcher *s, const struct promql_matcher *m)
     if (is_list(m) || !is_selective || promql_matches(m, bytes_str(""))) {
         return;
     }
-    struct label_index *x = index_of(s, metric_tag_of(m->name));
+    struct label_index *x = index_for(s, m->name);
     if (x == NULL) {
         return;
     }
@@ -367,36 +417,45 @@ void promql_search(const struct promql_search *search)
 struct selection {
     struct sql_arena *arena;
     struct sql_list all;
-    struct promql_map floats; /* filled when the first series of histograms comes */
-    bool has_histograms;
+    bool may_have_twins;
 };
 
 static void add_to_selection(void *self, const struct promql_stored *found)
 {
     struct selection *s = self;
-    const struct series *histograms = found->series[PROMQL_HISTOGRAMS];
-    for (uint32_t i = 0; histograms != NULL && !s->has_histograms && i < s->all.count; i++) {
-        struct promql_stored *earlier = s->all.items[i];
-        promql_map_put(&s->floats, earlier->labels)->value = earlier;
-    }
-    s->has_histograms = histograms != NULL;
-    struct promql_stored *stored = promql_map_get(&s->floats, found->labels);
-    if (stored != NULL && stored->series[PROMQL_HISTOGRAMS] == NULL) {
-        stored->series[PROMQL_HISTOGRAMS] = histograms;
-        stored->positions[PROMQL_HISTOGRAMS] = found->positions[PROMQL_HISTOGRAMS];
-        return;
-    }
-    stored = sql_take(s->arena, sizeof *stored);
+    struct promql_stored *stored = sql_take(s->arena, sizeof *stored);
     *stored = *found;
     stored->labels = promql_copy(s->arena, found->labels);
     sql_list_add(s->arena, &s->all, stored);
+    const struct promql_stored *first = s->all.items[0];
+    s->may_have_twins |= !found->is_plain || found->table != first->table;
+}
+
+static void link_twins(struct sql_context *c, struct sql_list *all)
+{
+    struct sql_arena arena = {.context = c};
+    struct promql_map by_labels = {.arena = &arena};
+    for (uint32_t i = 0; i < all->count; i++) {
+        struct promql_stored *stored = all->items[i];
+        struct promql_entry *entry = promql_map_put(&by_labels, stored->labels);
+        stored->twin = entry->value;
+        entry->value = stored;
+    }
+    all->count = by_labels.entries.count;
+    for (uint32_t i = 0; i < all->count; i++) {
+        all->items[i] = promql_map_at(&by_labels, i)->value;
+    }
+    sql_arena_deinit(&arena);
 }
 
 struct sql_list promql_select(struct sql_arena *a, struct sql_list matchers,
                               struct promql_period period)
 {
-    struct selection s = {.arena = a, .floats = {.arena = a}};
+    struct selection s = {.arena = a};
     promql_search(
         &(struct promql_search){a->context, matchers, period, add_to_selection, &s, NULL});
+    if (s.may_have_twins) {
+        link_twins(a->context, &s.all);
+    }
     return s.all;
 }

@@ -12,10 +12,14 @@
 
 enum promql_table { PROMQL_FLOATS, PROMQL_HISTOGRAMS, PROMQL_TABLE_COUNT };
 
+/* A series of a table. Its twins have the same labels, in the other table or in another spelling. */
 struct promql_stored {
     struct bytes labels;
-    const struct series *series[PROMQL_TABLE_COUNT]; /* NULL: that table does not have it */
-    uint32_t positions[PROMQL_TABLE_COUNT];          /* among the series of each table */
+    const struct series *series;
+    const struct promql_stored *twin; /* the next: histograms first, then the newest; may be NULL */
+    uint32_t position;                /* among the series of the table */
+    enum promql_table table;
+    bool is_plain; /* two plain series of one table never have the same labels */
 };
 
 /* Both ends are included. */
@@ -45,7 +49,7 @@ struct promql_search {
 
 /* Visits the series of one table after those of the other. */
 void promql_search(const struct promql_search *search);
-/* The same as a list of struct promql_stored, in which a series of both tables occurs once. */
+/* The same as a list of struct promql_stored, with one item for each set of twins. */
 struct sql_list promql_select(struct sql_arena *a, struct sql_list matchers,
                               struct promql_period period);
 
@@ -74,7 +78,7 @@ struct promql_history {
 /* Chooses among the views of 'samples' that have last(value, time) and that the user may read. */
 struct promql_history promql_find_history(struct sql_context *c, struct promql_period period,
                                           enum promql_summary summary);
-/* Adds the buckets whose samples 's' lacks. 'series' may be NULL. */
+/* Adds the buckets whose samples the floats of 's' lack. 'series' may be NULL. */
 void promql_add_history(struct sql_arena *a, struct promql_history *h, const struct series *series,
                         struct promql_period period, struct promql_series *s);
 
@@ -86,7 +90,8 @@ struct promql_reading {
     struct promql_period period;
     bool only_newest; /* the caller needs only the last sample of each series */
     /* Gets each series that has samples or stale markers, in the order of the list. A histogram
-     * has the hint METRIC_RESET_GAUGE or METRIC_RESET_UNKNOWN. All is borrowed. */
+     * has the hint METRIC_RESET_GAUGE or METRIC_RESET_UNKNOWN. Twins are merged, and the first with a
+     * sample at a time gives that one. All is borrowed. */
     void (*take)(void *self, const struct promql_series *s);
     void *self;
     struct promql_history *history; /* may be NULL */

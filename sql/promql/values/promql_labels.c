@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads and builds label sets. */
+#include "base/limits.h"
 #include "sql/promql/values/promql_values.h"
 
 enum { VARINT_SIZE_MAX = 10, LABEL_OVERHEAD = 2 * VARINT_SIZE_MAX };
+
+_Static_assert(LIMIT_STRING_SIZE_MAX < 1 << 21, "the size of a label in a tag takes three bytes");
 
 /* Memory that is known to be large enough. */
 struct packer {
@@ -26,7 +29,7 @@ static inline void put_blob(struct packer *p, struct bytes text)
     put_raw(p, text);
 }
 
-static void put_label(struct packer *p, struct metric_label label)
+static inline void put_label(struct packer *p, struct metric_label label)
 {
     if (label.value.size > 0) {
         put_blob(p, label.name);
@@ -76,6 +79,63 @@ struct bytes promql_labels_pack(struct sql_arena *a, const struct metric_labels 
         put_label(&p, sorted->items[i]);
     }
     return bytes_of(p.data, p.size);
+}
+
+/* Takes a JSON string that is plain and not empty, and the byte before it. Zeros follow the text. */
+static inline bool take_plain(const uint8_t **at, uint8_t before, struct bytes *out)
+{
+    const uint64_t each = UINT64_C(0x0101010101010101);
+    if ((*at)[0] != before || (*at)[1] != '"') {
+        return false;
+    }
+    const uint8_t *first = *at + 2;
+    const uint8_t *end = first;
+    uint64_t marks = 0; /* the lowest is the top bit of the first byte that is not plain */
+    while (marks == 0) {
+        uint64_t word = bytes_get_u64(end);
+        marks = (word | (word - (' ' * each)) | ((word ^ ('"' * each)) - each) |
+                 ((word ^ ('\\' * each)) - each)) &
+                (0x80 * each);
+        end += marks == 0 ? 8 : __builtin_ctzll(marks) / 8;
+    }
+    *out = bytes_of(first, (size_t)(end - first));
+    *at = end + 1;
+    return *end == '"' && end > first;
+}
+
+bool promql_labels_of_plain_tags(struct sql_arena *a, const struct bytes tags[METRIC_TAG_COUNT],
+                                 struct bytes *out)
+{
+    const struct metric_label own[] = {{PROMQL_NAME, tags[METRIC_TAG_NAME]},
+                                       {bytes_str("instance"), tags[METRIC_TAG_INSTANCE]},
+                                       {bytes_str("job"), tags[METRIC_TAG_JOB]}};
+    struct bytes json = tags[METRIC_TAG_LABELS];
+    size_t size = json.size; /* a label's sizes take no more room than its quotes and separators */
+    for (size_t i = 0; i < SQL_COUNT(own); i++) {
+        size += own[i].name.size + own[i].value.size + LABEL_OVERHEAD;
+    }
+    struct packer p = {sql_take(a, size + json.size + sizeof(uint64_t)), 0};
+    const uint8_t *at = p.data + size;
+    const uint8_t *end = memset(metric_text_copy(p.data + size, json), 0, sizeof(uint64_t));
+    size_t next = 0;
+    struct metric_label label = {0};
+    for (uint8_t before = '{'; end - at > 2; before = ',') {
+        struct bytes previous = label.name;
+        if (!take_plain(&at, before, &label.name) || !take_plain(&at, ':', &label.value) ||
+            !metric_name_is_before(previous, label.name) ||
+            metric_tag_of(label.name) != METRIC_TAG_LABELS) {
+            return false;
+        }
+        while (next < SQL_COUNT(own) && metric_name_is_before(own[next].name, label.name)) {
+            put_label(&p, own[next++]);
+        }
+        put_label(&p, label);
+    }
+    while (next < SQL_COUNT(own)) {
+        put_label(&p, own[next++]);
+    }
+    *out = bytes_of(p.data, p.size);
+    return label.name.size > 0 ? end - at == 1 && *at == '}' : bytes_equal(json, bytes_str("{}"));
 }
 
 struct bytes promql_labels_get(struct bytes labels, struct bytes name)

@@ -32,6 +32,9 @@ struct bytes promql_copy(struct sql_arena *a, struct bytes text);
 /* Takes the first label off *rest. False: there is none. */
 bool promql_labels_next(struct bytes *rest, struct metric_label *out);
 struct bytes promql_labels_pack(struct sql_arena *a, const struct metric_labels *sorted);
+/* False: the tags are not spelled as remote write does, or their JSON has escapes or is not ASCII. */
+bool promql_labels_of_plain_tags(struct sql_arena *a, const struct bytes tags[METRIC_TAG_COUNT],
+                                 struct bytes *out);
 struct bytes promql_labels_get(struct bytes labels, struct bytes name); /* empty: there is none */
 /* An empty value removes the label. */
 struct bytes promql_labels_set(struct sql_arena *a, struct bytes labels, struct bytes name,
