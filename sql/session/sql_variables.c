@@ -13,15 +13,15 @@
 
 enum { CUSTOM_COUNT_MAX = 1000, VALUE_SIZE_MAX = 8192, SUGGESTED_COUNT_MAX = 128 };
 
-/* All texts are owned. */
+/* Its texts are owned, except those of the definition: each HTTP request opens a session. */
 struct variable {
     const struct sql_variable_definition *definition; /* NULL: of the application */
-    char *name;
-    char *value;
-    char *initial;                  /* what RESET restores */
-    char *if_commit;                /* NULL: the transaction has not changed the setting */
-    char *if_rollback;              /* likewise */
-    char *reported;                 /* NULL: never */
+    const char *name;
+    const char *value;
+    const char *initial;            /* what RESET restores */
+    const char *if_commit;          /* NULL: the transaction has not changed the setting */
+    const char *if_rollback;        /* likewise */
+    const char *reported;           /* NULL: never */
     enum sql_variable_scope origin; /* of 'initial' */
     bool is_set;                    /* by the session, so that a new default leaves the value */
     bool is_set_if_rollback;
@@ -36,27 +36,45 @@ struct sql_variables {
     bool changed_in_transaction;
 };
 
-static void replace(char **text, const char *value)
+static bool is_borrowed(const struct variable *item, const char *text)
 {
-    char *copy = value != NULL ? mem_strdup(value) : NULL;
-    mem_free(*text);
+    const struct sql_variable_definition *d = item->definition;
+    return text == NULL || (d != NULL && (text == d->name || text == d->initial));
+}
+
+static void free_text(const struct variable *item, const char *text)
+{
+    if (!is_borrowed(item, text)) {
+        mem_free((void *)(uintptr_t)text);
+    }
+}
+
+static void replace(const struct variable *item, const char **text, const char *value)
+{
+    const char *copy = is_borrowed(item, value) ? value : mem_strdup(value);
+    free_text(item, *text);
     *text = copy;
 }
 
-static struct variable *add(struct sql_variables *v, const char *name, const char *initial)
+static struct variable *add(struct sql_variables *v, const char *name)
 {
     v->items = mem_grow(v->items, &v->capacity, v->count + 1, sizeof *v->items);
     v->items[v->count] = (struct variable){
-        .name = mem_strdup(name), .value = mem_strdup(initial), .initial = mem_strdup(initial)};
+        .name = mem_strdup(name), .value = mem_strdup(""), .initial = mem_strdup("")};
     return &v->items[v->count++];
 }
 
 struct sql_variables *sql_variables_open(void)
 {
     struct sql_variables *v = mem_zalloc(sizeof *v);
-    const struct sql_variable_definition *d = NULL;
-    while ((d = sql_variable_definition_at(v->count)) != NULL) {
-        add(v, d->name, d->initial)->definition = d;
+    while (sql_variable_definition_at(v->capacity) != NULL) {
+        v->capacity++;
+    }
+    v->items = mem_alloc(v->capacity * sizeof *v->items);
+    for (; v->count < v->capacity; v->count++) {
+        const struct sql_variable_definition *d = sql_variable_definition_at(v->count);
+        v->items[v->count] = (struct variable){
+            .definition = d, .name = d->name, .value = d->initial, .initial = d->initial};
     }
     v->defined_count = v->count;
     v->generation = 1;
@@ -67,12 +85,12 @@ void sql_variables_close(struct sql_variables *v)
 {
     for (size_t i = 0; i < v->count; i++) {
         const struct variable *item = &v->items[i];
-        mem_free(item->name);
-        mem_free(item->value);
-        mem_free(item->initial);
-        mem_free(item->if_commit);
-        mem_free(item->if_rollback);
-        mem_free(item->reported);
+        free_text(item, item->name);
+        free_text(item, item->value);
+        free_text(item, item->initial);
+        free_text(item, item->if_commit);
+        free_text(item, item->if_rollback);
+        free_text(item, item->reported);
     }
     mem_free(v->items);
     mem_free(v);
@@ -139,20 +157,20 @@ static void assign(struct sql_variables *v, struct variable *item, const char *v
         return;
     }
     if (scope != SQL_VARIABLE_SESSION && scope != SQL_VARIABLE_LOCAL) {
-        replace(&item->initial, value);
+        replace(item, &item->initial, value);
         value = item->is_set ? item->value : item->initial; /* the old text may be freed */
         item->origin = scope;
     } else if (item->if_rollback == NULL) {
         item->is_set_if_rollback = item->is_set;
-        replace(&item->if_rollback, item->value);
-        replace(&item->if_commit, item->value);
+        replace(item, &item->if_rollback, item->value);
+        replace(item, &item->if_commit, item->value);
         v->changed_in_transaction = true;
     }
     if (scope == SQL_VARIABLE_SESSION) {
         item->is_set = value != item->initial;
-        replace(&item->if_commit, value);
+        replace(item, &item->if_commit, value);
     }
-    replace(&item->value, value);
+    replace(item, &item->value, value);
     v->generation++;
 }
 
@@ -186,7 +204,7 @@ static struct variable *find_or_add(struct sql_variables *v, struct sql_context 
                  "a session may have at most %d settings of its own", CUSTOM_COUNT_MAX);
         return NULL;
     }
-    return add(v, name, "");
+    return add(v, name);
 }
 
 bool sql_variables_set(struct sql_variables *v, struct sql_context *c, const char *name,
@@ -274,10 +292,10 @@ void sql_variables_end_transaction(struct sql_variables *v, bool committed)
     for (size_t i = 0; v->changed_in_transaction && i < v->count; i++) {
         struct variable *item = &v->items[i];
         if (item->if_commit != NULL) {
-            replace(&item->value, committed ? item->if_commit : item->if_rollback);
+            replace(item, &item->value, committed ? item->if_commit : item->if_rollback);
             item->is_set = committed ? item->is_set : item->is_set_if_rollback;
-            replace(&item->if_commit, NULL);
-            replace(&item->if_rollback, NULL);
+            replace(item, &item->if_commit, NULL);
+            replace(item, &item->if_rollback, NULL);
             v->generation++;
         }
     }
@@ -338,7 +356,7 @@ void sql_variables_report(struct sql_variables *v,
         struct variable *item = &v->items[i];
         if (item->definition->reported &&
             (item->reported == NULL || strcmp(item->reported, item->value) != 0)) {
-            replace(&item->reported, item->value);
+            replace(item, &item->reported, item->value);
             report(self, item->name, item->value);
         }
     }
