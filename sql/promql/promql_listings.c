@@ -7,8 +7,9 @@
 
 #include "sql/functions/text/sql_chars.h"
 #include "sql/promql/promql_endpoints.h"
+#include "tsdb/metrics/series_probe.h"
 
-enum { PENDING_MIN = 16, PENDING_MAX = 4096 };
+enum { PENDING_MIN = 16, PENDING_MAX = 4096, PROBE_WORK = 16 * SQL_WORK_STEP };
 enum listed { LABEL_SETS, NAMES, VALUES };
 
 struct lister {
@@ -22,12 +23,12 @@ struct lister {
     struct sql_arena scratch;
     struct sql_list pending; /* series that are still to be read */
     size_t pending_max;
+    struct series_probe *probes[PROMQL_TABLE_COUNT]; /* NULL until they are needed */
 };
 
-/* Whether the series has an item that is not listed yet. With 'adds' it then is. */
+/* Whether the series has an item that is not listed yet. With 'adds' they are listed first. */
 static bool find_news(struct lister *l, struct bytes labels, bool adds)
 {
-    bool has_news = false;
     struct metric_label label = {0};
     struct bytes rest = labels;
     while (promql_labels_next(&rest, &label)) {
@@ -35,15 +36,14 @@ static bool find_news(struct lister *l, struct bytes labels, bool adds)
             continue;
         }
         const struct bytes items[] = {[LABEL_SETS] = labels, [NAMES] = label.name, label.value};
-        if (promql_map_get(&l->items, items[l->listed]) == NULL) {
-            has_news = true;
-            if (adds) {
-                promql_map_put(&l->items, items[l->listed])->value = l;
-            }
+        if (adds) {
+            promql_map_put(&l->items, items[l->listed])->value = l;
+        } else if (promql_map_get(&l->items, items[l->listed]) == NULL) {
+            return true;
         }
         rest.size = l->listed == NAMES ? rest.size : 0;
     }
-    return has_news;
+    return false;
 }
 
 static void add_items(void *lister, const struct promql_series *s)
@@ -60,10 +60,42 @@ static void read_pending(struct lister *l)
     sql_arena_reset(&l->scratch);
 }
 
+static void close_probes(void *lister)
+{
+    for (size_t i = 0; i < PROMQL_TABLE_COUNT; i++) {
+        series_probe_close(((struct lister *)lister)->probes[i]);
+    }
+}
+
+static void open_probe(struct lister *l, enum promql_table table)
+{
+    struct sql_context *c = l->scratch.context;
+    const struct series_gaps g = promql_gaps_of(c, promql_find_samples(c, table), l->period);
+    bool was_paused = sql_guard_pause();
+    l->probes[table] = series_probe_open(g.view, g.table, g.from, g.until);
+    sql_guard_resume(was_paused);
+}
+
+static bool is_proven(struct lister *l, const struct promql_stored *s)
+{
+    if (l->probes[s->table] == NULL) {
+        open_probe(l, s->table);
+    }
+    sql_charge(PROBE_WORK);
+    bool was_paused = sql_guard_pause();
+    bool found = series_probe_finds(l->probes[s->table], s->series);
+    sql_guard_resume(was_paused);
+    return found;
+}
+
 static void consider(void *lister, const struct promql_stored *found)
 {
     struct lister *l = lister;
     if (l->items.entries.count > l->limit || !find_news(l, found->labels, false)) {
+        return;
+    }
+    if (is_proven(l, found)) {
+        find_news(l, found->labels, true);
         return;
     }
     struct promql_stored *copy = sql_take(&l->scratch, sizeof *copy);
@@ -143,11 +175,15 @@ static void serve_list(struct promql_exchange *x, enum listed listed, struct byt
     x->parameter = NULL;
     l.history = promql_find_history(c, l.period, PROMQL_ENDS);
     const struct promql_items items = {listed == NAMES, name, lacks};
+    struct sql_undo undo = {.release = close_probes, .object = &l};
+    sql_undo_push(&undo);
     for (uint32_t i = 0; i < selectors.count && l.period.from_ms <= l.period.to_ms; i++) {
         const struct sql_list *matchers = selectors.items[i];
         promql_search(&(struct promql_search){c, *matchers, l.period, consider, &l,
                                               listed == LABEL_SETS ? NULL : &items});
     }
+    sql_undo_pop(&undo);
+    close_probes(&l);
     read_pending(&l);
     sql_arena_deinit(&l.scratch);
     sort_entries(l.items.entries, listed == LABEL_SETS ? compare_label_sets : compare_texts);
