@@ -114,11 +114,11 @@ class Promql(unittest.TestCase):
                      if i % 3 else draw.random()) for k in range(draw.randrange(20), 40)])
             for i in range(40)))
         for name in "sum", "avg", "min", "max", "count", "group", "stddev", "stdvar":
-            for operand in "m", "rate(m[4m])":
-                # Only an aggregation of a selector or of a function of it is divided.
+            for operand in "m", "rate(m[4m])", "(0.5 * m > 0.1)":
+                # Only an aggregation of a selector is divided, also with a function or numbers.
                 divided, alone = (
                     self.ask("query_range", query=f"{name} by (pod) ({operand}{more})", start=START,
-                             end=START + HOUR, step=200) for more in ("", " * 1"))
+                             end=START + HOUR, step=200) for more in ("", " * scalar(vector(1))"))
                 self.assertEqual(divided.get("infos"), alone.get("infos"))
                 # Only pod 0 has no values whose variance overflows.
                 got, want = ([(s["metric"]["pod"], at, float(value)) for s in body["data"]["result"]

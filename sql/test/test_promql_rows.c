@@ -31,6 +31,10 @@ TEST(promql_rows, selectors_find_the_newest_sample_of_matching_series)
         {"requests_total{pod=~'a|c', job!='web'}", "requests_total api a 600"},
         {"{__name__=~'req.*', pod!~'[ab]'}", "requests_total web c 1800"},
         {"{'owner', job=''}", "owner a x 1"},
+        {"requests_total{job=~'web.*'}", "requests_total web c 1800"},
+        {"requests_total{job=~'web.+'} or {job=~'eb.*'} or {job=~'webs.*'}", ""},
+        {"requests_total{job!~'a.+'}", "requests_total web c 1800"},
+        {"{job=~'webs?.*'}", "requests_total web c 1800"},
         {"gone", ""},
         {"gone offset 5m1s", "gone y 7"},
         {"gone @ 299 offset -1", ""},
@@ -125,6 +129,24 @@ TEST(promql_rows, the_rows_join_with_tables_and_see_the_transaction)
     EXPECT_RUN(f.client, "SELECT * FROM promql('sum(')", "ERROR 42601");
     EXPECT_RUN(f.client, "SELECT * FROM promql('1', 'infinity')", "ERROR 22023");
     EXPECT_RUN(f.client, "SELECT * FROM promql('1', now(), now(), '0')", "ERROR 22023");
+    promql_fixture_close(&f);
+}
+
+TEST(promql_rows, series_that_share_blocks_and_end_apart_give_their_own_samples)
+{
+    struct promql_fixture f;
+    promql_fixture_open(&f);
+    EXPECT_RUN(f.client,
+               "INSERT INTO samples (time, value, __name__, labels) SELECT to_timestamp(30 * k +"
+               " i % 29), i * k, 'm', '{\"i\":\"' || i || '\"}' FROM generate_series(1, 600) i,"
+               " generate_series(1, 3) k",
+               "INSERT 0 1800");
+    EXPECT_OK(checkpoint(&f.session.node.store, NULL));
+    EXPECT_RUN(
+        f.client,
+        "SELECT value / (labels->>'i')::int, count(DISTINCT labels) FROM (VALUES (89), (200))"
+        " v (t), promql('m', to_timestamp(t)) GROUP BY 1 ORDER BY 1",
+        "2|600\n3|600");
     promql_fixture_close(&f);
 }
 

@@ -7,8 +7,9 @@
 #include "base/mem.h"
 
 enum {
-    FEW = 8,             /* worth a list: at most one series of so many */
-    KEY_LOOKUP_MIN = 16, /* so many candidates take longer than a lookup by key */
+    FEW = 8,                /* worth a list: at most one series of so many */
+    KEY_LOOKUP_MIN = 16,    /* so many candidates take longer than a lookup by key */
+    PREFETCHED_SERIES = 32, /* at once, so that the lookups of their pages overlap */
 };
 
 static struct tagged_series find_tagged(const struct scan_request *r, const struct scan_filter *f,
@@ -155,8 +156,10 @@ const struct series *series_search_at(const struct series_search *x, size_t at)
 const struct series *series_search_next(struct series_search *x)
 {
     while (x->at < x->end) {
-        if (x->request->series != NULL && x->at + 1 < x->end) {
-            series_prefetch(x->request->series[x->at + 1], 0);
+        if (x->request->series != NULL && x->at % PREFETCHED_SERIES == 0) {
+            for (size_t i = x->at + 1; i <= x->at + PREFETCHED_SERIES && i < x->end; i++) {
+                series_prefetch(x->request->series[i], 0);
+            }
         }
         const struct series *s = series_search_at(x, x->at++);
         if (scan_request_matches(x->request, s)) {

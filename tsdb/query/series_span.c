@@ -173,6 +173,7 @@ struct newest {
     bool found;
     int64_t until;
     int64_t time;
+    int64_t from; /* where it is best to begin reading */
 };
 
 static void offer(struct newest *n, int64_t time)
@@ -180,6 +181,7 @@ static void offer(struct newest *n, int64_t time)
     if (time <= n->until && (!n->found || time > n->time)) {
         n->found = true;
         n->time = time;
+        n->from = time;
     }
 }
 
@@ -216,6 +218,11 @@ static void offer_part(struct newest *n, struct part *p, const struct table *t, 
         }
         offer(n, b->time_first);
         offer(n, b->time_last);
+        /* The last time may be another series', and a few samples cost less than a second try. */
+        if (n->time == b->time_last && b->table_id != 0 && t->column_count == 2 &&
+            part_block_series_rows(b) <= SHARED_SERIES_ROWS_MAX) {
+            n->from = b->time_first;
+        }
         if (b->time_first <= n->until) {
             first = middle + 1;
         } else {
@@ -249,7 +256,9 @@ bool series_span_newest(const struct tsdb_view *v, const struct table *t, const 
             offer_part(&n, more.items[i], t, s->id);
         }
     }
-    *from = n.time;
+    bool reaches_cold =
+        view_parts_from(v, s->vgroup, t->id, n.from).count > parts->local_counts[s->vgroup];
+    *from = reaches_cold ? n.time : n.from;
     return n.found;
 }
 

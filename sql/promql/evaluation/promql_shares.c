@@ -33,6 +33,10 @@ struct division {
 /* The selector, if each result of the node depends on one of its series alone. */
 static const struct promql_node *find_selector(const struct promql_node *n)
 {
+    while (n->kind == PROMQL_BINARY &&
+           (promql_arg(n, 0)->kind == PROMQL_NUMBER || promql_arg(n, 1)->kind == PROMQL_NUMBER)) {
+        n = promql_arg(n, promql_arg(n, 0)->kind == PROMQL_NUMBER ? 1 : 0);
+    }
     if (n->kind == PROMQL_CALL && n->function->run == promql_run_over_time && n->args.count == 1) {
         n = promql_arg(n, 0);
     }

@@ -2,6 +2,7 @@
 /* Reads the samples of one series after another, and merges those of twins. */
 #include "base/text/calendar.h"
 #include "sql/promql/stored/promql_stored.h"
+#include "tsdb/catalog/series.h"
 
 /* The rows of one table. */
 struct source {
@@ -271,6 +272,19 @@ static struct promql_series read_twins(struct reader *r, const struct promql_sto
     return s;
 }
 
+/* Also starts to load those that follow. */
+static const struct promql_stored *stored_at(struct sql_list stored, size_t at)
+{
+    if (at + SERIES_PREFETCH_DISTANCE < stored.count) {
+        const struct promql_stored *near = stored.items[at + (SERIES_PREFETCH_DISTANCE / 2)];
+        __builtin_prefetch(stored.items[at + SERIES_PREFETCH_DISTANCE]);
+        __builtin_prefetch(near->labels.data);
+        __builtin_prefetch(near->labels.data + (near->labels.size / 2));
+        __builtin_prefetch(near->labels.data + near->labels.size);
+    }
+    return stored.items[at];
+}
+
 void promql_read(const struct promql_reading *reading)
 {
     struct sql_context *c = reading->context;
@@ -282,7 +296,7 @@ void promql_read(const struct promql_reading *reading)
     open_source(&r, PROMQL_FLOATS);
     open_source(&r, PROMQL_HISTOGRAMS);
     for (uint32_t i = 0; i < reading->stored.count; i++) {
-        struct promql_series s = read_twins(&r, reading->stored.items[i]);
+        struct promql_series s = read_twins(&r, stored_at(reading->stored, i));
         if (s.count > 0) {
             reading->take(reading->self, &s);
         }

@@ -13,6 +13,8 @@ enum {
     STEP_SERIES = 256,
     VALUES_PER_SERIES = 4, /* a pattern tests so many in the time that one series takes */
     USUAL_KEY_SIZE = 160,
+    ORDERED_SERIES_MIN = 32,  /* fewer gain nothing from the order of VGroups */
+    ORDERED_SERIES_MAX = 512, /* at a time, so that they stay in the processor's cache */
 };
 
 struct searcher {
@@ -154,7 +156,8 @@ static void examine(struct searcher *s, const struct series *series, uint32_t po
             return;
         }
     }
-    struct promql_stored found = {.series = series, .position = position, .table = s->table};
+    struct promql_stored found = {
+        .series = series, .position = position, .table = s->table, .vgroup = series->vgroup};
     found.is_plain =
         has_plain_tags && promql_labels_of_plain_tags(&s->scratch, tags, &found.labels);
     if (!found.is_plain && !parse_labels(s, tags, &found)) {
@@ -283,7 +286,7 @@ static struct label_term find_values(struct searcher *s, struct label_index *x,
  * such as pod!="" seldom rules out many series of one metric. */
 static void narrow_by_values(struct searcher *s, const struct promql_matcher *m)
 {
-    bool is_selective = m->pattern != NULL || s->candidates.positions == NULL;
+    bool is_selective = m->pattern != NULL || m->prefix.size > 0 || s->candidates.positions == NULL;
     if (is_list(m) || !is_selective || promql_matches(m, bytes_str(""))) {
         return;
     }
@@ -448,6 +451,23 @@ static void link_twins(struct sql_context *c, struct sql_list *all)
     sql_arena_deinit(&arena);
 }
 
+/* A scan keeps the index pages and bundles of its last series, and each VGroup has other parts. */
+static void order_by_vgroup(void **items, size_t count)
+{
+    void *copy[ORDERED_SERIES_MAX];
+    size_t starts[VGROUP_COUNT + 1] = {0};
+    for (size_t i = 0; i < count; i++) {
+        copy[i] = items[i];
+        starts[((const struct promql_stored *)copy[i])->vgroup + 1]++;
+    }
+    for (size_t vgroup = 1; vgroup < VGROUP_COUNT; vgroup++) {
+        starts[vgroup] += starts[vgroup - 1];
+    }
+    for (size_t i = 0; i < count; i++) {
+        items[starts[((const struct promql_stored *)copy[i])->vgroup]++] = copy[i];
+    }
+}
+
 struct sql_list promql_select(struct sql_arena *a, struct sql_list matchers,
                               struct promql_period period)
 {
@@ -456,6 +476,10 @@ struct sql_list promql_select(struct sql_arena *a, struct sql_list matchers,
         &(struct promql_search){a->context, matchers, period, add_to_selection, &s, NULL});
     if (s.may_have_twins) {
         link_twins(a->context, &s.all);
+    }
+    for (size_t at = 0; at + ORDERED_SERIES_MIN <= s.all.count; at += ORDERED_SERIES_MAX) {
+        size_t left = s.all.count - at;
+        order_by_vgroup(s.all.items + at, left < ORDERED_SERIES_MAX ? left : ORDERED_SERIES_MAX);
     }
     return s.all;
 }

@@ -19,6 +19,7 @@ struct promql_stored {
     const struct promql_stored *twin; /* the next: histograms first, then the newest; may be NULL */
     uint32_t position;                /* among the series of the table */
     enum promql_table table;
+    unsigned vgroup;
     bool is_plain; /* two plain series of one table never have the same labels */
 };
 

@@ -68,6 +68,22 @@ static bool read_alternatives(struct sql_arena *a, struct promql_matcher *m, str
     return true;
 }
 
+/* Nor does api-.* or .+ need a pattern. */
+static bool read_prefix(struct promql_matcher *m, struct bytes pattern)
+{
+    const uint8_t *p = pattern.data;
+    size_t size = 0;
+    while (size < pattern.size && p[size] < 0x80 && !is_special(p[size])) {
+        size++;
+    }
+    if (size + 2 != pattern.size || p[size] != '.' || (p[size + 1] != '*' && p[size + 1] != '+')) {
+        return false;
+    }
+    m->prefix = bytes_of(p, size);
+    m->size_min = size + (p[size + 1] == '+');
+    return true;
+}
+
 struct promql_matcher *promql_matcher_make(struct sql_arena *a, struct bytes name,
                                            const char *symbol, struct bytes value)
 {
@@ -80,9 +96,7 @@ struct promql_matcher *promql_matcher_make(struct sql_arena *a, struct bytes nam
         *only = value;
         m->values = only;
         m->value_count = 1;
-    } else if (bytes_equal(value, bytes_str(".*")) || bytes_equal(value, bytes_str(".+"))) {
-        m->size_min = value.data[1] == '+';
-    } else if (!read_alternatives(a, m, value)) {
+    } else if (!read_prefix(m, value) && !read_alternatives(a, m, value)) {
         m->pattern = promql_regex(a->context, value);
     }
     return m;
@@ -96,6 +110,8 @@ bool promql_matches(const struct promql_matcher *m, struct bytes value)
         found = sql_regex_test(m->pattern, value.size > 0 ? value : bytes_str(""));
     } else if (m->value_count > 0) {
         found = bsearch(&value, m->values, m->value_count, sizeof value, compare_values) != NULL;
+    } else if (found && m->prefix.size > 0) {
+        found = memcmp(value.data, m->prefix.data, m->prefix.size) == 0;
     }
     return found != m->is_negated;
 }

@@ -94,11 +94,12 @@ struct promql_matcher {
     bool is_negated;
     bool is_equality;
     /* A value matches if it is one of these, or fits the pattern. With neither, any value matches
-     * that has at least 'size_min' bytes. */
+     * that has at least 'size_min' bytes and begins with 'prefix'. */
     const struct bytes *values; /* sorted */
     size_t value_count;
     struct sql_regex *pattern;
     size_t size_min;
+    struct bytes prefix;
 };
 
 struct promql_node {

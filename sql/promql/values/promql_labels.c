@@ -44,29 +44,6 @@ struct bytes promql_copy(struct sql_arena *a, struct bytes text)
     return bytes_of(p.data, p.size);
 }
 
-static inline struct bytes take_blob(struct bytes *rest)
-{
-    size_t size = 0;
-    const uint8_t *p = rest->data;
-    unsigned shift = 0;
-    for (; *p >= 0x80; shift += 7) {
-        size |= (size_t)(*p++ & 0x7f) << shift;
-    }
-    size |= (size_t)*p++ << shift;
-    *rest = bytes_of(p + size, rest->size - size - (size_t)(p - rest->data));
-    return bytes_of(p, size);
-}
-
-bool promql_labels_next(struct bytes *rest, struct metric_label *out)
-{
-    if (rest->size == 0) {
-        return false;
-    }
-    out->name = take_blob(rest);
-    out->value = take_blob(rest);
-    return true;
-}
-
 struct bytes promql_labels_pack(struct sql_arena *a, const struct metric_labels *sorted)
 {
     size_t size = 1;
@@ -191,10 +168,15 @@ struct bytes promql_labels_filter(struct sql_arena *a, struct bytes labels, stru
 {
     struct packer p = {sql_take(a, labels.size + 1), 0};
     struct metric_label label;
-    while (promql_labels_next(&labels, &label)) {
-        if (promql_names_have(names, label.name) == keeps) {
+    for (uint32_t left = names.count; left > 0 && promql_labels_next(&labels, &label);) {
+        bool is_named = promql_names_have(names, label.name);
+        left -= is_named;
+        if (is_named == keeps) {
             put_label(&p, label);
         }
+    }
+    if (!keeps) {
+        put_raw(&p, labels);
     }
     return bytes_of(p.data, p.size);
 }
@@ -207,8 +189,8 @@ int promql_labels_compare(struct bytes a, struct bytes b)
         same += 8;
     }
     for (size_t size = a.size; a.size > 0 && b.size > 0;) {
-        struct bytes x = take_blob(&a);
-        struct bytes y = take_blob(&b);
+        struct bytes x = promql_labels_take(&a);
+        struct bytes y = promql_labels_take(&b);
         int order = size - a.size <= same ? 0 : bytes_compare(x, y);
         if (order != 0) {
             return order;

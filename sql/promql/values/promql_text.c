@@ -171,10 +171,33 @@ const char *promql_print_sample(struct sql_arena *a, struct promql_sample sample
     return sql_keep_buf(a, &out);
 }
 
+/* Appends the object, unless a text needs escapes. */
+static bool put_plain_labels(struct buf *out, struct bytes labels)
+{
+    buf_reserve(out, (3 * labels.size) + 1);
+    uint8_t *p = out->data + out->size;
+    for (uint8_t before = '{'; labels.size > 0; before = before == ':' ? ',' : ':') {
+        struct bytes text = promql_labels_take(&labels);
+        if (!metric_text_is_plain(text)) {
+            return false;
+        }
+        p[0] = before;
+        p[1] = '"';
+        p = metric_text_copy(p + 2, text);
+        *p++ = '"';
+    }
+    *p++ = '}';
+    out->size = (size_t)(p - out->data);
+    return true;
+}
+
 void promql_json_labels(struct json_writer *j, struct bytes labels)
 {
     struct metric_label label;
     struct buf *out = json_value(j);
+    if (labels.size > 0 && put_plain_labels(out, labels)) {
+        return;
+    }
     buf_put(out, "{}", labels.size > 0 ? 1 : 2);
     while (promql_labels_next(&labels, &label)) {
         metric_text_put_json(out, label.name, ':');

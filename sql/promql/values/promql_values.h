@@ -29,8 +29,32 @@ _Noreturn void promql_fail(struct sql_context *c, const char *state, const char 
 /* --- promql_labels.c. A list of names has items of struct bytes. --- */
 
 struct bytes promql_copy(struct sql_arena *a, struct bytes text);
+
+/* Takes a name or a value off *rest. */
+static inline struct bytes promql_labels_take(struct bytes *rest)
+{
+    size_t size = 0;
+    const uint8_t *p = rest->data;
+    unsigned shift = 0;
+    for (; *p >= 0x80; shift += 7) {
+        size |= (size_t)(*p++ & 0x7f) << shift;
+    }
+    size |= (size_t)*p++ << shift;
+    *rest = bytes_of(p + size, rest->size - size - (size_t)(p - rest->data));
+    return bytes_of(p, size);
+}
+
 /* Takes the first label off *rest. False: there is none. */
-bool promql_labels_next(struct bytes *rest, struct metric_label *out);
+static inline bool promql_labels_next(struct bytes *rest, struct metric_label *out)
+{
+    if (rest->size == 0) {
+        return false;
+    }
+    out->name = promql_labels_take(rest);
+    out->value = promql_labels_take(rest);
+    return true;
+}
+
 struct bytes promql_labels_pack(struct sql_arena *a, const struct metric_labels *sorted);
 /* False: the tags are not spelled as remote write does, or their JSON has escapes or is not ASCII. */
 bool promql_labels_of_plain_tags(struct sql_arena *a, const struct bytes tags[METRIC_TAG_COUNT],
