@@ -41,6 +41,7 @@ struct host_lanes {
     uv_async_t wake;
     uv_idle_t turn_end; /* active while jobs of the apply lane have woken no thread */
     bool apply_woken;   /* since the loop last took finished jobs */
+    size_t apply_count; /* jobs that went to that lane, and that the loop has not taken back */
     unsigned handles_open;
     void (*on_finished)(void *context);
     void *context;
@@ -199,10 +200,20 @@ enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
     return ERR_OK;
 }
 
+static bool occupies_apply_lane(const struct job *job)
+{
+    return job->lane == LANE_APPLY && !job->instant;
+}
+
 void host_lanes_submit(struct host_lanes *l, struct job *job)
 {
     CHECK(job->lane < LANE_COUNT);
-    if (job->empty) {
+    job->instant &= job->lane == LANE_APPLY && l->apply_count == 0;
+    l->apply_count += occupies_apply_lane(job) ? 1 : 0;
+    if (job->instant) {
+        job->work(job);
+    }
+    if (job->empty || job->instant) {
         struct job_queue jobs = {0};
         job_queue_push(&jobs, job);
         give_back(l, &jobs);
@@ -232,6 +243,9 @@ struct job *host_lanes_take(struct host_lanes *l)
     struct job *first = l->finished.first;
     l->finished = (struct job_queue){0};
     uv_mutex_unlock(&l->finished_mutex);
+    for (const struct job *job = first; job != NULL; job = job->next) {
+        l->apply_count -= occupies_apply_lane(job) ? 1 : 0;
+    }
     return first;
 }
 

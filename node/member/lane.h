@@ -46,6 +46,9 @@ struct job {
     /* The submitter adds another job to the lane at once. No thread is woken before that one, because
      * it might take the loop's core and delay the rest. */
     bool followed;
+    /* LANE_APPLY: work takes less time than waking a thread, and never waits. A host may do it within
+     * the submit if the lane has no other job. */
+    bool instant;
     bool empty;                    /* work does nothing, so a host may skip the lane */
     void (*work)(struct job *job); /* on the lane */
     void (*done)(struct job *job); /* on the loop */

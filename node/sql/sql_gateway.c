@@ -162,7 +162,8 @@ static void pin(struct sql_channel *c)
         return;
     }
     set_state(c, CHANNEL_WORKING);
-    c->job = (struct job){.lane = LANE_APPLY, .work = work_pin, .done = done_pin, .context = c};
+    c->job = (struct job){
+        .lane = LANE_APPLY, .instant = true, .work = work_pin, .done = done_pin, .context = c};
     const struct member_host *host = member_host(m);
     host->submit(host->context, &c->job);
 }

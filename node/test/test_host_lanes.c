@@ -100,6 +100,31 @@ static void done_in_order(struct job *job)
     s->fixture->done++;
 }
 
+TEST(host_lanes, an_instant_job_skips_an_idle_lane_and_overtakes_no_job)
+{
+    struct fixture f;
+    size_t worked = 0;
+    struct step steps[JOBS];
+    fixture_open(&f);
+    for (size_t i = 0; i < JOBS; i++) {
+        steps[i] = (struct step){.number = i, .counter = &worked};
+        give(&f, &steps[i],
+             (struct job){.lane = LANE_APPLY,
+                          .instant = i % 4 != 2,
+                          .work = work_count,
+                          .done = done_in_order});
+        if (i % 4 < 2) {
+            EXPECT_UINT(worked, i + 1);
+            EXPECT_UINT(f.done, i / 4 * 4);
+        } else if (i % 4 == 3) {
+            run_until_done(&f);
+        }
+    }
+    EXPECT_UINT(f.done, JOBS);
+    EXPECT(f.in_order);
+    fixture_close(&f);
+}
+
 TEST(host_lanes, an_empty_job_comes_back_on_a_later_turn_without_a_thread)
 {
     struct fixture f;
