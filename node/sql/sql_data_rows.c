@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sql/sql_data_rows.h"
 
+#include "base/short_copy.h"
 #include "node/sql/sql_limits.h"
 #include "rpc/pg_message.h"
 #include "sql/types/sql_binary.h"
@@ -49,33 +50,12 @@ static void print_strip(struct sql_data_rows *r)
     r->strip_end = r->next + count;
 }
 
-/* Copies 1 to 32 bytes in moves that may overlap, which saves a call. */
-static inline void copy_short(uint8_t *to, const uint8_t *from, size_t size)
-{
-    if (size >= 16) {
-        memcpy(to, from, 16);
-        memcpy(to + size - 16, from + size - 16, 16);
-    } else if (size >= 8) {
-        memcpy(to, from, 8);
-        memcpy(to + size - 8, from + size - 8, 8);
-    } else if (size >= 4) {
-        memcpy(to, from, 4);
-        memcpy(to + size - 4, from + size - 4, 4);
-    } else {
-        to[0] = from[0];
-        to[size / 2] = from[size / 2];
-        to[size - 1] = from[size - 1];
-    }
-}
-
 /* Prints one of the most common values into DIGITS_SIZE bytes. Returns its size, or 0 for others. */
 static inline size_t print_plain(enum sql_type type, union sql_value value, uint8_t *text)
 {
     if (type == SQL_TEXT) {
         size_t size = value.text->size <= DIGITS_SIZE ? value.text->size : 0;
-        if (size > 0) {
-            copy_short(text, value.text->data, size);
-        }
+        (void)short_copy(text, bytes_of(value.text->data, size));
         return size;
     }
     if (type == SQL_FLOAT8) {

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/short_copy.h"
 #include "base/text/json_reader.h"
 #include "base/text/json_text.h"
 
@@ -76,7 +77,7 @@ void metric_text_put_json(struct buf *out, struct bytes text, uint8_t after)
     }
     uint8_t *p = buf_extend(out, text.size + 3);
     p[0] = '"';
-    *metric_text_copy(p + 1, text) = '"';
+    *short_copy(p + 1, text) = '"';
     p[text.size + 2] = after;
 }
 

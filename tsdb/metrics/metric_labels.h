@@ -59,27 +59,6 @@ static inline bool metric_text_is_plain(struct bytes text)
     return (marks & 0x80 * each) == 0;
 }
 
-/* Returns the end of the copy. Most labels are too short to be worth a call. */
-static inline uint8_t *metric_text_copy(uint8_t *to, struct bytes text)
-{
-    const uint8_t *from = text.data;
-    size_t size = text.size;
-    if (size > 16) {
-        memcpy(to, from, size);
-    } else if (size >= 8) {
-        memcpy(to, from, 8);
-        memcpy(to + size - 8, from + size - 8, 8);
-    } else if (size >= 4) {
-        memcpy(to, from, 4);
-        memcpy(to + size - 4, from + size - 4, 4);
-    } else if (size > 0) {
-        to[0] = from[0];
-        to[size / 2] = from[size / 2];
-        to[size - 1] = from[size - 1];
-    }
-    return to + size;
-}
-
 /* Appends the JSON string and the byte after it. */
 void metric_text_put_json(struct buf *out, struct bytes text, uint8_t after);
 

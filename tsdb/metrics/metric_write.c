@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/short_copy.h"
 #include "base/utf8.h"
 #include "tsdb/metrics/metric_tables.h"
 
@@ -234,13 +235,13 @@ static bool fill_plain_series(struct metric_write_series *s, const struct sorted
     *p++ = METRIC_TABLE_SAMPLES + 1;
     for (size_t i = 0; i < METRIC_TAG_LABELS; i++) {
         s->tags[i] = bytes_of(p, l->tags[i].size);
-        p = metric_text_copy(p, l->tags[i]);
+        p = short_copy(p, l->tags[i]);
         *p++ = 0;
     }
     uint8_t *json = p;
     for (size_t i = 0; i < l->other_count; i++) {
-        p = metric_text_copy(metric_text_copy(p, bytes_str(",\"")), l->others[i]->name);
-        p = metric_text_copy(metric_text_copy(p, bytes_str("\":\"")), l->others[i]->value);
+        p = short_copy(short_copy(p, bytes_str(",\"")), l->others[i]->name);
+        p = short_copy(short_copy(p, bytes_str("\":\"")), l->others[i]->value);
         *p++ = '"';
     }
     p += p == json ? 1 : 0;

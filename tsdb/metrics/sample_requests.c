@@ -2,6 +2,7 @@
 #include "tsdb/metrics/sample_requests.h"
 
 #include "base/check.h"
+#include "base/short_copy.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "proto/write_builder.h"
@@ -73,7 +74,7 @@ static void put_series(const struct metric_write_series *s, struct buf *out)
     size += nulls != 0 ? NULLS_FIELD_SIZE : 0;
     uint8_t *p = put_head(buf_extend(out, field_size(size)), PB_WRITE_REQUEST_SERIES, size);
     for (size_t i = 0; i < METRIC_TAG_COUNT; i++) {
-        p = metric_text_copy(put_head(p, PB_SERIES_TAGS_VALUES, s->tags[i].size), s->tags[i]);
+        p = short_copy(put_head(p, PB_SERIES_TAGS_VALUES, s->tags[i].size), s->tags[i]);
     }
     if (nulls != 0) {
         *put_head(p, PB_SERIES_TAGS_NULLS, 1) = (uint8_t)nulls;

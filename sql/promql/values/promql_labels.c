@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads and builds label sets. */
 #include "base/limits.h"
+#include "base/short_copy.h"
 #include "sql/promql/values/promql_values.h"
 
 enum { VARINT_SIZE_MAX = 10, LABEL_OVERHEAD = 2 * VARINT_SIZE_MAX };
@@ -15,7 +16,7 @@ struct packer {
 
 static inline void put_raw(struct packer *p, struct bytes text)
 {
-    (void)metric_text_copy(p->data + p->size, text);
+    (void)short_copy(p->data + p->size, text);
     p->size += text.size;
 }
 
@@ -93,7 +94,7 @@ bool promql_labels_of_plain_tags(struct sql_arena *a, const struct bytes tags[ME
     }
     struct packer p = {sql_take(a, size + json.size + sizeof(uint64_t)), 0};
     const uint8_t *at = p.data + size;
-    const uint8_t *end = memset(metric_text_copy(p.data + size, json), 0, sizeof(uint64_t));
+    const uint8_t *end = memset(short_copy(p.data + size, json), 0, sizeof(uint64_t));
     size_t next = 0;
     struct metric_label label = {0};
     for (uint8_t before = '{'; end - at > 2; before = ',') {

@@ -2,6 +2,7 @@
 /* Prints numbers, labels and histograms as Prometheus does, and reads numbers. */
 #include <stdlib.h>
 
+#include "base/short_copy.h"
 #include "base/text/ascii.h"
 #include "base/text/digits.h"
 #include "base/text/json_writer.h"
@@ -183,7 +184,7 @@ static bool put_plain_labels(struct buf *out, struct bytes labels)
         }
         p[0] = before;
         p[1] = '"';
-        p = metric_text_copy(p + 2, text);
+        p = short_copy(p + 2, text);
         *p++ = '"';
     }
     *p++ = '}';
