@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/checkpoint/part_build.h"
 
-#include <stdlib.h>
-
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/pages.h"
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/codec/bundle.h"
 #include "tsdb/query/series_span.h"
 #include "tsdb/store/part_writer.h"
 #include "tsdb/store/row_merge.h"
@@ -51,28 +51,43 @@ struct part_build {
 
 /* --- whose rows --- */
 
-static int compare_items(const void *a, const void *b)
+enum { DIGIT_BITS = 11, DIGIT_MASK = (1 << DIGIT_BITS) - 1 };
+
+static void sort_by_digit(const struct item *from, struct item *to, size_t count, unsigned shift)
 {
-    const struct item *x = a;
-    const struct item *y = b;
-    return x->id < y->id ? -1 : x->id > y->id;
+    size_t starts[DIGIT_MASK + 2] = {0};
+    for (size_t i = 0; i < count; i++) {
+        starts[(from[i].id >> shift & DIGIT_MASK) + 1]++;
+    }
+    for (size_t digit = 1; digit <= DIGIT_MASK; digit++) {
+        starts[digit] += starts[digit - 1];
+    }
+    for (size_t i = 0; i < count; i++) {
+        to[starts[from[i].id >> shift & DIGIT_MASK]++] = from[i];
+    }
 }
 
-/* A memtable lists new series by falling id, and a table lists them by rising id. */
+/* A radix sort, because qsort() takes about as long as writing a short series. */
 static void sort_items(struct part_build *x)
 {
-    bool falling = x->count > 0 && x->items[0].id > x->items[x->count - 1].id;
-    for (size_t i = 0; falling && i < x->count / 2; i++) {
-        struct item item = x->items[i];
-        x->items[i] = x->items[x->count - 1 - i];
-        x->items[x->count - 1 - i] = item;
-    }
+    bool sorted = true;
+    uint64_t varying = 0; /* the bits in which the ids differ */
     for (size_t i = 1; i < x->count; i++) {
-        if (x->items[i - 1].id > x->items[i].id) {
-            qsort(x->items, x->count, sizeof *x->items, compare_items);
-            return;
-        }
+        sorted = sorted && x->items[i - 1].id < x->items[i].id;
+        varying |= x->items[i - 1].id ^ x->items[i].id;
     }
+    if (sorted) {
+        return;
+    }
+    struct item *spare = mem_alloc(x->capacity * sizeof *spare);
+    pages_prefer_large(spare, x->count * sizeof *spare);
+    for (unsigned shift = 0; varying != 0; shift += DIGIT_BITS, varying >>= DIGIT_BITS) {
+        struct item *items = x->items;
+        sort_by_digit(items, spare, x->count, shift);
+        x->items = spare;
+        spare = items;
+    }
+    mem_free(spare);
 }
 
 static void add_item(struct part_build *x, uint64_t id, const struct table *table,
@@ -87,11 +102,15 @@ static void list_memory(struct part_build *x)
 {
     const struct table *written = NULL;
     const struct table *t = NULL; /* its current version */
-    for (struct memory_series *s = memtable_first(x->content.memory); s != NULL; s = s->next) {
-        if (s->table != written) {
-            t = catalog_version(x->content.catalog, s->table);
+    size_t count = memtable_series_count(x->content.memory);
+    x->items = mem_grow(x->items, &x->capacity, count, sizeof *x->items);
+    pages_prefer_large(x->items, count * sizeof *x->items);
+    for (size_t i = 0; i < count; i++) {
+        const struct memory_series *s = memtable_series_at(x->content.memory, i);
+        if (s->first->table != written) {
+            t = catalog_version(x->content.catalog, s->first->table);
         }
-        written = s->table;
+        written = s->first->table;
         if (t != NULL) {
             add_item(x, s->series_id, t, s);
         }
@@ -125,6 +144,8 @@ static void list_all(struct part_build *x)
         size_t count = series_set_count(t->series);
         for (size_t j = series_set_position(t->series, ids.first); j < count; j++) {
             const struct series *s = series_set_at(t->series, j);
+            size_t ahead = j + (size_t)2 * SERIES_PREFETCH_DISTANCE;
+            series_prefetch(series_set_at(t->series, ahead < count ? ahead : j), 0);
             if (s->id > ids.last) {
                 break;
             }
@@ -325,10 +346,37 @@ static enum err_code copy_block(struct part_build *x, bool *copied, struct err *
     return code;
 }
 
+/* Reads a short series of a narrow table from memory if there is nothing to merge or to leave out.
+ * Setting up a merge would take longer than its rows. */
+static bool take_unmerged(struct part_build *x, const struct item *item)
+{
+    const struct part_content *c = &x->content;
+    const struct memory_series *s = item->memory;
+    enter_table(x, item->table);
+    if (s == NULL || !bundle_suits(&x->rows) || s->capacity >= rows_block_max(x->table) ||
+        (x->beneath_count > 0 && needs_older_rows(item)) || tombstones_count(c->tombstones) > 0 ||
+        !memory_series_is_ordered(s, c->index) || memory_series_repeats(s, c->index)) {
+        return false;
+    }
+    struct series_tombstones deleted;
+    row_tombstones_find(tombstones_of_rows(c->tombstones), item->id, &deleted);
+    if (deleted.count > 0 || memory_chunk_times(s->first)[0] < x->table->time_floor) {
+        return false;
+    }
+    rows_clear(&x->rows);
+    memory_series_append_rows(s, c->index, &x->rows);
+    x->has_blocks = false;
+    return true;
+}
+
 /* The next batch of rows of the series that is written. */
 static enum err_code write_batch(struct part_build *x, struct err *e)
 {
     const struct item *item = &x->items[x->at];
+    if (!x->begun && take_unmerged(x, item)) {
+        x->at++;
+        return write_blocks(x, item->id, true, e);
+    }
     if (!x->begun) {
         begin_series(x, item);
     }

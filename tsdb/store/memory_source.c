@@ -325,6 +325,17 @@ static void put_piece(struct rows *rows, const struct memory_chunk *c, size_t fr
     rows->count += to - from;
 }
 
+void memory_series_append_rows(const struct memory_series *s, uint64_t index, struct rows *rows)
+{
+    for (const struct memory_chunk *c = s->first; c != NULL; c = memory_chunk_next(c)) {
+        size_t count = memory_chunk_rows(c, index);
+        if (count > 0) {
+            rows_reserve(rows, count);
+            put_piece(rows, c, 0, count);
+        }
+    }
+}
+
 /* Rows that are copied at once: so few that a batch can end in time, however long their strings. */
 static size_t step_of(const struct rows *rows, size_t max)
 {

@@ -55,5 +55,7 @@ void memory_source_deinit(struct memory_source *s);
 void memory_source_next(struct memory_source *s, struct rows *rows, size_t max);
 /* Appends one row of a chunk, which may be of an earlier version of the table. */
 void memory_chunk_append_row(const struct memory_chunk *c, size_t row, struct rows *rows);
+/* Appends all rows of the state after 'index', as they arrived. */
+void memory_series_append_rows(const struct memory_series *s, uint64_t index, struct rows *rows);
 
 #endif

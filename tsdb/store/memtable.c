@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/core/arena.h"
+#include "tsdb/core/id_array.h"
 #include "tsdb/core/index_map.h"
 #include "tsdb/store/row_journal.h"
 
@@ -18,21 +19,25 @@ enum {
     CHUNK_SIZE_MAX = 1024 * 1024, /* of wide tables; but at least CHUNK_ROWS_FIRST rows */
 };
 
+_Static_assert((CHUNK_SHARE + 1) * CHUNK_ROWS_MAX <= UINT16_MAX, "capacities have 16 bits");
+_Static_assert(sizeof(struct row_directory) % sizeof(uint64_t) == 0, "a chunk follows it");
+
+struct held_table {
+    struct table *table; /* a reference, which also keeps its series */
+    struct held_table *next;
+};
+
 struct memtable {
     uint64_t generation;
     enum dedup_rule rule;
-    struct arena arena; /* series, chunks, strings */
-    struct index_map by_series;
+    struct arena arena;     /* chunks, strings, held tables */
+    struct id_array series; /* of memory_series */
+    struct held_table *tables;
+    struct index_map tables_by_version;
     size_t series_expected;
-    bool is_sparse; /* it expects so many series that each gets hardly more than a row */
-    struct memory_series *first;
+    size_t first_capacity; /* of the first chunks of a series */
     uint64_t row_count;
     struct row_journals journals;
-};
-
-struct ordinary_series {
-    struct memory_series rows;
-    struct row_directory directory;
 };
 
 struct memtable *memtable_new(uint64_t generation, enum dedup_rule rule)
@@ -41,6 +46,8 @@ struct memtable *memtable_new(uint64_t generation, enum dedup_rule rule)
     struct memtable *m = mem_zalloc(sizeof *m);
     m->generation = generation;
     m->rule = rule;
+    m->series.item_size = sizeof(struct memory_series);
+    m->first_capacity = CHUNK_ROWS_FIRST;
     return m;
 }
 
@@ -49,28 +56,31 @@ void memtable_close(struct memtable *m)
     if (m == NULL) {
         return;
     }
-    for (struct memory_series *s = m->first; s != NULL; s = s->next) {
-        for (struct memory_chunk *c = memory_series_first(s); c != NULL; c = memory_chunk_next(c)) {
-            table_unref(c->table == s->table ? NULL : c->table);
-        }
-        table_unref(s->table);
+    for (struct held_table *held = m->tables; held != NULL; held = held->next) {
+        table_unref(held->table);
     }
     row_journals_deinit(&m->journals);
-    index_map_deinit(&m->by_series);
+    index_map_deinit(&m->tables_by_version);
+    id_array_deinit(&m->series);
     arena_deinit(&m->arena);
     mem_free(m);
 }
 
 void memtable_follow(struct memtable *m, const struct memtable *before)
 {
-    m->series_expected = before->by_series.count;
-    m->is_sparse = m->series_expected >= SPARSE_SERIES_MIN &&
-                   before->row_count < CHUNK_ROWS_SPARSE * (uint64_t)m->series_expected;
+    size_t count = memtable_series_count(before);
+    m->series_expected = count;
+    if (count >= SPARSE_SERIES_MIN) {
+        /* Mostly rounded down: with chunks that are too large, not all series fit. */
+        uint64_t rows = (before->row_count + count / 4) / count;
+        rows = rows > CHUNK_ROWS_SPARSE ? rows : CHUNK_ROWS_SPARSE;
+        m->first_capacity = rows < CHUNK_ROWS_FIRST ? rows : CHUNK_ROWS_FIRST;
+    }
 }
 
 size_t memtable_size(const struct memtable *m)
 {
-    return m->arena.size + m->by_series.size + m->journals.size;
+    return m->arena.size + m->series.size + m->tables_by_version.size + m->journals.size;
 }
 
 uint64_t memtable_row_count(const struct memtable *m)
@@ -78,9 +88,15 @@ uint64_t memtable_row_count(const struct memtable *m)
     return m->row_count;
 }
 
-struct memory_series *memtable_first(const struct memtable *m)
+size_t memtable_series_count(const struct memtable *m)
 {
-    return m->first;
+    return m->series.items.count;
+}
+
+struct memory_series *memtable_series_at(const struct memtable *m, size_t position)
+{
+    CHECK(position < memtable_series_count(m));
+    return id_array_at(&m->series, position);
 }
 
 enum dedup_rule memtable_rule(const struct memtable *m)
@@ -100,14 +116,9 @@ enum dedup_rule memtable_rule_for(const struct table *t, enum dedup_rule rule)
 }
 
 /* By id, because the overlay of a transaction has its own copies of series. */
-static bool is_of_series(const void *item, const void *key)
-{
-    return ((const struct memory_series *)item)->series_id == ((const struct series *)key)->id;
-}
-
 struct memory_series *memtable_find(const struct memtable *m, const struct series *series)
 {
-    return index_map_find(&m->by_series, series->hash, is_of_series, series);
+    return id_array_find(&m->series, series->id);
 }
 
 struct row_journal *memtable_journal(const struct memtable *m, uint64_t table_id)
@@ -115,9 +126,16 @@ struct row_journal *memtable_journal(const struct memtable *m, uint64_t table_id
     return row_journals_find(&m->journals, table_id);
 }
 
+/* It stands in front of the first chunk. */
+static struct row_directory *directory_of(const struct memory_series *s)
+{
+    void *end = s->first;
+    return (struct row_directory *)end - 1;
+}
+
 const struct row_directory *memory_series_directory(const struct memory_series *s)
 {
-    return s->has_directory ? &((const struct ordinary_series *)s)->directory : NULL;
+    return s->has_directory ? directory_of(s) : NULL;
 }
 
 /* --- appending --- */
@@ -129,46 +147,40 @@ static struct memory_series *known_rows(const struct memtable *m, const struct s
     return generation == m->generation ? series->memory : NULL;
 }
 
-static struct memory_series *new_ordinary_series(struct memtable *m, const struct write_batch *w,
-                                                 size_t row)
+static bool is_table(const void *held, const void *table)
 {
-    struct ordinary_series *s = arena_array(&m->arena, 1, sizeof *s);
-    s->rows.has_directory = true;
-    row_directory_init(&s->directory, &m->journals, w->table->id, write_batch_time(w, row));
-    return &s->rows;
+    return ((const struct held_table *)held)->table == table;
 }
 
-static struct memory_series *series_rows(struct memtable *m, struct series *series,
-                                         const struct write_batch *w, size_t row)
+static void hold_table(struct memtable *m, struct table *t)
 {
-    struct memory_series *s = known_rows(m, series);
-    if (s != NULL) {
-        return s;
+    if (m->tables != NULL && m->tables->table == t) {
+        return;
     }
-    struct table *table = w->table;
-    s = table_has_row_ids(table) ? new_ordinary_series(m, w, row)
-                                 : arena_array(&m->arena, 1, sizeof *s);
-    s->series = series;
-    s->series_id = series->id;
-    s->rule = memtable_rule_for(table, m->rule);
-    s->table = table_ref(table);
-    atomic_init(&s->repeated_index, UINT64_MAX);
-    atomic_init(&s->unordered_index, UINT64_MAX);
-    s->next = m->first;
-    m->first = s;
-    series->memory = s;
-    atomic_store_explicit(&series->memory_generation, m->generation, memory_order_relaxed);
-    if (m->by_series.count == m->series_expected / EXPECTED_SHARE) {
-        index_map_reserve(&m->by_series, m->series_expected);
+    uintptr_t address = (uintptr_t)t;
+    uint64_t hash = hash64(bytes_of(&address, sizeof address));
+    if (index_map_find(&m->tables_by_version, hash, is_table, t) == NULL) {
+        struct held_table *held = arena_take(&m->arena, sizeof *held);
+        *held = (struct held_table){table_ref(t), m->tables};
+        m->tables = held;
+        index_map_put(&m->tables_by_version, hash, held);
     }
-    index_map_put(&m->by_series, series->hash, s);
-    return s;
+}
+
+static size_t nulls_size(const struct table *t, size_t capacity)
+{
+    return (capacity + 7) / 8 * t->column_count;
+}
+
+static size_t head_words(const struct table *t, size_t capacity)
+{
+    size_t size = offsetof(struct memory_chunk, nulls) + nulls_size(t, capacity);
+    return (size + capacity * sizeof(uint32_t) + 7) / 8;
 }
 
 static size_t chunk_size(const struct table *t, size_t capacity)
 {
-    return sizeof(struct memory_chunk) + capacity * (t->row_size + sizeof(uint32_t)) +
-           (capacity + 7) / 8 * t->column_count;
+    return head_words(t, capacity) * 8 + capacity * t->row_size;
 }
 
 /* Each node refuses a committed write that takes too much: all must find the same, whatever
@@ -182,8 +194,13 @@ uint64_t memtable_write_size(size_t column_count, size_t series_count, size_t ro
 
 /* Thousands of series that report at the same time need new chunks at the same
  * time, and all of them may stay as good as empty: so they grow slowly. */
-static size_t next_capacity(const struct table *t, const struct memory_series *s)
+static size_t next_capacity(const struct memtable *m, const struct table *t,
+                            const struct memory_series *s)
 {
+    if (s->capacity < CHUNK_ROWS_FIRST && !s->has_directory &&
+        t->row_size == t->column_count * sizeof(uint64_t)) {
+        return m->first_capacity;
+    }
     size_t capacity = s->capacity / CHUNK_SHARE;
     capacity = capacity < CHUNK_ROWS_MAX ? capacity : CHUNK_ROWS_MAX;
     while (capacity > CHUNK_ROWS_FIRST && chunk_size(t, capacity) > CHUNK_SIZE_MAX) {
@@ -197,40 +214,61 @@ static size_t next_capacity(const struct table *t, const struct memory_series *s
 static struct memory_chunk *add_chunk(struct memtable *m, struct memory_series *s, struct table *t,
                                       uint64_t index)
 {
-    bool is_short = m->is_sparse && s->last == NULL && !s->has_directory &&
-                    t->row_size == t->column_count * sizeof(uint64_t);
-    size_t capacity = is_short ? CHUNK_ROWS_SPARSE : next_capacity(t, s);
-    struct memory_chunk *c = arena_take(&m->arena, chunk_size(t, capacity));
-    uint8_t *data = (uint8_t *)(c + 1);
-    memset(c, 0, sizeof *c);
-    c->table = t == s->table ? t : table_ref(t);
-    c->index_base = index;
-    c->capacity = (uint32_t)capacity;
-    c->values = data;
-    void *deltas = data + capacity * t->row_size; /* aligned, as each column is */
-    c->index_deltas = deltas;
-    c->nulls = data + capacity * (t->row_size + sizeof(uint32_t));
-    memset(c->nulls, 0, (capacity + 7) / 8 * t->column_count);
+    size_t capacity = next_capacity(m, t, s);
+    size_t words = head_words(t, capacity);
+    size_t front = s->has_directory && s->last == NULL ? sizeof(struct row_directory) : 0;
+    CHECK(words <= UINT16_MAX);
+    void *memory = (uint8_t *)arena_take(&m->arena, front + chunk_size(t, capacity)) + front;
+    struct memory_chunk *c = memory;
+    *c = (struct memory_chunk){.table = t,
+                               .index_base = index,
+                               .capacity = (uint16_t)capacity,
+                               .head_words = (uint16_t)words};
+    memset(c->nulls, 0, nulls_size(t, capacity));
+    hold_table(m, t);
     if (s->last == NULL) {
-        atomic_store_explicit(&s->first, c, memory_order_release);
+        s->first = c;
     } else {
         atomic_store_explicit(&s->last->next, c, memory_order_release);
     }
     s->last = c;
-    s->capacity += capacity;
+    if (s->capacity < CHUNK_SHARE * CHUNK_ROWS_MAX) {
+        s->capacity = (uint16_t)(s->capacity + capacity);
+    }
     return c;
+}
+
+/* With an empty chunk, for that row of the batch. */
+static struct memory_series *add_series(struct memtable *m, struct series *series, uint64_t index,
+                                        const struct write_batch *w, size_t row)
+{
+    struct memory_series s = {.series_id = series->id,
+                              .rule = memtable_rule_for(w->table, m->rule),
+                              .has_directory = table_has_row_ids(w->table)};
+    (void)add_chunk(m, &s, w->table, index);
+    if (s.has_directory) {
+        memset(directory_of(&s), 0, sizeof(struct row_directory));
+        row_directory_init(directory_of(&s), &m->journals, w->table->id, write_batch_time(w, row));
+    }
+    if (memtable_series_count(m) == m->series_expected / EXPECTED_SHARE) {
+        id_array_reserve(&m->series, m->series_expected);
+    }
+    atomic_store_explicit(&series->memory_generation, m->generation, memory_order_relaxed);
+    series->memory = id_array_add(&m->series, &s);
+    return series->memory;
 }
 
 static uint8_t *column_values(const struct memory_chunk *c, size_t place)
 {
-    return c->values + (size_t)c->capacity * c->table->row_offsets[place];
+    uint8_t *times = (uint8_t *)(uintptr_t)memory_chunk_times(c);
+    return times + (size_t)c->capacity * c->table->row_offsets[place];
 }
 
 static void prefetch_slots(const struct memory_chunk *c)
 {
     size_t row = atomic_load_explicit(&c->count, memory_order_relaxed);
     size_t count = c->table->column_count;
-    __builtin_prefetch(c->index_deltas + row, 1);
+    __builtin_prefetch(memory_chunk_index_deltas(c) + row, 1);
     for (size_t place = 0; place < count && place < PREFETCHED_COLUMNS_MAX; place++) {
         size_t size = c->table->columns[place].type == VALUE_BOOL ? 1 : 8;
         __builtin_prefetch(column_values(c, place) + row * size, 1);
@@ -243,18 +281,18 @@ void memtable_prefetch(const struct memtable *m, const struct series *series,
     const struct memory_series *s = known_rows(m, series);
     if (s == NULL) {
         if (stage == MEMTABLE_SERIES) {
-            index_map_prefetch(&m->by_series, series->hash);
+            id_array_prefetch(&m->series, series->id);
         }
         return;
     }
     switch (stage) {
     case MEMTABLE_SERIES:
         __builtin_prefetch(&s->rule, 1);
-        __builtin_prefetch(&s->last_time, 1);
+        __builtin_prefetch((const void *)&s->last, 1);
         break;
     case MEMTABLE_CHUNK:
         __builtin_prefetch(&s->last->table, 1);
-        __builtin_prefetch(&s->last->values, 1);
+        __builtin_prefetch(&s->last->capacity, 1);
         break;
     case MEMTABLE_SLOTS:
         prefetch_slots(s->last);
@@ -334,10 +372,12 @@ static void append_column(struct memtable *m, struct memory_chunk *c,
     }
 }
 
-static void note_index(_Atomic uint64_t *first, uint64_t index)
+static void note_index(const struct memory_series *s, _Atomic uint32_t *from, uint64_t index)
 {
-    if (atomic_load_explicit(first, memory_order_relaxed) == UINT64_MAX) {
-        atomic_store_explicit(first, index, memory_order_relaxed);
+    if (atomic_load_explicit(from, memory_order_relaxed) == 0) {
+        uint64_t delta = index - s->first->index_base;
+        atomic_store_explicit(from, delta < UINT32_MAX ? (uint32_t)delta + 1 : UINT32_MAX,
+                              memory_order_relaxed);
     }
 }
 
@@ -345,21 +385,21 @@ static void note_index(_Atomic uint64_t *first, uint64_t index)
 static void note_order(struct memory_series *s, uint64_t index, const struct write_batch *w,
                        size_t from, size_t to)
 {
-    int64_t last = s->last == NULL ? INT64_MIN : s->last_time;
+    size_t count = atomic_load_explicit(&s->last->count, memory_order_relaxed);
+    int64_t last = count == 0 ? INT64_MIN : memory_chunk_times(s->last)[count - 1];
     bool repeated = false;
     bool unordered = false;
     for (size_t i = from; i < to; i++) {
         int64_t time = (int64_t)bytes_get_u64(w->columns[0].values.data + i * 8);
-        repeated = repeated || (time == last && (s->last != NULL || i > from));
+        repeated = repeated || (time == last && (count > 0 || i > from));
         unordered = unordered || time < last;
         last = time;
     }
-    s->last_time = last;
     if (repeated) {
-        note_index(&s->repeated_index, index);
+        note_index(s, &s->repeated_from, index);
     }
     if (unordered) {
-        note_index(&s->unordered_index, index);
+        note_index(s, &s->unordered_from, index);
     }
 }
 
@@ -379,9 +419,9 @@ static void append_rows(struct memtable *m, struct memory_chunk *c, uint64_t ind
     }
     uint32_t delta = (uint32_t)(index - c->index_base);
     for (size_t j = 0; j < count; j++) {
-        c->index_deltas[row + j] = delta;
+        memory_chunk_index_deltas(c)[row + j] = delta;
     }
-    atomic_store_explicit(&c->count, (unsigned)(row + count), memory_order_release);
+    atomic_store_explicit(&c->count, (uint16_t)(row + count), memory_order_release);
 }
 
 void memtable_append(struct memtable *m, struct series *series, uint64_t index,
@@ -389,14 +429,16 @@ void memtable_append(struct memtable *m, struct series *series, uint64_t index,
 {
     CHECK(from < to);
     CHECK(to <= w->row_count);
-    struct memory_series *s = series_rows(m, series, w, from);
+    struct memory_series *s = known_rows(m, series);
+    if (s == NULL) {
+        s = add_series(m, series, index, w, from);
+    }
     m->row_count += to - from;
     note_order(s, index, w, from, to);
     while (from < to) {
         struct memory_chunk *c = s->last;
-        size_t used = c == NULL ? 0 : atomic_load_explicit(&c->count, memory_order_relaxed);
-        if (c == NULL || used == c->capacity || c->table != w->table ||
-            index - c->index_base > UINT32_MAX) {
+        size_t used = atomic_load_explicit(&c->count, memory_order_relaxed);
+        if (used == c->capacity || c->table != w->table || index - c->index_base > UINT32_MAX) {
             c = add_chunk(m, s, w->table, index);
             used = 0;
         }
@@ -404,8 +446,7 @@ void memtable_append(struct memtable *m, struct series *series, uint64_t index,
         size_t count = to - from < c->capacity - used ? to - from : c->capacity - used;
         append_rows(m, c, index, w, from, count);
         if (s->has_directory) {
-            row_directory_add(&((struct ordinary_series *)s)->directory, &m->journals, c, used,
-                              used + count);
+            row_directory_add(directory_of(s), &m->journals, c, used, used + count);
         }
         from += count;
     }
@@ -424,16 +465,16 @@ bool memtable_replace(struct memtable *m, struct series *series, uint64_t index,
     CHECK(at < w->row_count);
     struct memory_series *s = known_rows(m, series);
     int64_t time = (int64_t)bytes_get_u64(w->columns[0].values.data + at * 8);
-    if (s == NULL || s->rule != DEDUP_OVERRIDE || s->last == NULL || s->last_time != time ||
-        s->last->table != w->table) {
+    if (s == NULL || s->rule != DEDUP_OVERRIDE || s->last->table != w->table) {
         return false;
     }
     struct memory_chunk *c = s->last;
     unsigned count = atomic_load_explicit(&c->count, memory_order_relaxed);
-    if (count == 0 || index - c->index_base > UINT32_MAX) {
+    if (count == 0 || memory_chunk_times(c)[count - 1] != time ||
+        index - c->index_base > UINT32_MAX) {
         return false;
     }
-    atomic_store_explicit(&c->count, count - 1, memory_order_relaxed);
+    atomic_store_explicit(&c->count, (uint16_t)(count - 1), memory_order_relaxed);
     clear_nulls(c, count - 1);
     append_rows(m, c, index, w, at, 1);
     return true;
@@ -443,19 +484,25 @@ bool memtable_replace(struct memtable *m, struct series *series, uint64_t index,
 
 /* For rows up to a pinned index these were set before the view was pinned; what
  * is set meanwhile is above it, seen or not. */
+static bool is_noted(const struct memory_series *s, const _Atomic uint32_t *from, uint64_t index)
+{
+    uint32_t number = atomic_load_explicit(from, memory_order_relaxed);
+    return number != 0 && s->first->index_base + (number - 1) <= index;
+}
+
 bool memory_series_is_ordered(const struct memory_series *s, uint64_t index)
 {
-    return atomic_load_explicit(&s->unordered_index, memory_order_relaxed) > index;
+    return !is_noted(s, &s->unordered_from, index);
 }
 
 bool memory_series_repeats(const struct memory_series *s, uint64_t index)
 {
-    return atomic_load_explicit(&s->repeated_index, memory_order_relaxed) <= index;
+    return is_noted(s, &s->repeated_from, index);
 }
 
 struct memory_chunk *memory_series_first(const struct memory_series *s)
 {
-    return atomic_load_explicit(&s->first, memory_order_acquire);
+    return s->first;
 }
 
 struct memory_chunk *memory_chunk_next(const struct memory_chunk *c)
@@ -470,13 +517,13 @@ size_t memory_chunk_rows(const struct memory_chunk *c, uint64_t index)
         return 0;
     }
     uint64_t delta = index - c->index_base;
-    if (count == 0 || c->index_deltas[count - 1] <= delta) {
+    if (count == 0 || memory_chunk_index_deltas(c)[count - 1] <= delta) {
         return count;
     }
     size_t low = 0;
     while (low < count) {
         size_t middle = low + (count - low) / 2;
-        if (c->index_deltas[middle] <= delta) {
+        if (memory_chunk_index_deltas(c)[middle] <= delta) {
             low = middle + 1;
         } else {
             count = middle;

@@ -7,7 +7,7 @@
  * of each series' rows. Late and duplicate rows are stored as they arrive, and readers sort and
  * deduplicate them (memory_source.h).
  *
- *   chunk:  times and columns[capacity] each | index deltas | null bits per column
+ *   chunk:  struct | null bits per column | padding | index deltas | times and columns
  *
  * The rows of ordinary tables are also listed in a journal (row_journal.h).
  *
@@ -26,34 +26,29 @@
 #include "tsdb/codec/rows.h"
 #include "tsdb/store/write_batch.h"
 
+/* A million series with two rows each fit in 128 MiB only while these two structs stay small. */
 struct memory_chunk {
     _Atomic(struct memory_chunk *) next;
-    struct table *table; /* version of its rows; a reference, if not that of the series */
-    uint64_t index_base; /* of its first row */
-    uint32_t capacity;   /* rows; a multiple of 8 if a column is BOOL */
-    atomic_uint count;   /* rows that are whole */
-    uint32_t *index_deltas;
-    uint8_t *values; /* column place p begins at capacity * table->row_offsets[p] */
-    uint8_t *nulls;  /* see memory_chunk_nulls() */
+    struct table *table;    /* version of its rows; the memtable has a reference */
+    uint64_t index_base;    /* of its first row */
+    uint16_t capacity;      /* rows; a multiple of 8 if a column is BOOL */
+    _Atomic uint16_t count; /* rows that are whole */
+    uint16_t head_words;    /* of 8 bytes, in front of the times */
+    uint8_t nulls[];        /* see memory_chunk_nulls() */
 };
 
 /* The rows of one series in one memory table. */
 struct memory_series {
-    struct series *series;
-    uint64_t series_id;         /* which spares readers the way to the series */
-    enum dedup_rule rule;       /* of the memory table, as the series' table takes it */
-    bool has_directory;         /* see memory_series_directory() */
-    struct table *table;        /* one reference, of some version: the series lives as long
-                                   as its rows */
-    struct memory_series *next; /* in the memory table, newest first */
-    _Atomic(struct memory_chunk *) first;
-    /* Index of the first row at the time of the one before it, and of the first
-     * before that one; or max. Each is set once. */
-    _Atomic uint64_t repeated_index;
-    _Atomic uint64_t unordered_index;
-    struct memory_chunk *last; /* apply lane only */
-    size_t capacity;           /* apply lane only; rows of all chunks */
-    int64_t last_time;         /* apply lane only; of the last row */
+    uint64_t series_id;
+    struct memory_chunk *first;
+    struct memory_chunk *last; /* apply lane only, until the table is frozen */
+    /* Index of the first row at the time of the one before it, and of the first before that one,
+     * counted from 1 for the series' first row; 0: none. Each is set once. */
+    _Atomic uint32_t repeated_from;
+    _Atomic uint32_t unordered_from;
+    enum dedup_rule rule; /* of the memory table, as the series' table takes it */
+    uint16_t capacity;    /* as 'last'; rows of all chunks, until those stop growing */
+    bool has_directory;   /* see memory_series_directory() */
 };
 
 struct memtable;
@@ -86,8 +81,9 @@ bool memtable_replace(struct memtable *m, struct series *series, uint64_t index,
                       const struct write_batch *w, size_t at);
 size_t memtable_size(const struct memtable *m);        /* bytes; apply lane */
 uint64_t memtable_row_count(const struct memtable *m); /* appended; apply lane */
-/* All series that have rows, in no order. Once the table is frozen. */
-struct memory_series *memtable_first(const struct memtable *m);
+/* All series that have rows, in the order of their first rows. Once the table is frozen. */
+size_t memtable_series_count(const struct memtable *m);
+struct memory_series *memtable_series_at(const struct memtable *m, size_t position);
 
 /* --- any thread --- */
 
@@ -104,27 +100,33 @@ const struct row_directory *memory_series_directory(const struct memory_series *
 size_t memory_chunk_rows(const struct memory_chunk *c, uint64_t index);
 struct memory_chunk *memory_chunk_next(const struct memory_chunk *c);
 /* Whether the rows of the state after 'index' came by time, none before the one
- * before it; and whether some of them have the same time. */
+ * before it; and whether some of them have the same time. Both may report disorder early, 2^32
+ * indexes after the first row. */
 bool memory_series_is_ordered(const struct memory_series *s, uint64_t index);
 bool memory_series_repeats(const struct memory_series *s, uint64_t index);
 struct memory_chunk *memory_series_first(const struct memory_series *s);
 
 static inline const int64_t *memory_chunk_times(const struct memory_chunk *c)
 {
-    const void *times = c->values;
-    return times;
+    const void *words = c;
+    return (const int64_t *)words + c->head_words;
+}
+
+static inline uint32_t *memory_chunk_index_deltas(const struct memory_chunk *c)
+{
+    return (uint32_t *)(uintptr_t)memory_chunk_times(c) - c->capacity;
 }
 
 /* A bit for each row. */
 static inline uint8_t *memory_chunk_nulls(const struct memory_chunk *c, size_t place)
 {
-    return c->nulls + (((size_t)c->capacity + 7) / 8 * place);
+    return (uint8_t *)(uintptr_t)c->nulls + (((size_t)c->capacity + 7) / 8 * place);
 }
 
 /* The log index that wrote a row; of the rows of a series they rise. */
 static inline uint64_t memory_chunk_index(const struct memory_chunk *c, size_t row)
 {
-    return c->index_base + c->index_deltas[row];
+    return c->index_base + memory_chunk_index_deltas(c)[row];
 }
 
 bool memory_chunk_is_null(const struct memory_chunk *c, size_t place, size_t row);

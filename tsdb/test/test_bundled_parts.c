@@ -266,3 +266,30 @@ TEST(bundled_parts, have_the_kept_bytes_with_and_without_vector_instructions)
         fixture_close(&f);
     }
 }
+
+/* Any delete makes a checkpoint merge each series, instead of copying the simple ones. */
+TEST(bundled_parts, the_bytes_depend_neither_on_the_order_of_series_nor_on_merging)
+{
+    enum { MANY = 2500, STRIDE = 1237 };
+    struct hash128 hashes[2][HASH_VGROUP_COUNT];
+    for (unsigned side = 0; side < 2; side++) {
+        struct fixture f = open_narrow(CLUSTER_VERSION_4, true, NULL);
+        for (unsigned host = 0; host < MANY; host++) {
+            scrape(&f, host, 0, 1);
+        }
+        EXPECT_OK(checkpoint(&f, NULL));
+        for (unsigned i = 0; i < MANY; i++) {
+            unsigned host = side == 0 ? i : i * STRIDE % MANY;
+            scrape(&f, host, 10, 2);
+            scrape(&f, host, 9 + host % 7, 1 + host % 11); /* some are late, or repeat a time */
+        }
+        EXPECT_OK(side == 0 ? delete_rows(&f, NULL, NULL, 5000, 5001)
+                            : set_setting(&f, "ts.series.per_file", "100"));
+        EXPECT_OK(checkpoint(&f, NULL));
+        for (unsigned i = 0; i < HASH_VGROUP_COUNT; i++) {
+            hashes[side][i] = part_info(f.db->versions.current->parts->items[i][0])->hash;
+            EXPECT(hash128_equal(hashes[0][i], hashes[side][i]));
+        }
+        fixture_close(&f);
+    }
+}

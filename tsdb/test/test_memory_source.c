@@ -48,7 +48,7 @@ static void compare(struct memtable *m, struct series *s, const struct plain *p,
     size_t count = expected(p, q->index, q->from, q->until, times, values);
     struct memory_source source;
     struct rows rows;
-    rows_init(&rows, memtable_find(m, s)->table, place_of_i, 1);
+    rows_init(&rows, memtable_find(m, s)->first->table, place_of_i, 1);
     memory_source_init(
         &source, memtable_find(m, s),
         &(struct memory_range){.index = q->index, .from = q->from, .until = q->until});

@@ -174,7 +174,7 @@ TEST(memtable, keeps_the_tables_of_its_rows)
     struct memtable *m = memtable_new(1, DEDUP_OVERRIDE);
     append_one(m, t, s, (struct one_row){5, 1, 1});
     table_unref(t); /* the memory table's is left */
-    EXPECT(memtable_first(m)->series == s);
+    EXPECT_UINT(memtable_series_at(m, 0)->series_id, s->id);
     EXPECT_UINT(s->id, 1);
     memtable_close(m);
 }
@@ -238,5 +238,49 @@ TEST(memtable, chunks_start_short_after_many_series_had_one_row_each)
     small_batch_end(&b);
     memtable_close(m);
     memtable_close(before);
+    table_unref(t);
+}
+
+/* So a million series fit in half of the default ts.mem_segment_size.max_limit. */
+TEST(memtable, a_series_with_two_samples_takes_at_most_134_bytes)
+{
+    enum { COUNT = 1000000 / HASH_VGROUP_COUNT };
+    struct table *t = example_table();
+    struct small_batch b;
+    small_batch_begin(&b, t);
+    small_batch_put(&b, 1, 1);
+    small_batch_put(&b, 2, 2);
+    size_t column_count = t->column_count;
+    t->column_count = 2;
+    t->row_size = 16;
+    b.w.absent_count = 0;
+    struct memtable *m = memtable_new(1, DEDUP_OVERRIDE);
+    for (uint64_t generation = 2; generation <= 3; generation++) {
+        struct memtable *before = m;
+        m = memtable_new(generation, DEDUP_OVERRIDE);
+        memtable_follow(m, before);
+        memtable_close(before);
+        for (uint64_t id = 1; id <= COUNT; id++) {
+            memtable_append(m, &(struct series){.id = id}, generation, &b.w, 0, 2);
+        }
+    }
+    EXPECT_UINT(memtable_series_count(m), COUNT);
+    EXPECT(memtable_size(m) <= (size_t)COUNT * 134);
+    t->column_count = column_count;
+    small_batch_end(&b);
+    memtable_close(m);
+    table_unref(t);
+}
+
+TEST(memtable, disorder_is_noted_long_after_the_first_row)
+{
+    struct table *t = example_table();
+    struct series *s = add_series(t, 1, "a");
+    struct memtable *m = memtable_new(1, DEDUP_OVERRIDE);
+    append_one(m, t, s, (struct one_row){5, 2, 1});
+    append_one(m, t, s, (struct one_row){5 + (uint64_t)UINT32_MAX, 1, 1});
+    EXPECT(memory_series_is_ordered(memtable_find(m, s), UINT32_MAX));
+    EXPECT(!memory_series_is_ordered(memtable_find(m, s), 5 + (uint64_t)UINT32_MAX));
+    memtable_close(m);
     table_unref(t);
 }

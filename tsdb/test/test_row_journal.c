@@ -20,7 +20,7 @@ TEST(row_journal, every_state_finds_its_version_of_a_row)
         commit_keyed(&f, "k", &row, &row, 1);
     }
     const struct row_journal *j = memtable_journal(rows_of(&f), ID_OF_K);
-    const struct row_directory *d = memory_series_directory(memtable_first(rows_of(&f)));
+    const struct row_directory *d = memory_series_directory(memtable_series_at(rows_of(&f), 0));
     EXPECT(memtable_journal(rows_of(&f), ID_OF_O) == NULL);
     EXPECT_UINT(row_journal_count(j, first - 1), 0);
     for (uint64_t index = first; index <= f.index; index++) {
