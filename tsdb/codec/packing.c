@@ -78,19 +78,36 @@ static void take_best(struct packing *best, uint64_t base, bool centred, size_t 
     }
 }
 
-/* That of all words would take longer than it gains. */
+/* That of all words would take longer than it gains. A quickselect without branches on values. */
 uint64_t packing_median(const uint64_t *words, size_t n)
 {
-    int64_t sorted[SAMPLES];
+    int64_t sides[2][SAMPLES]; /* the samples below the pivot, and those above it */
     for (size_t i = 0; i < SAMPLES; i++) {
-        int64_t v = (int64_t)words[i * n / SAMPLES];
-        size_t at = i;
-        for (; at > 0 && sorted[at - 1] > v; at--) {
-            sorted[at] = sorted[at - 1];
-        }
-        sorted[at] = v;
+        sides[0][i] = (int64_t)words[i * n / SAMPLES];
     }
-    return (uint64_t)sorted[SAMPLE_MIDDLE];
+    const int64_t *left = sides[0];
+    for (size_t count = SAMPLES, rank = SAMPLE_MIDDLE;;) {
+        int64_t pivot = left[rank];
+        size_t below = 0;
+        size_t above = 0;
+        for (size_t i = 0; i < count; i++) {
+            int64_t v = left[i];
+            sides[0][below] = v;
+            sides[1][above] = v;
+            below += v < pivot ? 1 : 0;
+            above += v > pivot ? 1 : 0;
+        }
+        if (rank < below) {
+            left = sides[0];
+            count = below;
+        } else if (rank >= count - above) {
+            left = sides[1];
+            rank -= count - above;
+            count = above;
+        } else {
+            return (uint64_t)pivot;
+        }
+    }
 }
 
 /* Four counters in turns: equal words that follow each other don't wait for one. */

@@ -288,15 +288,11 @@ static unsigned choose_exponent(enum decimal_kind kind, const uint64_t *words, s
     return best;
 }
 
-static void put_reals(struct bit_writer *w, enum decimal_kind kind, const uint64_t *words, size_t n)
+/* Not inlined: every call touches each page of its large stack frame. */
+__attribute__((noinline)) static void put_decimals(struct bit_writer *w, enum decimal_kind kind,
+                                                   unsigned exponent, const uint64_t *words,
+                                                   size_t n)
 {
-    n = all_equal(words, n) ? 1 : n; /* a constant has the same bits for any count */
-    unsigned exponent = choose_exponent(kind, words, n);
-    bits_put(w, exponent, EXPONENT_BITS);
-    if (exponent == NO_EXPONENT) {
-        put_wholes(w, words, n);
-        return;
-    }
     uint64_t decimals[LIMIT_BLOCK_ROWS_MAX];
     uint64_t corrections[LIMIT_BLOCK_ROWS_MAX];
     int64_t m = 0;
@@ -309,6 +305,23 @@ static void put_reals(struct bit_writer *w, enum decimal_kind kind, const uint64
     }
     put_wholes(w, decimals, n);
     put_wholes(w, corrections, n);
+}
+
+static void put_reals(struct bit_writer *w, enum decimal_kind kind, const uint64_t *words, size_t n)
+{
+    n = all_equal(words, n) ? 1 : n; /* a constant has the same bits for any count */
+    unsigned exponent = choose_exponent(kind, words, n);
+    bits_put(w, exponent, EXPONENT_BITS);
+    if (exponent == NO_EXPONENT) {
+        put_wholes(w, words, n);
+    } else if (n > 1) {
+        put_decimals(w, kind, exponent, words, n);
+    } else {
+        int64_t m = 0;
+        uint64_t correction = split_real(kind, words[0], exponent, &m);
+        put_constant(w, (uint64_t)m);
+        put_constant(w, correction);
+    }
 }
 
 static bool get_decimals(struct bit_reader *r, enum decimal_kind kind, unsigned exponent,
@@ -387,17 +400,28 @@ static size_t put_nulls(struct bit_writer *w, const struct strand_values *v, uin
     return n;
 }
 
+/* Not inlined: every call touches each page of its large stack frame. */
+__attribute__((noinline)) static void put_with_nulls(struct bit_writer *w,
+                                                     const struct strand_values *v)
+{
+    uint64_t present[LIMIT_BLOCK_ROWS_MAX];
+    size_t n = put_nulls(w, v, present);
+    if (n > 0) {
+        put_words(w, v->kind, present, n);
+    }
+}
+
 void strand_put_values(struct buf *out, const struct strand_values *v)
 {
     CHECK(v->count > 0);
     CHECK(v->count <= LIMIT_BLOCK_ROWS_MAX);
     struct bit_writer w = {.out = out};
-    uint64_t present[LIMIT_BLOCK_ROWS_MAX];
     bool has_nulls = column_loops()->count_kept(v->nulls, v->count) > 0;
     bits_put(&w, has_nulls ? 1 : 0, 1);
-    size_t n = has_nulls ? put_nulls(&w, v, present) : v->count;
-    if (n > 0) {
-        put_words(&w, v->kind, has_nulls ? present : v->words, n);
+    if (has_nulls) {
+        put_with_nulls(&w, v);
+    } else {
+        put_words(&w, v->kind, v->words, v->count);
     }
     bits_flush(&w);
 }

@@ -136,3 +136,23 @@ TEST(packing, bytes_that_are_not_packed_words_are_refused)
     EXPECT(good > 0);
     EXPECT(good < 25000);
 }
+
+TEST(packing, the_median_has_at_most_half_of_the_samples_on_each_side)
+{
+    enum { COUNT = 33 };
+    struct random random = random_seeded(5);
+    for (unsigned round = 0; round < 2000; round++) {
+        for (size_t i = 0; i < COUNT; i++) {
+            words[i] = (uint64_t)((int64_t)random_u64(&random) >> (round % 64));
+        }
+        int64_t median = (int64_t)packing_median(words, COUNT);
+        size_t below = 0;
+        size_t above = 0;
+        for (size_t i = 0; i < COUNT; i++) {
+            below += (int64_t)words[i] < median ? 1 : 0;
+            above += (int64_t)words[i] > median ? 1 : 0;
+        }
+        EXPECT(below <= COUNT / 2);
+        EXPECT(above <= COUNT / 2);
+    }
+}
