@@ -156,6 +156,16 @@ static void append(struct series_set *s, struct series *series)
     series_set_resize(s, (int64_t)(series->key.size + tags.size));
 }
 
+/* The C library extends the heap of a thread by one page at a time, with a system call. A large
+ * block extends it at once, and the next series take its place. */
+static void extend_heap(const struct series_set *s)
+{
+    enum { STEP_SERIES = 1024, STEP_SIZE = 512 * LIMIT_KIB };
+    if (s->items.count % STEP_SERIES == STEP_SERIES - 1) {
+        mem_free(mem_alloc(STEP_SIZE));
+    }
+}
+
 struct series *series_set_add(struct series_set *s, uint64_t id, uint64_t index, struct bytes key,
                               struct bytes tags)
 {
@@ -163,6 +173,7 @@ struct series *series_set_add(struct series_set *s, uint64_t id, uint64_t index,
     CHECK(tags.size >= key.size);
     uint64_t hash = series_key_hash(key);
     VERIFY(series_set_find(s, hash, key) == NULL);
+    extend_heap(s);
     struct series *series = make_series(key, tags);
     series->id = id;
     series->index_created = index;
