@@ -11,8 +11,9 @@ enum { HOUR_MS = 3600 * 1000, SHOWN_SIZE_MAX = 100 };
 enum {
     STEP_SIZE = 16,
     PLAIN_SIZE_MAX = 120 * STEP_SIZE, /* a signed byte counts the steps */
-    PLAIN_LABELS_MAX = 64,
     QUOTES_PER_LABEL = 4,
+    CACHE_LINE_SIZE = 64,
+    AHEAD_SIZE = 5 * CACHE_LINE_SIZE, /* about that of a series */
     BLOCK_SIZE_MAX = 256 * LIMIT_KIB, /* the arena's largest would be mapped anew for each write */
 };
 
@@ -66,13 +67,14 @@ static size_t key_size(const struct bytes tags[METRIC_TAG_COUNT])
     return size;
 }
 
-/* The key is the table and the tags, with zeros between the tags, which have none. */
+/* The key is the table and the tags, from the last to the first. Zeros stand between the tags, which
+ * have none. */
 static void fill_series(struct metric_write_series *s, uint8_t *key, enum metric_table table,
                         const struct bytes tags[METRIC_TAG_COUNT])
 {
     size_t size = 0;
-    for (size_t i = 0; i < METRIC_TAG_COUNT; i++) {
-        key[size++] = i == 0 ? (uint8_t)(table + 1) : 0;
+    for (size_t i = METRIC_TAG_COUNT; i-- > 0;) {
+        key[size++] = i == METRIC_TAG_COUNT - 1 ? (uint8_t)(table + 1) : 0;
         s->tags[i] = bytes_of(key + size, tags[i].size);
         if (tags[i].size > 0) {
             memcpy(key + size, tags[i].data, tags[i].size);
@@ -88,7 +90,11 @@ static struct metric_write_series *take_series(struct metric_write *w, size_t ro
     w->arena.block_size =
         w->arena.block_size < BLOCK_SIZE_MAX ? w->arena.block_size : BLOCK_SIZE_MAX;
     w->size += sizeof(struct metric_write_series);
-    return arena_take(&w->arena, sizeof(struct metric_write_series) + room);
+    struct metric_write_series *s = arena_take(&w->arena, sizeof *s + room);
+    for (size_t at = AHEAD_SIZE; at < (size_t)2 * AHEAD_SIZE; at += CACHE_LINE_SIZE) {
+        __builtin_prefetch((const void *)((uintptr_t)s + AHEAD_SIZE + at), 1);
+    }
+    return s;
 }
 
 static struct metric_write_series *make_series(struct metric_write *w, enum metric_table table,
@@ -108,6 +114,7 @@ static struct metric_write_row *add_row(struct metric_write *w, enum metric_tabl
     }
     struct metric_write_row *row = &rows->items[rows->count++];
     *row = (struct metric_write_row){.series = s, .time_ms = time_ms};
+    rows->key_size_max = s->key.size > rows->key_size_max ? s->key.size : rows->key_size_max;
     return row;
 }
 
@@ -194,22 +201,27 @@ static size_t count_special(const uint8_t *text, size_t step_count)
     return sums * UINT64_C(0x0001000100010001) >> 48;
 }
 
-/* The labels of a series, by where they go. */
-struct sorted_labels {
-    struct bytes tags[METRIC_TAG_LABELS];
-    struct bytes replica;
-    const struct metric_label *others[PLAIN_LABELS_MAX];
-    size_t other_count;
-};
-
-/* False: the names are not in order, or one is empty. */
-static bool sort_out(const struct metric_labels *l, struct sorted_labels *out)
+static inline uint8_t *put_plain_member(uint8_t *p, struct bytes name, struct bytes value)
 {
+    p = short_copy(short_copy(p, bytes_str(",\"")), name);
+    p = short_copy(short_copy(p, bytes_str("\":\"")), value);
+    *p = '"';
+    return p + 1;
+}
+
+/* As metric_labels_to_tags() and fill_series(), without the label of the replica. False: the names
+ * are not in order, one is empty, or the key would need escapes. */
+static bool fill_plain_series(struct metric_write_series *s, const struct metric_labels *l,
+                              struct bytes *replica)
+{
+    static const struct metric_label none;
+    const struct metric_label *tags[METRIC_TAG_LABELS] = {&none, &none, &none};
     struct bytes before = {0};
-    memset(out->tags, 0, sizeof out->tags);
-    out->replica = (struct bytes){0};
-    out->other_count = 0;
-    for (size_t i = 0; i < l->count; i++) {
+    size_t special_count = METRIC_TAG_COUNT;
+    uint8_t *key = (uint8_t *)(s + 1);
+    uint8_t *json = key + 1;
+    uint8_t *p = json;
+    for (size_t i = 0, count = l->count; i < count; i++) {
         const struct metric_label *label = &l->items[i];
         enum metric_tag tag = metric_tag_of(label->name);
         if (!metric_name_is_before(before, label->name)) {
@@ -217,67 +229,61 @@ static bool sort_out(const struct metric_labels *l, struct sorted_labels *out)
         }
         before = label->name;
         if (tag != METRIC_TAG_LABELS) {
-            out->tags[tag] = label->value;
+            tags[tag] = label;
         } else if (is_replica(label->name)) {
-            out->replica = label->value;
+            *replica = label->value;
         } else {
-            out->others[out->other_count++] = label;
+            p = put_plain_member(p, label->name, label->value);
+            special_count += QUOTES_PER_LABEL;
         }
     }
-    return true;
-}
-
-/* As metric_labels_to_tags() and fill_series(), without escapes. False: it would need some. */
-static bool fill_plain_series(struct metric_write_series *s, const struct sorted_labels *l)
-{
-    uint8_t *key = (uint8_t *)(s + 1);
-    uint8_t *p = key;
-    *p++ = METRIC_TABLE_SAMPLES + 1;
-    for (size_t i = 0; i < METRIC_TAG_LABELS; i++) {
-        s->tags[i] = bytes_of(p, l->tags[i].size);
-        p = short_copy(p, l->tags[i]);
-        *p++ = 0;
-    }
-    uint8_t *json = p;
-    for (size_t i = 0; i < l->other_count; i++) {
-        p = short_copy(short_copy(p, bytes_str(",\"")), l->others[i]->name);
-        p = short_copy(short_copy(p, bytes_str("\":\"")), l->others[i]->value);
-        *p++ = '"';
-    }
     p += p == json ? 1 : 0;
+    *key = METRIC_TABLE_SAMPLES + 1;
     *json = '{';
     *p++ = '}';
     s->tags[METRIC_TAG_LABELS] = bytes_of(json, (size_t)(p - json));
+#pragma GCC unroll 3
+    for (size_t i = 1; i <= METRIC_TAG_LABELS; i++) {
+        struct bytes value = tags[METRIC_TAG_LABELS - i]->value;
+        *p++ = 0;
+        s->tags[METRIC_TAG_LABELS - i] = bytes_of(p, value.size);
+        p = short_copy(p, value);
+    }
     s->key = bytes_of(key, (size_t)(p - key));
     memset(p, ' ', STEP_SIZE);
-    return count_special(key, (s->key.size / STEP_SIZE) + 1) ==
-           METRIC_TAG_COUNT + (l->other_count * QUOTES_PER_LABEL);
+    return count_special(key, (s->key.size / STEP_SIZE) + 1) == special_count;
 }
 
 /* Nearly all series have sorted labels of plain text, which one pass over their key can confirm.
- * 'size' is that of all labels as JSON, which the key does not exceed. False: this is another. */
+ * 'size' is that of all labels as JSON. False: this is another. */
 static bool read_plain_labels(struct metric_write *w, size_t size)
 {
-    struct sorted_labels l;
     struct bytes cluster = {0};
-    if (size > PLAIN_SIZE_MAX || w->labels.count > PLAIN_LABELS_MAX || !sort_out(&w->labels, &l) ||
-        l.tags[METRIC_TAG_NAME].size == 0) {
+    struct bytes replica = {0};
+    if (size > PLAIN_SIZE_MAX) {
         return false;
     }
-    if (l.replica.size > 0) {
+    size_t room = size + METRIC_TAG_COUNT + sizeof "{}" + STEP_SIZE;
+    if (room > w->spare_room) {
+        w->size += w->spare_room;
+        w->spare = take_series(w, room);
+        w->spare_room = room;
+    }
+    struct metric_write_series *s = w->spare;
+    if (!fill_plain_series(s, &w->labels, &replica) || s->tags[METRIC_TAG_NAME].size == 0) {
+        return false;
+    }
+    if (replica.size > 0) {
         cluster = metric_labels_get(&w->labels, bytes_str(METRIC_CLUSTER_LABEL));
-        if (cluster.size == 0 || !metric_text_is_plain(l.replica)) {
+        if (cluster.size == 0 || !metric_text_is_plain(replica)) {
             return false;
         }
     }
-    struct metric_write_series *s = take_series(w, size + STEP_SIZE);
-    if (!fill_plain_series(s, &l)) {
-        w->size += size;
-        return false;
-    }
-    note_sender(w, cluster, l.replica);
+    note_sender(w, cluster, replica);
     memcpy(w->tags, s->tags, sizeof w->tags);
     w->current[METRIC_TABLE_SAMPLES] = s;
+    w->size += w->spare_room - room;
+    w->spare_room = 0;
     return true;
 }
 

@@ -55,6 +55,7 @@ struct metric_write_rows {
     struct metric_write_row *items;
     size_t count;
     size_t capacity;
+    size_t key_size_max; /* of their series */
 };
 
 /* Starts as {0}, with 'now_ms' set. */
@@ -78,6 +79,8 @@ struct metric_write {
     struct index_map descriptions;
     struct bytes tags[METRIC_TAG_COUNT];
     const struct metric_write_series *current[METRIC_TABLE_METADATA];
+    struct metric_write_series *spare; /* taken from the arena, and not used so far */
+    size_t spare_room;                 /* for its key; 0: there is none */
     bool has_series;
     struct err series_error;
 };

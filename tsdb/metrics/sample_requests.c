@@ -34,14 +34,14 @@ static bool is_usual_table(const struct table *t)
 bool sample_requests_fit(const struct table *t, const struct metric_write_rows *rows,
                          int64_t *latest_ms)
 {
-    bool fits = is_usual_table(t);
+    bool fits = is_usual_table(t) && rows->key_size_max <= KEY_SIZE_MAX;
+    for (size_t tag = METRIC_TAG_JOB; fits && tag <= METRIC_TAG_INSTANCE; tag++) {
+        for (size_t i = 0; t->tags[tag].not_null && i < rows->count; i++) {
+            fits &= rows->items[i].series->tags[tag].size > 0; /* no other tag can be empty */
+        }
+    }
     *latest_ms = INT64_MIN;
     for (size_t i = 0; fits && i < rows->count; i++) {
-        const struct metric_write_series *s = rows->items[i].series;
-        fits = s->key.size <= KEY_SIZE_MAX;
-        for (size_t tag = 0; tag < METRIC_TAG_COUNT; tag++) {
-            fits &= !t->tags[tag].not_null || s->tags[tag].size > 0;
-        }
         *latest_ms = rows->items[i].time_ms > *latest_ms ? rows->items[i].time_ms : *latest_ms;
     }
     return fits;
@@ -73,6 +73,7 @@ static void put_series(const struct metric_write_series *s, struct buf *out)
     }
     size += nulls != 0 ? NULLS_FIELD_SIZE : 0;
     uint8_t *p = put_head(buf_extend(out, field_size(size)), PB_WRITE_REQUEST_SERIES, size);
+#pragma GCC unroll 4
     for (size_t i = 0; i < METRIC_TAG_COUNT; i++) {
         p = short_copy(put_head(p, PB_SERIES_TAGS_VALUES, s->tags[i].size), s->tags[i]);
     }

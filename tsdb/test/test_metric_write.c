@@ -93,3 +93,18 @@ TEST(metric_write, a_write_that_is_too_large_takes_no_more_rows)
     EXPECT_INT(metric_write_check(&w, &err), ERR_RANGE);
     metric_write_deinit(&w);
 }
+
+TEST(metric_write, the_key_of_a_series_does_not_depend_on_the_order_of_its_labels)
+{
+    struct metric_write w = {0};
+    METRIC_ROWS_BEGIN(&w, "zone", "b", "job", "node", "__name__", "up", "env", "a");
+    metric_write_add_sample(&w, 1, 0);
+    METRIC_ROWS_BEGIN(&w, "__name__", "up", "env", "a", "job", "node", "zone", "b");
+    metric_write_add_sample(&w, 1, 0);
+    METRIC_ROWS_BEGIN(&w, "__name__", "up", "env", "a", "instance", "node", "zone", "b");
+    metric_write_add_sample(&w, 1, 0);
+    const struct metric_write_row *rows = w.tables[METRIC_TABLE_SAMPLES].items;
+    EXPECT(bytes_equal(rows[0].series->key, rows[1].series->key));
+    EXPECT(!bytes_equal(rows[1].series->key, rows[2].series->key));
+    metric_write_deinit(&w);
+}

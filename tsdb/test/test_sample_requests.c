@@ -87,3 +87,18 @@ TEST(sample_requests, very_long_labels_are_left_to_the_batch)
     catalog_unref(c);
     metric_write_deinit(&w);
 }
+
+TEST(sample_requests, a_missing_tag_that_must_not_be_null_is_left_to_the_batch)
+{
+    struct metric_write w = {0};
+    add_series(&w, 0, 1, 2);
+    struct catalog *c = catalog_for(&w);
+    const struct table *t = catalog_table(c, 0);
+    int64_t latest_ms = 0;
+    t->tags[METRIC_TAG_INSTANCE].not_null = true;
+    EXPECT(sample_requests_fit(t, &w.tables[METRIC_TABLE_SAMPLES], &latest_ms));
+    t->tags[METRIC_TAG_JOB].not_null = true;
+    EXPECT(!sample_requests_fit(t, &w.tables[METRIC_TABLE_SAMPLES], &latest_ms));
+    catalog_unref(c);
+    metric_write_deinit(&w);
+}
