@@ -170,3 +170,23 @@ TEST(member_memory, above_its_share_a_node_finishes_the_checkpoint_before_it_app
     EXPECT_OK(ask.reply.code);
     solo_close(&s);
 }
+
+/* A turn has its tick before it applies. */
+TEST(member_memory, a_checkpoint_is_proposed_without_a_tick_when_half_is_used)
+{
+    struct solo s;
+    solo_open(&s, (struct solo_options){.wal_level = 2});
+    EXPECT_OK(solo_make_table(&s));
+    EXPECT_OK(solo_set(&s, "ts.mem_segment_size.max_limit", "1MiB"));
+    EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "1h"));
+    uint64_t before = s.member->schedule.index_proposed;
+    for (int64_t time = 0; tsdb_memory_size(s.member->db) <= LIMIT_MIB / 2; time++) {
+        struct solo_ask ask;
+        solo_ask_write(&s, time, &ask);
+        while (!ask.answered) {
+            REQUIRE(solo_turn(&s));
+        }
+    }
+    EXPECT(s.member->schedule.index_proposed > before);
+    solo_close(&s);
+}

@@ -372,6 +372,11 @@ static void done_apply(struct job *job)
     if (m->proposer.memory.full) {
         member_memory_poll(m);
     }
+    /* Fast writers would fill the other half of the memory before the next tick. */
+    if (!member_is_ending(m) && tsdb_memory_size(m->db) > member_memory_limit(m) / 2) {
+        member_checkpoint_resume(m);
+        member_schedule_tick(m);
+    }
     member_serve_reads(m);
     member_apply_pump(m);
     member_standalone_applied(m);
