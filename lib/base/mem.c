@@ -14,6 +14,7 @@
 
 #include "base/check.h"
 #include "base/heap_trim.h"
+#include "base/idle_memory.h"
 
 enum {
     SMALL_PAGE_SIZE = 4096,
@@ -22,6 +23,7 @@ enum {
     COUNTERS = PRIVATE_COUNTERS + SHARED_COUNTERS,
     CACHED_SIZE_MAX = 1024, /* of the blocks that the C library keeps for each thread */
     CACHE_LINE_SIZE = 128,
+    UNANNOUNCED_SIZE_MAX = 256 * 1024,
 };
 
 /* The bytes in use are the sum of these counters, modulo 2^64. A single counter would move
@@ -32,6 +34,7 @@ static struct counter {
 } counters[COUNTERS];
 static atomic_size_t counters_taken;
 static _Thread_local struct counter *own_counter;
+static _Thread_local size_t unannounced_size;
 static atomic_size_t limit = SIZE_MAX;
 
 static void count(size_t change)
@@ -56,6 +59,16 @@ static void discount(void *p)
     count(0 - malloc_usable_size(p));
 }
 
+/* Before an allocation. Small ones are added up, because reading all counters is slow. */
+static void announce(size_t size)
+{
+    unannounced_size += size;
+    if (unannounced_size > UNANNOUNCED_SIZE_MAX) {
+        unannounced_size = 0;
+        idle_memory_make_room(size);
+    }
+}
+
 static void *must(void *p, size_t size)
 {
     size_t size_max = atomic_load_explicit(&limit, memory_order_relaxed);
@@ -70,12 +83,14 @@ static void *must(void *p, size_t size)
 
 void *mem_alloc(size_t size)
 {
+    announce(size);
     return must(malloc(size == 0 ? 1 : size), size);
 }
 
 void *mem_zalloc(size_t size)
 {
     if (size > CACHED_SIZE_MAX) {
+        announce(size);
         return must(calloc(1, size), size);
     }
     /* calloc() passes by the thread's cache and takes a lock, up to glibc 2.40. */
@@ -101,6 +116,7 @@ void *mem_large(size_t size)
     CHECK(size % MEM_LARGE_SIZE == 0);
     /* The C library maps the alignment in addition to the size, which counts toward a ulimit. */
     bool limited = is_limited(RLIMIT_AS) || is_limited(RLIMIT_DATA);
+    announce(size);
     void *p = must(aligned_alloc(limited ? SMALL_PAGE_SIZE : MEM_LARGE_SIZE, size), size);
     /* A wish: without large pages the memory is the same, and slower to get. */
     (void)madvise(p, size, MADV_HUGEPAGE);
@@ -123,6 +139,7 @@ void *mem_resize(void *p, size_t size)
     if (p != NULL) {
         discount(p);
     }
+    announce(size);
     return must(realloc(p, size == 0 ? 1 : size), size);
 }
 
