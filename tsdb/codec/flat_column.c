@@ -13,6 +13,8 @@ enum {
     ENTRY_SLOTS = 4 * FLAT_ENTRIES_MAX,
     HANDLE_SLOTS = 256,
     CACHE_LINE_SIZE = 64,
+    PADDED_ROWS = 256,
+    OVERREAD_SIZE = 16, /* behind codes of three bytes */
 };
 
 /* --- loops over codes. Each is compiled for each width, with and without base/cpu.h. --- */
@@ -35,6 +37,9 @@ LOOP uint64_t code_at(const void *codes, size_t width, size_t i)
     if (width <= 2) {
         return width == 1 ? ((const uint8_t *)codes)[i] : ((const uint16_t *)codes)[i];
     }
+    if (width == 3) { /* a byte follows the last code */
+        return bytes_get_u32((const uint8_t *)codes + 3 * i) & 0xffffff;
+    }
     return width == 4 ? ((const uint32_t *)codes)[i] : ((const uint64_t *)codes)[i];
 }
 
@@ -46,6 +51,8 @@ LOOP void narrow(struct loop l, void *restrict codes, size_t width)
             ((uint8_t *)codes)[i] = (uint8_t)code;
         } else if (width == 2) {
             ((uint16_t *)codes)[i] = (uint16_t)code;
+        } else if (width == 3) {
+            bytes_put_u32((uint8_t *)codes + 3 * i, (uint32_t)code);
         } else if (width == 4) {
             ((uint32_t *)codes)[i] = (uint32_t)code;
         } else {
@@ -77,7 +84,7 @@ LOOP void keep_within(struct loop l, const void *codes, size_t width, uint8_t *r
             keep[i] &= (uint8_t)(code + l.base) <= (uint8_t)l.span;
         } else if (width == 2) {
             keep[i] &= (uint16_t)(code + l.base) <= (uint16_t)l.span;
-        } else if (width == 4) {
+        } else if (width <= 4) {
             keep[i] &= (uint32_t)(code + l.base) <= (uint32_t)l.span;
         } else {
             keep[i] &= code + l.base <= l.span;
@@ -123,11 +130,42 @@ LOOP size_t choose_width(const struct flat_column *c, struct loop l)
     if (c->width <= 2) {
         return c->width == 1 ? run_at_width(c, l, 1) : run_at_width(c, l, 2);
     }
+    if (c->width == 3) {
+        return run_at_width(c, l, 3);
+    }
     return c->width == 4 ? run_at_width(c, l, 4) : run_at_width(c, l, 8);
+}
+
+/* Compilers do not vectorize loads of three bytes. So adjacent codes first get a fourth. */
+LOOP void run_padded(const struct flat_column *c, struct loop l)
+{
+    typedef uint8_t lanes __attribute__((vector_size(16)));
+    uint32_t padded[PADDED_ROWS];
+    const uint8_t *codes = (const uint8_t *)c->codes + 3 * l.rows.first;
+    for (size_t first = 0, end = l.rows.count; first < end; first += PADDED_ROWS) {
+        l.rows.count = end - first < PADDED_ROWS ? end - first : PADDED_ROWS;
+        for (size_t i = 0; i < l.rows.count; i += 4) {
+            lanes v;
+            memcpy(&v, codes + 3 * (first + i), sizeof v);
+            v = __builtin_shufflevector(v, (lanes){0}, 0, 1, 2, 16, 3, 4, 5, 16, 6, 7, 8, 16, 9, 10,
+                                        11, 16);
+            memcpy(padded + i, &v, sizeof v);
+        }
+        if (l.kind == LOOP_WIDEN) {
+            widen(l, padded, sizeof *padded, (uint64_t *)l.out + first);
+        } else {
+            keep_within(l, padded, sizeof *padded, (uint8_t *)l.out + first);
+        }
+    }
 }
 
 CPU_VECTORS static size_t run_wide_loop(const struct flat_column *c, const struct loop *l)
 {
+    if (c->width == 3 && l->rows.listed == NULL &&
+        (l->kind == LOOP_WIDEN || l->kind == LOOP_KEEP)) {
+        run_padded(c, *l);
+        return 0;
+    }
     return choose_width(c, *l);
 }
 
@@ -158,9 +196,9 @@ static void init_words(struct flat_column *c, const uint64_t *words, size_t coun
     c->least = b.least;
     c->greatest = b.greatest;
     while (c->width < sizeof span && span >> (8 * c->width) != 0) {
-        c->width *= 2;
+        c->width += c->width < 4 ? 1 : 4;
     }
-    (void)allocate(c, count, 0);
+    (void)allocate(c, count, c->width == 3 ? OVERREAD_SIZE : 0);
     (void)run_loop(
         c, &(struct loop){
                .kind = LOOP_NARROW, .rows.count = count, .base = (uint64_t)b.least, .in = words});
@@ -275,6 +313,21 @@ void flat_column_deinit(struct flat_column *c)
     *c = (struct flat_column){0};
 }
 
+static const void *rebase(const struct flat_column *c, const void *array, const uint8_t *to)
+{
+    return array != NULL ? to + ((const uint8_t *)array - (const uint8_t *)c->codes) : NULL;
+}
+
+struct flat_column flat_column_copy(const struct flat_column *c, void *to)
+{
+    struct flat_column copy = *c;
+    copy.codes = memcpy(to, c->codes, c->size);
+    copy.nulls = rebase(c, c->nulls, to);
+    copy.entries = rebase(c, c->entries, to);
+    copy.heap.data = rebase(c, c->heap.data, to);
+    return copy;
+}
+
 /* --- reading --- */
 
 static size_t row_at(struct flat_rows rows, size_t i)
@@ -292,7 +345,7 @@ void flat_column_prefetch(const struct flat_column *c, size_t first, size_t coun
 
 int64_t flat_column_word(const struct flat_column *c, size_t row)
 {
-    return (int64_t)(code_at(c->codes, c->width, row) + (uint64_t)c->least);
+    return (int64_t)((c->width > 0 ? code_at(c->codes, c->width, row) : row) + (uint64_t)c->least);
 }
 
 struct bytes flat_column_text(const struct flat_column *c, size_t row)
@@ -303,6 +356,13 @@ struct bytes flat_column_text(const struct flat_column *c, size_t row)
 
 void flat_column_words(const struct flat_column *c, struct flat_rows wanted, uint64_t *words)
 {
+    if (c->width == 0) {
+        uint64_t least = (uint64_t)c->least;
+        for (size_t i = 0; i < wanted.count; i++) {
+            words[i] = least + row_at(wanted, i);
+        }
+        return;
+    }
     struct loop l = {.kind = LOOP_WIDEN, .rows = wanted, .base = (uint64_t)c->least};
     l.out = words;
     (void)run_loop(c, &l);

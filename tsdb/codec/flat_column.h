@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A decoded column in a compact form, of which any row can be tested or read by itself.
  *
- * Each row has a code of 1, 2, 4 or 8 bytes:
+ * Each row has a code of 1, 2, 3, 4 or 8 bytes:
  *
  *   words               the distance from the least word
  *   few short strings   a position in a dictionary
  *   other strings       where the string starts; one more code ends the last string
+ *
+ * A column of width 0 stores nothing: its words count up from 'least'. It can be read, but not tested.
  *
  * The form exists only in memory. A column is immutable. Any thread. */
 #ifndef TIDEMARK_TSDB_CODEC_FLAT_COLUMN_H
@@ -45,6 +47,8 @@ struct word_set {
 void flat_column_init(struct flat_column *c, const struct rows *rows,
                       const struct rows_column *from);
 void flat_column_deinit(struct flat_column *c);
+/* Returns a column whose arrays are in the c->size bytes at 'to'. */
+struct flat_column flat_column_copy(const struct flat_column *c, void *to);
 
 /* Starts to load the codes of these rows, as far as they exist. */
 void flat_column_prefetch(const struct flat_column *c, size_t first, size_t count);

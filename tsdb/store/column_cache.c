@@ -4,28 +4,14 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/codec/block_column.h"
+#include "tsdb/store/stripe.h"
 
 enum {
-    STRIPE_BLOCKS = 32,
     RUN_BLOCKS = 4,
     STRIPE_SIZE_MAX = 2 * LIMIT_MIB, /* of its blocks in the file */
     MISSES_BEFORE_FILLING = 8,
-    FILLED_PART = 4,
     HELD_MAX = 2 * VGROUP_COUNT, /* a scan takes the VGroups in turn, or parts that overlap */
     POSITION_END = 1 << 24,      /* of a block in the key of a stripe */
-};
-
-/* Where the blocks are in a stripe. It leaves out large ones and those of other tables. */
-struct layout {
-    uint32_t present; /* a bit for each block */
-    uint32_t starts[STRIPE_BLOCKS + 1];
-    int64_t times_last[STRIPE_BLOCKS];
-};
-
-struct stripe {
-    struct cached cached;
-    struct flat_column column;
-    struct layout layout;
 };
 
 /* The stripes of all columns at one place of an index. */
@@ -39,15 +25,15 @@ struct held_stripes {
 };
 
 struct column_cursor {
-    struct part_cache *cache;
+    struct stripe_user user;
     size_t count;       /* of the columns, with the times */
     size_t block_count; /* of a stripe */
     size_t miss_count;
-    size_t filled_size;
     bool has_failed;
     uint64_t use_count;
     struct held_stripes held[HELD_MAX];
     const struct flat_column **columns; /* of the last run */
+    struct flat_column row_ids;         /* the same, if the stripe does not store them */
 
     /* To make stripes. */
     struct index_cursor items;
@@ -58,7 +44,7 @@ struct column_cursor {
 struct column_cursor *column_cursor_open(struct part_cache *cache, const struct rows *like)
 {
     struct column_cursor *c = mem_zalloc(sizeof *c);
-    c->cache = cache;
+    c->user = (struct stripe_user){.cache = cache, .column_count = like->column_count + 1};
     c->count = like->column_count + 1;
     c->block_count = table_has_row_ids(like->table) ? STRIPE_BLOCKS : 1;
     c->columns = mem_array(c->count, sizeof(struct flat_column *));
@@ -69,7 +55,7 @@ struct column_cursor *column_cursor_open(struct part_cache *cache, const struct 
 static void release(const struct column_cursor *c, struct held_stripes *h)
 {
     for (size_t i = 0; h->stripes != NULL && i < c->count; i++) {
-        cached_unref((struct cached *)h->stripes[i]);
+        stripe_release(h->stripes[i]);
         h->stripes[i] = NULL;
     }
     h->is_whole = false;
@@ -122,7 +108,7 @@ struct block_range {
 };
 
 struct block_list {
-    struct layout layout;
+    struct stripe_layout layout;
     struct part_block items[STRIPE_BLOCKS]; /* those that are present */
     size_t count;
 };
@@ -141,7 +127,7 @@ static bool has_series(const struct table *t, uint64_t id)
 static bool list_blocks(struct column_cursor *c, const struct held_stripes *h,
                         struct block_range range, struct block_list *out)
 {
-    struct layout *l = &out->layout;
+    struct stripe_layout *l = &out->layout;
     for (size_t i = range.first; i < range.end && h->first + i < h->index->count; i++) {
         struct part_block *b = &out->items[out->count];
         struct err e;
@@ -213,25 +199,28 @@ static bool decode_adjacent(struct column_cursor *c, const struct held_stripes *
     return ok;
 }
 
-static void free_stripe(struct cached *stripe)
+/* Whether the row ids of each series have no gaps, so that the layout tells them. */
+static bool has_consecutive_ids(const struct column_cursor *c, const struct block_list *list)
 {
-    flat_column_deinit(&((struct stripe *)stripe)->column);
-    mem_free(stripe);
+    bool has = table_has_row_ids(c->rows.table);
+    for (const struct part_block *b = list->items; b < list->items + list->count && has; b++) {
+        bool continues = b > list->items && b[-1].series_id == b->series_id;
+        uint64_t before = continues ? (uint64_t)b[-1].time_last : (uint64_t)b->time_first - 1;
+        has = (uint64_t)b->time_last - before == b->row_count;
+    }
+    return has;
 }
 
 static struct stripe *make_stripe(struct column_cursor *c, const struct held_stripes *h, size_t i,
-                                  const struct layout *layout)
+                                  const struct block_list *list)
 {
-    struct stripe *s = mem_alloc(sizeof *s);
-    flat_column_init(&s->column, &c->rows, column_at(c, i));
-    s->layout = *layout;
-    s->cached = (struct cached){
-        .key = key_of(c, h, i), .size = sizeof *s + s->column.size, .release = free_stripe};
-    bool is_kept =
-        h->is_whole && (h->may_return || c->filled_size < part_cache_limit(c->cache) / FILLED_PART);
-    c->filled_size += is_kept ? s->cached.size : 0;
-    part_cache_put(is_kept ? c->cache : NULL, &s->cached);
-    return s;
+    struct flat_column column = {0};
+    if (column_at(c, i) != NULL || !has_consecutive_ids(c, list)) {
+        flat_column_init(&column, &c->rows, column_at(c, i));
+    }
+    struct stripe *s = stripe_new(key_of(c, h, i), &column, &list->layout);
+    uint64_t kind = c->rows.table->id << 32 | id_of(c, column_at(c, i));
+    return h->is_whole ? stripe_keep(&c->user, s, kind, h->may_return) : s;
 }
 
 static bool make_missing(struct column_cursor *c, struct held_stripes *h, struct block_range range)
@@ -248,7 +237,7 @@ static bool make_missing(struct column_cursor *c, struct held_stripes *h, struct
     }
     for (size_t i = 0; i < c->count && ok; i++) {
         if (h->stripes[i] == NULL) {
-            h->stripes[i] = make_stripe(c, h, i, &list.layout);
+            h->stripes[i] = make_stripe(c, h, i, &list);
         }
     }
     return ok;
@@ -289,7 +278,7 @@ static bool hold(struct column_cursor *c, struct held_stripes *h, struct block_r
     release(c, h);
     for (size_t i = 0; i < c->count; i++) {
         const struct cache_key key = key_of(c, h, i);
-        h->stripes[i] = (struct stripe *)part_cache_find(c->cache, &key);
+        h->stripes[i] = stripe_find(&c->user, &key);
         has_all &= h->stripes[i] != NULL;
     }
     h->is_whole = has_all || c->block_count == 1 || c->miss_count >= MISSES_BEFORE_FILLING;
@@ -317,19 +306,19 @@ static size_t find_after(const struct flat_column *times, const struct column_ru
 }
 
 /* Takes whole blocks, or else the first rows of one. */
-static void take_rows(const struct stripe *times, struct block_range blocks, struct part_source *s,
-                      int64_t until, struct column_run *out)
+static void take_rows(const struct flat_column *times, const struct stripe_layout *l,
+                      struct block_range blocks, struct part_source *s, int64_t until,
+                      struct column_run *out)
 {
-    const struct layout *l = &times->layout;
     out->first = l->starts[blocks.first];
     out->end = l->starts[blocks.first + 1];
     if (s->block.time_first < s->from) {
-        out->first = find_after(&times->column, out, s->from - 1);
+        out->first = find_after(times, out, s->from - 1);
     }
     if (s->block.time_last > until) {
-        out->end = find_after(&times->column, out, until);
-        out->time_last = flat_column_word(&times->column, out->end > 0 ? out->end - 1 : 0);
-        s->from = flat_column_word(&times->column, out->end);
+        out->end = find_after(times, out, until);
+        out->time_last = flat_column_word(times, out->end > 0 ? out->end - 1 : 0);
+        s->from = flat_column_word(times, out->end);
         return;
     }
     for (size_t i = blocks.first;
@@ -365,8 +354,13 @@ bool column_cursor_take(struct column_cursor *c, struct part_source *s, int64_t 
     for (size_t i = 0; i < c->count; i++) {
         c->columns[i] = &h->stripes[i]->column;
     }
+    const struct stripe_layout *l = &times->layout;
+    if (times->column.width == 0) {
+        c->row_ids.least = (int64_t)((uint64_t)s->block.time_first - l->starts[place]);
+        c->columns[c->count - 1] = &c->row_ids;
+    }
     out->columns = c->columns;
-    take_rows(times, needed, s, until, out);
+    take_rows(c->columns[c->count - 1], l, needed, s, until, out);
     if (s->from > s->until) {
         s->at = s->end;
     }

@@ -6,7 +6,7 @@
  * one block of another table.
  *
  * A cursor decodes the first blocks that it misses only for itself, so a short scan reads nothing
- * extra. It fills about a quarter of the cache at most. The runs that it gives do not depend on what is
+ * extra. stripe.h decides which stripes are kept. The runs that it gives do not depend on what is
  * cached, because the last digits of a sum of floats depend on them.
  *
  * A cursor refuses the blocks that are very large, and all blocks after one that cannot be read. The

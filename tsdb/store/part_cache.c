@@ -146,6 +146,15 @@ void part_cache_put(struct part_cache *c, struct cached *item)
     (void)pthread_mutex_unlock(&s->mutex);
 }
 
+void part_cache_remove(struct part_cache *c, struct cached *item)
+{
+    struct shard *s = lock_shard(c, hash_of(&item->key));
+    if (*find_link(s, &item->key) == item) {
+        evict(s, item);
+    }
+    (void)pthread_mutex_unlock(&s->mutex);
+}
+
 size_t part_cache_size(struct part_cache *c)
 {
     size_t size = 0;

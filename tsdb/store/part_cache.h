@@ -39,6 +39,8 @@ struct cached *part_cache_find(struct part_cache *c, const struct cache_key *key
 /* Key, size and release are set. The item gets one reference for the caller, and one for the cache
  * unless that is NULL or has the key already. */
 void part_cache_put(struct part_cache *c, struct cached *item);
+/* Evicts an item to which the caller has a reference, if the cache still has it. */
+void part_cache_remove(struct part_cache *c, struct cached *item);
 size_t part_cache_size(struct part_cache *c); /* bytes */
 size_t part_cache_limit(const struct part_cache *c);
 /* Evicts the items of the parts that 'keeps' rejects. It calls 'keeps' with a lock held. */

@@ -14,6 +14,7 @@ struct reading {
     enum err_code code;
     int64_t count; /* of the rows up to id_max whose name is s7 */
     int64_t id_sum;
+    uint64_t row_id_sum;
 };
 
 static void *read_rows(void *argument)
@@ -36,6 +37,7 @@ static void *read_rows(void *argument)
         for (size_t i = 0; r->code == ERR_OK && i < b->row_count; i++) {
             r->count++;
             r->id_sum += (int64_t)b->columns[1].words[i];
+            r->row_id_sum += b->columns[0].words[i];
         }
     }
     tsdb_scan_close(scan);
@@ -117,6 +119,23 @@ TEST(column_cache, a_deleted_row_stays_hidden_and_its_part_leaves_the_cache_with
     EXPECT_OK(checkpoint(&f, NULL));
     EXPECT_OK(checkpoint(&f, NULL));
     EXPECT_UINT(part_cache_size(f.db->column_cache), 0);
+    fixture_close(&f);
+}
+
+TEST(column_cache, row_ids_are_right_with_and_without_gaps)
+{
+    struct fixture f = fixture_open_keyed();
+    insert_numbered(&f, "k", 0, 256); /* a gap between blocks, and one within a block */
+    insert_numbered(&f, "k", 260, 1100);
+    insert_numbered(&f, "k", 1101, 2048);
+    for (int64_t first = 2048; first < ROW_COUNT; first += 1024) {
+        insert_numbered(&f, "k", first, first + 1024);
+    }
+    uint64_t sum = read_up_to(&f, ROW_COUNT).row_id_sum;
+    EXPECT(sum > 0);
+    EXPECT_OK(checkpoint(&f, NULL));
+    EXPECT_UINT(read_up_to(&f, ROW_COUNT).row_id_sum, sum);
+    EXPECT_UINT(read_up_to(&f, ROW_COUNT).row_id_sum, sum);
     fixture_close(&f);
 }
 

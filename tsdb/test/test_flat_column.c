@@ -2,6 +2,7 @@
 #include "tsdb/codec/flat_column.h"
 
 #include "base/cpu.h"
+#include "base/mem.h"
 #include "testkit/test.h"
 #include "tsdb/test/random_rows.h"
 
@@ -37,8 +38,11 @@ static void append_some(struct random *r, struct rows *want, struct rows *got)
     flat_column_deinit(&c);
     for (size_t i = 0; i < all.column_count; i++) {
         flat_column_init(&c, &all, &all.columns[i]);
-        flat_column_read(&c, rows, random_chance(r, 1, 2), got, &got->columns[i]);
+        struct flat_column copy = flat_column_copy(&c, mem_alloc(c.size));
+        memset(c.codes, 0xff, c.size);
         flat_column_deinit(&c);
+        flat_column_read(&copy, rows, random_chance(r, 1, 2), got, &got->columns[i]);
+        flat_column_deinit(&copy);
     }
     got->count += rows.count;
     rows_deinit(&all);
@@ -107,6 +111,10 @@ TEST(flat_column, codes_of_every_width_answer_as_their_words)
         cpu_allow_vectors(round % 2 == 1);
         flat_column_init(&c, &(struct rows){.count = ROWS_MAX, .times = words}, NULL);
         EXPECT_INT(flat_column_word(&c, 5), words[5]);
+        EXPECT((c.width == 3) == (round / 2 % 64 / 8 == 5));
+        uint64_t read[ROWS_MAX - 1];
+        flat_column_words(&c, (struct flat_rows){1, NULL, ROWS_MAX - 1}, read);
+        EXPECT(memcmp(read, words + 1, sizeof read) == 0);
         expect_range(&c, words, words[1], words[2]);
         expect_range(&c, words, words[3], words[3]);
         expect_range(&c, words, INT64_MIN, words[2]);

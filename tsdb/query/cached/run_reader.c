@@ -2,6 +2,7 @@
 #include "tsdb/query/cached/run_reader.h"
 
 #include "base/check.h"
+#include "base/idle_memory.h"
 #include "base/mem.h"
 #include "tsdb/codec/column_loops.h"
 #include "tsdb/codec/string_handle.h"
@@ -36,7 +37,8 @@ static bool fits_in_cache(const struct tsdb_view *v, const struct scan_request *
             row_count += is_read ? x->row_count : 0;
         }
     }
-    return row_count <= part_cache_limit(v->column_cache) / VALUE_SIZE / (r->read_count + 1);
+    size_t size = part_cache_limit(v->column_cache) + idle_memory_limit();
+    return row_count <= size / VALUE_SIZE / (r->read_count + 1);
 }
 
 /* Small blocks gain from being read together. Large ones gain only if they stay in the cache. */
