@@ -298,6 +298,7 @@ enum err_code host_run(const struct host_options *options, int *exit_code, struc
 {
     struct host *h = mem_zalloc(sizeof *h);
     h->options = options;
+    host_memory_init(&h->memory, options->io);
     struct s3_sources sources = options->s3_sources;
     sources.credentials = s3_credentials_open(&sources);
     h->archive_stores = s3_stores_of(sources, NULL);

@@ -10,6 +10,7 @@
 #include "node/host/host.h"
 #include "node/host/host_cold.h"
 #include "node/host/host_lanes.h"
+#include "node/host/host_memory.h"
 #include "node/host/host_notify.h"
 #include "node/host/host_tls.h"
 #include "node/member/member.h"
@@ -40,6 +41,7 @@ struct host {
     struct job give_back; /* of memory, now and then */
     bool give_back_out;
     uint64_t give_back_ms;
+    struct host_memory memory;
     bool stopped;         /* the member has said so */
     bool drained;         /* the gRPC server has ended its calls */
     uint64_t stopping_ms; /* since when only jobs are waited for; 0: they are not */

@@ -296,6 +296,7 @@ static void on_timer(uv_timer_t *timer)
     struct host *h = timer->data;
     watch_cold_store(h);
     give_back_memory(h);
+    host_memory_tick(&h->memory, now_ms(h));
     watch_certificates(h);
     member_tick(h->member, now_ms(h));
     service_tick(h->service);

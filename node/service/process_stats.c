@@ -73,6 +73,23 @@ struct process_stats process_stats_read(struct io *io)
     return f;
 }
 
+/* The bytes in a line such as "MemTotal: 4 kB". */
+static uint64_t size_named(const char *text, const char *name)
+{
+    const char *p = strstr(text, name);
+    return p == NULL ? 0 : strtoull(p + strlen(name), NULL, 10) * LIMIT_KIB;
+}
+
+struct process_memory process_memory_read(struct io *io)
+{
+    struct buf text = {0};
+    const char *status = read_text(io, "/proc/self/status", &text);
+    struct process_memory m = {.own_size = size_named(status, "RssAnon:")};
+    m.available_size = size_named(read_text(io, "/proc/meminfo", &text), "MemAvailable:");
+    buf_deinit(&text);
+    return m;
+}
+
 /* Of the cgroup at 'path', which a line ends, and of those above it. In a container it may be as the
  * host sees it: then only the top is found, which is its own. */
 static uint64_t least_limit(struct io *io, const char *root, const char *name, const char *path)
@@ -121,18 +138,16 @@ static uint64_t usable_size(uint64_t address_space_size)
 
 uint64_t process_memory_size(struct io *io)
 {
-    static const char total[] = "MemTotal:";
     static const struct {
         const char *line, *root, *name;
     } kinds[] = {{"0::/", "/sys/fs/cgroup", "memory.max"},
                  {"0::/", "/sys/fs/cgroup", "memory.high"},
                  {":memory:/", "/sys/fs/cgroup/memory", "memory.limit_in_bytes"}};
     struct buf text = {0};
-    const char *p = strstr(read_text(io, "/proc/meminfo", &text), total);
-    uint64_t size = p == NULL ? 0 : strtoull(p + sizeof total - 1, NULL, 10) * LIMIT_KIB;
+    uint64_t size = size_named(read_text(io, "/proc/meminfo", &text), "MemTotal:");
     const char *groups = read_text(io, "/proc/self/cgroup", &text);
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        p = strstr(groups, kinds[i].line);
+        const char *p = strstr(groups, kinds[i].line);
         if (p != NULL) {
             const char *path = p + strlen(kinds[i].line) - 1;
             uint64_t limit = least_limit(io, kinds[i].root, kinds[i].name, path);

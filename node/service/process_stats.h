@@ -15,6 +15,13 @@ struct process_stats {
 
 struct process_stats process_stats_read(struct io *io);
 
+struct process_memory {
+    uint64_t own_size;       /* in RAM, and not backed by a file */
+    uint64_t available_size; /* that the machine can still give without swapping */
+};
+
+struct process_memory process_memory_read(struct io *io);
+
 /* A node does not start with a smaller address space. */
 enum { PROCESS_ADDRESS_SPACE_SIZE_MIN = 160 * 1024 * 1024 };
 

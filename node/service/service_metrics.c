@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/idle_memory.h"
 #include "base/version.h"
 #include "node/archive/archiver.h"
 #include "node/member/tier/member_tier.h"
@@ -61,7 +62,7 @@ struct node_values {
     uint64_t parts_found, parts_refilled, parts_dropped, parts_waiting;
     uint64_t scrubbed, rounds_parts, rounds_logs;
     uint64_t recovery_us, recovery_left;
-    uint64_t memory;
+    uint64_t memory, memory_lent;
 };
 
 #define OF(field) offsetof(struct node_values, field)
@@ -139,6 +140,9 @@ static const struct metric node_metrics[] = {
      OF(recovery_left), false},
     {"tidemark_memory_in_use_bytes", METRICS_GAUGE, "Memory allocated by the node's own code.",
      OF(memory), false},
+    {"tidemark_memory_lent_bytes", METRICS_GAUGE,
+     "Further memory that the column cache uses while nothing else needs it.", OF(memory_lent),
+     false},
 };
 
 #undef OF
@@ -196,6 +200,7 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
         .recovery_us = (s->recovery.analysis_ms + s->recovery.redo_ms) * 1000,
         .recovery_left = s->recovery_view.bytes_left,
         .memory = mem_in_use(),
+        .memory_lent = idle_memory_size(),
     };
     count_unreachable(f->service->member, s->directory_id, &v);
     put_table(out, node_metrics, COUNT(node_metrics), &v);

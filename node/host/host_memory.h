@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides how much of the node's memory is idle, and may be lent to caches (base/idle_memory.h).
+ *
+ * Allocations revoke loans by themselves. This module follows what they cannot see: freed memory
+ * that the heap keeps, stacks, libraries, and the other processes of the machine. One thread. */
+#ifndef TIDEMARK_NODE_HOST_HOST_MEMORY_H
+#define TIDEMARK_NODE_HOST_HOST_MEMORY_H
+
+#include "node/service/process_stats.h"
+
+struct host_memory {
+    struct io *io;
+    uint64_t size; /* of the node; 0: unknown, and nothing is lent */
+    uint64_t next_ms;
+};
+
+void host_memory_init(struct host_memory *m, struct io *io);
+void host_memory_tick(struct host_memory *m, uint64_t now_ms);
+
+/* The most that allocations and loans may take together, if they take 'counted_size' now. */
+uint64_t host_memory_ceiling(uint64_t node_size, uint64_t counted_size, struct process_memory now);
+
+#endif
