@@ -16,6 +16,7 @@
 #include <stdatomic.h>
 
 #include "sql/executor/join/joins.h"
+#include "sql/executor/join/key_ranks.h"
 #include "sql/executor/sql_slices.h"
 
 enum {
@@ -42,7 +43,9 @@ struct join {
     struct sql_join_input *probe;
 
     struct sql_key_table keys;
-    struct sql_arena links; /* holds the next two arrays, and the matches of the build side */
+    struct sql_key_ranks ranks; /* in its place, if they are built */
+    size_t key_count;
+    struct sql_arena links; /* holds the ranks, the next two arrays and the matches */
     uint32_t *heads;        /* by key: its first build row */
     uint32_t *chain;        /* by build row: the next row of its key */
     bool is_unique;         /* the number of a key is its only build row */
@@ -100,18 +103,29 @@ static bool is_full(const struct join *j, const struct sql_join_input *build)
     return sql_spill_wanted(j->op.run->context, size_held(j, build), 0);
 }
 
+/* Puts the number of each row's key into the chain, and returns the count of keys. */
+static size_t number_keys(struct join *j)
+{
+    if (j->build->key_count == 0) {
+        return 1;
+    }
+    if (j->build->key_count == 1 &&
+        sql_key_ranks_build(&j->ranks, &j->links, &j->build->rows, j->chain)) {
+        return j->ranks.key_count;
+    }
+    sql_join_add_keys(j->build, &j->keys, j->chain);
+    return j->keys.keys.count;
+}
+
 static void link_rows(struct join *j)
 {
     struct sql_join_input *build = j->build;
     size_t count = build->rows.count;
     j->chain = sql_new(&j->links, count, sizeof *j->chain);
-    if (build->key_count > 0) {
-        sql_join_add_keys(build, &j->keys, j->chain);
-    }
-    size_t key_count = build->key_count > 0 ? j->keys.keys.count : 1;
-    j->is_unique = key_count == count;
+    j->key_count = number_keys(j);
+    j->is_unique = j->key_count == count;
     if (!j->is_unique && !sql_failed(j->op.run->context)) {
-        size_t size = key_count * sizeof *j->heads;
+        size_t size = j->key_count * sizeof *j->heads;
         j->heads = memset(sql_take(&j->links, size), 0xff, size);
         for (size_t row = count; row-- > 0;) {
             uint32_t key = j->chain[row];
@@ -129,6 +143,7 @@ static void link_rows(struct join *j)
 static void forget_build_side(struct join *j)
 {
     j->build_matches = (struct matches){0};
+    j->ranks = (struct sql_key_ranks){0};
     sql_key_table_deinit(&j->keys);
     sql_arena_deinit(&j->links);
     sql_join_forget(j->build);
@@ -319,7 +334,9 @@ static void look_up_batch(struct join *j)
     j->has_one_key = has_one_key(in);
     size_t count = j->has_one_key ? 1 : in->count;
     j->numbers = sql_new(a, count, sizeof *j->numbers);
-    if (in->key_count > 0) {
+    if (j->ranks.words != NULL) {
+        sql_key_ranks_find(&j->ranks, in->batch[0].values, count, j->numbers);
+    } else if (in->key_count > 0) {
         sql_key_table_find(&j->keys, in->batch, count, false, j->numbers);
     }
     for (uint32_t i = 0; i < in->key_count; i++) {
@@ -511,6 +528,8 @@ static void borrow_build_side(struct sql_operator *op, struct sql_operator *copy
     j->is_borrowed = true;
     j->build->rows = own->build->rows;
     j->keys = own->keys;
+    j->ranks = own->ranks;
+    j->key_count = own->key_count;
     j->heads = own->heads;
     j->chain = own->chain;
     j->is_unique = own->is_unique;
@@ -528,7 +547,7 @@ static void fork_test(struct sql_operator *op, struct sql_operator *copy)
     size_t count = j->build->rows.count;
     j->build_matches = matches_new(&j->links, count);
     if (!j->is_unique) {
-        j->heads = copy_links(j, j->heads, j->keys.keys.count);
+        j->heads = copy_links(j, j->heads, j->key_count);
         j->chain = copy_links(j, j->chain, count);
     }
 }

@@ -16,7 +16,6 @@ enum {
     EXACT_BITS_PER_KEY = 256,
     EXACT_BITS_FREE = 1 << 18,
     EXACT_BITS_PER_PROBE = 16,
-    EXACT_BITS_CACHED = 1 << 23,
     BITS_MAX = 1 << 26,
     MEMORY_SHARE = 16, /* of what the statement has left, that a set may take */
     IDLE_BATCHES = 15, /* that are not tested after one of which nearly all rows have passed */
@@ -46,10 +45,8 @@ static inline uint64_t hashed_bit(const struct sql_key_set *s, union sql_value v
 static uint64_t count_spare_bits(const struct sql_join_input *in)
 {
     const struct sql_plan *other = in->is_right ? in->join->plan->left : in->join->plan->right;
-    if (sql_memory_left(in->join->run->context) / MEMORY_SHARE < EXACT_BITS_CACHED / 4) {
-        return 0;
-    }
-    return (uint64_t)fmin(other->rows * (double)EXACT_BITS_PER_PROBE, (double)EXACT_BITS_CACHED);
+    size_t size_max = sql_memory_left(in->join->run->context) / MEMORY_SHARE / 2;
+    return (uint64_t)fmin(other->rows * (double)EXACT_BITS_PER_PROBE, (double)size_max * 8);
 }
 
 static void choose_form(struct sql_key_set *s, struct sql_vector keys, size_t count,
@@ -64,7 +61,7 @@ static void choose_form(struct sql_key_set *s, struct sql_vector keys, size_t co
         }
     }
     uint64_t range = (uint64_t)high - (uint64_t)low;
-    s->is_exact = low <= high && range < BITS_MAX &&
+    s->is_exact = low <= high && (range < BITS_MAX || range < spare_bits) &&
                   range < EXACT_BITS_FREE + spare_bits + ((uint64_t)count * EXACT_BITS_PER_KEY);
     if (s->is_exact) {
         s->first = (uint64_t)low;
