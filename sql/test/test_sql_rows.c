@@ -24,3 +24,25 @@ TEST(sql_rows, rows_own_their_values_and_return_their_memory)
     sql_rows_deinit(&rows);
     EXPECT_UINT(c.memory_used, 0);
 }
+
+TEST(sql_rows, texts_that_alternate_in_a_batch_share_their_copies)
+{
+    static const struct sql_settings settings = {0};
+    static const enum sql_type type = SQL_TEXT;
+    const struct bytes texts[] = {bytes_str("a"), bytes_str("b")};
+    union sql_value values[100];
+    for (size_t i = 0; i < SQL_COUNT(values); i++) {
+        values[i].text = &texts[i % 2];
+    }
+    struct sql_context c;
+    struct sql_rows rows;
+    sql_context_init(&c, &settings, NULL);
+    sql_rows_init(&rows, &c, &type, 1);
+    sql_rows_append(&rows, &(struct sql_vector){values, NULL}, NULL, SQL_COUNT(values));
+    const union sql_value *stored = sql_rows_vector(&rows, 0, 0).values;
+    for (size_t i = 0; i < SQL_COUNT(values); i++) {
+        EXPECT(stored[i].text == stored[i % 2].text && stored[i].text != values[i].text);
+        EXPECT(bytes_equal(*stored[i].text, texts[i % 2]));
+    }
+    sql_rows_deinit(&rows);
+}

@@ -72,6 +72,34 @@ static bool are_short(const union sql_value *numbers, const uint32_t *selection,
     return all;
 }
 
+/* Repeats of a pointer, such as a tag or the text of a joined row, mostly share one copy. */
+static void append_each(struct sql_rows *r, struct sql_rows_column *column, struct sql_vector v,
+                        const uint32_t *selection, size_t count)
+{
+    enum { SLOT_BITS = 8, FEW_ROWS = 32 };
+    struct {
+        union sql_value source, copy;
+    } known[1 << SLOT_BITS];
+    bool by_pointer = sql_type_storage(column->type) > SQL_AS_REAL;
+    size_t mask = by_pointer && count > FEW_ROWS ? SQL_COUNT(known) - 1 : 0;
+    memset(known, 0, (mask + 1) * sizeof *known);
+    for (size_t i = 0; i < count; i++) {
+        struct sql_datum datum = sql_datum_at(v, selection != NULL ? selection[i] : i);
+        union sql_value value = datum.null ? sql_integer(0) : datum.value;
+        if (by_pointer && !datum.null && !sql_failed(r->arena.context)) {
+            size_t slot = (uint64_t)value.integer * 0x9e3779b97f4a7c15U >> (64 - SLOT_BITS) & mask;
+            if (known[slot].source.integer != value.integer) {
+                known[slot].source = value;
+                known[slot].copy = sql_copy(&r->arena, column->type, value);
+            }
+            value = known[slot].copy;
+        }
+        column->nulls[r->count + i] = datum.null;
+        column->values[r->count + i] = value;
+        column->has_nulls |= datum.null;
+    }
+}
+
 static void append_column(struct sql_rows *r, struct sql_rows_column *column, struct sql_vector v,
                           const uint32_t *selection, size_t count)
 {
@@ -91,21 +119,7 @@ static void append_column(struct sql_rows *r, struct sql_rows_column *column, st
         memset(nulls, 0, count);
         return;
     }
-    /* Runs of one pointer, such as the tags of a series, share one copy. */
-    union sql_value source = {0};
-    union sql_value copy = {0};
-    for (size_t i = 0; i < count; i++) {
-        struct sql_datum datum = sql_datum_at(v, selection != NULL ? selection[i] : i);
-        if (!datum.null && datum.value.integer != source.integer) {
-            source = datum.value;
-            copy = by_pointer && !sql_failed(r->arena.context)
-                       ? sql_copy(&r->arena, column->type, source)
-                       : source;
-        }
-        nulls[i] = datum.null;
-        values[i] = datum.null ? sql_integer(0) : copy;
-        column->has_nulls |= datum.null;
-    }
+    append_each(r, column, v, selection, count);
 }
 
 void sql_rows_append(struct sql_rows *r, const struct sql_vector *vectors,
