@@ -169,3 +169,22 @@ TEST(sql_spill, the_hint_covers_a_batch_of_large_values)
     EXPECT(strstr(f.error.hint, "smaller values") != NULL);
     sql_fixture_close(&f);
 }
+
+/* Later keys return to earlier ranges, and are negative or null. One number is not short. */
+TEST(sql_spill, groups_of_ascending_keys_are_complete_when_they_overflow_by_ranges)
+{
+    static const char query[] =
+        "SELECT count(*), sum(k * s), sum(n * n) FROM (SELECT k, sum(x) s, count(*) n FROM ("
+        "SELECT CASE WHEN g < 60000 THEN g / 2 WHEN g % 9 > 0 THEN 30000 - g * 7 % 40000 END k, "
+        "CASE g WHEN 50000 THEN 1e40 ELSE g * 0.5 END x FROM generate_series(1, 70000) g) r "
+        "GROUP BY k) q";
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    char *in_memory = mem_strdup(sql_fixture_run(&f, bytes_str(query)));
+    EXPECT_STR(f.error.message, "");
+    f.settings.work_memory = (size_t)400 * LIMIT_KIB;
+    EXPECT_SQL_IN(&f, query, in_memory);
+    EXPECT(f.spill.written > 0);
+    mem_free(in_memory);
+    sql_fixture_close(&f);
+}

@@ -310,6 +310,21 @@ static void postpone(struct grouping *g, size_t first, size_t count)
     g->postponed = count - first;
 }
 
+/* Ascending keys in an array overflow by ranges, so that each partition fills an array too. */
+static void check_input_overflow(struct grouping *g)
+{
+    const struct sql_key_array *a = &g->groups.array;
+    if (sql_overflow_is_on(&g->overflow)) {
+        return;
+    }
+    sql_overflow_check(&g->overflow, size_of_groups(g));
+    if (sql_overflow_is_on(&g->overflow) && a->numbers != NULL && a->has_bounds &&
+        a->numbers[(uint64_t)a->greatest - a->origin] + SQL_LIMIT_BATCH_ROWS > g->blocks.count) {
+        uint64_t span = (uint64_t)a->greatest - (uint64_t)a->least;
+        g->overflow.writing.range_bits = 63 - (unsigned)__builtin_clzll(span / 2 | 1);
+    }
+}
+
 static void add_batch(struct grouping *g, size_t count, bool stops_at_cluster)
 {
     struct sql_operator *op = &g->op;
@@ -332,7 +347,7 @@ static void add_batch(struct grouping *g, size_t count, bool stops_at_cluster)
     if (added < count) {
         postpone(g, added, count);
     } else if (plan->values.count > 0) {
-        sql_overflow_check(&g->overflow, size_of_groups(g));
+        check_input_overflow(g);
     }
     sql_arena_reset(&op->scratch);
 }

@@ -54,25 +54,50 @@ static void hash_rows(const struct sql_partitions *p, const struct sql_vector *v
     }
 }
 
+static void choose_parts(const struct sql_partitions *p, const struct sql_vector *vectors,
+                         struct sql_selection s, uint8_t *restrict parts)
+{
+    if (p->range_bits > 0) {
+        for (size_t i = 0; i < s.count; i++) {
+            struct sql_datum key = sql_datum_at(vectors[0], s.rows[i]);
+            uint64_t range = key.null ? 0 : (uint64_t)key.value.integer >> p->range_bits;
+            parts[i] = (uint8_t)(range % SQL_SPILL_PARTITIONS);
+        }
+        return;
+    }
+    uint64_t hashes[SQL_LIMIT_BATCH_ROWS];
+    hash_rows(p, vectors, s, hashes);
+    for (size_t i = 0; i < s.count; i++) {
+        parts[i] = (uint8_t)(stir(hashes[i]) % SQL_SPILL_PARTITIONS);
+    }
+}
+
+static struct sql_spill *open_part(struct sql_partitions *p, size_t part)
+{
+    if (p->parts[part] == NULL) {
+        p->parts[part] = sql_spill_open(p->op, p->types, p->width);
+    }
+    return p->parts[part];
+}
+
 static void write_batch(struct sql_partitions *p, const struct sql_vector *vectors,
                         struct sql_selection s)
 {
-    uint64_t hashes[SQL_LIMIT_BATCH_ROWS];
+    uint8_t parts[SQL_LIMIT_BATCH_ROWS] = {0};
+    choose_parts(p, vectors, s, parts);
+    if (memcmp(parts, parts + 1, s.count - 1) == 0) {
+        sql_spill_write(open_part(p, parts[0]), vectors, s.rows, s.count);
+        return;
+    }
     uint32_t rows[SQL_SPILL_PARTITIONS][SQL_LIMIT_BATCH_ROWS];
     size_t counts[SQL_SPILL_PARTITIONS] = {0};
-    hash_rows(p, vectors, s, hashes);
     for (size_t i = 0; i < s.count; i++) {
-        size_t part = (size_t)(stir(hashes[i]) % SQL_SPILL_PARTITIONS);
-        rows[part][counts[part]++] = s.rows[i];
+        rows[parts[i]][counts[parts[i]]++] = s.rows[i];
     }
     for (size_t part = 0; part < SQL_SPILL_PARTITIONS; part++) {
-        if (counts[part] == 0) {
-            continue;
+        if (counts[part] > 0) {
+            sql_spill_write(open_part(p, part), vectors, rows[part], counts[part]);
         }
-        if (p->parts[part] == NULL) {
-            p->parts[part] = sql_spill_open(p->op, p->types, p->width);
-        }
-        sql_spill_write(p->parts[part], vectors, rows[part], counts[part]);
     }
 }
 

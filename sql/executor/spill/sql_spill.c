@@ -3,7 +3,7 @@
 
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
-#include "sql/executor/spill/spill_stream.h"
+#include "sql/executor/spill/spill_words.h"
 #include "sql/types/sql_numeric.h"
 #include "sql/types/sql_time.h"
 
@@ -13,19 +13,21 @@ enum { OBJECTS_SIZE_MAX = 128 * LIMIT_KIB };
 /* In the place of an object's first word: it is the previous object of its column. */
 #define REPEATED UINT32_MAX
 
+enum { HAS_NULLS = 1, HAS_WORDS = 2 }; /* the form of a column */
+
 struct sql_spill {
     struct spill_stream stream;
     struct sql_arena arena;   /* of the arrays below */
     struct sql_arena objects; /* of the batch that was read */
     size_t width;
     enum sql_storage *storages;
+    bool *has_words; /* by column, of the chunk that is written */
     struct sql_vector *vectors;
     union sql_value *values; /* while reading: 'capacity' for each column, and then the flags */
     size_t capacity;
     uint64_t count;
     uint64_t read_count;
     uint32_t waiting; /* rows of a chunk whose count has been read */
-    bool has_objects;
     bool finished;
 };
 
@@ -198,11 +200,11 @@ struct sql_spill *sql_spill_open(struct sql_operator *op, const enum sql_type *t
         .objects = {.context = c},
         .width = width,
         .storages = sql_take(&arena, width * sizeof *s->storages),
+        .has_words = sql_take(&arena, width * sizeof *s->has_words),
         .vectors = sql_take(&arena, width * sizeof *s->vectors)};
     s->arena = arena;
     for (size_t i = 0; i < width; i++) {
         s->storages[i] = sql_type_storage(types[i]);
-        s->has_objects |= s->storages[i] > SQL_AS_REAL;
     }
     return s;
 }
@@ -219,15 +221,34 @@ void sql_spill_close(struct sql_spill *s)
     sql_arena_deinit(&arena);
 }
 
+/* Whether none of the values points to an object. */
+static bool are_words(enum sql_storage storage, struct sql_vector v, const uint32_t *rows,
+                      size_t count)
+{
+    if (storage != SQL_AS_NUMERIC || v.nulls != NULL) {
+        return storage <= SQL_AS_REAL;
+    }
+    union sql_value all = {.integer = -1};
+    for (size_t i = 0; i < count; i++) {
+        all.integer &= v.values[rows[i]].integer;
+    }
+    return sql_numeric_is_short(all.numeric);
+}
+
 /* How many of the rows make the next chunk. */
-static size_t chunk_count(const struct sql_spill *s, const struct sql_vector *vectors,
-                          const uint32_t *rows, size_t count)
+static size_t plan_chunk(struct sql_spill *s, const struct sql_vector *vectors,
+                         const uint32_t *rows, size_t count)
 {
     size_t size = 0;
-    for (size_t i = 0; s->has_objects && i < count; i++) {
+    bool has_objects = false;
+    for (size_t k = 0; k < s->width; k++) {
+        s->has_words[k] = are_words(s->storages[k], vectors[k], rows, count);
+        has_objects |= !s->has_words[k];
+    }
+    for (size_t i = 0; has_objects && i < count; i++) {
         for (size_t k = 0; k < s->width; k++) {
             struct sql_vector v = vectors[k];
-            if (s->storages[k] > SQL_AS_REAL && !sql_is_null(v, rows[i])) {
+            if (!s->has_words[k] && !sql_is_null(v, rows[i])) {
                 size += object_size(s->storages[k], v.values[rows[i]]);
             }
         }
@@ -238,22 +259,22 @@ static size_t chunk_count(const struct sql_spill *s, const struct sql_vector *ve
     return count;
 }
 
-static void put_column(struct spill_stream *s, enum sql_storage storage, struct sql_vector v,
-                       const uint32_t *rows, size_t count)
+static void put_column(struct spill_stream *s, enum sql_storage storage, bool has_words,
+                       struct sql_vector v, const uint32_t *rows, size_t count)
 {
     uint8_t nulls[1 + SQL_LIMIT_BATCH_ROWS];
-    nulls[0] = 0;
+    nulls[0] = has_words ? HAS_WORDS : 0;
     for (size_t i = 0; v.nulls != NULL && i < count; i++) {
         nulls[1 + i] = v.nulls[rows[i]];
-        nulls[0] |= nulls[1 + i];
+        nulls[0] |= nulls[1 + i] != 0 ? HAS_NULLS : 0;
     }
-    spill_stream_put(s, nulls, nulls[0] != 0 ? 1 + count : 1);
-    if (storage <= SQL_AS_REAL) {
-        union sql_value values[SQL_LIMIT_BATCH_ROWS];
+    spill_stream_put(s, nulls, (nulls[0] & HAS_NULLS) != 0 ? 1 + count : 1);
+    if (has_words) {
+        uint64_t words[SQL_LIMIT_BATCH_ROWS];
         for (size_t i = 0; i < count; i++) {
-            values[i] = v.values[rows[i]];
+            words[i] = (uint64_t)v.values[rows[i]].integer;
         }
-        spill_stream_put(s, values, count * sizeof *values);
+        spill_words_put(s, words, count);
         return;
     }
     union sql_value previous = {0};
@@ -281,10 +302,10 @@ void sql_spill_write(struct sql_spill *s, const struct sql_vector *vectors,
             sequence[i] = (uint32_t)(done + i);
         }
         const uint32_t *rows = selection != NULL ? selection + done : sequence;
-        step = chunk_count(s, vectors, rows, step);
+        step = plan_chunk(s, vectors, rows, step);
         put_u32(&s->stream, step);
         for (size_t k = 0; k < s->width; k++) {
-            put_column(&s->stream, s->storages[k], vectors[k], rows, step);
+            put_column(&s->stream, s->storages[k], s->has_words[k], vectors[k], rows, step);
         }
         s->count += step;
         done += step;
@@ -311,17 +332,18 @@ static void get_column(struct sql_spill *s, size_t k, size_t first, size_t count
 {
     union sql_value *values = s->values + (k * s->capacity);
     uint8_t *nulls = (uint8_t *)(s->values + (s->width * s->capacity)) + (k * s->capacity);
-    uint8_t has_nulls = 0;
-    spill_stream_get(&s->stream, &has_nulls, 1);
-    if (has_nulls != 0) {
+    uint8_t form = 0;
+    spill_stream_get(&s->stream, &form, 1);
+    bool has_nulls = (form & HAS_NULLS) != 0;
+    if (has_nulls) {
         spill_stream_get(&s->stream, nulls + first, count);
     } else {
         memset(nulls + first, 0, count);
     }
-    bool any_null = has_nulls != 0 || (first > 0 && s->vectors[k].nulls != NULL);
+    bool any_null = has_nulls || (first > 0 && s->vectors[k].nulls != NULL);
     s->vectors[k] = (struct sql_vector){values, any_null ? nulls : NULL};
-    if (s->storages[k] <= SQL_AS_REAL) {
-        spill_stream_get(&s->stream, values + first, count * sizeof *values);
+    if ((form & HAS_WORDS) != 0 || s->storages[k] <= SQL_AS_REAL) {
+        spill_words_get(&s->stream, (uint64_t *)(values + first), count);
         return;
     }
     union sql_value previous = {0};

@@ -8,7 +8,7 @@
  * in a byte stream of spill_stream.h, which checks them and removes them:
  *
  *   chunk:   row count u32 | column | column | ...
- *   column:  has nulls u8 | a flag u8 for each row, if it has nulls | values
+ *   column:  form u8 | a flag u8 for each row, if it has nulls | objects, or spill_words.h
  *
  * Only the statement that wrote a chunk reads it, so the values have the machine's byte order.
  *
@@ -70,6 +70,9 @@ struct sql_partitions {
     size_t width;
     size_t key_count; /* the first columns */
     unsigned depth;
+    /* May be set before the first write, for one integer key. Ranges of 2^range_bits keys then take
+     * the partitions in turn, and no hash is used. */
+    unsigned range_bits;
     struct sql_spill *parts[SQL_SPILL_PARTITIONS]; /* NULL: no rows */
 };
 
