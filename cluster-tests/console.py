@@ -75,7 +75,8 @@ class Journey:
 
     def test_the_activity_page_cancels_the_statement_of_another_client(self):
         # The page lists the costliest statements, and those of earlier tests could fill it.
-        self.sql("SELECT pg_stat_statements_reset()")
+        for node in range(self.nodes.count):
+            self.assertEqual(self.nodes.http_sql("SELECT pg_stat_statements_reset()", node)[0], 200)
         other = self.nodes.http_post("/api/v1/sql", json.dumps({"sql": SLEEP}),
                                      (self.node + 1) % self.nodes.count)
         self.addCleanup(other.close)
@@ -110,6 +111,7 @@ class Standalone(Journey, Console):
     def test_the_keyboard_completes_runs_and_leaves_the_editor(self):
         page.script(f"{EDITOR}.focus()")
         page.press("SELECT count(*) FROM requests WHERE late")
+        page.await_frames()  # until then, the list is that of an earlier letter, and defers Enter
         page.find(".CodeMirror-hint", "latency_ms")
         shoot("completion")
         page.press(f"{ENTER} > 0{CONTROL}{ENTER}")
@@ -396,9 +398,9 @@ class ReadReplica(Console):
         self.nodes = self.enterContext(SqlCluster(PROGRAMS, 2, replicas=1))
         self.open("#cluster")
         page.find("#nodes .badge", "read replica")
-        self.assertEqual(
-            page.script("return [...document.querySelectorAll('#nodes a')].map(a => a.href)"),
-            [f"{self.nodes.url(i)}/console/#cluster" for i in range(3)])
+        page.wait("a link to each console", lambda: page.script(
+            "return [...document.querySelectorAll('#nodes a')].map(a => a.href)"
+        ) == [f"{self.nodes.url(i)}/console/#cluster" for i in range(3)])
         self.nodes.stop(2, signal.SIGKILL)
         page.find("#health .good", "Read replicas that do not answer: n3")
         page.find("#nodes .badge.warn", "unreachable")
@@ -461,6 +463,7 @@ class Secured(Journey, Console):
         self.addCleanup(self.sql, "DROP USER bob")
         self.open()
         log_in("bob", "first")
+        page.find("#welcome")  # a request for the tree could be refused before the change returns
         run("ALTER USER bob PASSWORD 'second'")
         page.find("#login-error", "ALTER USER succeeded")
         log_in("bob", "second")

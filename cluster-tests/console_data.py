@@ -59,9 +59,9 @@ def address():
     return page.script("return location.href")
 
 
-def requests():
-    return page.script("return performance.getEntriesByType('resource')"
-                       ".map(entry => [entry.name, entry.transferSize])")
+def response_sizes(since):
+    return page.script("return performance.getEntriesByType('resource').filter(entry => "
+                       "entry.startTime >= arguments[0]).map(entry => entry.transferSize)", since)
 
 
 class Page(Console):
@@ -94,6 +94,12 @@ class Charts(Page):
         self.assertEqual([point["y"] for point in points()], [1, None, 3, 4, 5, 6, None, 7, 8])
         self.assertEqual(page.script(f"return {CHART}.getDatasetMeta(0).dataset.segments.length"),
                          3)
+
+    def test_the_first_chart_has_its_size_as_soon_as_it_shows(self):
+        page.script(f"new MutationObserver(() => window.firstWidth ??= {CHART}.width)"
+                    ".observe(document.querySelector('#chart .legend'), {childList: true})")
+        self.explore("pumps")
+        self.assertGreater(page.script("return firstWidth"), LAPTOP[0] / 2)
 
     def test_a_table_shows_its_last_hour_with_an_outage_and_a_spike_despite_a_wrong_clock(self):
         self.explore("pumps")
@@ -172,6 +178,7 @@ class Exploring(Page):
                                "INSERT INTO ticks VALUES ('2020-01-01 10:00Z', 1), (now(), 2)"])
         self.explore("ticks")
         choose("#zone", "Asia/Tokyo")
+        await_idle()
         choose("#chart-span", "From … to …")
         page.script("document.querySelector('#chart-from').value = '2020-01-01T18:30';"
                     "document.querySelector('#chart-to').value = '2020-01-01T19:30'")
@@ -260,10 +267,10 @@ class Exploring(Page):
               f"{first}, {min(first + 9, devices)}) k, generate_series(1, {steps}) n"
               for first in range(1, devices + 1, 10))])
         page.find("#tree .name", "fleet")
-        before = len(requests())
+        before = page.script("return performance.now()")
         began = time.monotonic()
         self.explore("fleet")
-        sizes = [size for _, size in requests()[before:]]
+        sizes = response_sizes(before)
         print(f"{5 * devices * steps:,} values: {len(sizes)} requests, {sum(sizes):,} bytes, "
               f"{time.monotonic() - began:.1f} s")
         page.find("#chart-count", f"The 10 highest of {devices:,} series")
@@ -313,7 +320,7 @@ class Links(Page):
         for select, label in (("#zone", "Asia/Tokyo"), ("#chart-value", "bar"),
                               ("#chart-lines", "by pump"), ("#chart-refresh", "Every 5 min")):
             choose(select, label)
-            page.find("#cancel:disabled")
+            await_idle()
         type_into("#filter-value", "north" + ENTER)
         page.find("#filters .chip")
         page.click("#chart-in")

@@ -55,8 +55,9 @@ def run(text, control="#run"):
 
 
 def await_idle():
+    """Also waits for a quiet request, such as that for a new zone."""
     page.wait("the end of the request", lambda: page.script(
-        "return !document.querySelector('.workspace.busy')"))
+        "return document.querySelector('#cancel').disabled"))
 
 
 def go_to(title):

@@ -168,7 +168,10 @@ class Browser:
         return [entry["message"] for entry in self.call("POST", "/se/log", type="browser")
                 if entry.get("source") != "network" or "/api/v1/" not in entry["message"]]
 
-    def screenshot(self, path: pathlib.Path) -> None:
+    def await_frames(self) -> None:
         self.call("POST", "/execute/async", args=[], script="requestAnimationFrame(() => "
                   "requestAnimationFrame(() => requestAnimationFrame(arguments[0])))")
+
+    def screenshot(self, path: pathlib.Path) -> None:
+        self.await_frames()
         path.write_bytes(base64.b64decode(self.call("GET", "/screenshot")))

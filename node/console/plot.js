@@ -124,6 +124,7 @@ export class Plot {
 
   // 'hidden' has the labels of the lines that the user has switched off.
   show(lines, range, zone, hidden = []) {
+    this.chart.resize(); // a chart that was hidden would learn its size only in a later frame
     this.zone = zone;
     this.chart.data.datasets = lines.map(({ label, points }) => ({
       name: label,
