@@ -42,6 +42,7 @@ class Influxd:
             "meta": {"dir": f"{self.folder}/meta"},
             "data": {"dir": f"{self.folder}/data", "wal-dir": f"{self.folder}/wal",
                      "query-log-enabled": False},
+            "continuous_queries": {"enabled": False},  # they would write at each full hour
             "monitor": {"store-enabled": False},
             "http": {"bind-address": self.address, "auth-enabled": self.login is not None,
                      "log-enabled": False}}

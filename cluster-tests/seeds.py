@@ -297,6 +297,7 @@ class Seeds:
     @check(r"FROM pg_control_checkpoint")
     def checkpoint(self):
         before = now()
+        before -= datetime.timedelta(microseconds=before.microsecond % 1000)  # as checkpoint_time
         self.sql("CHECKPOINT")
         reader = self.open_connection("BEGIN; SELECT txid_current(), count(*) FROM t;")
         xid, xmin = self.sql("SELECT backend_xid, backend_xmin FROM pg_stat_activity "

@@ -26,6 +26,7 @@ START_MS = 1_577_836_800_000
 MINUTE_MS = 60_000
 PODS, MINUTES = 20, 180
 REPLICA = 3
+IS_COLD = "SELECT cold_parts > 0 AND unverified_parts = 0 FROM pg_stat_tier"
 VIEW = """CREATE MATERIALIZED VIEW samples_1h AS
     SELECT time_bucket('1 hour', time) AS hour, __name__, job, instance, labels,
            max(value), count(value) FROM samples GROUP BY 1, 2, 3, 4, 5"""
@@ -73,7 +74,9 @@ class Features(unittest.TestCase):
         nodes.psql(VIEW, 0, "m")
         self.write(range(MINUTES // 2, MINUTES), 60)
         nodes.run("settings", "set", "ts.tier.cold_after", "30d")
-        self.assertGreater(int(nodes.psql("CHECKPOINT; SELECT tier_now()", 0, "m")), 0)
+        nodes.psql("CHECKPOINT; SELECT tier_now()", 0, "m")
+        # Parts may have moved before that call, and it does not wait for a read replica.
+        nodes.wait("cold parts without local files", lambda: nodes.psql(IS_COLD, REPLICA) == "t")
         self.write([7], 6000)  # replaces cold rows
         for node in (0, REPLICA):
             self.expect_all(nodes, node)

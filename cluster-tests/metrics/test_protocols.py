@@ -55,7 +55,7 @@ class Case(unittest.TestCase):
         return self.nodes.psql(text, self.node, self.database).splitlines()
 
     def create_database(self):
-        self.nodes.psql(f"CREATE DATABASE {self.database}")
+        self.nodes.psql(f"CREATE DATABASE {self.database}", self.node)
 
     def post(self, route, body, **headers):
         return messages.post(self.address, f"/prometheus/{self.database}/api/v1/{route}", body,
@@ -67,8 +67,12 @@ class Case(unittest.TestCase):
         return response
 
     def change_setting(self, name, value):
-        self.nodes.run("settings", "set", name, value)
+        self.addCleanup(self.await_setting, name, self.nodes.psql(f"SHOW {name}", self.node))
         self.addCleanup(self.nodes.run, "settings", "reset", name)
+        self.nodes.run("settings", "set", name, value)
+        self.await_setting(name, value)
+
+    def await_setting(self, name, value):
         # A follower that has the old limits passes on a write that the leader refuses with 503.
         self.nodes.wait("the setting on the follower",
                         lambda: self.nodes.psql(f"SHOW {name}", self.node) == value)

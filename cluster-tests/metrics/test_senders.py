@@ -49,6 +49,13 @@ def job(name, address, interval):
             "static_configs": [{"targets": [address]}]}
 
 
+def scrape_times(sender, name):
+    """Of the successful scrapes of a job. On a busy machine, some time out."""
+    found = messages.read(sender.address, "", [("__name__", "=", "up"), ("job", "=", name)])
+    return [ms for samples in found.values() for ms, value in samples.items()
+            if value == struct.pack("<d", 1)]
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.nodes = self.enterContext(SqlCluster(PROGRAMS, count=3))
@@ -86,6 +93,10 @@ class Failover(Case):
         return self.enterContext(
             sender.running({"scrape_configs": scrapes, "remote_write": writes}))
 
+    def await_scrape(self, sender, name, after_ms):
+        return self.nodes.wait(f"a scrape of {name}", lambda: next(
+            (ms for ms in scrape_times(sender, name) if ms > after_ms), None))
+
     def test_every_sample_of_prometheus_survives_killed_leaders(self):
         databases = {"one": {"send_native_histograms": True}}
         if VERSION_3:
@@ -106,8 +117,9 @@ class Failover(Case):
         stale = struct.pack("<d", messages.STALE)
         self.nodes.wait("a stale marker", lambda: any(
             stale in samples.values() for samples in messages.read(sender.address, "").values()))
-        end = now_ms()
-        self.await_sample("one", end + 1100)  # the scrapes that had begun have ended
+        # The queries have results at the time of a successful scrape that is not the first.
+        end = self.await_scrape(sender, "target", self.await_scrape(sender, "target", now_ms()))
+        self.await_scrape(sender, "own", end)  # its earlier scrapes have ended
         theirs = messages.read(sender.address, "", period=(0, end))
         values = [value for samples in theirs.values() for value in samples.values()]
         self.assertIn(stale, values)
