@@ -373,7 +373,8 @@ static void done_apply(struct job *job)
         member_memory_poll(m);
     }
     /* Fast writers would fill the other half of the memory before the next tick. */
-    if (!member_is_ending(m) && tsdb_memory_size(m->db) > member_memory_limit(m) / 2) {
+    if (!member_is_ending(m) && m->db != NULL &&
+        tsdb_memory_size(m->db) > member_memory_limit(m) / 2) {
         member_checkpoint_resume(m);
         member_schedule_tick(m);
     }
