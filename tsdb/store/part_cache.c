@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 
-enum { SHARDS = 8, SIZE_PER_LIST = 2 * 1024 };
+enum { SHARDS = 8, SIZE_PER_LIST = 2 * 1024, CACHE_LINE_SIZE = 64 };
 
 struct shard {
     pthread_mutex_t mutex;
@@ -15,6 +15,7 @@ struct shard {
     struct cached *oldest;
     struct cached **lists;
     size_t list_mask;
+    uint8_t padding[CACHE_LINE_SIZE]; /* other threads change the next shard */
 };
 
 struct part_cache {
@@ -94,6 +95,7 @@ static void leave_order(struct shard *s, struct cached *item)
 
 static void become_newest(struct shard *s, struct cached *item)
 {
+    item->was_found = false;
     item->newer = NULL;
     item->older = s->newest;
     *(s->newest != NULL ? &s->newest->newer : &s->oldest) = item;
@@ -109,8 +111,7 @@ struct cached *part_cache_find(struct part_cache *c, const struct cache_key *key
     struct cached *item = *find_link(s, key);
     if (item != NULL) {
         (void)atomic_fetch_add_explicit(&item->references, 1, memory_order_relaxed);
-        leave_order(s, item);
-        become_newest(s, item);
+        item->was_found = true;
     }
     (void)pthread_mutex_unlock(&s->mutex);
     return item;
@@ -133,7 +134,14 @@ void part_cache_put(struct part_cache *c, struct cached *item)
     }
     struct shard *s = lock_shard(c, hash_of(&item->key));
     while (s->size + item->size > c->shard_size_max) {
-        evict(s, s->oldest);
+        struct cached *oldest = s->oldest;
+        CHECK(oldest != NULL);
+        if (oldest->was_found) {
+            leave_order(s, oldest);
+            become_newest(s, oldest);
+        } else {
+            evict(s, oldest);
+        }
     }
     struct cached **link = find_link(s, &item->key);
     if (*link == NULL) {

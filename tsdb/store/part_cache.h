@@ -2,9 +2,9 @@
 /* A cache of what was read from parts: pages of block indexes, decoded shared blocks, open
  * bundles, and the decoded blocks in which single rows were looked up.
  *
- * Parts are immutable, so nothing invalidates an item. The cache evicts the least recently used
- * items beyond its size limit, and a sweep those of parts that are gone. An item lives on while a
- * reader holds a reference. Any thread. */
+ * Parts are immutable, so nothing invalidates an item. The cache evicts the oldest items beyond its
+ * size limit, but gives a second chance to those that were found. A sweep evicts those of parts that
+ * are gone. An item lives on while a reader holds a reference. Any thread. */
 #ifndef TIDEMARK_TSDB_STORE_PART_CACHE_H
 #define TIDEMARK_TSDB_STORE_PART_CACHE_H
 
@@ -27,7 +27,9 @@ struct cached {
     size_t size;
     void (*release)(struct cached *item); /* frees the whole object */
     atomic_uint references;
-    struct cached *next_in_list, *newer, *older; /* the cache's */
+    /* The rest is the cache's. */
+    bool was_found;
+    struct cached *next_in_list, *newer, *older;
 };
 
 struct part_cache;
