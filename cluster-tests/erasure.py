@@ -219,6 +219,39 @@ class Standalone(Case):
         self.assertNotRegex(self.erase("t_1d"), "aside|slot")
         self.assert_gone([value])
 
+    def test_a_customer_goes_from_views_that_do_not_show_it(self):
+        self.start(1)
+        who, mail, note, total = secret(), secret(), secret(), 9_100_000_000_077
+        day = "time_bucket('1 day', ts) d"
+        views = {
+            "by_key": f"{day}, sum(n) FROM t WHERE who = 'other' GROUP BY 1",
+            "by_tag": f"{day}, who, sum(n) FROM t WHERE phone = 'known' GROUP BY 1, 2",
+            "stacked": "time_bucket('1 month', d) m, sum(sum) FROM by_tag GROUP BY 1",
+            "small": f"{day}, who, sum(n) FROM t GROUP BY 1, 2 HAVING sum(n) < 9",
+            "ranked": f"{day}, who, rank() OVER (ORDER BY sum(n)) FROM t WHERE mail IS NULL"
+                      " GROUP BY 1, 2",
+            "notes": f"{day}, note, max(mail || note) FROM t WHERE phone = 'known' GROUP BY 1, 2",
+            "own_notes": f"{day}, max(note) FROM t WHERE who = 'other' GROUP BY 1"}
+        self.sql(f"CREATE TABLE t {REPLACING}",
+                 "INSERT INTO t (ts, who, mail, phone, note, n) VALUES"
+                 f" ('2020-01-01Z', '{who}', '{mail}', 'known', '{note}', {total}),"
+                 f" ('2022-01-01Z', '{who}', '{mail}', 'known', '{note}', {total}),"
+                 " ('2020-01-01Z', 'other', NULL, 'known', 'stays', 1)",
+                 *(f"CREATE MATERIALIZED VIEW {name} AS SELECT {views[name]}" for name in views),
+                 "SELECT drop_chunks('t', timestamptz '2021-01-01Z')",
+                 "SELECT drop_chunks('by_tag', timestamptz '2021-01-01Z')",
+                 f"UPDATE t SET phone = NULL WHERE who = '{who}'")
+        queries = ";".join(f"TABLE {name}" for name in views)
+        before = self.sql(queries)
+        self.sql(f"DELETE FROM t WHERE who = '{who}'")
+        self.erase("t")
+        self.assert_stored([who, mail, note, total], "/tsdb/")
+
+        self.sql(*(f"DELETE FROM {name} WHERE who = '{who}'" for name in views))
+        self.erase("t")
+        self.assert_gone([who, mail, note, total])
+        self.assertEqual(self.sql(queries), before)
+
     def test_it_waits_for_a_cursor_with_its_old_files_and_its_spill_file(self):
         self.start(1)
         value = secret()

@@ -4,6 +4,7 @@
 
 #include "sql/access/rights_table.h"
 #include "sql/access/sql_rights.h"
+#include "sql/binder/bind_buckets.h"
 #include "sql/binder/sql_notes.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_strings.h"
@@ -77,6 +78,13 @@ static struct sql_result bind_sequence(struct sql_binder *b, const struct table 
     return sql_project(b, sql_one_row(b), values, labels);
 }
 
+static struct sql_result bind_view(struct sql_binder *b, const struct sql_from *from,
+                                   const struct table *view)
+{
+    struct sql_result result = sql_bind_view(b, view, from->table.position);
+    return from->is_target && table_is_rollup(view) ? sql_bind_stored_groups(b, result) : result;
+}
+
 static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scope,
                                     const struct sql_from *from)
 {
@@ -92,7 +100,7 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
         sql_note_of(b->notes, from)->relation = relation;
     }
     if (relation.stored != NULL && table_is_view(relation.stored)) {
-        return sql_bind_view(b, relation.stored, from->table.position);
+        return bind_view(b, from, relation.stored);
     }
     const struct table *t = relation.stored;
     if (t != NULL && table_is_sequence(t)) {

@@ -336,10 +336,8 @@ static void list_state(const struct sql_erasure *er, const struct version *v)
         const struct rollup_state *s = rollups_find(v->rollups, er->ids[i]);
         if (s != NULL && s->frozen > INT64_MIN) {
             sql_session_notice(session, "WARNING", SQLSTATE_WARNING,
-                               REMAINS
-                               "in the frozen buckets of \"%s\", with the tags of their "
-                               "series: delete from the view, or drop it if its WHERE hides "
-                               "those series, and erase again",
+                               REMAINS "in the frozen buckets of \"%s\", with the tags of their "
+                                       "series: delete from the view, and erase again",
                                catalog_table_of_id(v->catalog, s->id)->name);
         }
     }

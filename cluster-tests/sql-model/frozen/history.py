@@ -150,7 +150,7 @@ def drop_buckets(h):
 
 def delete_buckets(h):
     view = h.view()
-    host = h.rng.choice(HOSTS) if view.has_host and h.chance(0.5) else None
+    host = h.rng.choice(HOSTS) if h.chance(0.5) else None
     return [statements.DeleteBuckets(view.name, *h.period(), host)]
 
 

@@ -76,29 +76,41 @@ void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_
 /* Names the buckets that a TRUNCATE of the table cuts. */
 void sql_report_truncated_buckets(struct sql_execution *x, const struct table *t);
 
-/* --- bucket_delete.c --- */
+/* --- bucket_selection.c --- */
 
-struct sql_bucket_delete;
+/* What the condition of a DELETE on a view selects. */
+struct sql_bucket_selection {
+    /* The start of each bucket and the primary tags of its series. With 'read', a row for each stored
+     * group, which also has its keys. */
+    struct sql_query buckets;
+    bool selects_series;
+    const struct sql_state_read *read; /* not NULL: it selects single groups of a state view */
+    struct sql_query unstored;         /* with 'read': gives a row if such a group is not stored */
+};
+
+struct sql_bucket_delete {
+    const struct table *view;
+    const struct table *source;
+    const struct sql_query *count;
+    struct sql_bucket_selection shown;
+    struct sql_bucket_selection all; /* also what the view hides, if the user may read the table */
+};
 
 /* 'where' may be NULL. */
 const struct sql_bucket_delete *sql_bind_bucket_delete(const struct sql_changed_table *t,
                                                        struct sql_node *where);
+
+/* --- bucket_delete.c --- */
+
 void sql_run_bucket_delete(struct sql_execution *x, const struct sql_bucket_delete *plan);
-/* Fails with 55000. 'frozen' is the view's boundary. */
-void sql_refuse_live_bucket(struct sql_execution *x, const struct table *view, int64_t frozen);
+/* Sets the statement's count, and returns the selection whose frozen buckets are to be removed. NULL
+ * after an error, which is 55000 if the view shows a selected bucket that is not frozen. */
+const struct sql_bucket_selection *sql_begin_bucket_delete(struct sql_execution *x,
+                                                           const struct sql_bucket_delete *plan,
+                                                           struct tsdb_view *v);
 
 /* --- group_delete.c --- */
 
-/* The queries of a DELETE that selects by the stored keys of a state view. */
-struct sql_group_delete {
-    const struct table *view;
-    const struct table *source;
-    const struct sql_query *count;
-    struct sql_query stored;   /* for each selected group: the start, the primary tags, the keys */
-    struct sql_query unstored; /* gives a row if a selected group is not stored */
-    const struct sql_state_read *read;
-};
-
-void sql_run_group_delete(struct sql_execution *x, const struct sql_group_delete *plan);
+void sql_run_group_delete(struct sql_execution *x, const struct sql_bucket_delete *plan);
 
 #endif

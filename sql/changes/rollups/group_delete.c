@@ -20,7 +20,8 @@ enum { STEP_SIZE = LIMIT_MIB };
 
 struct group_removal {
     struct sql_execution *x;
-    const struct sql_group_delete *plan;
+    const struct sql_bucket_delete *plan;
+    const struct sql_bucket_selection *selection;
     struct tsdb_view *snapshot;
     const struct table *source; /* of its catalog */
     int64_t frozen;
@@ -91,7 +92,7 @@ static bool begin_bucket(struct group_removal *r, const struct series *series, i
 /* Keeps the groups before the selected one, which come in the order of the scan. */
 static void remove_group(struct group_removal *r)
 {
-    const struct sql_state_read *read = r->plan->read;
+    const struct sql_state_read *read = r->selection->read;
     struct cursor *in = &r->rest;
     while (SQL_CHECK(r->x->context, in->size > 0 && !in->bad)) {
         struct cursor group = *in;
@@ -117,12 +118,11 @@ static void remove_group(struct group_removal *r)
 
 static void remove_row(struct group_removal *r, const struct sql_batch *batch, size_t row)
 {
-    const struct sql_state_read *read = r->plan->read;
+    const struct sql_state_read *read = r->selection->read;
     int64_t start = sql_first_stored_time(r->source, batch->columns[0].values[row].integer);
     struct bytes key = sql_tag_encoder_key(&r->tags, batch->columns + 1, row);
     const struct series *series = series_set_find(r->source->series, series_key_hash(key), key);
-    if (start >= r->frozen) {
-        sql_refuse_live_bucket(r->x, r->plan->view, r->frozen);
+    if (start >= r->frozen) { /* of a hidden series */
         return;
     }
     if (!SQL_CHECK(r->x->context, series != NULL) || series == NULL) {
@@ -136,8 +136,8 @@ static void remove_row(struct group_removal *r, const struct sql_batch *batch, s
     }
     buf_reset(&r->keys);
     for (size_t i = 0; i < read->key_count; i++) {
-        struct sql_datum value =
-            sql_datum_at(batch->columns[r->plan->stored.column_count - read->key_count + i], row);
+        struct sql_datum value = sql_datum_at(
+            batch->columns[r->selection->buckets.column_count - read->key_count + i], row);
         buf_put_u8(&r->keys, value.null ? 1 : 0);
         if (!value.null) {
             sql_put_value(&r->keys, sql_expr_at(read->fields, i)->type, value.value);
@@ -150,17 +150,12 @@ static void remove_all(struct group_removal *r)
 {
     struct sql_execution *x = r->x;
     struct sql_batch batch;
-    struct sql_cursor *cursor =
-        sql_cursor_open(x->context, &r->plan->unstored, r->snapshot, x->parameters);
-    if (sql_cursor_next(cursor, &batch)) {
-        sql_refuse_live_bucket(x, r->plan->view, r->frozen);
+    r->selection = sql_begin_bucket_delete(x, r->plan, r->snapshot);
+    if (r->selection == NULL) {
+        return;
     }
-    sql_cursor_close(cursor);
-    cursor = sql_cursor_open(x->context, r->plan->count, r->snapshot, x->parameters);
-    x->row_count =
-        sql_cursor_next(cursor, &batch) ? (uint64_t)batch.columns[0].values[0].integer : 0;
-    sql_cursor_close(cursor);
-    cursor = sql_cursor_open(x->context, &r->plan->stored, r->snapshot, x->parameters);
+    struct sql_cursor *cursor =
+        sql_cursor_open(x->context, &r->selection->buckets, r->snapshot, x->parameters);
     while (sql_cursor_next(cursor, &batch)) {
         for (size_t row = 0; row < batch.row_count && !sql_failed(x->context); row++) {
             remove_row(r, &batch, row);
@@ -181,7 +176,7 @@ static bool is_being_recomputed(const struct rollup_state *s)
     return is;
 }
 
-static void remove_from(struct sql_execution *x, const struct sql_group_delete *plan,
+static void remove_from(struct sql_execution *x, const struct sql_bucket_delete *plan,
                         struct tsdb_view *v)
 {
     const struct rollup_state *s = rollups_find(v->version->rollups, plan->view->id);
@@ -211,7 +206,7 @@ static void remove_from(struct sql_execution *x, const struct sql_group_delete *
     buf_deinit(&r.kept);
 }
 
-void sql_run_group_delete(struct sql_execution *x, const struct sql_group_delete *plan)
+void sql_run_group_delete(struct sql_execution *x, const struct sql_bucket_delete *plan)
 {
     struct sql_context *c = x->context;
     struct tsdb_view *v = NULL;
