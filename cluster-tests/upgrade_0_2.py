@@ -4,28 +4,24 @@
 scripts/build-commit builds that release from the git history. It writes users, a slot, row
 tombstones, a backup and an archive. All of them are checked in a mixed cluster, after the upgrade,
 after a rollback and after the finalization. A client writes all the time. The features of cluster
-version 3 are refused until the finalization, and work after it.
+version 3 are refused until the finalization, and work after it. Its export is imported.
 """
 
-import http.client
 import json
 import pathlib
 import signal
 import subprocess
 import sys
 import tempfile
-import threading
 import unittest
 
 from nodes import WAIT_SECONDS, Failure
 from sql_nodes import SqlCluster
+from upgrade_cluster import SMALL_LOGS, Load, UpgradeCluster, released
 
-RELEASED_COMMIT = "660f9ecb2c6f19b469198fa4c8861de5909a246c"
-EXIT_NO_COMMIT = 3
 NEW = sys.argv.pop(1)
-OLD = None  # the folder of the release's programs
+OLD = released("0.2.0")
 PASSWORD = "the admin's passphrase"
-SMALL_LOGS = ["--wal-segment-size=4MiB"]
 ROWS = "SELECT v FROM t ORDER BY v"
 CHANGES = "SELECT data FROM pg_logical_slot_peek_changes('s', NULL, NULL)"
 STEP_ROWS = 100
@@ -42,43 +38,20 @@ NEW_FEATURES = [
     "ALTER TABLE spare RENAME TO renamed",
     "SELECT pg_advisory_lock(1)",
 ]
+EXPORTED = r"""
+CREATE TABLE keyed (v float8, host text, ts timestamptz, raw bytea, PRIMARY KEY (ts, host));
+INSERT INTO keyed VALUES (0.1, E'a,"b"\n', '2020-01-01 00:00:00.000001Z', '\x00ff'),
+    ('-Infinity', '', '1960-01-01Z', ''), (NULL, 'NULL', '2020-01-02Z', NULL);
+CREATE TABLE tagged (ts timestamptz NOT NULL, ok bool, n smallint, note varchar(8))
+    TAGS (id int NOT NULL, site text) PRIMARY TAGS (id);
+INSERT INTO tagged VALUES ('2020-01-01Z', true, -1, '', 1, 'north'),
+    ('2020-01-01Z', NULL, NULL, NULL, 2, NULL);
+"""
+EXPORTED_ROWS = "\\pset null -\nSELECT * FROM keyed ORDER BY ts; SELECT * FROM tagged ORDER BY id"
 
 
 def numbers(text):
     return [int(line) for line in text.splitlines()]
-
-
-class Load(threading.Thread):
-    """Writes one row after the other, by SQL and by line protocol, on each node in turn."""
-
-    def __init__(self, cluster):
-        super().__init__(daemon=True)
-        self.cluster = cluster
-        self.acknowledged = []
-        self.ending = threading.Event()
-        self.start()
-
-    def run(self):
-        number = 0
-        while not self.ending.wait(0.05):
-            number += 1
-            try:
-                if number % 2:
-                    self.cluster.psql(f"BEGIN; INSERT INTO load VALUES (to_timestamp({number}), "
-                                      f"{number}); COMMIT", number % 3)
-                else:
-                    self.cluster.write_lines("defaultdb", f"load n={number}i {number}", number % 3)
-                self.acknowledged.append(number)
-            except (Failure, OSError, http.client.HTTPException):
-                pass  # the node is down, or the outcome is unknown
-
-    def await_writes(self):
-        count = len(self.acknowledged)
-        self.cluster.wait("more writes", lambda: len(self.acknowledged) >= count + 3)
-
-    def end(self):
-        self.ending.set()
-        self.join(2 * WAIT_SECONDS)
 
 
 class Upgrade(unittest.TestCase):
@@ -86,31 +59,16 @@ class Upgrade(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-upgrade-"))
         self.folder = pathlib.Path(folder)
         self.archive = self.folder / "archive"
-        flags = [*SMALL_LOGS, f"--archive-dir={self.archive}"]
-        self.cluster = self.enterContext(SqlCluster(OLD, 3, flags, password=PASSWORD))
-        self.cluster.programs = NEW
+        flags = [f"--archive-dir={self.archive}"]
+        self.cluster = self.enterContext(UpgradeCluster(OLD, NEW, 3, flags, password=PASSWORD))
         self.rows = []
         self.deleted = []
         self.changes = []  # as the slot gave them last
         self.points = {}  # the rows at each restore point
 
     def restart(self, node, programs, number=signal.SIGTERM):
-        c = self.cluster
-        c.stop(node, number)
-        c.programs = programs
-        c.start(node)
-        c.programs = NEW
-        c.wait("a healthy cluster", c.healthy)
+        self.cluster.restart(node, programs, number)
         self.load.await_writes()
-
-    def lead(self, node):
-        if self.cluster.leader() != node:
-            self.cluster.run("--timeout=60s", "node", "transfer", f"n{node + 1}")
-        self.cluster.wait("a healthy cluster", self.cluster.healthy)
-
-    def version(self):
-        status = self.cluster.run("upgrade", "status", "--format=json").stdout
-        return json.loads(status)["cluster_version"]
 
     def set_up_state(self):
         c = self.cluster
@@ -118,7 +76,7 @@ class Upgrade(unittest.TestCase):
                "ALTER SYSTEM SET archive_mode = on;"
                "ALTER SYSTEM SET checkpoint_completion_target = 0;"
                "CREATE TABLE t (ts timestamptz, host int, v int, PRIMARY KEY (ts, host));"
-               "CREATE TABLE load (time timestamptz PRIMARY KEY, n bigint);"
+               f"{Load.TABLE};"
                "CREATE TABLE spare (ts timestamptz PRIMARY KEY, v int);"
                "CREATE USER reader PASSWORD 'a-long-passphrase'; GRANT SELECT ON t TO reader;"
                "SELECT pg_create_logical_replication_slot('s', 'json')")
@@ -128,9 +86,7 @@ class Upgrade(unittest.TestCase):
         self.addCleanup(self.load.end)
 
     def back_up(self, programs, name):
-        command = self.cluster.command("--timeout=60s", "backup", str(self.folder / name))
-        subprocess.run([f"{programs}/tidemark", *command[1:]], check=True, capture_output=True,
-                       timeout=120)
+        self.cluster.run_with(programs, "backup", self.folder / name)
 
     def change(self, name):
         """Adds rows, hides some of them in their part, and archives up to a restore point."""
@@ -145,9 +101,7 @@ class Upgrade(unittest.TestCase):
         self.rows += [v for v in added if v % 10 != 7]
         self.deleted += [v for v in added if v % 10 == 7]
         self.points[name] = list(self.rows)
-        lsn = c.psql(f"SELECT pg_create_restore_point('{name}')")
-        stored = f"SELECT last_archived_lsn >= '{lsn}' FROM pg_stat_archiver"
-        c.wait("the archive", lambda: c.psql(stored) == "t")
+        c.archive_point(name)
 
     def as_reader(self, cluster, node, statement):
         dsn = f"postgresql://reader:a-long-passphrase@127.0.0.1:{cluster.sql_ports[node]}/defaultdb"
@@ -187,7 +141,7 @@ class Upgrade(unittest.TestCase):
             # Compaction may have removed the rows of earlier steps.
             self.assertIn(self.dead_rows(node), range(STEP_ROWS // 10, len(self.deleted) + 1))
         self.cluster.run("--timeout=60s", "hash")
-        self.assertEqual(self.version(), version)
+        self.assertEqual(self.cluster.version(), version)
         self.assertEqual(self.cluster.psql("SELECT failed_count, gap_count FROM pg_stat_archiver"),
                          "0|0")
 
@@ -207,7 +161,7 @@ class Upgrade(unittest.TestCase):
             self.check_users(node, 0, self.points[point] if point else self.rows)
 
     def check_finalize_is_refused(self, leader):
-        self.lead(leader)
+        self.cluster.lead(leader)
         command = self.cluster.command("upgrade", "finalize", "--yes")
         command[2] = self.cluster.clients[leader]
         done = subprocess.run(command, capture_output=True, text=True, timeout=120)
@@ -264,7 +218,7 @@ class Upgrade(unittest.TestCase):
 
         for node in range(c.count):
             self.restart(node, NEW)
-        c.run("--timeout=60s", "upgrade", "finalize", "--yes")
+        c.finalize()
         self.check(4)
         self.check_features_work()
         self.change("finalized")
@@ -290,13 +244,22 @@ class Upgrade(unittest.TestCase):
         self.assertEqual((self.dead_rows(0), numbers(c.psql(ROWS)), c.psql(CHANGES)),
                          (0, self.rows, ""))
 
+    def test_an_export_is_imported_before_and_after_the_finalization(self):
+        c = self.cluster
+        c.psql(EXPORTED)
+        rows = c.psql(EXPORTED_ROWS)
+        self.assertIn("-Infinity", rows)
+        c.run_with(OLD, "export", "defaultdb", self.folder / "export")
+        for node in range(c.count):
+            c.restart(node, NEW)
+        c.run_with(NEW, "import", self.folder / "export", "--database=early")
+        c.finalize()
+        c.run_with(NEW, "import", self.folder / "export", "--database=late")
+        definitions = "SHOW CREATE TABLE keyed; SHOW CREATE TABLE tagged"
+        for database in ("early", "late"):
+            self.assertEqual(c.psql(EXPORTED_ROWS, database=database), rows)
+            self.assertEqual(c.psql(definitions, database=database), c.psql(definitions))
+
 
 if __name__ == "__main__":
-    script = pathlib.Path(__file__).resolve().parent.parent / "scripts" / "build-commit"
-    built = subprocess.run([script, RELEASED_COMMIT], stdout=subprocess.PIPE, text=True)
-    if built.returncode == EXIT_NO_COMMIT:
-        print("skipped: this checkout lacks the commit of release 0.2.0")
-        sys.exit(0)
-    built.check_returncode()
-    OLD = built.stdout.strip()
     unittest.main()

@@ -7,8 +7,6 @@ same state. The features of cluster version 4 warn until the finalization, and w
 The release's backup, dump and export must give the same buckets as its directories.
 """
 
-import json
-import pathlib
 import signal
 import subprocess
 import sys
@@ -17,12 +15,10 @@ import unittest
 
 from nodes import WAIT_SECONDS, Failure
 from sql_nodes import SqlCluster
+from upgrade_cluster import SMALL_LOGS, UpgradeCluster, released
 
-RELEASED_COMMIT = "923b1d71b358feea7e2ceff96b4de7faf25b91ba"
-EXIT_NO_COMMIT = 3
 NEW = sys.argv.pop(1)
-OLD = None  # the folder of the release's programs
-SMALL_LOGS = ["--wal-segment-size=4MiB"]
+OLD = released("0.3.0")
 SCHEMA = """
 CREATE TABLE sites (id serial PRIMARY KEY, name text UNIQUE, visits int);
 CREATE TABLE notes (site int CONSTRAINT notes_site REFERENCES sites ON DELETE CASCADE);
@@ -46,30 +42,11 @@ BUCKETS = "SELECT * FROM daily ORDER BY 1; SELECT * FROM monthly ORDER BY 1"
 SHARE_NAME = "CREATE INDEX notes_site ON notes (site)"
 
 
-def messages(cluster, statement, node=0):
-    return subprocess.run(["psql", "-XAtq", cluster.dsn(node), "-c", statement], check=True,
-                          capture_output=True, text=True, timeout=WAIT_SECONDS).stderr
-
-
 class Upgrade(unittest.TestCase):
     def setUp(self):
         self.folder = self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-upgrade-"))
-        self.cluster = self.enterContext(SqlCluster(OLD, 3, SMALL_LOGS))
-        self.cluster.programs = NEW
+        self.cluster = self.enterContext(UpgradeCluster(OLD, NEW))
         self.change_count = 0
-
-    def restart(self, node, programs, number=signal.SIGTERM):
-        c = self.cluster
-        c.stop(node, number)
-        c.programs = programs
-        c.start(node)
-        c.programs = NEW
-        c.wait("a healthy cluster", c.healthy)
-
-    def lead(self, node):
-        if self.cluster.leader() != node:
-            self.cluster.run("--timeout=60s", "node", "transfer", f"n{node + 1}")
-        self.cluster.wait("a healthy cluster", self.cluster.healthy)
 
     def change(self, node):
         """Changes keys and a sequence, and drops the rows of one more month."""
@@ -90,12 +67,11 @@ class Upgrade(unittest.TestCase):
             self.assertEqual(c.psql("SELECT visits, (SELECT count(*) FROM notes) FROM sites", node),
                              f"{self.change_count}|{self.change_count}")
         c.run("--timeout=60s", "hash")
-        status = json.loads(c.run("upgrade", "status", "--format=json").stdout)
-        self.assertEqual(status["cluster_version"], version)
+        self.assertEqual(c.version(), version)
 
     def check_features_wait(self, node):
         for statement in (KEEP_BUCKETS, EXPIRE_LATER):
-            self.assertRegex(messages(self.cluster, statement, node), "WARNING.*cluster version 4")
+            self.assertRegex(self.cluster.messages(statement, node), "WARNING.*cluster version 4")
         self.cluster.psql("SELECT remove_retention_policy('spare')", node)
         for statement in (SHARE_NAME, SPREADS):
             with self.assertRaisesRegex(Failure, "cluster version 4"):
@@ -134,23 +110,23 @@ class Upgrade(unittest.TestCase):
                               timeout=WAIT_SECONDS).stdout
         c.run("--timeout=60s", "export", "defaultdb", f"{self.folder}/export")
 
-        self.restart(0, NEW, signal.SIGKILL)
+        c.restart(0, NEW, signal.SIGKILL)
         for leader in (1, 0):
-            self.lead(leader)
+            c.lead(leader)
             self.check_features_wait(0)
             self.change(0)
             self.change(1)
             self.check(3)
-        self.restart(0, OLD, signal.SIGKILL)
+        c.restart(0, OLD, signal.SIGKILL)
         self.check(3)
 
         for node in range(c.count):
-            self.restart(node, NEW)
-        c.run("--timeout=60s", "upgrade", "finalize", "--yes")
+            c.restart(node, NEW)
+        c.finalize()
         for statement in (KEEP_BUCKETS, EXPIRE_LATER, SHARE_NAME, SPREADS):
-            self.assertNotIn("WARNING", messages(c, statement))
+            self.assertNotIn("WARNING", c.messages(statement))
         self.check_features_work(c, 10)
-        self.restart(2, NEW, signal.SIGKILL)
+        c.restart(2, NEW, signal.SIGKILL)
         self.check(4)
         self.assertEqual(c.psql(BUCKETS), buckets)
         self.check_copies(dump, buckets)
@@ -163,11 +139,4 @@ class Upgrade(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    script = pathlib.Path(__file__).resolve().parent.parent / "scripts" / "build-commit"
-    built = subprocess.run([script, RELEASED_COMMIT], stdout=subprocess.PIPE, text=True)
-    if built.returncode == EXIT_NO_COMMIT:
-        print("skipped: this checkout lacks the commit of release 0.3.0")
-        sys.exit(0)
-    built.check_returncode()
-    OLD = built.stdout.strip()
     unittest.main()

@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the upgrade tests share: the released programs, a cluster of two releases, and a load."""
+
+import http.client
+import json
+import pathlib
+import signal
+import subprocess
+import sys
+import threading
+
+from nodes import WAIT_SECONDS, Failure
+from sql_nodes import SqlCluster
+
+COMMITS = {
+    "0.1.0": "5950fbd370029714768fe82936d407bccbf74fb0",
+    "0.2.0": "660f9ecb2c6f19b469198fa4c8861de5909a246c",
+    "0.3.0": "923b1d71b358feea7e2ceff96b4de7faf25b91ba",
+}
+DISAGREEMENT = "checkpoints-differ|(part|manifest|object)-damaged"  # events in a log
+EXIT_NO_COMMIT = 3
+SMALL_LOGS = ["--wal-segment-size=4MiB"]
+
+
+def released(release):
+    """The folder of its programs, built from the git history. Without that, the test ends."""
+    script = pathlib.Path(__file__).resolve().parent.parent / "scripts" / "build-commit"
+    built = subprocess.run([script, COMMITS[release]], stdout=subprocess.PIPE, text=True)
+    if built.returncode == EXIT_NO_COMMIT:
+        print(f"skipped: this checkout lacks the commit of release {release}")
+        sys.exit(0)
+    built.check_returncode()
+    return built.stdout.strip()
+
+
+def execute(*command):
+    done = subprocess.run(command, capture_output=True, text=True, timeout=2 * WAIT_SECONDS)
+    if done.returncode != 0:
+        raise Failure(f"{' '.join(map(str, command))}: {done.stderr.strip()}")
+    return done
+
+
+class UpgradeCluster(SqlCluster):
+    """Its nodes begin with the programs 'old'. From then on, run() and start() use 'new'."""
+
+    def __init__(self, old, new, count=3, flags=(), password=None):
+        super().__init__(old, count, [*SMALL_LOGS, *flags], password=password)
+        self.new = new
+
+    def start_all(self):
+        super().start_all()
+        self.programs = self.new
+
+    def start_with(self, node, programs):
+        self.programs = programs
+        self.start(node)
+        self.programs = self.new
+        self.wait("a healthy cluster", self.healthy)
+
+    def restart(self, node, programs, number=signal.SIGTERM):
+        self.stop(node, number)
+        self.start_with(node, programs)
+
+    def run_with(self, programs, *arguments):
+        return execute(f"{programs}/tidemark", *self.command("--timeout=60s", *arguments)[1:])
+
+    def lead(self, node):
+        if self.leader() != node:
+            self.run("--timeout=60s", "node", "transfer", f"n{node + 1}")
+        self.wait("a healthy cluster", self.healthy)
+
+    def version(self):
+        return json.loads(self.run("upgrade", "status", "--format=json").stdout)["cluster_version"]
+
+    def finalize(self):
+        self.run("--timeout=60s", "upgrade", "finalize", "--yes")
+
+    def messages(self, statement, node=0):
+        """The notices and warnings of a statement that succeeds."""
+        return execute("psql", "-XAtq", self.dsn(node), "-c", statement).stderr
+
+    def archive_point(self, name):
+        lsn = self.psql(f"SELECT pg_create_restore_point('{name}')")
+        stored = f"SELECT last_archived_lsn >= '{lsn}' FROM pg_stat_archiver"
+        self.wait("the archive", lambda: self.psql(stored) == "t")
+
+    def check_agreement(self):
+        """The nodes have one state now, and none has ever had to repair a difference."""
+        self.run("--timeout=60s", "hash")
+        for node in range(self.count):
+            if lines := self.log_lines(node, 0, DISAGREEMENT):
+                raise Failure(f"n{node + 1}: {lines[0]}")
+
+
+class Load(threading.Thread):
+    """Writes one row after the other, by SQL and by line protocol, on each node in turn."""
+    TABLE = "CREATE TABLE load (time timestamptz PRIMARY KEY, n bigint)"
+
+    def __init__(self, cluster):
+        super().__init__(daemon=True)
+        self.cluster = cluster
+        self.acknowledged = []
+        self.ending = threading.Event()
+        self.start()
+
+    def run(self):
+        number = 0
+        while not self.ending.wait(0.05):
+            number += 1
+            try:
+                if number % 2:
+                    self.cluster.psql(f"BEGIN; INSERT INTO load VALUES (to_timestamp({number}), "
+                                      f"{number}); COMMIT", number % 3)
+                else:
+                    self.cluster.write_lines("defaultdb", f"load n={number}i {number}", number % 3)
+                self.acknowledged.append(number)
+            except (Failure, OSError, http.client.HTTPException):
+                pass  # the node is down, or the outcome is unknown
+
+    def await_writes(self):
+        count = len(self.acknowledged)
+        self.cluster.wait("more writes", lambda: len(self.acknowledged) >= count + 3)
+
+    def end(self):
+        self.ending.set()
+        self.join(2 * WAIT_SECONDS)
