@@ -144,7 +144,6 @@ class Features(unittest.TestCase):
             self.assertRaisesRegex(Failure, "cluster version 4", self.cluster.psql, statement)
         self.assertRaisesRegex(Failure, "cluster version 4", self.cluster.run, *SET_FUTURE)
 
-    @unittest.expectedFailure  # the node passes on the old leader's 'no setting'
     def test_a_setting_of_version_4_says_so_under_an_old_leader(self):
         c = self.start()
         c.restart(0, NEW)

@@ -323,7 +323,11 @@ static void done_hop(struct job *job)
 static void done_set(struct member_request *r, const struct member_reply *reply)
 {
     struct admin_call *a = (struct admin_call *)r;
-    if (!call_take_reply(&a->call, reply)) {
+    struct member_reply explained = *reply;
+    if (reply->code == ERR_NOT_FOUND && a->code == ERR_NOT_FOUND) {
+        explained.text = a->err.text; /* an older leader cannot name the version that is needed */
+    }
+    if (!call_take_reply(&a->call, &explained)) {
         return;
     }
     /* Shown from this node's own state, which may be behind the leader's: wait
@@ -350,12 +354,15 @@ static void set(struct grpc_call *grpc, struct bytes message, struct service *s,
     char room[PARAMETER_NUMBER_SIZE];
     const char *text = value;
     struct admin_call *a = begin(s, grpc, done_set);
-    if (member_status(s->member).cluster_version >= CLUSTER_VERSION_2 && parameter_find(name, &p)) {
+    uint32_t version = member_status(s->member).cluster_version;
+    if (version >= CLUSTER_VERSION_2 && parameter_find(name, &p)) {
         (void)snprintf(name, sizeof name, "%s", p.setting->name);
         text = parameter_translate(&p, value, true, room);
         parameter_warn_of_unit(&p, value, a->warning);
     }
     wire_put_str(&a->request, PB_GET_SETTING_REQUEST_NAME, name);
+    size_t place = 0;
+    a->code = settings_find_at(bytes_str(name), version, &place, &a->err);
     a->needs_checkpoint = settings_needs_checkpoint(settings_key_of(bytes_str(name)));
     struct buf body = {0};
     Tidemark__Log__V1__SetSetting setting;

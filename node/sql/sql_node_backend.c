@@ -441,6 +441,14 @@ static enum err_code set_setting(void *self, const char *name, const char *value
     b->deadline_ms = monotonic_ms(b) + (slow ? SQL_LIMIT_CHECKPOINT_MS : SQL_LIMIT_FAILOVER_MS);
     enum err_code code = conclude_change(b, &r, send_command(b, &r, true), e);
     buf_deinit(&body);
+    if (code == ERR_NOT_FOUND) { /* an older leader cannot name the version that is needed */
+        struct catalog *catalog = b->ops->catalog(b->node);
+        size_t place = 0;
+        enum err_code own =
+            settings_find_at(bytes_str(name), catalog_cluster_version(catalog), &place, e);
+        catalog_unref(catalog);
+        return own != ERR_OK ? own : code;
+    }
     if (code != ERR_OK) {
         return code;
     }
