@@ -121,6 +121,14 @@ bool sql_key_array_prepare(struct sql_key_table *t, struct sql_vector keys, size
     return true;
 }
 
+/* A guess from two keys that are in the array. */
+static bool is_scattered_batch(struct sql_vector keys, size_t count)
+{
+    return count > 0 && keys.nulls == NULL &&
+           (uint64_t)keys.values[count - 1].integer - (uint64_t)keys.values[0].integer >
+               count * SPREAD_MAX;
+}
+
 static void add_keys(struct sql_key_table *t, struct sql_vector keys, size_t count,
                      uint32_t *numbers)
 {
@@ -128,6 +136,10 @@ static void add_keys(struct sql_key_table *t, struct sql_vector keys, size_t cou
     uint32_t added[SQL_LIMIT_BATCH_ROWS + 1];
     uint32_t first = (uint32_t)t->keys.count;
     uint32_t known = first;
+    size_t prefetched = a->size > SMALL_SPAN_MAX && is_scattered_batch(keys, count) ? count : 0;
+    for (size_t i = 0; i < prefetched; i++) {
+        __builtin_prefetch(&a->numbers[place_of(a, keys.values[i].integer)]);
+    }
     /* Without a branch, because new keys are hard to predict. */
     for (size_t i = 0; i < count; i++) {
         uint32_t *at = sql_is_null(keys, i) ? &a->null_number

@@ -72,6 +72,13 @@ static bool are_short(const union sql_value *numbers, const uint32_t *selection,
     return all;
 }
 
+static void prefetch_texts(const union sql_value *values, const uint32_t *selection, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        __builtin_prefetch(values[selection != NULL ? selection[i] : i].text);
+    }
+}
+
 /* Repeats of a pointer, such as a tag or the text of a joined row, mostly share one copy. */
 static void append_each(struct sql_rows *r, struct sql_rows_column *column, struct sql_vector v,
                         const uint32_t *selection, size_t count)
@@ -83,6 +90,9 @@ static void append_each(struct sql_rows *r, struct sql_rows_column *column, stru
     bool by_pointer = sql_type_storage(column->type) > SQL_AS_REAL;
     size_t mask = by_pointer && count > FEW_ROWS ? SQL_COUNT(known) - 1 : 0;
     memset(known, 0, (mask + 1) * sizeof *known);
+    if (mask > 0 && sql_type_storage(column->type) == SQL_AS_TEXT) {
+        prefetch_texts(v.values, selection, count);
+    }
     for (size_t i = 0; i < count; i++) {
         struct sql_datum datum = sql_datum_at(v, selection != NULL ? selection[i] : i);
         union sql_value value = datum.null ? sql_integer(0) : datum.value;

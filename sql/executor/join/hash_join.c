@@ -582,8 +582,9 @@ static void allow_tests_in_slices(struct join *j)
         .add = test_slice_batch, .merge = merge_test, .fork = fork_test};
     const struct sql_context *c = j->op.run->context;
     size_t core_count = c->settings->helpers != NULL ? c->settings->helpers->core_count : 1;
+    size_t fork_size = j->build->rows.count * (1 + ((j->is_unique ? 1 : 2) * sizeof *j->chain));
     if (tests_build_side(j) && j->op.plan->build == SQL_KEYS_OF_LEFT && j->parts.levels == NULL &&
-        j->links.size * core_count < sql_memory_left(c) / 2) {
+        fork_size * core_count < sql_memory_left(c) / 2) {
         j->probe->reducer = &reducer;
         j->probe->slices.is_decided = false;
     }
