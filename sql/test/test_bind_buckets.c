@@ -94,6 +94,18 @@ TEST(bind_buckets, a_subquery_selects_only_its_series)
     session_fixture_close(&f);
 }
 
+TEST(bind_buckets, a_subquery_cannot_read_a_tag_that_the_view_lacks)
+{
+    struct session_fixture f;
+    struct session_client *c = open_plans(&f, 4, VIEW("h") DAY "sum(v) n FROM r GROUP BY 1");
+    PREPARE(c, "CREATE TABLE gone AS SELECT 'b' AS who");
+    EXPECT_RUN(c, "DELETE FROM h WHERE k IN (SELECT k FROM h)" OLD, "ERROR 42703");
+    EXPECT_RUN(c, JULY, "372");
+    EXPECT_RUN(c, "DELETE FROM h WHERE k IN (SELECT who FROM gone)" OLD, "DELETE 31");
+    EXPECT_RUN(c, JULY, "248");
+    session_fixture_close(&f);
+}
+
 TEST(bind_buckets, a_condition_that_fails_for_a_hidden_series_deletes_the_shown_ones_and_warns)
 {
     struct session_fixture f;
@@ -137,7 +149,7 @@ TEST(bind_buckets, only_a_reader_of_the_table_reaches_what_the_view_hides)
     EXPECT_RUN(&f.ann, "EXECUTE p('a')", "DELETE 0");
     PREPARE(&f.root, "REVOKE SELECT ON t FROM ann");
     EXPECT_RUN(&f.ann, "EXECUTE p('b')", "ERROR 42703");
-    EXPECT_RUN(&f.ann, "DELETE FROM h", "DELETE 0");
+    EXPECT_RUN(&f.ann, "DELETE FROM h", "WARNING 01000\nDELETE 0");
     PREPARE(&f.root, "UPDATE t SET g = 'x'");
     EXPECT_RUN(&f.root, JULY, "20");
     access_fixture_close(&f);

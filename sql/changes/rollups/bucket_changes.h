@@ -94,6 +94,7 @@ struct sql_bucket_delete {
     const struct sql_query *count;
     struct sql_bucket_selection shown;
     struct sql_bucket_selection all; /* also what the view hides, if the user may read the table */
+    bool skips_hidden; /* the view may hide series, and the user may not read the table */
 };
 
 /* 'where' may be NULL. */

@@ -29,10 +29,11 @@ static void refuse_live_bucket(struct sql_execution *x, const struct table *view
              "cannot delete buckets of \"%s\" that are not frozen: they follow its source",
              view->name);
     if (frozen > INT64_MIN) {
-        sql_hint(x->context, "Delete from the source instead. The frozen buckets end at %s.",
+        sql_hint(x->context,
+                 "Delete from the source instead, and commit. The frozen buckets end at %s.",
                  sql_view_time_text(x->arena, view, frozen));
     } else {
-        sql_hint(x->context, "Delete from the source instead.");
+        sql_hint(x->context, "Delete from the source instead, and commit.");
     }
 }
 
@@ -83,6 +84,12 @@ const struct sql_bucket_selection *sql_begin_bucket_delete(struct sql_execution 
         sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
                            "the buckets that \"%.63s\" hides are not deleted, because the "
                            "condition fails for one of them. Select them by the tags of the table",
+                           plan->view->name);
+    }
+    if (plan->skips_hidden) {
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                           "any series that \"%.63s\" hides keep their buckets: deleting those "
+                           "needs SELECT on its table",
                            plan->view->name);
     }
     x->row_count = count_rows(x, plan->count, v);

@@ -35,6 +35,30 @@ static const struct sql_query *bind_stored(const struct sql_changed_table *t,
     return query;
 }
 
+static bool has_correlation(struct sql_list expressions)
+{
+    for (uint32_t i = 0; i < expressions.count; i++) {
+        const struct sql_expr *e = expressions.items[i];
+        if (e->kind == SQL_EXPR_SUBQUERY ? e->args.count > 0 : has_correlation(e->args)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* In "tag IN (SELECT tag FROM view)", both names would be the outer one and select every series. */
+static void refuse_correlation(struct sql_context *c, const struct sql_query *query,
+                               const struct sql_error *missing)
+{
+    for (const struct sql_plan *plan = query->program->root; plan != NULL; plan = plan->left) {
+        if (has_correlation(plan->conditions)) {
+            c->error = *missing;
+            sql_hint(c, "A subquery cannot read a tag that the view does not show. Write: tag IN "
+                        "(SELECT ... FROM a table).");
+        }
+    }
+}
+
 /* Counts the selected rows of the view, or those of single series if the view lacks a named column. */
 static const struct sql_query *bind_row_count(const struct sql_changed_table *t,
                                               struct sql_node *where, bool may_read_table)
@@ -51,8 +75,13 @@ static const struct sql_query *bind_row_count(const struct sql_changed_table *t,
         !sqlstate_is(c->error.state, SQLSTATE_UNDEFINED_COLUMN)) {
         return query;
     }
+    const struct sql_error missing = c->error;
     c->error = (struct sql_error){0};
-    return bind_stored(t, where);
+    query = bind_stored(t, where);
+    if (query != NULL) {
+        refuse_correlation(c, query, &missing);
+    }
+    return query;
 }
 
 static struct sql_plan *scan_of(const struct sql_query *query)
@@ -187,7 +216,8 @@ static bool bind_selection(const struct sql_changed_table *t, struct sql_node *w
                     "DELETE on a materialized view can select only by its groups and by a range of "
                     "buckets");
         sql_hint(a->context,
-                 "Compare the bucket with times of its type, and join the conditions with AND.");
+                 "%sCompare the bucket with times of its type, and join the conditions with AND.",
+                 query->program->subquery_count > 0 ? "Replace the subquery by its values. " : "");
     }
     return !sql_failed(a->context);
 }
@@ -228,7 +258,7 @@ const struct sql_bucket_delete *sql_bind_bucket_delete(const struct sql_changed_
     bool may_read_table =
         (sql_rights_on(c->settings, d->source->database, d->source->name) & ACCESS_SELECT) != 0;
     d->count = bind_row_count(t, where, may_read_table);
-    const struct sql_query *all = bind_stored(t, NULL);
+    const struct sql_query *all = sql_failed(c) ? NULL : bind_stored(t, NULL);
     if (all == NULL || !bind_selection(t, where, all, &d->shown) ||
         !bind_selection(t, where, all, &d->all)) {
         return NULL;
@@ -236,5 +266,6 @@ const struct sql_bucket_delete *sql_bind_bucket_delete(const struct sql_changed_
     if (may_read_table) {
         include_hidden(a, &d->all, scan_of(all)->conditions.count);
     }
+    d->skips_hidden = !may_read_table && scan_of(all)->conditions.count > 0;
     return d;
 }
