@@ -104,10 +104,13 @@ void *mem_array(size_t count_items, size_t item_size)
     return mem_zalloc(count_items * item_size);
 }
 
+/* An alignment at most doubles a block. So all alignments take at most that part of a ulimit. */
 static bool is_limited(int resource)
 {
+    enum { ALIGNED_PART = 5, AMPLE_MIB_MIN = 2048 };
     struct rlimit now;
-    return getrlimit(resource, &now) == 0 && now.rlim_cur != RLIM_INFINITY;
+    return getrlimit(resource, &now) == 0 && now.rlim_cur != RLIM_INFINITY &&
+           (now.rlim_cur >> 20 < AMPLE_MIB_MIN || mem_in_use() > now.rlim_cur / ALIGNED_PART);
 }
 
 void *mem_large(size_t size)

@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -97,6 +98,17 @@ TEST(mem, large_memory_begins_at_a_large_page_and_is_counted)
     EXPECT(mem_in_use() >= before + 2 * MEM_LARGE_SIZE);
     mem_free(p);
     EXPECT_UINT(mem_in_use(), before);
+}
+
+TEST(mem, an_ample_ulimit_keeps_the_alignment)
+{
+    struct rlimit before;
+    REQUIRE(getrlimit(RLIMIT_DATA, &before) == 0);
+    REQUIRE(setrlimit(RLIMIT_DATA, &(struct rlimit){before.rlim_cur / 2, before.rlim_max}) == 0);
+    void *p = mem_large(MEM_LARGE_SIZE);
+    EXPECT_UINT((uintptr_t)p % MEM_LARGE_SIZE, 0);
+    mem_free(p);
+    EXPECT(setrlimit(RLIMIT_DATA, &before) == 0);
 }
 
 static void ask_for_half_a_large_page(void *unused)
