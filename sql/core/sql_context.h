@@ -246,6 +246,8 @@ struct sql_arena {
 
 void sql_arena_deinit(struct sql_arena *a);
 void sql_arena_reset(struct sql_arena *a);
+/* Takes over the pieces of an arena of any context, and leaves it empty. */
+void sql_arena_adopt(struct sql_arena *a, struct sql_arena *other);
 void *sql_take(struct sql_arena *a, size_t size);                   /* not cleared */
 void *sql_new(struct sql_arena *a, size_t count, size_t item_size); /* cleared */
 char *sql_string(struct sql_arena *a, struct bytes text);           /* a terminated copy */

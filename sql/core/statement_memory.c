@@ -7,6 +7,7 @@
 #include "sql/core/sql_spare_blocks.h"
 
 enum { ALIGNMENT = 8, ARENA_BLOCK_SIZE_FIRST = 4 * 1024, MIDDLING_SIZE_MAX = 24 * LIMIT_MIB };
+enum { ROUNDED_ARENA_SIZE_MAX = 32 * LIMIT_MIB }; /* bounds the waste of many large values */
 
 /* Precedes the data of every allocation. */
 struct sql_block {
@@ -230,6 +231,11 @@ static bool takes_large_pages(const struct sql_context *c, size_t size)
            size < sql_memory_left(c) / (size <= MIDDLING_SIZE_MAX ? 8 : 4);
 }
 
+static size_t in_large_pages(size_t size)
+{
+    return (size + MEM_LARGE_SIZE - 1) / MEM_LARGE_SIZE * MEM_LARGE_SIZE;
+}
+
 static size_t piece_size(size_t at, size_t end)
 {
     return end - at < WORK_METER_PERIOD ? end - at : WORK_METER_PERIOD;
@@ -261,7 +267,7 @@ static void *resize(struct sql_context *c, void *data, size_t size, bool may_ref
     size += sizeof *b;
     bool is_large = takes_large_pages(c, size);
     if (is_large) {
-        size = (size + MEM_LARGE_SIZE - 1) / MEM_LARGE_SIZE * MEM_LARGE_SIZE;
+        size = in_large_pages(size);
     }
     if (size == before) {
         return data;
@@ -340,13 +346,35 @@ void sql_arena_reset(struct sql_arena *a)
     }
 }
 
+void sql_arena_adopt(struct sql_arena *a, struct sql_arena *other)
+{
+    while (other->newest != NULL) {
+        struct sql_block *b = other->newest;
+        other->newest = b->older;
+        unlink_block(other->context, b);
+        link_block(a->context, b, b->size);
+        /* The room of an arena is in its newest block. */
+        struct sql_block **place = a->newest != NULL ? &a->newest->older : &a->newest;
+        b->older = *place;
+        *place = b;
+    }
+    sql_account(other->context, other->size, 0);
+    sql_account(a->context, 0, other->size);
+    a->size += other->size;
+    *other = (struct sql_arena){.context = other->context};
+}
+
 static void add_block(struct sql_arena *a, size_t room_min)
 {
     size_t usual = a->block_size > 0 ? a->block_size : ARENA_BLOCK_SIZE_FIRST;
     size_t size = sizeof(struct sql_block) + room_min;
     size = usual > size ? usual : size;
+    bool is_large = size == MEM_LARGE_SIZE ||
+                    (size > (size_t)2 * MEM_LARGE_SIZE && a->size < ROUNDED_ARENA_SIZE_MAX &&
+                     takes_large_pages(a->context, size));
+    size = is_large ? in_large_pages(size) : size;
     take_or_leave(a->context, size);
-    struct sql_block *b = size == MEM_LARGE_SIZE ? take_large(a->context, size) : mem_alloc(size);
+    struct sql_block *b = is_large ? take_large(a->context, size) : mem_alloc(size);
     pages_prefer_large(b, size);
     link_block(a->context, b, size);
     b->older = a->newest;

@@ -220,8 +220,9 @@ struct sql_plan {
     struct sql_list key_filters; /* of a filter: struct sql_key_filter */
     double rows;                 /* estimated, for one run; 0: not yet */
     bool is_ordered;             /* a join whose place, conditions and estimate are final */
-    bool is_subquery;  /* a join that stands for one, which guarded the conditions above */
-    bool is_estimated; /* for EXPLAIN */
+    bool is_subquery;     /* a join that stands for one, which guarded the conditions above */
+    bool is_estimated;    /* for EXPLAIN */
+    bool had_no_estimate; /* before that, so the run must not depend on 'rows' */
     struct sql_merge merge;
     const struct sql_plan *ordered_scan; /* of a sort: see struct sql_key_order; may be NULL */
     struct sql_correlation correlation;

@@ -55,3 +55,19 @@ TEST(key_ranks, integers_join_as_the_same_floats_do)
     }
     sql_fixture_close(&f);
 }
+
+TEST(key_ranks, a_join_reserves_a_hash_table_only_for_keys_that_need_one)
+{
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    f.settings.work_memory = (size_t)2 * LIMIT_MIB;
+    for (int far = 0; far < 2; far++) {
+        char *query = mem_format("SELECT count(*) FROM generate_series(1, 40000) a JOIN "
+                                 "generate_series(1, 90000) b ON a + a / 40000 * %d = b",
+                                 far << 30);
+        EXPECT_STR(sql_fixture_run(&f, bytes_str(query)), far == 1 ? "39999" : "40000");
+        EXPECT((f.spill.written > 0) == (far == 1));
+        mem_free(query);
+    }
+    sql_fixture_close(&f);
+}

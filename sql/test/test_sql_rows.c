@@ -46,3 +46,39 @@ TEST(sql_rows, texts_that_alternate_in_a_batch_share_their_copies)
     }
     sql_rows_deinit(&rows);
 }
+
+TEST(sql_rows, equal_short_texts_share_a_copy_which_other_rows_can_adopt)
+{
+    enum { COUNT = 100 };
+    static const struct sql_settings settings = {0};
+    static const enum sql_type type = SQL_TEXT;
+    struct bytes texts[COUNT];
+    union sql_value values[COUNT];
+    for (size_t i = 0; i < COUNT; i++) {
+        texts[i] = bytes_str(i % 2 == 0 ? "a" : "a ");
+        values[i].text = &texts[i];
+    }
+    struct sql_context c[2];
+    struct sql_rows rows[2];
+    for (size_t i = 0; i < 2; i++) {
+        sql_context_init(&c[i], &settings, NULL);
+        sql_rows_init(&rows[i], &c[i], &type, 1);
+    }
+    sql_rows_append(&rows[1], &(struct sql_vector){values, NULL}, NULL, COUNT);
+    sql_rows_add(&rows[1], &(struct sql_datum){.null = true});
+    sql_rows_reserve(&rows[0], 100000);
+    sql_rows_adopt(&rows[0], &rows[1]);
+    sql_rows_deinit(&rows[1]);
+    EXPECT_UINT(c[1].memory_used, 0);
+    sql_rows_trim(&rows[0]);
+    EXPECT_UINT(rows[0].capacity, COUNT + 1);
+    sql_rows_add(&rows[0], &(struct sql_datum){.value = values[1]});
+    struct sql_vector v = sql_rows_vector(&rows[0], 0, 0);
+    for (size_t i = 0; i < COUNT; i++) {
+        EXPECT(v.values[i].text == v.values[i % 2].text);
+        EXPECT(bytes_equal(*v.values[i].text, texts[i]));
+    }
+    EXPECT(sql_is_null(v, COUNT));
+    sql_rows_deinit(&rows[0]);
+    EXPECT_UINT(c[0].memory_used, 0);
+}

@@ -308,3 +308,68 @@ TEST(sql_slices, groups_that_exceed_the_memory_of_a_statement_spill)
     }
     sql_fixture_close(&f);
 }
+
+enum { PAIRED_SERIES = 16, PAIRED_ROWS = 500 };
+
+/* Two adjacent rows have the same i, also across series. The row 'odd' has 'text' instead. */
+static void open_with_pairs(struct bench *b, int series_count, int odd, const char *text)
+{
+    *b = (struct bench){.helpers = {run_in_threads, b, 3, 1}};
+    sql_fixture_open(&b->f);
+    for (int series = 0; series < series_count; series++) {
+        struct buf rows = {0};
+        for (int row = series * PAIRED_ROWS; row < (series + 1) * PAIRED_ROWS; row++) {
+            char key[16];
+            (void)snprintf(key, sizeof key, "%d", (row + 1) / 2);
+            buf_printf(&rows, "%d %s %d true s%d\n", 10000 + row, row == odd ? text : key, row % 7,
+                       row % 5);
+        }
+        buf_put_u8(&rows, 0);
+        char tags[32];
+        (void)snprintf(tags, sizeof tags, "h%02d 9 true", series);
+        EXPECT_OK(put(&b->f.store, tags, (const char *)rows.data));
+        buf_deinit(&rows);
+    }
+}
+
+#define JOINED_GROUPS(call, keys)                                                                  \
+    "SELECT count(*), sum(n * n * i) FROM (SELECT i, " call                                        \
+    " n FROM m WHERE rack = 9 GROUP BY " keys ") q JOIN generate_series(1, 12) w ON w = n"
+
+TEST(sql_slices, groups_of_an_ascending_key_do_not_spill)
+{
+    struct bench b;
+    open_with_pairs(&b, PAIRED_SERIES, -1, "");
+    compare(&b, JOINED_GROUPS("count(DISTINCT s)", "i"), DIVIDES);
+    compare(&b, JOINED_GROUPS("length(string_agg(s, '' ORDER BY x))", "i"), 0);
+    compare(&b, JOINED_GROUPS("count(*)", "x > 3, i"), DIVIDES);
+    compare(&b, JOINED_GROUPS("count(*)", "i"), DIVIDES);
+    uint64_t written = b.f.spill.written;
+    b.f.settings.work_memory = 120000;
+    EXPECT_STR(sql_fixture_run(&b.f, bytes_str(JOINED_GROUPS("count(*)", "i"))), "4001|31996000");
+    EXPECT_UINT(b.f.spill.written, written);
+    sql_fixture_close(&b.f);
+}
+
+TEST(sql_slices, one_row_out_of_order_splits_no_group)
+{
+    for (int i = 1; i <= PAIRED_SERIES + 1; i++) {
+        struct bench b;
+        int odd = i < PAIRED_SERIES ? i * PAIRED_ROWS : (PAIRED_SERIES * PAIRED_ROWS) - 1;
+        open_with_pairs(&b, PAIRED_SERIES, odd, i <= PAIRED_SERIES ? "5" : "-");
+        compare(&b, JOINED_GROUPS("count(*)", "i"), DIVIDES | SPILLS);
+        sql_fixture_close(&b.f);
+    }
+}
+
+TEST(sql_slices, a_large_build_side_takes_the_rows_of_its_slices)
+{
+    struct bench b;
+    open_with_pairs(&b, 100, 45000, "-");
+    b.helpers.core_count = 2;
+    compare(&b,
+            "SELECT count(*), count(a.i), count(b.i), sum(ascii(right(a.s, 1)) * b.x), max(b.s) "
+            "FROM m a FULL JOIN m b ON a.i = b.i",
+            DIVIDES | SPILLS);
+    sql_fixture_close(&b.f);
+}

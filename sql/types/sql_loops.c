@@ -36,6 +36,16 @@ LOOP void fill(union sql_value value, size_t count, union sql_value *restrict ou
 }
 TWICE(fill, (union sql_value value, size_t count, union sql_value *out), (value, count, out))
 
+LOOP bool falls(const union sql_value *values, size_t count)
+{
+    size_t fall_count = 0;
+    for (size_t i = 1; i < count; i++) {
+        fall_count += values[i].integer < values[i - 1].integer ? 1 : 0;
+    }
+    return fall_count > 0;
+}
+TWICE_WITH_RESULT(bool, falls, (const union sql_value *values, size_t count), (values, count))
+
 LOOP size_t count_changes(const union sql_value *values, size_t count)
 {
     size_t changes = 0;

@@ -9,6 +9,8 @@
 #include "sql/types/sql_type.h"
 
 void sql_loop_fill(union sql_value value, size_t count, union sql_value *out);
+/* Whether an integer is below the one before it. */
+bool sql_loop_falls(const union sql_value *values, size_t count);
 /* How many values have other bits than the one before them. */
 size_t sql_loop_count_changes(const union sql_value *values, size_t count);
 uint32_t sql_loop_largest_row(const uint32_t *rows, size_t count); /* 0 if there is none */

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/types/sql_rows.h"
 
+#include "base/hash.h"
 #include "sql/types/sql_loops.h"
 #include "sql/types/sql_numeric.h"
+
+enum { SLOT_BITS = 8, FEW_ROWS = 32, SHORT_TEXT_SIZE_MAX = 32 };
 
 void sql_rows_init(struct sql_rows *r, struct sql_context *c, const enum sql_type *types,
                    size_t width)
@@ -63,6 +66,14 @@ void sql_rows_reserve(struct sql_rows *r, size_t count)
     (void)(count <= r->capacity || set_capacity(r, count));
 }
 
+void sql_rows_trim(struct sql_rows *r)
+{
+    if (r->capacity > r->count + (r->count / 2) + SQL_LIMIT_BATCH_ROWS) {
+        r->capacity = r->count;
+        (void)set_capacity(r, r->count);
+    }
+}
+
 static bool are_short(const union sql_value *numbers, const uint32_t *selection, size_t count)
 {
     bool all = true;
@@ -79,19 +90,44 @@ static void prefetch_texts(const union sql_value *values, const uint32_t *select
     }
 }
 
-/* Repeats of a pointer, such as a tag or the text of a joined row, mostly share one copy. */
+/* The short texts of a batch that were copied. */
+struct short_texts {
+    const struct bytes *copies[1 << SLOT_BITS];
+    size_t credit; /* a new text takes one, and a repeat gives one; 0: they are not compared */
+};
+
+static union sql_value copy_text(struct sql_arena *a, struct short_texts *known, struct bytes text)
+{
+    if (text.size == 0 || text.size > SHORT_TEXT_SIZE_MAX) {
+        known->credit--;
+        return sql_text(a, text);
+    }
+    const struct bytes **copy = &known->copies[hash64(text) % SQL_COUNT(known->copies)];
+    if (*copy != NULL && bytes_equal(**copy, text)) {
+        known->credit++;
+    } else {
+        known->credit--;
+        *copy = sql_text(a, text).text;
+    }
+    return (union sql_value){.text = *copy};
+}
+
+/* Repeats of a short text or of a pointer, such as a tag or the text of a joined row, mostly
+ * share one copy. */
 static void append_each(struct sql_rows *r, struct sql_rows_column *column, struct sql_vector v,
                         const uint32_t *selection, size_t count)
 {
-    enum { SLOT_BITS = 8, FEW_ROWS = 32 };
     struct {
         union sql_value source, copy;
     } known[1 << SLOT_BITS];
     bool by_pointer = sql_type_storage(column->type) > SQL_AS_REAL;
     size_t mask = by_pointer && count > FEW_ROWS ? SQL_COUNT(known) - 1 : 0;
     memset(known, 0, (mask + 1) * sizeof *known);
+    struct short_texts texts;
+    texts.credit = 0;
     if (mask > 0 && sql_type_storage(column->type) == SQL_AS_TEXT) {
         prefetch_texts(v.values, selection, count);
+        texts = (struct short_texts){.credit = FEW_ROWS};
     }
     for (size_t i = 0; i < count; i++) {
         struct sql_datum datum = sql_datum_at(v, selection != NULL ? selection[i] : i);
@@ -100,7 +136,8 @@ static void append_each(struct sql_rows *r, struct sql_rows_column *column, stru
             size_t slot = (uint64_t)value.integer * 0x9e3779b97f4a7c15U >> (64 - SLOT_BITS) & mask;
             if (known[slot].source.integer != value.integer) {
                 known[slot].source = value;
-                known[slot].copy = sql_copy(&r->arena, column->type, value);
+                known[slot].copy = texts.credit > 0 ? copy_text(&r->arena, &texts, *value.text)
+                                                    : sql_copy(&r->arena, column->type, value);
             }
             value = known[slot].copy;
         }
@@ -142,6 +179,28 @@ void sql_rows_append(struct sql_rows *r, const struct sql_vector *vectors,
         append_column(r, &r->columns[i], vectors[i], selection, count);
     }
     r->count += count;
+}
+
+void sql_rows_adopt(struct sql_rows *r, struct sql_rows *other)
+{
+    enum { STEP_ROWS = 64 * 1024 };
+    sql_rows_reserve(r, r->count + other->count);
+    if (!reserve(r, other->count)) {
+        return;
+    }
+    sql_arena_adopt(&r->arena, &other->arena);
+    for (size_t first = 0; first < other->count && sql_continue(r->arena.context);
+         first += STEP_ROWS) {
+        size_t count = other->count - first < STEP_ROWS ? other->count - first : STEP_ROWS;
+        for (size_t i = 0; i < r->width; i++) {
+            struct sql_rows_column *to = &r->columns[i];
+            const struct sql_rows_column *from = &other->columns[i];
+            memcpy(to->values + r->count, from->values + first, count * sizeof *to->values);
+            memcpy(to->nulls + r->count, from->nulls + first, count);
+            to->has_nulls |= from->has_nulls;
+        }
+        r->count += count;
+    }
 }
 
 void sql_rows_add(struct sql_rows *r, const struct sql_datum *row)

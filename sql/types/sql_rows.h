@@ -26,9 +26,13 @@ void sql_rows_init(struct sql_rows *r, struct sql_context *c, const enum sql_typ
 void sql_rows_deinit(struct sql_rows *r); /* rows of zeros are fine */
 /* Makes room for that many rows in all. */
 void sql_rows_reserve(struct sql_rows *r, size_t count);
+/* Gives up a reservation that has proved much too large. */
+void sql_rows_trim(struct sql_rows *r);
 /* Appends 'count' rows of one vector for each column. 'selection' lists them; NULL: the first. */
 void sql_rows_append(struct sql_rows *r, const struct sql_vector *vectors,
                      const uint32_t *selection, size_t count);
+/* Appends all rows of the same types from any context. 'other' can then only be deinitialized. */
+void sql_rows_adopt(struct sql_rows *r, struct sql_rows *other);
 /* Appends a row of one datum for each column. */
 void sql_rows_add(struct sql_rows *r, const struct sql_datum *row);
 /* A column from row 'first' on. Valid until the next append. */

@@ -7,7 +7,9 @@
  * Keys are evaluated and hashed once for each run of rows (key_runs.c). If the input is ordered by
  * some keys, the rows with equal values of those form a cluster. The groups of a cluster are output
  * and forgotten when the next cluster starts. Only the last cluster of a table may overflow, so the
- * clusters keep their order. */
+ * clusters keep their order. If the groups are expected to spill, the operator first looks for such
+ * an order in the rows themselves (ascent.c). */
+#include "sql/core/sql_check.h"
 #include "sql/executor/group/groups.h"
 #include "sql/executor/sql_slices.h"
 #include "sql/types/sql_loops.h"
@@ -19,6 +21,7 @@ enum {
     CLUSTERED_SLICE_SIZE_MAX = 4 * 1024 * 1024,
     CACHED_SIZE_MAX = 1024 * 1024, /* more states are prefetched */
     LATE_SIZE_MAX = 1024 * 1024,   /* more ends an output batch */
+    KEY_SIZE = 32,                 /* about what a table needs for one key of a group */
     SORTED_GROUPS_MAX = 16,
     SORTED_CALLS_MIN = 3,
     SORTED_ROWS_MIN = 512,
@@ -32,6 +35,9 @@ struct grouping {
     struct sql_run_finder finder;
     struct sql_overflow overflow; /* of the keys, then the columns of the input */
     struct sql_slices slices;
+    struct sql_list clusters;         /* those of the plan, or the key that ascends */
+    const struct sql_expr *ascending; /* that key as a column of the input, or NULL */
+    struct sql_ascent ascent;
     bool has_cheap_keys;
     bool sorts_batches;         /* by group, while the groups are few */
     size_t position;            /* the next group to output */
@@ -78,6 +84,7 @@ static void prepare(struct grouping *g, bool is_copy)
         sql_list_add(&op->arena, &columns, &g->blocks.number);
     }
     sql_rows_init_for(op, &g->groups.keys, columns);
+    g->clusters = plan->clusters;
     g->has_cheap_keys = has_cheap_keys(plan);
     g->sorts_batches = gains_from_runs(plan) && !op->run->program->is_volatile;
     sql_list_extend(&op->arena, &columns, plan->left->columns);
@@ -268,7 +275,7 @@ static struct sql_runs find_runs(struct grouping *g, size_t count)
 static bool starts_cluster(const struct grouping *g, const struct sql_vector *keys, size_t run)
 {
     const struct sql_rows *known = &g->groups.keys;
-    struct sql_list clusters = g->op.plan->clusters;
+    struct sql_list clusters = g->clusters;
     for (uint32_t i = 0; i < clusters.count && (run > 0 || known->count > 0); i++) {
         struct sql_sort_key key = {.value = clusters.items[i]};
         size_t index = sql_info(g->op.run->program, key.value)->source;
@@ -385,6 +392,67 @@ static void merge_slice(struct sql_operator *op, struct sql_operator *copy)
     sql_free(op->run->context, numbers);
 }
 
+/* --- a key that ascends --- */
+
+static size_t examine_batch(struct sql_operator *op, size_t count)
+{
+    struct grouping *g = (struct grouping *)op;
+    const struct sql_expr *key = op->plan->values.items[sql_ascent_key(op)];
+    sql_ascent_add(&g->ascent, op->run->columns[key->id], count);
+    return sql_ascent_is_useful(&g->ascent) ? 0 : SIZE_MAX;
+}
+
+static void merge_ascent(struct sql_operator *op, struct sql_operator *copy)
+{
+    sql_ascent_extend(&((struct grouping *)op)->ascent, &((struct grouping *)copy)->ascent);
+}
+
+static bool would_spill(const struct grouping *g, double group_count)
+{
+    size_t size = g->blocks.size + (g->groups.keys.width * KEY_SIZE);
+    return group_count > (double)SQL_LIMIT_BATCH_ROWS &&
+           group_count * (double)size > (double)sql_spill_budget(g->op.run->context, 0, 0);
+}
+
+/* Reads the input until the key falls, and then closes it, so that it starts again. */
+static void look_for_clusters(struct grouping *g)
+{
+    static const struct sql_reducer reducer = {.add = examine_batch, .merge = merge_ascent};
+    struct sql_operator *op = &g->op;
+    size_t key = sql_ascent_key(op);
+    if (g->clusters.count > 0 || key == SIZE_MAX || op->plan->had_no_estimate ||
+        !would_spill(g, op->plan->rows)) {
+        return;
+    }
+    struct sql_slices unused = g->slices;
+    g->slices.is_decided = false;
+    size_t count = 0;
+    do {
+        count = sql_slices_pull(&g->slices, op, &reducer);
+    } while (count > 0 && examine_batch(op, count) == 0);
+    sql_slices_deinit(&g->slices);
+    g->slices = unused;
+    sql_operator_close(op->left);
+    op->left = NULL;
+    if (sql_ascent_is_useful(&g->ascent) && would_spill(g, (double)g->ascent.key_count)) {
+        g->clusters = (struct sql_list){0};
+        sql_list_add(&op->arena, &g->clusters, op->plan->defined.items[key]);
+        g->ascending = op->plan->values.items[key];
+        g->ascent = (struct sql_ascent){0};
+        g->sorts_batches = false;
+    }
+}
+
+/* Another order than in the first reading would output a group twice. */
+static size_t pull_ascending(struct grouping *g)
+{
+    size_t count = sql_pull_left(&g->op);
+    if (count > 0) {
+        sql_ascent_add(&g->ascent, g->op.run->columns[g->ascending->id], count);
+    }
+    return SQL_CHECK(g->op.run->context, !g->ascent.is_broken) ? count : 0;
+}
+
 /* --- filling the table --- */
 
 static size_t next_input(struct grouping *g)
@@ -396,7 +464,10 @@ static size_t next_input(struct grouping *g)
         sql_emit_selected(op, op->plan->left->columns, g->resumed, NULL, count);
         return count;
     }
-    bool is_clustered = op->plan->clusters.count > 0;
+    if (g->ascending != NULL) {
+        return pull_ascending(g);
+    }
+    bool is_clustered = g->clusters.count > 0;
     struct sql_reducer reducer = {add_slice_batch, merge_slice,
                                   is_clustered ? CLUSTERED_SLICE_SIZE_MAX : 0, is_clustered, NULL};
     g->slices.is_decided |= sql_overflow_is_on(&g->overflow);
@@ -411,20 +482,21 @@ static bool has_no_key(const struct sql_plan *plan, size_t set)
 
 /* Whether the table may overflow while it is empty. A cluster and a set without keys need their
  * first group in it. */
-static bool may_start_empty(const struct sql_plan *plan)
+static bool may_start_empty(const struct grouping *g)
 {
+    const struct sql_plan *plan = g->op.plan;
     bool has_keys = true;
     for (size_t set = 0; set == 0 || set < plan->sets.count; set++) {
         has_keys &= !has_no_key(plan, set);
     }
-    return has_keys && plan->clusters.count == 0;
+    return has_keys && g->clusters.count == 0;
 }
 
 /* Reads the input to its end, or to the end of a cluster. */
 static void load_input(struct grouping *g)
 {
     const struct sql_plan *plan = g->op.plan;
-    if (may_start_empty(plan)) {
+    if (may_start_empty(g)) {
         sql_overflow_check(&g->overflow, SQL_SPILL_SIZE_MIN);
     }
     do {
@@ -432,7 +504,7 @@ static void load_input(struct grouping *g)
         if (count == 0) {
             break;
         }
-        add_batch(g, count, plan->clusters.count > 0);
+        add_batch(g, count, g->clusters.count > 0);
     } while (g->postponed == 0);
     /* A set without keys has its one group even if there are no rows. */
     for (size_t set = 0; set == 0 || set < plan->sets.count; set++) {
@@ -501,6 +573,7 @@ static size_t grouping_next(struct sql_operator *op)
     const struct sql_plan *plan = op->plan;
     if (!op->started) {
         prepare(g, false);
+        look_for_clusters(g);
     }
     sql_arena_deinit(&g->blocks.late);
     bool has_more = !op->started || g->postponed > 0 || sql_overflow_is_on(&g->overflow) ||

@@ -45,6 +45,25 @@ size_t sql_key_table_size(const struct sql_key_table *t); /* in bytes */
 /* Removes all keys. A table that was full gives up its memory, or it would still count as full. */
 void sql_key_table_empty(struct sql_key_table *t, bool was_full);
 
+/* --- ascent.c --- */
+
+/* The values of an integer key in adjacent rows. It starts as zeros. */
+struct sql_ascent {
+    bool is_broken; /* a value is null, or below the one before it */
+    int64_t first;
+    int64_t last;
+    uint64_t key_count;
+    uint64_t row_count;
+};
+
+/* The index of the key to examine. SIZE_MAX: none suits, or the input cannot be read twice. */
+size_t sql_ascent_key(const struct sql_operator *op);
+/* Both append at least one row. */
+void sql_ascent_extend(struct sql_ascent *a, const struct sql_ascent *next);
+void sql_ascent_add(struct sql_ascent *a, struct sql_vector keys, size_t count);
+/* Whether the key ascends so far, and changes often. */
+bool sql_ascent_is_useful(const struct sql_ascent *a);
+
 /* --- distinct.c --- */
 
 /* Finds the first row of each key. */

@@ -20,8 +20,9 @@
 #include "sql/executor/sql_slices.h"
 
 enum {
-    LINKS_SIZE = 48,  /* about what the table and the chains need for a row, besides its keys */
-    FIRST_TRIES = 16, /* partners of a tested row, after which it may need no more */
+    LINKS_SIZE = 48, /* about what the table and the chains need for a row, besides its keys */
+    RANKED_LINKS_SIZE = 9, /* the chains and the match alone */
+    FIRST_TRIES = 16,      /* partners of a tested row, after which it may need no more */
     ESTIMATE_SLACK =
         8,          /* by this factor an input may exceed its estimate and still be read first */
     PIECES_MAX = 3, /* to read so many pieces costs less than another division */
@@ -92,10 +93,21 @@ static struct matches matches_new(struct sql_arena *a, size_t count)
 
 /* --- the build side --- */
 
+/* With the links that the build side will need. A piece cannot count on ranks, because it is linked
+ * even if its last batch does not suit them. */
 static size_t size_held(const struct join *j, const struct sql_join_input *build)
 {
-    return sql_rows_size(&j->inputs[0].rows) + sql_rows_size(&j->inputs[1].rows) +
-           (build->rows.count * (LINKS_SIZE + (build->key_count * sizeof(struct sql_datum))));
+    const struct sql_rows *rows = &build->rows;
+    size_t size = sql_rows_size(&j->inputs[0].rows) + sql_rows_size(&j->inputs[1].rows);
+    /* Unused capacity is part of the room to grow that the budget leaves. */
+    size -= (rows->capacity - rows->count) * sql_row_size(rows);
+    uint64_t span = (uint64_t)build->greatest - (uint64_t)build->least;
+    size_t ranks_size =
+        build->key_count == 1 && j->parts.levels == NULL ? sql_key_ranks_size(rows, span) : 0;
+    if (ranks_size == 0) {
+        return size + (rows->count * (LINKS_SIZE + (build->key_count * sizeof(struct sql_datum))));
+    }
+    return size + ranks_size + (rows->count * RANKED_LINKS_SIZE);
 }
 
 static bool is_full(const struct join *j, const struct sql_join_input *build)
@@ -174,15 +186,32 @@ static bool is_within_estimate(const struct join *j)
            fmin(other, own * (double)ESTIMATE_SLACK) + (double)SQL_JOIN_SMALL_ROWS;
 }
 
+/* A little more than the estimate, or 0 if so many rows would not fit. */
+static size_t count_expected(const struct join *j)
+{
+    static const double margin = 1.0625;
+    const struct sql_context *c = j->op.run->context;
+    double count = (j->build->is_right ? j->op.plan->right : j->op.plan->left)->rows * margin;
+    double size = count * (double)(sql_row_size(&j->build->rows) + RANKED_LINKS_SIZE);
+    return size < fmin((double)sql_spill_budget(c, 0, 0), (double)sql_memory_left(c) / 2)
+               ? (size_t)count
+               : 0;
+}
+
+static void fork_slice(struct sql_operator *op, struct sql_operator *copy)
+{
+    const struct sql_join_input *own = ((const struct join *)op)->build;
+    struct join *j = (struct join *)copy;
+    prepare(j);
+    choose_build_side(j, own->is_right);
+    j->build->expected = own->expected / (own->slices.copy_count + 1);
+}
+
 static size_t add_slice_batch(struct sql_operator *op, size_t count)
 {
     struct join *j = (struct join *)op;
-    if (j->build == NULL) {
-        prepare(j);
-        choose_build_side(j, op->plan->build == SQL_KEYS_OF_RIGHT);
-    }
     sql_join_store_pulled(j->build, count);
-    return is_within_estimate(j) ? size_held(j, j->build) : SIZE_MAX;
+    return is_within_estimate(j) && !is_full(j, j->build) ? size_held(j, j->build) : SIZE_MAX;
 }
 
 static void merge_slice(struct sql_operator *op, struct sql_operator *copy)
@@ -194,18 +223,23 @@ static void merge_slice(struct sql_operator *op, struct sql_operator *copy)
  * still give way to a small right input, so that the rows of small joins keep the left order. */
 static bool read_first_input(struct join *j)
 {
-    static const struct sql_reducer reducer = {.add = add_slice_batch, .merge = merge_slice};
+    static const struct sql_reducer reducer = {
+        .add = add_slice_batch, .merge = merge_slice, .fork = fork_slice};
     const struct sql_plan *plan = j->op.plan;
     choose_build_side(j, plan->build == SQL_KEYS_OF_RIGHT);
     j->build->reducer = &reducer;
+    j->build->expected = count_expected(j);
     j->build->slices.is_decided = false;
     while (!is_full(j, j->build) && is_within_estimate(j) && sql_join_store(j->build)) {
     }
     j->build->reducer = NULL;
+    j->build->expected = 0;
+    sql_rows_trim(&j->build->rows);
     if (j->build->ended && plan->filtered_keys != 0 && !sql_failed(j->op.run->context)) {
         sql_join_publish_sets(j->build);
     }
-    return j->build->ended &&
+    /* Merged slices may need a hash table although each suited ranks. */
+    return j->build->ended && !is_full(j, j->build) &&
            (j->build->rows.count > SQL_JOIN_SMALL_ROWS || j->probe->keeps_unmatched ||
             plan->right->rows > (double)SQL_JOIN_SMALL_ROWS);
 }

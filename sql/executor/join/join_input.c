@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads one input of a join, from its operator or from a file. */
 #include "sql/executor/join/joins.h"
+#include "tsdb/codec/column_loops.h"
 
 static bool reads_column(const struct sql_expr *e, const struct sql_expr *column)
 {
@@ -90,10 +91,42 @@ static bool read_batch(struct sql_join_input *in)
     return !in->ended;
 }
 
+static void note_bounds(struct sql_join_input *in, struct whole_bounds b)
+{
+    bool is_first = in->rows.count == 0;
+    in->least = is_first || b.least < in->least ? b.least : in->least;
+    in->greatest = is_first || b.greatest > in->greatest ? b.greatest : in->greatest;
+}
+
+/* Each step of growth copies the rows to fresh pages. Once a part of the expected rows has come,
+ * one step makes room for all. */
+static void reserve_expected(struct sql_join_input *in)
+{
+    enum { EVIDENT_PART = 16 };
+    if (in->rows.count < SQL_JOIN_SMALL_ROWS || in->rows.count < in->expected / EVIDENT_PART) {
+        return;
+    }
+    if (in->expected * sql_row_size(&in->rows) < sql_memory_left(in->join->run->context) / 3 * 2) {
+        sql_rows_reserve(&in->rows, in->expected);
+    }
+    in->expected = 0;
+}
+
+static void store_batch(struct sql_join_input *in, const struct sql_vector *batch, size_t count)
+{
+    if (in->key_count == 1 && count > 0) {
+        note_bounds(in, column_loops()->bound_whole(0, (const uint64_t *)batch[0].values, count));
+    }
+    if (in->expected > 0 && count > 0) {
+        reserve_expected(in);
+    }
+    sql_rows_append(&in->rows, batch, NULL, count);
+}
+
 bool sql_join_store(struct sql_join_input *in)
 {
     bool more = read_batch(in);
-    sql_rows_append(&in->rows, in->batch, NULL, in->count);
+    store_batch(in, in->batch, in->count);
     in->count = 0;
     return more;
 }
@@ -125,21 +158,13 @@ void sql_join_take_pulled(struct sql_join_input *in, size_t count)
 void sql_join_store_pulled(struct sql_join_input *in, size_t count)
 {
     sql_arena_reset(&in->evaluator.scratch);
-    sql_rows_append(&in->rows, sql_eval_all(&in->evaluator, in->values, count), NULL, count);
+    store_batch(in, sql_eval_all(&in->evaluator, in->values, count), count);
 }
 
-void sql_join_store_copy(struct sql_join_input *in, const struct sql_join_input *copy)
+void sql_join_store_copy(struct sql_join_input *in, struct sql_join_input *copy)
 {
-    size_t count = copy->rows.count;
-    struct sql_vector *batch = sql_take(&in->evaluator.scratch, in->values.count * sizeof *batch);
-    sql_rows_reserve(&in->rows, in->rows.count + count);
-    for (size_t first = 0; first < count && sql_continue(in->join->run->context);
-         first += SQL_LIMIT_BATCH_ROWS) {
-        for (uint32_t i = 0; i < in->values.count; i++) {
-            batch[i] = sql_rows_vector(&copy->rows, i, first);
-        }
-        sql_rows_append(&in->rows, batch, NULL, sql_batch_size(count - first));
-    }
+    note_bounds(in, (struct whole_bounds){copy->least, copy->greatest});
+    sql_rows_adopt(&in->rows, &copy->rows);
 }
 
 bool sql_join_advance(struct sql_join_input *in)

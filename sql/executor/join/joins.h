@@ -31,6 +31,8 @@ struct sql_join_input {
     bool ended;              /* no row is left to read */
     bool stays_open;         /* copies of its operator read what that owns (sql_slices.h) */
     struct sql_rows rows;    /* those that were stored */
+    int64_t least, greatest; /* of the words of their key, if there is only one */
+    size_t expected;         /* rows to reserve memory for; 0: none */
     size_t replayed;         /* stored rows that were in a batch */
     struct sql_key_table announced;
     const struct sql_reducer *reducer; /* takes rows on several threads; NULL: none may */
@@ -48,9 +50,9 @@ void sql_join_input_deinit(struct sql_join_input *in); /* one of zeros is fine *
 bool sql_join_store(struct sql_join_input *in);
 /* For a reducer: makes the batch that was pulled the current one. */
 void sql_join_take_pulled(struct sql_join_input *in, size_t count);
-/* For a reducer: stores the batch that was pulled, or the rows of a copy. */
+/* For a reducer: stores the batch that was pulled, or takes the rows of a copy. */
 void sql_join_store_pulled(struct sql_join_input *in, size_t count);
-void sql_join_store_copy(struct sql_join_input *in, const struct sql_join_input *copy);
+void sql_join_store_copy(struct sql_join_input *in, struct sql_join_input *copy);
 /* Moves to the next batch, which comes from the stored rows while there are any. False at the end. */
 bool sql_join_advance(struct sql_join_input *in);
 /* Frees the stored rows. */

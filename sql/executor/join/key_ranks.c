@@ -58,17 +58,26 @@ static void set_bits(struct sql_key_ranks *r, struct sql_arena *a, const union s
     r->key_count = total;
 }
 
+size_t sql_key_ranks_size(const struct sql_rows *rows, uint64_t span)
+{
+    const struct sql_rows_column *keys = &rows->columns[0];
+    bool suits = rows->count >= ROWS_MIN && !keys->has_nulls &&
+                 sql_type_storage(keys->type) == SQL_AS_INTEGER &&
+                 span / BITS_PER_ROW_MAX < rows->count;
+    return suits ? (((span + 1) / WORD_BITS) + 1) * sizeof(struct sql_rank_word) : 0;
+}
+
 bool sql_key_ranks_build(struct sql_key_ranks *r, struct sql_arena *a, const struct sql_rows *rows,
                          uint32_t *numbers)
 {
     const struct sql_rows_column *keys = &rows->columns[0];
     size_t count = rows->count;
-    if (count < ROWS_MIN || keys->has_nulls || sql_type_storage(keys->type) != SQL_AS_INTEGER) {
+    if (sql_key_ranks_size(rows, 0) == 0) {
         return false;
     }
     struct whole_bounds b = column_loops()->bound_whole(0, (const uint64_t *)keys->values, count);
     uint64_t span = (uint64_t)b.greatest - (uint64_t)b.least;
-    if (span / BITS_PER_ROW_MAX >= count) {
+    if (sql_key_ranks_size(rows, span) == 0) {
         return false;
     }
     *r = (struct sql_key_ranks){.least = (uint64_t)b.least, .bit_count = span + 1};

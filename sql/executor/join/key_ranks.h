@@ -19,6 +19,9 @@ struct sql_key_ranks {
     uint32_t *rows; /* by rank, if the keys are distinct and do not ascend; else NULL */
 };
 
+/* The bytes of the bits for the first column, whose greatest key exceeds the least by 'span'.
+ * 0: the keys do not suit. */
+size_t sql_key_ranks_size(const struct sql_rows *rows, uint64_t span);
 /* Sets numbers[i] for the first column of each row. If the keys are distinct, that is i. False: the
  * keys do not suit, and nothing has changed. */
 bool sql_key_ranks_build(struct sql_key_ranks *r, struct sql_arena *a, const struct sql_rows *rows,

@@ -45,7 +45,7 @@ size_t sql_spill_budget(const struct sql_context *c, size_t held, unsigned depth
 
 size_t sql_rows_size(const struct sql_rows *rows)
 {
-    return rows->arena.size + (rows->capacity * rows->width * (sizeof(union sql_value) + 1));
+    return rows->arena.size + (rows->capacity * sql_row_size(rows));
 }
 
 /* --- objects: the values that are pointers. Each starts with a u32. --- */

@@ -39,6 +39,12 @@ static inline bool sql_spill_wanted(const struct sql_context *c, size_t held, un
     return held > sql_spill_budget(c, held, depth);
 }
 
+/* The bytes of a stored row, without the objects that it points to. */
+static inline size_t sql_row_size(const struct sql_rows *rows)
+{
+    return rows->width * (sizeof(union sql_value) + 1);
+}
+
 /* The bytes that stored rows hold. */
 size_t sql_rows_size(const struct sql_rows *rows);
 

@@ -240,6 +240,7 @@ void sql_estimate_all(struct sql_program *p, struct sql_plan *plan)
         return;
     }
     plan->is_estimated = true;
+    plan->had_no_estimate = plan->rows == 0;
     sql_plan_visit(plan, estimate_subqueries, p);
     sql_estimate_all(p, plan->kind == SQL_PLAN_WITH ? plan->shared->plan : NULL);
     sql_estimate_all(p, plan->left);
