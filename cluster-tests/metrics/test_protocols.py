@@ -225,6 +225,17 @@ class Protocols(Case):
         self.sql("SELECT FROM samples")  # waits until this node has the entry
         self.assertIn(self.counter(written) - before, range(2000, 20 * 2000))
 
+    def test_large_writes_to_the_leader_reach_every_node(self):
+        """The leader compresses them before it proposes them, unless zstd is chosen."""
+        self.address = self.nodes.https[self.nodes.await_leader()]
+        for ms in range(3):
+            if ms == 2:
+                self.change_setting("wal_compression", "zstd")
+            self.write(*(Series({**UP, "pod": f"{i:0500}"}, [(ms, i)]) for i in range(3000)))
+        for self.node in range(self.nodes.count):
+            self.assertEqual(self.sql("SELECT count(*) FROM metrics "
+                                      "WHERE value = (labels->>'pod')::int"), ["9000"])
+
     def test_remote_read_returns_the_bits_that_were_written(self):
         odd = struct.unpack("<d", struct.pack("<Q", 0xFFF8000000000123))[0]
         samples = [(-1, 0.1), (0, -0.0), (1, odd), (2, STALE), (3, 5e-324), (4, 9.0)]

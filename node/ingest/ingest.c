@@ -37,6 +37,7 @@
 #include "tsdb/lines/line_outage.h"
 #include "tsdb/lines/line_pieces.h"
 #include "tsdb/lines/line_source.h"
+#include "tsdb/metrics/metric_points.h"
 #include "tsdb/store/parsed_write.h"
 #include "tsdb/transaction/cold_overlap.h"
 #include "tsdb/tsdb_series.h"
@@ -466,6 +467,19 @@ static void note_refusal(void *context, uint64_t line, const char *reason)
     ingest_refusals_add(&((struct ingest *)context)->refusals, line, reason, false);
 }
 
+/* The log always compresses them. On the loop, that would hold up all other requests. */
+static void pack_metrics(struct line_batch *batch)
+{
+    size_t count = 0;
+    const struct line_command *writes = line_batch_writes(batch, &count);
+    for (size_t i = 0; i < count; i++) {
+        struct bytes request = buf_bytes(&writes[i].body);
+        if (writes[i].parsed != NULL && metric_points_are_in(request)) {
+            parsed_write_pack(writes[i].parsed, request);
+        }
+    }
+}
+
 static void work_read(struct job *job)
 {
     struct ingest *in = job->context;
@@ -508,6 +522,7 @@ static void work_read(struct job *job)
     }
     if (code == ERR_OK && in->parse_writes) {
         line_batch_parse_writes(in->batch, in->catalog);
+        pack_metrics(in->batch);
     }
 }
 

@@ -3,9 +3,11 @@
 
 #include "base/check.h"
 #include "proto/command.h"
+#include "proto/packed.h"
 #include "proto/transaction.h"
 
 enum { BULKY_FACTOR = 16, BULKY_SIZE_MIN = 16 * LIMIT_KIB };
+enum { OWN_ENTRY_SIZE_MIN = 128 * LIMIT_KIB }; /* smaller writes gain from sharing an entry */
 
 /* Puts the request that the reader has just read into the reader's own arena. */
 static struct parsed_write *keep(struct write_batch *reader, const struct catalog *catalog,
@@ -38,8 +40,21 @@ void parsed_write_close(struct parsed_write *p)
 {
     if (p != NULL) {
         struct write_batch w = p->batch; /* its arena holds 'p' */
+        buf_deinit(&p->packed);
         table_unref(w.table);
         write_batch_deinit(&w);
+    }
+}
+
+void parsed_write_pack(struct parsed_write *p, struct bytes request)
+{
+    CHECK(request.size == p->request_size);
+    CHECK(p->packed.size == 0);
+    if (request.size >= OWN_ENTRY_SIZE_MIN) {
+        struct buf plain = {0};
+        command_put(&plain, &(struct command){.kind = COMMAND_WRITE, .body = request});
+        (void)packed_put(&p->packed, PACKED_LZ4, buf_bytes(&plain));
+        buf_deinit(&plain);
     }
 }
 

@@ -18,6 +18,7 @@ struct parsed_write {
     uint32_t cluster_version;
     uintptr_t request_address; /* where the values that the batch borrows were last */
     size_t request_size;
+    struct buf packed; /* see parsed_write_pack(); may be empty */
 };
 
 /* The parsed writes of one log entry, by the place of their commands. Any item may be NULL, and
@@ -31,6 +32,9 @@ struct parsed_writes {
 MUST_CHECK enum err_code parsed_write_open(const struct catalog *catalog, struct bytes request,
                                            struct parsed_write **out, struct err *e);
 void parsed_write_close(struct parsed_write *p); /* NULL is fine */
+/* Compresses a large request with lz4, so that the proposer need not. 'packed' becomes the payload of
+ * an entry with only this WRITE command, without a session or a lease. */
+void parsed_write_pack(struct parsed_write *p, struct bytes request);
 /* Whether it holds so much more memory than its request that it should not wait in a queue. */
 bool parsed_write_is_bulky(const struct parsed_write *p);
 

@@ -270,6 +270,27 @@ static void add_in_parts(struct member *m, const struct command *command, struct
     submit_batch(m, splitter->entries, splitter->count);
 }
 
+static bool is_packed(const struct member *m, const struct command *command,
+                      const struct parsed_write *parsed)
+{
+    return parsed != NULL && parsed->packed.size > 0 && parsed->packed.size <= COMMANDS_SIZE_MAX &&
+           command->kind == COMMAND_WRITE && command->session == 0 && command->lease == 0 &&
+           !is_large(m, command) && m->settings.wal_compression != PACKED_ZSTD;
+}
+
+/* Takes 'parsed'. */
+static void add_packed(struct member *m, struct tsdb_load load, struct parsed_write *parsed,
+                       struct member_request *r)
+{
+    member_propose_batch(m);
+    struct entry *entry = member_entry_new(m, buf_bytes(&parsed->packed));
+    buf_deinit(&parsed->packed);
+    m->proposer.batch_parsed[0] = parsed;
+    add_request(m, load, r);
+    submit_batch(m, &entry, 1);
+    entry_unref(entry);
+}
+
 /* The index of its entry is its id, and no later command may share its place in the history. */
 static bool is_stamped(const struct command *command)
 {
@@ -296,6 +317,10 @@ static bool deletes_ranges(const struct command *command)
 static void add_to_batch(struct member *m, const struct command *command, struct tsdb_load load,
                          struct parsed_write *parsed, struct member_request *r)
 {
+    if (is_packed(m, command, parsed)) {
+        add_packed(m, load, parsed, r);
+        return;
+    }
     /* The local WAL of a cluster holds metadata alone, so one entry is never both. */
     bool alone = command_is_metadata(command->kind) || command->kind == COMMAND_CHECKPOINT ||
                  is_large(m, command) || is_stamped(command);
