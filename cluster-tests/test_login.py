@@ -304,9 +304,9 @@ class Lifecycle(unittest.TestCase):
         c.start_all()
         c.create_user("admin")
         c.log_in("admin")
-        for addresses, port in zip((c.clients, c.peers, c.https), free_ports(3)):
+        for addresses, port in zip((c.clients, c.peers, c.https), free_ports(3, c)):
             addresses.append(f"127.0.0.1:{port}")
-        c.sql_ports += free_ports(1)
+        c.sql_ports += free_ports(1, c)
         c.processes.append(None)
         c.start(3)
         c.wait_for_http(3)

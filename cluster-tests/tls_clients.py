@@ -153,7 +153,7 @@ class Clients(unittest.TestCase):
             "tls_config": {"ca_file": self.ca_file},
             "basic_auth": {"username": "admin", "password": PASSWORD},
             "static_configs": [{"targets": self.cluster.https}]}]}))
-        address = f"127.0.0.1:{free_ports(1)[0]}"
+        address = f"127.0.0.1:{free_ports(1, self)[0]}"
         prometheus = subprocess.Popen(
             ["prometheus", f"--config.file={folder}/prometheus.yaml", "--log.level=error",
              f"--storage.tsdb.path={folder}/prometheus", f"--web.listen-address={address}",

@@ -42,7 +42,7 @@ class Postgres:
         self.programs = programs
         self.settings = settings or {}
         self.parent = parent
-        self.port = free_ports(1)[0]
+        self.port = free_ports(1, self)[0]
         self.password = secrets.token_hex(16)
         self.dsn = (f"host=127.0.0.1 port={self.port} user={USER} password={self.password}"
                     " dbname=postgres")

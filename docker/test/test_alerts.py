@@ -47,7 +47,7 @@ class Prometheus:
     def __init__(self, cluster):
         self.cluster = cluster
         self.folder = pathlib.Path(cluster.folder)
-        self.address = f"127.0.0.1:{free_ports(1)[0]}"
+        self.address = f"127.0.0.1:{free_ports(1, self)[0]}"
         self.name_targets("n1", "n2", "n3")
         (self.folder / "rules.json").write_text(json.dumps(shortened_rules()))
         (self.folder / "prometheus.json").write_text(json.dumps({

@@ -24,7 +24,6 @@ import pathlib
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -33,6 +32,10 @@ import time
 import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(ROOT / "scripts"))
+from nodes import free_ports  # noqa: E402
+
 COMPOSE_FILE = ROOT / "docker" / "compose.yaml"
 NODES = ("n1", "n2", "n3")
 TABLE = "test.rows"
@@ -94,16 +97,6 @@ def wait(what, seconds, condition):
         time.sleep(0.1)
 
 
-def free_ports(count):
-    sockets = [socket.socket() for _ in range(count)]
-    for s in sockets:
-        s.bind(("127.0.0.1", 0))
-    ports = [s.getsockname()[1] for s in sockets]
-    for s in sockets:
-        s.close()
-    return ports
-
-
 # --- can it run here, and with which image ---
 
 
@@ -153,7 +146,7 @@ class Cluster:
         self.file = COMPOSE_FILE
         self.client_flags = []
         self.programs = pathlib.Path(programs).resolve()
-        ports = free_ports(3 * len(NODES))
+        ports = free_ports(3 * len(NODES), self)
         self.ports = dict(zip(NODES, ports))
         self.http_ports = dict(zip(NODES, ports[len(NODES) :]))
         self.sql_ports = dict(zip(NODES, ports[2 * len(NODES) :]))
@@ -505,7 +498,7 @@ def play_prometheus(cluster):
                f"?query=node_time_seconds%3E{moment:.0f}")
         return '"value"' in run(["curl", "-s", "--noproxy", "*", url], check=False).stdout
 
-    cluster.environment["TIDEMARK_PROMETHEUS_PORT"] = str(free_ports(1)[0])
+    cluster.environment["TIDEMARK_PROMETHEUS_PORT"] = str(free_ports(1, cluster)[0])
     profile, services = ["--profile", "prometheus"], ["prometheus", "node-exporter"]
     try:
         cluster.compose(*profile, "up", "-d", "--no-deps", *services, seconds=BUILD_SECONDS)

@@ -139,9 +139,8 @@ def main():
     options = parser.parse_args()
 
     cluster = Cluster(None, options.programs)
-    taken = {*cluster.ports.values(), *cluster.http_ports.values(), *cluster.sql_ports.values()}
     ports = {"7070": cluster.ports["n1"], "7080": cluster.ports["n2"], "7090": cluster.ports["n3"],
-             "7071": min(set(free_ports(len(taken) + 1)) - taken), "8080": cluster.http_ports["n1"],
+             "7071": free_ports(1, cluster)[0], "8080": cluster.http_ports["n1"],
              **dict(zip(("26257", "26258", "26259"), cluster.sql_ports.values()))}
     page = re.sub(rf"\b({'|'.join(ports)})\b", lambda found: str(ports[found[0]]),
                   options.page.read_text())
