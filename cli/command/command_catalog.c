@@ -428,7 +428,7 @@ static enum cli_exit run_table_describe(struct cli *cli)
     record_close(w);
     if (cli->format == FORMAT_TABLE && lookup.table->needs_sql) {
         cli_note(cli,
-                 "only SQL can change this %s, and SHOW CREATE TABLE gives its whole definition",
+                 "only SQL can alter this %s, and SHOW CREATE TABLE gives its whole definition",
                  table_kind_name(lookup.table));
     }
     if (cli->format == FORMAT_TABLE && table_has_time(lookup.table)) {

@@ -93,7 +93,7 @@ static const struct config_option options[] = {
     {"advertise-peer", OPTION_ADDRESS, FIELD(advertise_peer), .fallback_help = "listen-peer",
      .help = "the address at which other nodes reach listen-peer, spelled as in their peers"},
     {"listen-http", OPTION_LISTEN, FIELD(listen_http), .fallback = "127.0.0.1:8080",
-     .help = "the address for HTTP (line protocol, metrics and probes), or off; if the default "
+     .help = "the address for HTTP (writes, queries, metrics and probes), or off; if the default "
              "address is in use, the node runs without HTTP"},
     {"http-hosts", OPTION_HOSTS, FIELD(http_hosts), .fallback_help = "none",
      .help = "the host names under which browsers may reach a node without users, besides IP "
@@ -101,8 +101,8 @@ static const struct config_option options[] = {
      .exact_variable = true},
     {"listen-sql", OPTION_LISTEN, FIELD(listen_sql), .fallback = "127.0.0.1:26257",
      .help = "the address for psql and PostgreSQL drivers; off also disables 'tidemark sql' and "
-             "SQL over HTTP; if "
-             "the default address is in use, the node does not listen on it"},
+             "all queries over HTTP; if the default address is in use, the node does not listen "
+             "on it"},
     {"certs-dir", OPTION_TEXT, FIELD(certs_dir), .fallback_help = "none: no TLS",
      .value_help = "DIR",
      .help = "turns on TLS for all ports, with ca.crt and node.crt and node.key (or tls.crt and "
@@ -127,7 +127,8 @@ static const struct config_option options[] = {
     {"metrics-without-login", OPTION_SWITCH, FIELD(metrics_without_login), .fallback = "false",
      .help = "serve /metrics to anyone, even if the cluster has users"},
     {"console", OPTION_CHOICE, FIELD(console), .choices = console_states, .fallback = "on",
-     .help = "whether listen-http serves the web console and SQL", .exact_variable = true},
+     .help = "whether listen-http serves the web console and queries in SQL, InfluxQL and PromQL",
+     .exact_variable = true},
     {"wal-segment-size", OPTION_SIZE, FIELD(wal_segment_size), .min = CONFIG_TEST_SEGMENT_SIZE_MIN,
      .max = LIMIT_SEGMENT_SIZE_MAX, .fallback = "16MiB",
      .help = "the size of one log segment, a power of two from 4MiB to 1GiB; fixed when the data "

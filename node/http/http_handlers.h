@@ -55,7 +55,7 @@ void http_language_run(struct service *s, struct http_request *r,
 /* Sends the response of a call. */
 void http_language_answer(struct http_request *r, const struct sql_language_call *call);
 
-/* Why the request may not join the queue: it is full, or the client has left. */
+/* Why the request may not join the queue: queries are off, the queue is full, or the client has left. */
 struct http_refusal http_language_admit(const struct service *s, struct http_request *r);
 
 #endif

@@ -282,7 +282,8 @@ static const char *parameter(const struct http_request *r, const struct http_pai
     return value != NULL ? value : http_pairs_find(form, name);
 }
 
-static bool needs_session(const struct http_request *r, const char *statements)
+static bool needs_session(const struct service *service, const struct http_request *r,
+                          const char *statements)
 {
     const char *accept = http_request_header(r, "accept");
     struct bytes text = bytes_str(statements != NULL ? statements : "");
@@ -298,7 +299,7 @@ static bool needs_session(const struct http_request *r, const char *statements)
         }
         lists_as_csv &= !influx_plan_changes(&s);
     }
-    return lists_as_csv;
+    return lists_as_csv && service->http_query_refusal == NULL; /* JSON needs no session */
 }
 
 /* The session is in the request's database, so that the settings of that database apply. If this node
@@ -334,7 +335,7 @@ void http_influx_query(struct http_request *r, struct bytes body, void *context)
     if (body.size > 0 && !http_pairs_decode(body, form_text, &form, &written)) {
         form = (struct http_pairs){0};
     }
-    if (needs_session(r, parameter(r, &form, "q"))) {
+    if (needs_session(context, r, parameter(r, &form, "q"))) {
         run_in_session(context, r, form.count > 0 ? body : bytes_str(""),
                        parameter(r, &form, "db"));
         mem_free(form_text);

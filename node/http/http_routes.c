@@ -99,6 +99,18 @@ static void add_routes(struct service *s, const struct service_options *options)
     }
 }
 
+/* Operators use either option to keep rows from those who reach the HTTP port. */
+static const char *query_refusal_of(const struct service_options *options)
+{
+    if (options->sql_address == NULL) {
+        return "SQL is off on this node; start it without --listen-sql off";
+    }
+    if (options->without_console) {
+        return "queries over HTTP are off on this node; start it without --console off";
+    }
+    return NULL;
+}
+
 enum err_code service_http_open(struct service *s, const struct service_options *options,
                                 struct err *e)
 {
@@ -116,6 +128,7 @@ enum err_code service_http_open(struct service *s, const struct service_options 
     };
     enum err_code code = http_server_open(&server, &s->http, e);
     if (code == ERR_OK) {
+        s->http_query_refusal = query_refusal_of(options);
         add_routes(s, options);
         return ERR_OK;
     }

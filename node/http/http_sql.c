@@ -39,10 +39,6 @@ static struct http_refusal judge(const struct service *s, struct http_request *r
         return (struct http_refusal){HTTP_UNSUPPORTED_MEDIA_TYPE,
                                      "this route needs the header Content-Type: application/json"};
     }
-    if (s->sql_is_off) {
-        return (struct http_refusal){HTTP_FORBIDDEN,
-                                     "SQL is off on this node; start it without --listen-sql off"};
-    }
     return http_language_admit(s, r);
 }
 

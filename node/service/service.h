@@ -46,7 +46,7 @@ struct service_options {
     const char *data_dir; /* borrowed */
     bool exposed;         /* a port of the node listens beyond loopback */
     bool metrics_without_login;
-    bool without_console;                        /* and without SQL over HTTP */
+    bool without_console;                        /* and without queries over HTTP */
     const struct scram_verifier *admin_verifier; /* as in node/access/first_admin.h; NULL: none */
     bool reset_admin;
     size_t core_count; /* that the process may use; 0: unknown */

@@ -91,7 +91,7 @@ struct service {
     struct http_server *http; /* NULL: off */
     struct http_route *routes;
     struct sql_server *sql;                 /* NULL: closed */
-    bool sql_is_off;                        /* its sessions only serve node/ingest/ */
+    const char *http_query_refusal;         /* NULL: HTTP serves queries */
     char sql_address[SERVICE_ADDRESS_SIZE]; /* as clients reach it; "": there is no port */
     char console_url[SERVICE_ADDRESS_SIZE + sizeof "https:///console/"]; /* "": there is none */
     struct sql_task_queue sql_calls;                                     /* of POST /api/v1/sql */

@@ -56,8 +56,7 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
         .throttle = s->access.throttle,
         .gate = &s->access.gate,
     });
-    s->sql_is_off = options->sql_address == NULL;
-    if (s->sql_is_off) {
+    if (options->sql_address == NULL) {
         return ERR_OK;
     }
     enum err_code code = sql_server_listen(s->sql, options->sql_address, e);

@@ -64,6 +64,25 @@ TEST(service_console, other_paths_and_hosts_get_no_file)
     live_http_close(&f);
 }
 
+static void expect_no_language(struct live_http *f, const char *option)
+{
+    static const char *const requests[] = {
+        "GET /query?db=d&q=SELECT+v+FROM+m",
+        "POST /query?db=d&q=SHOW+DATABASES%3BDELETE+FROM+m",
+        "GET /prometheus/d/api/v1/query?query=up",
+        "POST /prometheus/d/api/v1/labels",
+        "POST /prometheus/d/api/v1/read",
+    };
+    EXPECT_INT(live_http_send(f, "POST /query?q=CREATE+DATABASE+d", LIVE_HTTP_HOST, ""), 200);
+    EXPECT_INT(live_http_send(f, "POST /write?db=d", LIVE_HTTP_HOST, "m v=1"), 204);
+    for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+        EXPECT_INT(live_http_send(f, requests[i], LIVE_HTTP_HOST, ""), 403);
+        EXPECT_CONTAINS(f->body, option);
+    }
+    const char *wants_csv = LIVE_HTTP_HOST "Accept: application/csv\r\n";
+    EXPECT_INT(live_http_send(f, "GET /query?q=SHOW+DATABASES", wants_csv, ""), 200);
+}
+
 TEST(service_console, console_off_removes_the_pages_and_sql)
 {
     struct live_http f;
@@ -75,6 +94,7 @@ TEST(service_console, console_off_removes_the_pages_and_sql)
     EXPECT_INT(get(&f, "", ""), 404);
     EXPECT_INT(live_http_sql(&f, "SELECT 1"), 404);
     EXPECT_INT(live_http_send(&f, "GET /api/v1/status", LIVE_HTTP_HOST, ""), 200);
+    expect_no_language(&f, "--console off");
     live_http_close(&f);
 }
 
@@ -88,5 +108,6 @@ TEST(service_console, a_node_without_sql_serves_none_over_http)
     live_service_start(&f.live);
     EXPECT_INT(live_http_sql(&f, "SELECT 1"), 403);
     EXPECT_CONTAINS(f.body, "--listen-sql off");
+    expect_no_language(&f, "--listen-sql off");
     live_http_close(&f);
 }
