@@ -339,6 +339,15 @@ static void move_row(struct open_rows *to, const struct open_rows *from, size_t 
     to->places[to->count++] = from->places[index];
 }
 
+/* Its first block holds a few vectors. Growing from the usual size would cost several allocations
+ * in each batch, for which threads contend. */
+static struct sql_arena nested_arena(const struct sql_operator *op, size_t row_count)
+{
+    enum { ROW_SIZE = 48, EXTRA_SIZE = 512 };
+    return (struct sql_arena){.context = op->run->context,
+                              .block_size = EXTRA_SIZE + row_count * ROW_SIZE};
+}
+
 /* Evaluates into a nested arena, so that a list of many arguments holds one vector at a time.
  * Only for results that are not pointers. */
 static struct sql_vector eval_briefly(struct sql_operator *inner, const struct sql_expr *e,
@@ -355,7 +364,7 @@ static struct sql_vector eval_logic(struct sql_operator *op, const struct sql_ex
         return eval_logic_eagerly(op, e, s);
     }
     int64_t decisive = e->kind == SQL_EXPR_OR;
-    struct sql_operator inner = {.run = op->run, .scratch = {.context = op->run->context}};
+    struct sql_operator inner = {.run = op->run, .scratch = nested_arena(op, s.count)};
     struct output o = output_new(op, s.count);
     struct open_rows open = open_rows_new(op, s);
     for (size_t i = 0; i < s.count; i++) {
