@@ -335,11 +335,18 @@ static size_t row_at(struct flat_rows rows, size_t i)
     return rows.first + (rows.listed != NULL ? rows.listed[i] : i);
 }
 
-void flat_column_prefetch(const struct flat_column *c, size_t first, size_t count)
+void flat_column_prefetch(const struct flat_column *c, struct flat_rows wanted)
 {
-    size_t end = (first + count) * c->width;
-    for (size_t at = first * c->width; at < end && at < c->size; at += CACHE_LINE_SIZE) {
-        __builtin_prefetch((const uint8_t *)c->codes + at);
+    const uint8_t *codes = c->codes;
+    if (wanted.listed != NULL) {
+        for (size_t i = 0; i < wanted.count && row_at(wanted, i) * c->width < c->size; i++) {
+            __builtin_prefetch(codes + row_at(wanted, i) * c->width);
+        }
+        return;
+    }
+    size_t end = (wanted.first + wanted.count) * c->width;
+    for (size_t at = wanted.first * c->width; at < end && at < c->size; at += CACHE_LINE_SIZE) {
+        __builtin_prefetch(codes + at);
     }
 }
 

@@ -51,7 +51,7 @@ void flat_column_deinit(struct flat_column *c);
 struct flat_column flat_column_copy(const struct flat_column *c, void *to);
 
 /* Starts to load the codes of these rows, as far as they exist. */
-void flat_column_prefetch(const struct flat_column *c, size_t first, size_t count);
+void flat_column_prefetch(const struct flat_column *c, struct flat_rows wanted);
 int64_t flat_column_word(const struct flat_column *c, size_t row);
 struct bytes flat_column_text(const struct flat_column *c, size_t row); /* without a dictionary */
 void flat_column_words(const struct flat_column *c, struct flat_rows wanted, uint64_t *words);

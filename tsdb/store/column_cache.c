@@ -298,7 +298,7 @@ static size_t find_after(const struct flat_column *times, const struct column_ru
                          int64_t time)
 {
     size_t low = run->first;
-    flat_column_prefetch(times, low, run->end - low);
+    flat_column_prefetch(times, (struct flat_rows){low, NULL, run->end - low});
     for (size_t n = run->end - low; n > 0; n /= 2) {
         low += flat_column_word(times, low + n / 2) <= time ? n - n / 2 : 0;
     }

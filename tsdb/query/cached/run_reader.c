@@ -13,6 +13,7 @@ enum {
     COLUMNS_MAX = 128,    /* a cursor holds several stripes of each */
     VALUE_SIZE = 4,       /* in the cache, about */
     BLOCK_ROWS_MIN = 256, /* for a stripe of its own */
+    SPARSE_ROWS_MAX = 32, /* of a step, whose cache misses in all columns should overlap */
     IDLE_STEPS = 15,      /* that a sieve skips after one in which most rows have passed */
 };
 
@@ -210,6 +211,20 @@ static struct flat_rows choose_rows(struct run_reader *r, struct flat_rows rows,
     return rows;
 }
 
+/* --- reading --- */
+
+/* A step takes too little of each column for the processor to load the next one by itself. */
+static void prefetch_tested(const struct run_reader *r, struct flat_rows rows)
+{
+    const struct scan_request *q = r->request;
+    for (size_t i = 0; i < q->predicate_count; i++) {
+        flat_column_prefetch(r->run.columns[q->predicates[i].column], rows);
+    }
+    for (size_t i = 0; i < q->sieve_count; i++) {
+        flat_column_prefetch(r->run.columns[q->sieves[i].column], rows);
+    }
+}
+
 size_t run_reader_read(struct run_reader *r, struct rows *out, size_t count_max)
 {
     const struct scan_request *q = r->request;
@@ -220,10 +235,14 @@ size_t run_reader_read(struct run_reader *r, struct rows *out, size_t count_max)
         return 0;
     }
     rows_reserve(out, count);
+    prefetch_tested(r, (struct flat_rows){r->run.first + count, NULL, count});
     struct flat_rows rows = choose_rows(r, (struct flat_rows){r->run.first, NULL, count}, out);
     r->run.first += count;
     if (rows.count == 0) {
         return count;
+    }
+    for (size_t i = 0; rows.count <= SPARSE_ROWS_MAX && i < out->column_count; i++) {
+        flat_column_prefetch(r->run.columns[i], rows);
     }
     uint64_t *times = (uint64_t *)out->times + out->count;
     if (q->ignores_times) {
