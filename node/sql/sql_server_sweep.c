@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <sys/resource.h>
 
+#include "base/idle_memory.h"
 #include "node/member/commit/member_disk_space.h"
 #include "node/sql/sql_connections.h"
 
@@ -138,6 +139,14 @@ static bool watch_member(struct sql_server *s, struct member *m)
     return true;
 }
 
+/* The next refresh of a dashboard should find its blocks, because page faults delay writes. The
+ * column cache has the better use for scarce memory. */
+static uint64_t spare_age_ms(void)
+{
+    enum { AMPLE_MS = 30 * 1000, SCARCE_MS = 2000 };
+    return idle_memory_size() < idle_memory_limit() / 2 ? AMPLE_MS : SCARCE_MS;
+}
+
 void sql_server_sweep(void *owner)
 {
     struct sql_server *s = owner;
@@ -168,7 +177,8 @@ void sql_server_sweep(void *owner)
     if (s->connection_count == 0) {
         s->install_wait_ms = 0;
     }
-    if (!sql_spare_blocks_expire(s->memory.spares, now) && s->connection_count == 0) {
+    if (!sql_spare_blocks_expire(s->memory.spares, now, spare_age_ms()) &&
+        s->connection_count == 0) {
         net_timer_stop(&s->sweep_timer);
     }
 }

@@ -15,7 +15,7 @@ enum { EXPIRY_STEP_SIZE = 8 * LIMIT_MIB }; /* the event loop frees about so much
 struct spare {
     TAILQ_ENTRY(spare) entry;
     size_t size;
-    uint64_t end_ms; /* 0: not set yet */
+    uint64_t since_ms; /* 0: not set yet */
 };
 
 struct sql_spare_blocks {
@@ -82,15 +82,15 @@ void sql_spare_blocks_trim(struct sql_spare_blocks *s, size_t size_max)
     }
 }
 
-bool sql_spare_blocks_expire(struct sql_spare_blocks *s, uint64_t now_ms)
+bool sql_spare_blocks_expire(struct sql_spare_blocks *s, uint64_t now_ms, uint64_t age_ms)
 {
     size_t expired = 0;
     struct spare *b;
     pthread_mutex_lock(&s->mutex);
     TAILQ_FOREACH(b, &s->list, entry)
     {
-        b->end_ms = b->end_ms > 0 ? b->end_ms : now_ms + SQL_SPARE_BLOCKS_AGE_MS;
-        expired += b->end_ms <= now_ms ? b->size : 0;
+        b->since_ms = b->since_ms > 0 ? b->since_ms : now_ms;
+        expired += b->since_ms + age_ms <= now_ms ? b->size : 0;
     }
     size_t size_max = s->size - (expired < EXPIRY_STEP_SIZE ? expired : EXPIRY_STEP_SIZE);
     pthread_mutex_unlock(&s->mutex);

@@ -13,8 +13,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { SQL_SPARE_BLOCKS_AGE_MS = 2000 };
-
 struct sql_spare_blocks;
 
 struct sql_spare_blocks *sql_spare_blocks_open(void);
@@ -26,8 +24,8 @@ void sql_spare_blocks_put(struct sql_spare_blocks *s, void *block, size_t size);
 void *sql_spare_blocks_take(struct sql_spare_blocks *s, size_t size);
 /* Frees the oldest blocks until at most so many bytes are left. */
 void sql_spare_blocks_trim(struct sql_spare_blocks *s, size_t size_max);
-/* Frees some of the blocks that have reached their age, which counts from the first call that sees
+/* Frees some of the blocks that have reached that age, which counts from the first call that sees
  * them. Call it several times a second. False: no block is left. */
-bool sql_spare_blocks_expire(struct sql_spare_blocks *s, uint64_t now_ms);
+bool sql_spare_blocks_expire(struct sql_spare_blocks *s, uint64_t now_ms, uint64_t age_ms);
 
 #endif

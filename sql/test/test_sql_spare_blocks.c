@@ -13,6 +13,8 @@ static bool has_block(struct sql_spare_blocks *s, size_t size)
     return has;
 }
 
+enum { AGE_MS = 2000 };
+
 TEST(sql_spare_blocks, the_oldest_blocks_go_first)
 {
     struct sql_spare_blocks *s = sql_spare_blocks_open();
@@ -30,12 +32,13 @@ TEST(sql_spare_blocks, each_block_expires_at_its_own_age)
 {
     struct sql_spare_blocks *s = sql_spare_blocks_open();
     sql_spare_blocks_put(s, mem_alloc(100), 100);
-    EXPECT(sql_spare_blocks_expire(s, 7));
+    EXPECT(sql_spare_blocks_expire(s, 7, AGE_MS));
     sql_spare_blocks_put(s, mem_alloc(200), 200);
-    EXPECT(sql_spare_blocks_expire(s, 8));
-    EXPECT(sql_spare_blocks_expire(s, 7 + SQL_SPARE_BLOCKS_AGE_MS));
+    EXPECT(sql_spare_blocks_expire(s, 8, AGE_MS));
+    EXPECT(sql_spare_blocks_expire(s, 7 + AGE_MS, AGE_MS));
     EXPECT(!has_block(s, 100));
-    EXPECT(!sql_spare_blocks_expire(s, 8 + SQL_SPARE_BLOCKS_AGE_MS));
+    EXPECT(sql_spare_blocks_expire(s, 8 + AGE_MS, AGE_MS + 1));
+    EXPECT(!sql_spare_blocks_expire(s, 8 + AGE_MS, AGE_MS));
     sql_spare_blocks_close(s);
 }
 
@@ -56,7 +59,7 @@ TEST(sql_spare_blocks, statements_reuse_blocks_until_they_need_half_of_their_mem
     EXPECT(second[0] == 'b');
     EXPECT(second[size / 2] == 'a');
     sql_free(&c, second);
-    EXPECT(sql_spare_blocks_expire(node.spares, 1));
+    EXPECT(sql_spare_blocks_expire(node.spares, 1, AGE_MS));
     EXPECT(sql_pool_resize(&user, 0, 32 * size) == NULL);
     EXPECT(!has_block(node.spares, size));
     sql_context_deinit(&c);
