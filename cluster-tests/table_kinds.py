@@ -295,7 +295,7 @@ class Cells(unittest.TestCase):
             self.expect("SELECT v FROM t WHERE host = 'a' FOR UPDATE", (1,))
             self.expect_error("55P03", "SELECT v FROM t FOR UPDATE NOWAIT", self.connect())
 
-    @trial("`LOCK TABLE`")
+    @trial("a `LOCK TABLE` that stops writers")
     def lock_table(self):
         self.fill()
         rival = self.connect()
