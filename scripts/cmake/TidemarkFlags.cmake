@@ -22,7 +22,12 @@ if(NOT CMAKE_BUILD_TYPE MATCHES "^(Debug|Release)$")
     message(FATAL_ERROR "CMAKE_BUILD_TYPE is ${CMAKE_BUILD_TYPE}: only Debug and Release are defined")
 endif()
 # Debug optimises a little: simulations run in it, and gcc finds more that way.
-set(CMAKE_C_FLAGS_DEBUG "-O1 -g")
+# Backtraces need only line numbers. Types and variables double the time to link each test.
+if(TIDEMARK_DEBUGGER)
+    set(CMAKE_C_FLAGS_DEBUG "-O1 -g")
+else()
+    set(CMAKE_C_FLAGS_DEBUG "-O1 -g1")
+endif()
 if(TIDEMARK_OPTIMIZE)
     set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
 else()
@@ -40,7 +45,8 @@ endif()
 if(NOT CMAKE_C_COMPILER_LAUNCHER)
     find_program(TIDEMARK_CCACHE ccache)
     if(TIDEMARK_CCACHE)
-        set(CMAKE_C_COMPILER_LAUNCHER env ${cache_root} "${TIDEMARK_CCACHE}")
+        # In depend mode, a cache miss does not run the preprocessor a second time.
+        set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_DEPEND=1 ${cache_root} "${TIDEMARK_CCACHE}")
     endif()
 endif()
 
@@ -99,8 +105,7 @@ elseif(NOT TIDEMARK_SANITIZE STREQUAL "")
     message(FATAL_ERROR "TIDEMARK_SANITIZE is '${TIDEMARK_SANITIZE}': use address, thread or nothing")
 endif()
 if(sanitizers)
-    # Their reports need only line numbers, and full debug information is slow to write and link.
-    add_compile_options(${sanitizers} -fno-sanitize-recover=all -g1)
+    add_compile_options(${sanitizers} -fno-sanitize-recover=all)
     add_link_options(${sanitizers})
 endif()
 
