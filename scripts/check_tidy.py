@@ -110,7 +110,8 @@ def tidy_one(tree, command, path, passed, deadline):
     if deadline is not None and time.monotonic() >= deadline:
         return None
     run = subprocess.run([TOOL, "--quiet", "-p", str(tree.root / "build" / "dev"),
-                          "--extra-arg=-Wno-unknown-warning-option", path],
+                          "--extra-arg=-Wno-unknown-warning-option",
+                          "--extra-arg=-Wno-unused-command-line-argument", path],
                          cwd=tree.root, capture_output=True, text=True, check=False)
     findings = [(os.path.relpath(f[1], tree.root), int(f[2]), "tidy", f[3])
                 for f in FOUND.finditer(run.stdout)]

@@ -62,6 +62,15 @@ endif()
 add_compile_definitions(_POSIX_C_SOURCE=200809L _DEFAULT_SOURCE)
 add_compile_options(-fno-omit-frame-pointer -fno-strict-aliasing)
 
+# gcc 14.2 can lose a nested struct when it turns the copy of a whole struct into copies of its
+# fields. These parameters turn that off. unit.csv.csv_time_format fails without them.
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+    set(whole_copies --param=sra-max-scalarization-size-Ospeed=0
+        --param=sra-max-scalarization-size-Osize=0)
+    add_compile_options(${whole_copies})
+    add_link_options(${whole_copies})
+endif()
+
 # Also in Debug, because glibc marks results that must be used only with it. The
 # sanitizers check the same and more, and do not work with it.
 if(TIDEMARK_SANITIZE STREQUAL "" AND TIDEMARK_OPTIMIZE)
