@@ -172,6 +172,7 @@ struct sql_context {
     size_t memory_used;
     size_t memory_peak;
     uint64_t random_count;      /* random numbers drawn */
+    int64_t uuid_tick;          /* the time in the last result of uuidv7() */
     bool all_digits;            /* sql_format() prints times with nanoseconds, not microseconds */
     unsigned target_rights;     /* of the statement's kind (sql/access/rights_table.h) */
     uint32_t own_scan_position; /* see sql_allow_own_scan() */

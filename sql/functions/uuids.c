@@ -38,16 +38,12 @@ static bool version_4(struct sql_call *call)
 
 /* The clock may show the same time for several rows. Each row is then one tick later than the one
  * before, so that the UUIDs ascend. */
-static int64_t next_tick(struct sql_call *call)
+static int64_t next_tick(struct sql_context *c)
 {
-    if (call->site->cache == NULL) {
-        call->site->cache = sql_new(call->site->arena, 1, sizeof(int64_t));
-    }
-    int64_t *last = call->site->cache;
-    int64_t us = io_wall_us(call->context->settings->io);
+    int64_t us = io_wall_us(c->settings->io);
     int64_t now = (us / 1000 * TICKS_PER_MS) + (us % 1000 * TICKS_PER_MS / 1000);
-    *last = now > *last ? now : *last + 1;
-    return *last;
+    c->uuid_tick = now > c->uuid_tick ? now : c->uuid_tick + 1;
+    return c->uuid_tick;
 }
 
 /* The argument, if there is one, shifts the time. */
@@ -58,7 +54,7 @@ static bool version_7(struct sql_call *call)
     if (!draw(call, uuid)) {
         return false;
     }
-    int64_t tick = next_tick(call);
+    int64_t tick = next_tick(c);
     int64_t ms = tick / TICKS_PER_MS;
     if (call->count > 0) {
         int64_t time =

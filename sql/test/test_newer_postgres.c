@@ -26,6 +26,37 @@ TEST(newer_postgres, uuids_of_version_7_ascend_and_hold_the_time)
     session_fixture_close(&f);
 }
 
+static int64_t stopped_clock(struct io *io)
+{
+    (void)io;
+    return INT64_C(1641542230000000);
+}
+
+/* A default is computed anew for each batch of rows, and for each row if it is that of a tag. */
+TEST(newer_postgres, default_uuids_ascend_when_rows_come_faster_than_the_clock_ticks)
+{
+    static const char *const cases[][2] = {
+        {"CREATE TABLE u (id uuid PRIMARY KEY DEFAULT uuidv7(), n int); INSERT INTO u (n) SELECT "
+         "generate_series(1, 3000)",
+         "CREATE TABLE\nINSERT 0 3000"},
+        {"INSERT INTO u VALUES (uuidv7('1 day'), 3001), (uuidv7('1 day'), 3002), (uuidv7('1 day'), "
+         "3003)",
+         "INSERT 0 3"},
+        {"SELECT count(*) FROM (SELECT n, row_number() OVER (ORDER BY id) AS place FROM u) s WHERE "
+         "n <> place",
+         "0"},
+    };
+    const struct io_ops *real = io_posix()->ops;
+    struct io_ops stopped = *real;
+    stopped.wall_us = stopped_clock;
+    io_posix()->ops = &stopped;
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open(&f);
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+    io_posix()->ops = real;
+}
+
 TEST(newer_postgres, extensions_are_listed_and_statistics_are_not_set)
 {
     static const char *const cases[][2] = {
