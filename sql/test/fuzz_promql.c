@@ -27,9 +27,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void check_response(const struct promql_fixture *f, const char *body)
 {
-    const char *start = f->call.status == 200 ? "{'status':'success'" : "{'status':'error'";
+    const char *start =
+        f->call.status == 200 ? "{'status':'success'" : "{'status':'error','errorType':";
     CHECK(strncmp(body, start, strlen(start)) == 0);
-    CHECK(strstr(body, "'errorType':'internal'") == NULL);
+    /* Only here: the rest of the response may quote the query. */
+    CHECK(strncmp(body + strlen(start), "'internal'", strlen("'internal'")) != 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
