@@ -252,6 +252,16 @@ class Protocols(Case):
                      snappy(messages.read_request([("a", "=~", "(")], 0, 1))):
             self.assertEqual(self.post("read", body, Content_Encoding="snappy").status, 400)
 
+    def test_the_manual_defines_samples_as_the_first_write_does(self):
+        self.create_database()
+        self.write(Series(UP, [(5, 1)]))
+        created = self.sql("SHOW CREATE TABLE samples")
+        page = (pathlib.Path(__file__).resolve().parents[2] / "docs/prometheus.md").read_text()
+        self.sql("DROP TABLE samples CASCADE")
+        self.sql(re.search(r"CREATE TABLE samples [^;]*", page)[0])
+        self.assertEqual(self.sql("SHOW CREATE TABLE samples"), created)
+        self.write(Series({"__name__": "without_a_job"}, [(5, 1)]))
+
     def test_otlp_gives_the_series_of_prometheus(self):
         response = self.post("otlp/v1/metrics", gzip.compress(messages.otlp_of_every_kind(5)),
                              Content_Encoding="gzip")
