@@ -95,10 +95,11 @@ class SqlCluster(Cluster):
     def url(self, node: int = 0) -> str:
         return f"{'https' if self.ca_file else 'http'}://{self.https[node]}"
 
-    def http_post(self, path: str, body: str, node: int = 0,
-                  login: tuple[str, str] | None = None) -> http.client.HTTPConnection:
+    def http_post(self, path: str, body: str | bytes, node: int = 0,
+                  login: tuple[str, str] | None = None,
+                  headers: dict[str, str] | None = None) -> http.client.HTTPConnection:
         """Sends a request, by default as the admin. The caller reads the response and closes."""
-        headers = {"content-type": "application/json", **self.login_headers()}
+        headers = {"content-type": "application/json", **self.login_headers(), **(headers or {})}
         if login is not None:
             pair = base64.b64encode(":".join(login).encode()).decode()
             headers["authorization"] = f"Basic {pair}"
@@ -107,7 +108,7 @@ class SqlCluster(Cluster):
             connection = http.client.HTTPSConnection(
                 self.https[node], timeout=WAIT_SECONDS,
                 context=ssl.create_default_context(cafile=self.ca_file))
-        connection.request("POST", path, body.encode(), headers)
+        connection.request("POST", path, body.encode() if isinstance(body, str) else body, headers)
         return connection
 
     def http_sql(self, text: str, node: int = 0, login: tuple[str, str] | None = None,

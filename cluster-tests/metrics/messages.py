@@ -241,7 +241,11 @@ def read(address: str, prefix: str, matchers: Iterable[tuple[str, str, str]] = (
                     {"Content-Encoding": "snappy", **(headers or {})})
     if response.status != 200:
         raise OSError(f"status {response.status}: {response.body!r}")
-    ((_, result),) = fields(unsnappy(response.body))
+    return read_response(response.body)
+
+
+def read_response(body: bytes) -> Stored:
+    ((_, result),) = fields(unsnappy(body))
     stored = {}
     for _, series in fields(result):
         parts = list(fields(series))

@@ -85,17 +85,20 @@ class Client:
         return self.sql(text, parameters)[0][0]
 
     def post(self, path, body):
-        connection = self.cluster.http_post(path, body, self.node)
+        return self.post_bytes(path, body.encode(), {}).decode()
+
+    def post_bytes(self, path, body, headers):
+        connection = self.cluster.http_post(path, body, self.node, headers=headers)
         try:
             response = connection.getresponse()
-            text = response.read().decode()
+            answer = response.read()
         finally:
             connection.close()
         if response.status in (503, 504):
-            raise Interrupted(text)
+            raise Interrupted(answer)
         if response.status not in (200, 204):
-            raise Wrong(f"{path}: status {response.status}: {text}")
-        return text
+            raise Wrong(f"{path}: status {response.status}: {answer}")
+        return answer
 
     def run(self, *arguments):
         return self.cluster.run("--timeout=40s", *arguments, check=False)

@@ -68,12 +68,18 @@ def send_copy(client, table, rows):
             copy.write_row((moment(ms), *others))
 
 
+def read_sql(client, table):
+    return {batch: (count, total) for batch, count, total in client.sql(
+        f"SELECT batch, count(*), sum(v) FROM {table} GROUP BY batch")}
+
+
 class Ledger:
     """Writes batches to one table, and knows which of them the table must have."""
 
-    def __init__(self, table, send, host_of=lambda batch, i: f"h{i}"):
+    def __init__(self, table, send, host_of=lambda batch, i: f"h{i}", read=read_sql):
         self.table = table
         self.send = send
+        self.read = read
         self.host_of = host_of
         self.batches = itertools.count()
         self.last_ms = 0
@@ -88,8 +94,7 @@ class Ledger:
         self.acknowledged[batch] = ms
 
     def check(self, client):
-        found = {batch: (count, total) for batch, count, total in client.sql(
-            f"SELECT batch, count(*), sum(v) FROM {self.table} GROUP BY batch")}
+        found = self.read(client, self.table)
         expired_ms = ms_ago(RETENTION_SECONDS - 1)
         self.acknowledged = {b: ms for b, ms in self.acknowledged.items() if ms > expired_ms}
         for batch in self.acknowledged:

@@ -19,6 +19,7 @@ sys.dont_write_bytecode = True
 TESTS = pathlib.Path(__file__).resolve().parent.parent
 sys.path[1:1] = map(str, [TESTS, TESTS.parent / "scripts"])
 import admin_load  # noqa: E402
+import metrics_load  # noqa: E402
 import s3_server  # noqa: E402
 import series_load  # noqa: E402
 import sql_load  # noqa: E402
@@ -27,7 +28,7 @@ from lanes import TIMEOUT_SECONDS, Client, Clock, Interrupted, Lane, Wrong  # no
 from nodes import Failure, tail  # noqa: E402
 from servers import Servers, measure_folder  # noqa: E402
 
-LOADS = (admin_load, series_load, sql_load)
+LOADS = (admin_load, metrics_load, series_load, sql_load)
 SAMPLE_SECONDS = 3
 PROGRESS_SECONDS = 60
 LEADING_SHARE_MIN = 0.25  # of the second half, for n1
