@@ -304,7 +304,7 @@ class Standalone(WithNodes):
         writer.execute(table("t", "v TEXT"))
         writer.execute("SET CLUSTER SETTING ts.mem_segment_size.max_limit = '8MiB'")
         readers = []
-        for n in range(12):
+        for n in range(18):
             writer.execute(f"INSERT INTO t SELECT {at('i')}, repeat('x', 1000), {n} "
                            "FROM generate_series(1, 1500) i")
             readers.append(self.connect())
@@ -318,7 +318,7 @@ class Standalone(WithNodes):
         self.nodes.wait("an eviction", one_has_ended)
         with self.assertRaisesRegex(psycopg.Error, "snapshot is old"):
             readers[0].execute("SELECT 1")
-        self.assertEqual(bystander.execute("SELECT count(*) FROM t").fetchone(), (18001,))
+        self.assertEqual(bystander.execute("SELECT count(*) FROM t").fetchone(), (27001,))
 
     def test_a_change_in_batches_outlives_the_checkpoints_that_it_causes(self):
         writer = self.connect()

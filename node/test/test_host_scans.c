@@ -304,6 +304,11 @@ TEST(host_scans, one_that_keeps_an_old_state_is_ended_when_that_takes_much)
     service_tick(f.service);
     EXPECT(!slow[0].done && !slow[1].done);
     uint64_t limit = f.solo.member->settings.memory_size_max;
+    uint64_t third = tsdb_retained_size(member_tsdb(f.solo.member)) / 3;
+    f.solo.member->settings.memory_size_max = third + 1;
+    EXPECT(!member_views_are_large(f.solo.member));
+    f.solo.member->settings.memory_size_max = third - 1;
+    EXPECT(member_views_are_large(f.solo.member));
     for (int64_t i = 0; i < 2; i++) { /* both have the same state */
         f.solo.member->settings.memory_size_max = WRITES;
         service_tick(f.service);

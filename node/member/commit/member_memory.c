@@ -173,13 +173,14 @@ void member_memory_poll(struct member *m)
 
 /* A view that is pinned during a checkpoint keeps the rows of that one and of the next, which can
  * exceed the limit of rows by themselves. A change in batches causes those checkpoints, and would
- * evict its own view. So views may keep twice the limit, within a quarter of the node's memory. */
+ * evict its own view. Any short view that outlasts a later checkpoint, such as that of one batch,
+ * keeps a third set of rows. So views may keep three times the limit, within a quarter of the
+ * node's memory. */
 bool member_views_are_large(const struct member *m)
 {
     uint64_t size = m->db != NULL ? tsdb_retained_size(m->db) : 0;
     uint64_t limit = m->settings.memory_size_max;
-    return size > limit &&
-           (size - limit > limit || size > node_size_of(m->options.series_budget) / 4);
+    return size > limit && (size / 3 > limit || size > node_size_of(m->options.series_budget) / 4);
 }
 
 void member_memory_message(const struct member *m, char *dst, size_t size)
