@@ -310,6 +310,9 @@ class Capacity(unittest.TestCase):
         for name, value in (("min_wal_size", "8MiB"), ("ts.tier.cold_after", "1d"),
                             ("ts.tier.upload_rate", "0"), ("ts.tier.scrub_rate", "0")):
             c.run("settings", "set", name, value)
+        # An election during a batch repeats the batch, for which these disks have no room. With
+        # sanitizers, a follower can need longer for a batch than the default timeout.
+        c.run("settings", "set", "raft.election_timeout", "5s")
         c.psql(TABLE)
         self.fill_to(1)
         self.kill_leader_while_it_moves()
