@@ -80,6 +80,11 @@ def read_influxql(client, table):
     return totals_of(row[1:] for series in result.get("series", []) for row in series["values"])
 
 
+def drop_metadata(client):
+    """This table has no retention, and each restarted node writes it again, into a new part."""
+    client.sql("DROP TABLE IF EXISTS metadata")
+
+
 def lanes():
     remote = Ledger("by_remote_write", send_remote_write, read=read_promql)
     otlp = Ledger("by_otlp", send_otlp, read=read_remotely)
@@ -88,5 +93,6 @@ def lanes():
              Feature("PromQL", 3, remote.check),
              Feature("OTLP", 2, otlp.write),
              Feature("remote read", 5, otlp.check),
+             Feature("dropping metadata", RETENTION_SECONDS, drop_metadata),
              Feature("JSON", 1, records.write),
              Feature("InfluxQL", 3, records.check)]]
