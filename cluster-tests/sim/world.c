@@ -42,6 +42,9 @@ void world_fail(struct world *w, const char *format, ...)
     const char *mode = w->tiering != NULL ? " --tier" : "";
     (void)fprintf(stderr, "\nreplay: simulator --first %" PRIu64 " --seeds 1%s", w->seed,
                   w->shop != NULL ? " --tables" : mode);
+    if (w->downsampler != NULL) {
+        (void)fputs(" --rollups", stderr);
+    }
     if (w->replica_count > 0) {
         (void)fprintf(stderr, " --replicas %zu", w->replica_count);
     }
