@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs all features on three nodes with kills, on a bounded amount of data. Fails if memory, files,
+"""Runs most features on three nodes with kills, on bounded data. Fails if memory, files,
 threads or disk use grow in the second half, if a result is wrong, or if a feature has not run."""
 
 import argparse

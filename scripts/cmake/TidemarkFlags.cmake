@@ -22,7 +22,7 @@ if(NOT CMAKE_BUILD_TYPE MATCHES "^(Debug|Release)$")
     message(FATAL_ERROR "CMAKE_BUILD_TYPE is ${CMAKE_BUILD_TYPE}: only Debug and Release are defined")
 endif()
 # Debug optimises a little: simulations run in it, and gcc finds more that way.
-# Backtraces need only line numbers. Types and variables double the time to link each test.
+# Backtraces need only line numbers. Types and variables make each test slow to link.
 if(TIDEMARK_DEBUGGER)
     set(CMAKE_C_FLAGS_DEBUG "-O1 -g")
 else()
@@ -64,6 +64,7 @@ add_compile_options(-fno-omit-frame-pointer -fno-strict-aliasing)
 
 # gcc 14.2 can lose a nested struct when it turns the copy of a whole struct into copies of its
 # fields. These parameters turn that off. unit.csv.csv_time_format fails without them.
+# That test passes with gcc 12. gcc 13 is untested, so it gets the parameters too.
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
     set(whole_copies --param=sra-max-scalarization-size-Ospeed=0
         --param=sra-max-scalarization-size-Osize=0)

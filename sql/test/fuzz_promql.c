@@ -30,7 +30,7 @@ static void check_response(const struct promql_fixture *f, const char *body)
     const char *start =
         f->call.status == 200 ? "{'status':'success'" : "{'status':'error','errorType':";
     CHECK(strncmp(body, start, strlen(start)) == 0);
-    /* Only here: the rest of the response may quote the query. */
+    /* The type is checked at its position, because the message may quote the query. */
     CHECK(strncmp(body + strlen(start), "'internal'", strlen("'internal'")) != 0);
 }
 
