@@ -233,6 +233,36 @@ TEST(tiering, o7_a_lagging_node_downloads_a_part_that_the_others_have_rewritten)
     close_stage(w);
 }
 
+/* Neither has the file, and each must not wait for the other's copy. */
+TEST(tiering, o7_two_lagging_nodes_replace_a_part_whose_object_is_damaged)
+{
+    struct world_options options = calm_options();
+    options.replicas = 1;
+    struct world *w = open_stage(&options);
+    struct node *replica = &w->nodes[0];
+    for (uint64_t since_us = w->now_us; !node_is_serving(replica) || !check_is_converged(w);) {
+        tier_script_wait(w, since_us, "the read replica");
+    }
+    cool(w);
+    struct cold_key key = cold_key(w);
+    struct node *voter = &w->nodes[tier_script_leader(w)->number == 1 ? 2 : 1];
+    node_crash(replica, false);
+    node_crash(voter, false);
+    tier_script_change(w, (struct tier_change){.effect = TIER_DELETE, .slot_count = 1});
+    tier_script_run(w, "VACUUM (COLD)");
+    tier_script_pass_claims(w);
+    tier_bucket_set_down(w->tiering->bucket, true);
+    node_start(replica);
+    node_start(voter);
+    tier_script_pass(w, 5000);
+    EXPECT_CONTAINS(member_status(replica->member).message, "waits for its file");
+    EXPECT_CONTAINS(member_status(voter->member).message, "waits for its file");
+    tier_bucket_damage(w->tiering->bucket, &key);
+    tier_bucket_set_down(w->tiering->bucket, false);
+    tier_script_wait_for_deletion(w);
+    close_stage(w);
+}
+
 static void sweep_beside_a_cold_series(const struct world_options *options)
 {
     struct world *w = open_stage(options);

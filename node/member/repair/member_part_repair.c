@@ -53,9 +53,10 @@ struct part_repair {
     struct part_rebuild *rebuild;        /* of parts[at] */
     uint64_t peer_ids[MEMBER_PEERS_MAX]; /* its replicas, by their number */
     size_t peer_count;
-    uint32_t reported; /* replicas that were told that their copy is corrupt */
-    bool was_corrupt;  /* the file was not intact when it was read again */
-    bool gone;         /* every peer that was given up has compacted the part away */
+    uint32_t reported;  /* replicas that were told that their copy is corrupt */
+    bool was_corrupt;   /* the file was not intact when it was read again */
+    bool gone;          /* every peer that was given up has compacted the part away */
+    size_t voters_past; /* voters that have compacted it away and hold a newer checkpoint */
     struct member_fetch fetch;
     uint64_t wait_ms, again_ms; /* WAITING */
     size_t connected;
@@ -439,6 +440,7 @@ static void check_part(struct member *m)
     r->peer_count = member_fetch_peers(m, r->peer_ids);
     r->reported = 0;
     r->gone = true;
+    r->voters_past = 0;
     member_submit(m, &new_job(m)->job, LANE_POOL, work_check, done_check);
 }
 
@@ -480,9 +482,26 @@ static const char *why_part_waits(const struct member *m)
                              : "no other node is connected";
 }
 
-/* Nobody can help with this part. When all who were asked have merged it into others,
- * and one is ahead of us, its checkpoint can replace ours. One that is on its way already
- * takes over all parts that are whole: only without it ours is given up. */
+static bool is_ahead(const struct member *m, const struct peer *p)
+{
+    return p != NULL && p->connected && p->checkpoint_index > member_control(m)->checkpoint_index;
+}
+
+/* A newer checkpoint can replace ours, because all peers or a majority of the voters have compacted
+ * the part away. Without the second case, two nodes that lack the part would wait for each other. */
+static bool is_superseded(const struct member *m)
+{
+    const struct part_repair *r = m->part_repair;
+    bool ahead = false;
+    for (size_t i = 0; i < m->peers.count; i++) {
+        ahead |= is_ahead(m, &m->peers.items[i]);
+    }
+    return (r->peer_count > 0 && r->gone && r->reported == 0 && ahead) ||
+           r->voters_past > configuration_voters(&m->configuration) / 2;
+}
+
+/* No peer can supply this part. A snapshot that is being installed reuses our intact parts, so our
+ * checkpoint stays until then. */
 static void give_up_part(struct member *m)
 {
     const struct part_repair *r = m->part_repair;
@@ -494,12 +513,7 @@ static void give_up_part(struct member *m)
         pass_part(m);
         return;
     }
-    bool ahead = false;
-    for (size_t i = 0; i < m->peers.count; i++) {
-        ahead |= m->peers.items[i].connected &&
-                 m->peers.items[i].checkpoint_index > member_control(m)->checkpoint_index;
-    }
-    if (r->peer_count > 0 && r->gone && r->reported == 0 && ahead && !member_is_installing(m)) {
+    if (is_superseded(m) && !member_is_installing(m)) {
         give_up_checkpoint(m);
         return;
     }
@@ -601,6 +615,10 @@ bool member_part_repair_response(struct member *m, uint64_t peer_id,
     enum fetch_outcome outcome =
         r == NULL ? FETCH_NOT_OURS : member_fetch_take(m, &r->fetch, peer_id, answer);
     if (outcome == FETCH_ENDED && answer->gone) {
+        const struct server *s = configuration_find(&m->configuration, peer_id);
+        if (s != NULL && s->role == SERVER_VOTER && is_ahead(m, member_peer_find(m, peer_id))) {
+            r->voters_past++;
+        }
         drop_replica(m, true);
     } else if (outcome == FETCH_ENDED) {
         replica_ranges_give(part_rebuild_ranges(r->rebuild),
