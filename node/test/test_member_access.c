@@ -2,6 +2,7 @@
 /* The leader checks the actor of a request, also of one that another node forwards. */
 #include "node/member/member_access.h"
 
+#include "node/member/member_request.h"
 #include "node/test/solo.h"
 #include "testkit/test.h"
 #include "tsdb/access/access_change.h"
@@ -54,6 +55,7 @@ static enum err_code forward_drop(struct solo *s, uint64_t user)
     command_put(&request, &(struct command){.kind = COMMAND_DROP_TABLE,
                                             .body = bytes_str("\n\001t\022\002kv")});
     Tidemark__Peer__V1__Forward forward = TIDEMARK__PEER__V1__FORWARD__INIT;
+    forward.token = member_next_token(s->member);
     forward.kind = COMMAND_DROP_TABLE;
     forward.request = (ProtobufCBinaryData){request.size, request.data};
     forward.actor_user = user;

@@ -166,7 +166,7 @@ TEST(member_forward, an_answer_that_finds_no_room_ends_the_link)
 }
 
 /* The other node hands over a command. */
-static void forward(struct solo *s, enum command_kind kind, struct bytes body)
+static void forward_as(struct solo *s, uint64_t token, enum command_kind kind, struct bytes body)
 {
     struct command command = {.kind = kind, .body = body};
     struct buf request = {0};
@@ -175,7 +175,7 @@ static void forward(struct solo *s, enum command_kind kind, struct bytes body)
     Tidemark__Peer__V1__PeerMessage message;
     tidemark__peer__v1__forward__init(&forward);
     tidemark__peer__v1__peer_message__init(&message);
-    forward.token = 1;
+    forward.token = token;
     forward.kind = (uint32_t)kind;
     forward.request.data = request.data;
     forward.request.len = request.size;
@@ -183,6 +183,29 @@ static void forward(struct solo *s, enum command_kind kind, struct bytes body)
     message.forward = &forward;
     solo_say(s, PEER, &message);
     buf_deinit(&request);
+}
+
+static void forward(struct solo *s, enum command_kind kind, struct bytes body)
+{
+    forward_as(s, member_next_token(s->member), kind, body);
+}
+
+TEST(member_forward, a_command_that_arrives_twice_is_proposed_once)
+{
+    static const uint64_t tokens[] = {2, 1, 2, 1};
+    struct solo s;
+    struct buf body = {0};
+    open_with_peer(&s);
+    wire_put_str(&body, 1, "ts.scrub.rate");
+    wire_put_str(&body, 2, "7MiB");
+    uint64_t applied = member_applied_index(s.member);
+    for (size_t i = 0; i < sizeof tokens / sizeof tokens[0]; i++) {
+        forward_as(&s, tokens[i], COMMAND_SET_SETTING, buf_bytes(&body));
+        solo_run(&s, 0);
+    }
+    EXPECT_UINT(member_applied_index(s.member), applied + 2);
+    buf_deinit(&body);
+    solo_close(&s);
 }
 
 /* protobuf-c takes no field whose number is written in six bytes, the state does. */

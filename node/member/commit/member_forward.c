@@ -304,6 +304,20 @@ static void take_piece(struct member *m, const struct upload_piece *piece,
     buf_deinit(&whole);
 }
 
+/* False: the command has arrived before. Links do not repeat messages (rpc/peer_net.h), so this is a
+ * guard. The refusal of a second copy could overtake the answer to the first, which commits. */
+static bool note_command(struct member_forwarder *f, struct forward_id id)
+{
+    for (size_t i = 0; i < MEMBER_TOKENS_KEPT; i++) {
+        if (f->received[i].token == id.token && f->received[i].peer_id == id.peer_id) {
+            return false;
+        }
+    }
+    f->received[f->received_next] = id;
+    f->received_next = (f->received_next + 1) % MEMBER_TOKENS_KEPT;
+    return true;
+}
+
 void member_take_forward(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__Forward *forward)
 {
@@ -313,6 +327,10 @@ void member_take_forward(struct member *m, uint64_t peer_id,
                    &(struct upload_piece){peer_id, forward->token, forward->offset, forward->total,
                                           request},
                    forward);
+        return;
+    }
+    if (forward->kind != 0 && forward->total == 0 &&
+        !note_command(&m->forwarder, (struct forward_id){peer_id, forward->token})) {
         return;
     }
     struct member_request *r = start_forwarded(m, peer_id, forward);

@@ -12,16 +12,24 @@
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 
 enum { MEMBER_CANCELS_MAX = 64 }; /* cancel requests that wait for their responses */
+enum { MEMBER_TOKENS_KEPT = 64 };
+
+struct forward_id {
+    uint64_t peer_id;
+    uint64_t token;
+};
 
 struct member_forwarder {
     struct request_list commands; /* sent to the leader */
     struct request_list held;     /* commands that wait while the leader is overdue */
     uint64_t held_until_ms;
-    bool releasing;                      /* the held commands are being proposed again */
-    struct request_list status_requests; /* sent to peers */
-    struct request_list cancels;         /* their index counts the missing responses */
-    struct member_uploads uploads;       /* received in part from followers */
-    uint64_t leader_seen_ms;             /* when a leader was last known */
+    bool releasing;                                 /* the held commands are being proposed again */
+    struct request_list status_requests;            /* sent to peers */
+    struct request_list cancels;                    /* their index counts the missing responses */
+    struct member_uploads uploads;                  /* received in part from followers */
+    uint64_t leader_seen_ms;                        /* when a leader was last known */
+    struct forward_id received[MEMBER_TOKENS_KEPT]; /* a ring of the latest commands */
+    size_t received_next;
 };
 
 void member_forward(struct member *m, const struct command *command, struct member_request *r);
