@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "io/content_hash.h"
 #include "testkit/fake_disk_damage.h"
 #include "tsdb/cold/cold_store.h"
 #include "tsdb/query/scan.h"
@@ -247,10 +248,15 @@ static void see_checkpoint(struct tier_checker *a, const struct node *n, uint64_
     close_checkpoint(a, &o);
 }
 
+static void file_path(const struct node *n, const char *name, char path[IO_PATH_MAX])
+{
+    (void)snprintf(path, IO_PATH_MAX, "%s/tsdb/%s", n->world->data_dir, name);
+}
+
 static bool has_file(const struct node *n, const char *name)
 {
     char path[IO_PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/tsdb/%s", n->world->data_dir, name);
+    file_path(n, name, path);
     return fake_disk_has(n->disk, path);
 }
 
@@ -302,13 +308,32 @@ bool tier_checker_has_damage(const struct tier_checker *a)
     return a->seen_count > 0 && lists_damage(a, &a->seen[a->seen_count - 1]);
 }
 
+/* Damage to a file stays unnoticed if its part cools before the next read. */
+static bool has_intact_part(const struct node *n, struct hash128 hash)
+{
+    char name[PART_NAME_SIZE];
+    char path[IO_PATH_MAX];
+    part_name(hash, name);
+    file_path(n, name, path);
+    if (!fake_disk_has(n->disk, path)) {
+        return false;
+    }
+    size_t size = (size_t)fake_disk_file_size(n->disk, path);
+    uint8_t *content = mem_alloc(size + 1);
+    size = fake_disk_peek(n->disk, path, 0, content, size);
+    struct content_hash found = {0};
+    content_hash_add(&found, bytes_of(content, size));
+    bool is_intact = hash128_equal(content_hash_end(&found), hash);
+    content_hash_deinit(&found);
+    mem_free(content);
+    return is_intact;
+}
+
 const struct cold_key *tier_checker_key_on_disk(const struct tier_checker *a, const struct node *n)
 {
     const struct key_list *keys = a->seen_count > 0 ? &a->seen[a->seen_count - 1].keys : NULL;
     for (size_t i = 0; keys != NULL && i < keys->count; i++) {
-        char name[PART_NAME_SIZE];
-        part_name(keys->items[i].hash, name);
-        if (has_file(n, name)) {
+        if (has_intact_part(n, keys->items[i].hash)) {
             return &keys->items[i];
         }
     }

@@ -34,7 +34,8 @@ void tier_checker_close(struct tier_checker *a);
 void tier_checker_node(struct tier_checker *a, struct node *n, uint64_t checkpoint_index);
 /* After the store may have changed. */
 void tier_checker_store(struct tier_checker *a);
-/* Of the newest checkpoint: whether it lists a damaged key; a key whose file the node has, or NULL. */
+/* Of the newest checkpoint: whether it lists a damaged key; a key whose intact file the node has,
+ * or NULL. */
 bool tier_checker_has_damage(const struct tier_checker *a);
 const struct cold_key *tier_checker_key_on_disk(const struct tier_checker *a, const struct node *n);
 /* Reads every checkpoint that a member keeps. */
