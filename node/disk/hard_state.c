@@ -445,23 +445,55 @@ static size_t first_not_pinned(const struct hard_state *s, size_t count, const s
     return at;
 }
 
+/* How far the start is past the nearest one that a member has confirmed. UINT64_MAX: past none. */
+static uint64_t distance_from_members(const struct hard_state *s, uint64_t counter,
+                                      const struct members *members)
+{
+    uint64_t distance = UINT64_MAX;
+    for (size_t i = 0; i < s->seen_count; i++) {
+        const struct hard_state_seen *seen = &s->seen[i];
+        if (seen->welcomed != 0 && seen->welcomed <= counter &&
+            counter - seen->welcomed < distance && !seen->removed &&
+            is_in(seen->directory_id, members->ids, members->count)) {
+            distance = counter - seen->welcomed;
+        }
+    }
+    return distance;
+}
+
+/* A member may have stored a few starts more than it has confirmed, from the log or from hellos that
+ * waited while it was paused. So the farthest of the first 'count' goes. 'count': all are pinned. */
+static size_t farthest_not_pinned(const struct hard_state *s, size_t count,
+                                  const struct members *members)
+{
+    size_t farthest = count;
+    uint64_t distance_max = 0;
+    for (size_t i = 0; i < count; i++) {
+        uint64_t distance = distance_from_members(s, s->starts[i].counter, members);
+        if (distance > distance_max && !is_pinned(s, s->starts[i].counter, NULL)) {
+            farthest = i;
+            distance_max = distance;
+        }
+    }
+    return farthest;
+}
+
 /* Any number of directories may come, store a start and go for good. A member that is away comes
  * back: without the nonce that it asks for it would be locked out. */
-static void forget_oldest_start(struct hard_state *s)
+static void forget_a_start(struct hard_state *s)
 {
     size_t older_count = s->start_count - STARTS_LATEST;
-    size_t oldest = first_not_pinned(s, older_count, NULL);
-    if (oldest == older_count) {
-        struct members members;
-        find_members(s, &members);
-        oldest = first_not_pinned(s, s->start_count, &members);
+    struct members members;
+    find_members(s, &members);
+    size_t at = farthest_not_pinned(s, older_count, &members);
+    if (at == older_count) {
+        at = first_not_pinned(s, s->start_count, &members);
     }
-    if (oldest == s->start_count) {
-        oldest = 0; /* the two configurations have hardly a member in common */
+    if (at == s->start_count) {
+        at = 0; /* the two configurations have hardly a member in common */
     }
     s->start_count--;
-    memmove(&s->starts[oldest], &s->starts[oldest + 1],
-            (s->start_count - oldest) * sizeof s->starts[0]);
+    memmove(&s->starts[at], &s->starts[at + 1], (s->start_count - at) * sizeof s->starts[0]);
 }
 
 void hard_state_add_start(struct hard_state *s, uint64_t nonce)
@@ -469,7 +501,7 @@ void hard_state_add_start(struct hard_state *s, uint64_t nonce)
     CHECK(nonce != 0);
     CHECK(s->start_counter < UINT64_MAX);
     if (s->start_count == HARD_STATE_STARTS_MAX) {
-        forget_oldest_start(s);
+        forget_a_start(s);
     }
     s->start_counter++;
     s->starts[s->start_count++] = (struct hard_state_start){s->start_counter, nonce};

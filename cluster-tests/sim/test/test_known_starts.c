@@ -2,7 +2,8 @@
 /* Nodes that have not met for a long time know each other's starts from the log alone. */
 #include "sim/test/change_case.h"
 
-enum { APART = 3, FORGOTTEN = 70 }; /* checkpoints: each is a start */
+/* Checkpoints, each of which is a start. A node keeps fewer than APART after a confirmed one. */
+enum { UNCONFIRMED = 5, APART = 40, FORGOTTEN = 70 };
 
 static void make_checkpoints(struct world *w, unsigned count)
 {
@@ -23,6 +24,32 @@ static void give_lead(struct world *w, const struct node *to)
         world_run_for(w, 2 * WORLD_SECOND);
     }
     REQUIRE(leader_of(w) == to);
+}
+
+/* Its answers are lost, so it stores starts that no other node knows it to have. */
+TEST(known_starts, a_node_returns_with_starts_that_it_has_not_confirmed)
+{
+    struct world *w = world_create(&(struct world_options){.seed = 1, .calm = true});
+    struct node *third = &w->nodes[2];
+    world_run_for(w, 4 * WORLD_SECOND);
+    give_lead(w, &w->nodes[0]);
+    fake_net_set_options(w->net,
+                         &(struct fake_net_options){.fifo = true,
+                                                    .delay_min_us = 200,
+                                                    .delay_max_us = 400,
+                                                    .connect_timeout_us = WORLD_SECOND,
+                                                    .break_us = (UNCONFIRMED + 2) * WORLD_SECOND});
+    fake_net_block(w->net, third->number, 0, true, w->now_us);
+    fake_net_block(w->net, third->number, 1, true, w->now_us);
+    make_checkpoints(w, UNCONFIRMED);
+    node_crash(third, true);
+    make_checkpoints(w, FORGOTTEN);
+    fake_net_heal(w->net, w->now_us);
+    uint64_t index = member_applied_index(member_that_leads(w));
+    node_start(third);
+    world_run_for(w, 10 * WORLD_SECOND);
+    EXPECT(member_applied_index(third->member) >= index);
+    world_destroy(w);
 }
 
 /* The first node no longer keeps the nonce of its start that the third one has from the log. The
