@@ -165,6 +165,21 @@ class Promql(unittest.TestCase):
         self.log_in_as_new_user("recent", "SELECT ON samples")
         self.assertEqual(self.values("c_total", START + 3 * HOUR), ({}, []))
 
+    def test_a_steady_counter_has_a_steady_rate_in_frozen_buckets(self):
+        for pod, first, period in ("aligned", 0, 8), ("shifted", 7, 8), ("restarts", 7, 7):
+            self.write(Series({"__name__": "c_total", "pod": pod},
+                              [((START + t) * 1000, t % (period * HOUR))
+                               for t in range(first, 8 * HOUR, 60)]))
+        self.sql(HOURS)
+        self.sql(f"SELECT drop_chunks('samples', to_timestamp({START + 6 * HOUR}))")
+        for hours in 2, 4:
+            result = self.ask("query_range", query=f"rate(c_total[{hours}h])", step=600,
+                              start=START + 4 * HOUR, end=START + 8 * HOUR)["data"]["result"]
+            self.assertEqual([len(series["values"]) for series in result], [25] * 3)
+            for series in result:
+                for at, value in series["values"]:
+                    self.assertAlmostEqual(float(value), 1, delta=0.02, msg=(series["metric"], at))
+
     def freeze_four_hours(self):
         self.write(Series({"__name__": "m"},
                           [(t * 1000, 1) for t in range(START + 30, START + 8 * HOUR, 60)]))

@@ -85,10 +85,17 @@ const double *promql_quantiles(struct promql_task *t, const struct promql_node *
 /* --- promql_windows.c: selectors and subqueries --- */
 
 /* The samples of one series in the range before one time of the grid. It has at least one. */
+/* Where the samples of a series come from frozen buckets. */
+struct promql_frozen {
+    int64_t width_ms; /* 0: nowhere */
+    int64_t last_ms;  /* the time of the last such sample */
+};
+
 struct promql_window {
     struct promql_task *task;
     const struct promql_node *node; /* that has the range */
     struct promql_series samples;   /* 'histograms' is NULL unless the window has one */
+    struct promql_frozen frozen;
     size_t histogram_count;
     double folded_count; /* of the further samples that sums from buckets stand for */
     int64_t start_ms;    /* not included */

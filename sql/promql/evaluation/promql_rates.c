@@ -125,21 +125,27 @@ static struct metric_histogram *change_of_histograms(const struct promql_window 
 
 /* The seconds between the outer samples of a window, and by how many their change is extended to
  * its ends. If an end is much farther than the samples are from each other, the series is taken to
- * end half a distance out. */
+ * end half a distance out. A frozen bucket keeps only its outer samples, so a gap of its width is no
+ * sign of an end. */
 struct reach {
     double sampled;
     double before;
     double after;
 };
 
-static struct reach reach_of(const int64_t *times, size_t count, int64_t start_ms, int64_t end_ms)
+static struct reach reach_of(const int64_t *times, size_t count, int64_t start_ms, int64_t end_ms,
+                             struct promql_frozen frozen)
 {
     double sampled = (double)(times[count - 1] - times[0]) / 1000;
     double distance = sampled / (double)(count - 1);
     double before = (double)(times[0] - start_ms) / 1000;
     double after = (double)(end_ms - times[count - 1]) / 1000;
-    return (struct reach){sampled, before >= distance * 1.1 ? distance / 2 : before,
-                          after >= distance * 1.1 ? distance / 2 : after};
+    bool has_start = before < distance * 1.1 ||
+                     (times[0] <= frozen.last_ms && times[0] - start_ms < frozen.width_ms);
+    bool has_end = after < distance * 1.1 || (times[count - 1] < frozen.last_ms &&
+                                              end_ms - times[count - 1] < frozen.width_ms);
+    return (struct reach){sampled, has_start ? before : distance / 2,
+                          has_end ? after : distance / 2};
 }
 
 /* A counter is not extended below zero. */
@@ -153,7 +159,7 @@ static double extend(struct reach r, bool is_counter, double first, double chang
 
 static double extension_of(const struct promql_window *w, double first, double change)
 {
-    return extend(reach_of(w->samples.times, w->samples.count, w->start_ms, w->end_ms),
+    return extend(reach_of(w->samples.times, w->samples.count, w->start_ms, w->end_ms, w->frozen),
                   is_for_counters(w), first, change);
 }
 
@@ -185,7 +191,7 @@ bool promql_slide_changes(const struct promql_window *all, struct promql_series 
         }
         double change = values[end - 1] - values[first];
         if (change != 0) {
-            struct reach r = reach_of(times + first, end - first, start_ms, end_ms);
+            struct reach r = reach_of(times + first, end - first, start_ms, end_ms, all->frozen);
             change *= extend(r, is_counter, values[first], change) / seconds;
         }
         out->values[step] = promql_float(change).value;

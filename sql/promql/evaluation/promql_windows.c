@@ -13,6 +13,7 @@ struct slider {
     const double *parameters; /* may be NULL */
     bool gives_times;
     struct promql_history history;
+    struct promql_frozen frozen; /* of the current series */
 };
 
 /* Where the window of a time of the grid ends. */
@@ -71,7 +72,10 @@ static void take_samples(void *slider, const struct promql_series *given)
     struct slider *s = slider;
     struct promql_series samples = *given;
     sql_charge(samples.count * SQL_WORK_STEP);
+    s->frozen = (struct promql_frozen){0};
     if (s->history.count > 0) {
+        s->frozen =
+            (struct promql_frozen){s->history.width_ms, samples.times[s->history.count - 1]};
         warn_of_history(s);
     }
     if (samples.histograms != NULL) {
@@ -351,7 +355,7 @@ static void slide_windows(struct slider *s, const struct promql_series *samples,
     struct sql_arena scratch = {.context = t->arena->context};
     struct promql_task one = *t;
     one.scratch = &scratch;
-    struct promql_window w = {.task = &one, .node = s->node};
+    struct promql_window w = {.task = &one, .node = s->node, .frozen = s->frozen};
     struct place place = {0};
     for (size_t step = 0; step < out->count; step++) {
         if (scratch.size > 0) {
@@ -381,7 +385,8 @@ static void slide_function(struct slider *s, const struct promql_series *samples
     if ((f->flags & PROMQL_KEEPS_NAME) == 0) {
         out->labels = promql_labels_drop_name(t->scratch, out->labels);
     }
-    const struct promql_window all = {.task = t, .node = s->node, .samples = *samples};
+    const struct promql_window all = {
+        .task = t, .node = s->node, .samples = *samples, .frozen = s->frozen};
     if (f->over != promql_over_change || samples->histograms != NULL || s->node->has_at ||
         s->node->edges != PROMQL_EDGES_PLAIN || !promql_slide_changes(&all, out)) {
         slide_windows(s, samples, out);
