@@ -17,6 +17,7 @@ ROUNDS = 12
 LABELS = [{}, {"a": "1"}, {"a": 'é"\\', "b": "x"}]
 TAGS = {"__name__": ["up", "load"], "job": ["node", None], "instance": ["a:1", "b:1", None],
         "labels": [json.dumps(d, ensure_ascii=False, separators=",:") for d in LABELS]}
+COLUMNS = ["time", "value", *TAGS]
 PROTOCOLS = ["write 1", "write 2", "OTLP"]
 
 
@@ -69,16 +70,18 @@ class Samples:
 
 def write_samples(h, shape, definition=""):
     """A request has at most one sample for a series and a time."""
-    rows = {}
+    rows, columns = {}, shape.columns[:len(COLUMNS)]
+    if [column.name for column in columns] != COLUMNS:  # a transaction has renamed or dropped one
+        return []
     for _ in range(h.rng.choice([1, 4, 20])):
-        time, value, *tags = (column.value(h) for column in shape.columns)
+        time, value, *tags = (column.value(h) for column in columns)
         time = time.replace(microsecond=time.microsecond // 1000 * 1000)
         rows[(time, *tags)] = [time, None if value is None else float(value), *tags]
     has_old = any(time.astimezone(datetime.UTC).year < 1970 for time, *_ in rows)
     values = ", ".join(f"({', '.join(map(literal, row))})" for row in rows.values())
     return [Samples(h.rng.choice(PROTOCOLS[:2] if has_old else PROTOCOLS), list(rows.values()),
                     h.node(), definition,
-                    f"INSERT INTO samples ({names(shape.columns)}) VALUES {values}")]
+                    f"INSERT INTO samples ({names(columns)}) VALUES {values}")]
 
 
 STEPS = [*history.ANYWHERE, (70, write_samples), (8, history.transaction), (2, history.setting)]
