@@ -294,7 +294,7 @@ static void take_piece(struct member *m, const struct upload_piece *piece,
     case UPLOAD_UNKNOWN: /* it may repeat a piece of a transaction that was proposed */
         member_reply_error(
             start_forwarded(m, piece->peer, forward), ERR_UNKNOWN_OUTCOME,
-            "the leader lacks a piece of the transaction: retry with the same request id");
+            "the leader lacks a piece of the transaction: retry with the same request id, if any");
         break;
     case UPLOAD_FULL:
         member_reply_error(start_forwarded(m, piece->peer, forward), ERR_UNAVAILABLE,
@@ -595,7 +595,7 @@ static void list_lost(struct request_list *list, uint64_t peer_id, bool other,
 static void handed_over_lost(struct member *m, uint64_t peer_id, bool other, const char *what)
 {
     struct err e;
-    (void)err_set(&e, ERR_UNKNOWN_OUTCOME, "%s: retry with the same request id", what);
+    (void)err_set(&e, ERR_UNKNOWN_OUTCOME, "%s: retry with the same request id, if any", what);
     list_lost(&m->forwarder.commands, peer_id, other, &e);
     (void)err_set(&e, ERR_UNAVAILABLE, "%s: retry", what);
     list_lost(&m->reads.forwarded, peer_id, other, &e);
@@ -620,7 +620,7 @@ void member_leader_tick(struct member *m)
     } else if (m->now_ms >= m->forwarder.leader_seen_ms + PATIENCE_MS) {
         member_lost_from(m, 1,
                          "no majority has confirmed the change, and no leader is known; it may "
-                         "still take effect, so retry with the same request id");
+                         "still take effect, so retry with the same request id, if any");
         handed_over_lost(m, 0, true, "no leader is known");
         reads_lost(m);
     }

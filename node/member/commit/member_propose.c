@@ -632,8 +632,9 @@ static struct proposal *take_proposal(struct member *m, uint64_t index)
  * outcome, a retry with the same id asks it. */
 static void refuse_unknown(struct member *m, struct proposal *p)
 {
-    refuse_one(p, ERR_UNKNOWN_OUTCOME,
-               "the leader changed before the outcome was known: retry with the same request id");
+    refuse_one(
+        p, ERR_UNKNOWN_OUTCOME,
+        "the leader changed before the outcome was known: retry with the same request id, if any");
     free_proposal(m, p);
 }
 
