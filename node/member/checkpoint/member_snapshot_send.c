@@ -108,6 +108,22 @@ static void put_off(struct member *m, uint64_t peer, uint64_t token, uint64_t wa
     answer(m, peer, &a);
 }
 
+/* A voter that installed our checkpoint would truncate its log where no other voter has one (rule
+ * E3). If no voter is known to have any checkpoint, ours may be the last. */
+static bool is_replica_ahead(const struct member *m)
+{
+    uint64_t newest = 0;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        const struct peer *p = member_peer_find(m, s->id);
+        if (s->role == SERVER_VOTER && p != NULL && p->checkpoint_index > newest) {
+            newest = p->checkpoint_index;
+        }
+    }
+    return member_is_read_replica(m, member_hard(m)->directory_id) && newest != 0 &&
+           newest < member_control(m)->checkpoint_index;
+}
+
 static void give(struct member *m, uint64_t peer_id,
                  const Tidemark__Peer__V1__FetchQuestion *question)
 {
@@ -119,8 +135,8 @@ static void give(struct member *m, uint64_t peer_id,
     g->index = question->index;
     if (!named && m->divergence.disputed) { /* E4: nobody is refilled from it */
         g->index = 0;
-    } else if (!named && question->for_repair) {
-        g->index = member_control(m)->checkpoint_index; /* that one or any later */
+    } else if (!named && question->for_repair) { /* that one or any later */
+        g->index = is_replica_ahead(m) ? 0 : member_control(m)->checkpoint_index;
     }
     (void)snprintf(g->name, sizeof g->name, "%s", question->file);
     g->offset = question->offset;
