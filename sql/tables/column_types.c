@@ -102,22 +102,28 @@ static bool is_plain_transform(const struct table_action *a)
     return n == NULL || (n->kind == SQL_NODE_NAME && strcmp(n->text, a->column.field.name) == 0);
 }
 
-static void follow_default(struct table_draft *d, struct stored_index index, enum sql_type type)
+static bool check_default(struct table_draft *d, struct table_field field, enum sql_type type)
 {
     struct sql_context *c = d->x->context;
     struct sql_arena *a = d->x->arena;
-    struct table_field field = table_field(d->table, index);
     struct sql_stored_expression e;
-    if (field.declared->identity != IDENTITY_NONE) {
-        struct sequence_clause clause = {.options[SEQUENCE_TYPE].is_given = true, .type = type};
-        sequence_alter(d->x, catalog_relation(c->catalog, field.declared->sequence_id), &clause);
-    } else if (field.declared->default_text != NULL &&
-               sql_expression_store(a, d->table, SQL_USE_DEFAULT,
-                                    sql_fragment_of(a, field.declared->default_text), type, &e) &&
-               sql_cast_level(e.type, type) > SQL_CAST_ASSIGNMENT) {
+    if (field.declared->identity == IDENTITY_NONE && field.declared->default_text != NULL &&
+        sql_expression_store(a, d->table, SQL_USE_DEFAULT,
+                             sql_fragment_of(a, field.declared->default_text), type, &e) &&
+        sql_cast_level(e.type, type) > SQL_CAST_ASSIGNMENT) {
         sql_fail(c, SQLSTATE_DATATYPE_MISMATCH,
                  "default for column \"%s\" cannot be cast automatically to type %s", field.name,
                  sql_type_name(type));
+    }
+    return !sql_failed(c);
+}
+
+static void follow_identity(struct table_draft *d, struct table_field field, enum sql_type type)
+{
+    if (field.declared->identity != IDENTITY_NONE) {
+        struct sequence_clause clause = {.options[SEQUENCE_TYPE].is_given = true, .type = type};
+        sequence_alter(d->x, catalog_relation(d->x->context->catalog, field.declared->sequence_id),
+                       &clause);
     }
 }
 
@@ -156,7 +162,7 @@ void draft_retype(struct table_draft *d, struct stored_index index, const struct
     if (!sql_field_stored_type(c, &wanted, t->declared.kind, t->precision, &to) ||
         (is_hypertable && !check_hypertable_type(c, field, &to)) ||
         !check_identity_type(c, field, to.type) || !check_conversion(d, index, a, to.type) ||
-        !check_dependents(d, field.name)) {
+        !check_default(d, field, to.type) || !check_dependents(d, field.name)) {
         return;
     }
     bool keeps = is_plain_transform(a) && type_keeps_values(&from, &to) &&
@@ -185,7 +191,7 @@ void draft_retype(struct table_draft *d, struct stored_index index, const struct
         draft_follow_time_type(d, is_plain_transform(a));
     }
     note_written_type(t, index, &wanted);
-    follow_default(d, index, to.type);
+    follow_identity(d, table_field(t, index), to.type);
 }
 
 /* --- the constraints on the changed fields --- */
