@@ -71,6 +71,12 @@ static void record(bool passed, const char *text, struct test_place place)
     CU_assertImplementation(passed, place.line, text, place.file, "", place.fatal);
 }
 
+void test_skip(const char *reason)
+{
+    (void)printf("skipped: %s\n", reason);
+    assertion_count++;
+}
+
 void test_end(const char *file, unsigned line)
 {
     if (assertion_count == 0) {

@@ -104,6 +104,8 @@ bool test_is_full(void);
 /* What failures from here to the end of the test start with: the seed of a
  * random test, the case of a loop. */
 void test_context(const char *format, ...) ERR_FORMAT(1, 2);
+/* Prints why the test cannot run here. It then need not assert anything. */
+void test_skip(const char *reason);
 
 /* All that the file holds, as a string, cut at 'size'. Closes the file. */
 void test_read_back(FILE *file, char *dst, size_t size);

@@ -30,7 +30,7 @@ static void check_samples(void (*check)(struct sample *s))
 {
     const struct column_loops *avx2 = column_loops_avx2();
     if (avx2 == NULL) {
-        (void)puts("skipped: this processor has no AVX2");
+        test_skip("this processor has no AVX2");
         return;
     }
     for (uint64_t seed = 0; seed < (test_is_full() ? 200000 : 2000); seed++) {

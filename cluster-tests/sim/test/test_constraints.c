@@ -95,7 +95,7 @@ static void expect_rule(void (*scene)(const struct world_options *options), cons
                         const char *violation)
 {
     if (MEMBER_CAN_WEAKEN == 0) {
-        (void)puts("skipped: a release build cannot switch off locks or rules");
+        test_skip("a release build cannot switch off locks or rules");
         return;
     }
     struct world_options options = {.versions = WORLD_NEWEST, .seed = 1, .tables = true};

@@ -54,6 +54,8 @@ static void expect_needed(const char *rule)
     }
     if (MEMBER_CAN_WEAKEN) {
         EXPECT_CONTAINS(text, "differs from the");
+    } else {
+        test_skip("a release build cannot switch off rules");
     }
 }
 

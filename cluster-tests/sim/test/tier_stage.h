@@ -114,12 +114,12 @@ static inline struct world_options calm_options(void)
 static inline void expect_rule(void (*scene)(const struct world_options *options), const char *rule,
                                const char *violation)
 {
-    if (MEMBER_CAN_WEAKEN == 0) {
-        (void)puts("skipped: a release build cannot switch off rules");
-        return;
-    }
     struct world_options options = calm_options();
     scene(&options);
+    if (MEMBER_CAN_WEAKEN == 0) {
+        test_skip("a release build cannot switch off rules");
+        return;
+    }
     char text[TEXT_SIZE];
     options.weaken_tier = tiering_weaken_named(rule);
     options.verbose = false;
