@@ -37,6 +37,8 @@ def drop(h, shape):
 
 
 def rename(h, shape):
+    if not shape.columns:  # views use all the others
+        return None
     column = h.rng.choice(shape.columns)
     old, column.name = column.name, h.name("r_")
     h.note_values(column)
