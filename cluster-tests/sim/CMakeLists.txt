@@ -17,8 +17,8 @@ tidemark_add_ctest(sim.rollups sim 600 simulator --rollups --share 0/40)
 tidemark_add_ctest(sim.tier sim 600 simulator --tier --seeds 12)
 # Read replicas, also with cold parts; the same.
 tidemark_add_ctest(sim.replicas sim 600 simulator --replicas 2 --seeds 9)
+tidemark_add_ctest(sim.replicas.tier sim 600 simulator --replicas 1 --tier --seeds 3)
 # A voter in repair asks a replica for a checkpoint that no voter has yet.
 tidemark_add_ctest(sim.replicas.ahead sim 600 simulator --replicas 2 --first 416341508 --seeds 1)
-tidemark_add_ctest(sim.replicas.tier sim 600 simulator --replicas 1 --tier --seeds 3)
 # For erasure.py. It is here because it needs the formats of both the logs and the parts.
 tidemark_program(NAME tidemark-decode SOURCES main_decode.c DEPS tsdb wal proto io base)

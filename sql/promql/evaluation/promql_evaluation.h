@@ -84,13 +84,13 @@ const double *promql_quantiles(struct promql_task *t, const struct promql_node *
 
 /* --- promql_windows.c: selectors and subqueries --- */
 
-/* The samples of one series in the range before one time of the grid. It has at least one. */
 /* Where the samples of a series come from frozen buckets. */
 struct promql_frozen {
     int64_t width_ms; /* 0: nowhere */
     int64_t last_ms;  /* the time of the last such sample */
 };
 
+/* The samples of one series in the range before one time of the grid. It has at least one. */
 struct promql_window {
     struct promql_task *task;
     const struct promql_node *node; /* that has the range */
