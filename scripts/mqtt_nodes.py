@@ -10,6 +10,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import tempfile
 from collections.abc import Sequence
 
 from nodes import WAIT_SECONDS, Cluster, Failure, free_ports
@@ -38,8 +39,7 @@ class Broker:
         self.cluster = cluster
         self.port = free_ports(1, self)[0]
         self.url = f"mqtt://127.0.0.1:{self.port}"
-        self.folder = pathlib.Path(cluster.folder, f"broker-{self.port}")
-        self.folder.mkdir()
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="broker-", dir=cluster.folder))
         (self.folder / "conf").write_text(
             f"per_listener_settings true\nuser {getpass.getuser()}\nmax_queued_messages 0\n"
             f"persistence true\npersistence_location {self.folder}/\n"
@@ -97,8 +97,7 @@ class Subscriber:
     def __init__(self, cluster: Cluster, *flags: str) -> None:
         self.cluster = cluster
         self.port = free_ports(1, self)[0]
-        self.folder = pathlib.Path(cluster.folder, f"subscriber-{self.port}")
-        self.folder.mkdir()
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="subscriber-", dir=cluster.folder))
         self.command = cluster.command("mqtt", f"--listen-metrics=127.0.0.1:{self.port}", *flags)
         self.command[0] = os.path.abspath(self.command[0])
         self.process: subprocess.Popen[bytes] | None = None
