@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Asks a server, and compares two answers: names, types, rows, or the SQLSTATE of an error."""
 
+import collections
 import dataclasses
 import math
 import re
@@ -15,14 +16,26 @@ TOLERANCES = {FLOAT4: (1e-6, 1e-9), FLOAT8: (1e-11, 1e-7), NUMERIC: (1e-14, 1e-1
 POSTGRES_FUNCTIONS = """
 CREATE FUNCTION time_bucket(w interval, t timestamptz, origin timestamptz) RETURNS timestamptz
     IMMUTABLE RETURN date_bin(w, t, origin);
+CREATE FUNCTION utc_offset(t timestamptz, zone text) RETURNS interval
+    IMMUTABLE RETURN timezone(zone, t) - timezone('UTC', t);
+-- A bucket of less than a day, if the clocks have shown no start since they changed. It starts
+-- at the change if they skipped a start. Otherwise the bucket before the change goes on.
+CREATE FUNCTION across_change(w interval, t timestamptz, zone text, start timestamp)
+    RETURNS timestamptz IMMUTABLE STRICT RETURN (
+        SELECT CASE WHEN start > shown THEN change
+            ELSE change - interval '1 us' - (shown - date_bin(w, shown, '2000-01-03')) END
+        FROM generate_series(date_bin('15 min', t - w, '2000-01-03Z'), t, '15 min') change,
+            timezone(zone, change - interval '1 us') shown
+        WHERE utc_offset(change, zone) <> utc_offset(change - interval '1 us', zone));
 -- The last time up to t at which the clocks showed a start. They show some times twice.
-CREATE FUNCTION last_showing(t timestamptz, zone text, start timestamp) RETURNS timestamptz
-    IMMUTABLE RETURN CASE start
-        WHEN timezone(zone, timezone('UTC', timezone('UTC', t) - (timezone(zone, t) - start)))
-        THEN timezone('UTC', timezone('UTC', t) - (timezone(zone, t) - start))
+CREATE FUNCTION last_showing(w interval, t timestamptz, zone text, start timestamp)
+    RETURNS timestamptz IMMUTABLE RETURN CASE
+        WHEN start = timezone(zone, timezone('UTC', start - utc_offset(t, zone)))
+        THEN timezone('UTC', start - utc_offset(t, zone))
+        WHEN w < '1 day' THEN across_change(w, t, zone, start)
         ELSE timezone(zone, start) END;
 CREATE FUNCTION time_bucket(w interval, t timestamptz, zone text) RETURNS timestamptz IMMUTABLE
-    RETURN last_showing(t, zone, CASE extract(month FROM w)
+    RETURN last_showing(w, t, zone, CASE extract(month FROM w)
         WHEN 0 THEN date_bin(w, timezone(zone, t), '2000-01-03')
         WHEN 1 THEN date_trunc('month', timezone(zone, t))
         WHEN 3 THEN date_trunc('quarter', timezone(zone, t)) END);
@@ -97,12 +110,12 @@ def unmatched_rows(types, own, expected):
     def exact_part(row):
         return tuple(value for oid, value in zip(types, row) if oid not in TOLERANCES)
     waiting, surplus = {}, []
-    for row in expected:
+    own, expected = collections.Counter(own), collections.Counter(expected)
+    for row in (expected - own).elements():
         waiting.setdefault(exact_part(row), []).append(row)
-    for row in own:
+    for row in (own - expected).elements():
         candidates = waiting.get(exact_part(row), [])
-        partner = row if row in candidates else next(
-            (other for other in candidates if same_row(types, row, other)), None)
+        partner = next((other for other in candidates if same_row(types, row, other)), None)
         if partner is None:
             surplus.append(row)
         else:

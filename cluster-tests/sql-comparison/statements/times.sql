@@ -35,3 +35,4 @@ SELECT timestamptz '2025-11-02 01:30', timestamptz '2025-03-09 02:30', timestamp
 SELECT d, d::date FROM generate_series(date '2025-03-08', date '2025-03-10', interval '12 hours') d
 SET TIME ZONE 'Asia/Kathmandu'
 SELECT date_trunc('hour', ts), extract(timezone_minute FROM ts), count(*) FROM metrics WHERE ts >= '2025-03-30' GROUP BY 1, 2
+SELECT zone, w, t, time_bucket(w, t, zone) FROM (SELECT zone, change::timestamptz + n * interval '5 min' AS t FROM (VALUES ('America/New_York', '2025-03-09 07:00Z'), ('America/New_York', '2025-11-02 06:00Z'), ('Europe/Berlin', '2025-03-30 01:00Z'), ('Europe/Berlin', '2025-10-26 01:00Z'), ('Australia/Lord_Howe', '2025-04-05 15:00Z'), ('Australia/Lord_Howe', '2025-10-04 15:30Z')) c (zone, change), generate_series(-20, 40) n) x, (VALUES (interval '10 min'), (interval '45 min'), (interval '1 hour'), (interval '90 min'), (interval '4 hours'), (interval '1 day')) b (w)
