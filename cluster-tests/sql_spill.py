@@ -191,12 +191,12 @@ class Spill(unittest.TestCase):
                              [(k, k, 0) for k in range(first + step - 100, first + step)])
         self.assertEqual(c.execute("FETCH 1 FROM c").fetchall(), [])
         c.execute("COMMIT")
-        self.assertGreater(self.metric("spill_written_bytes_total"), 1024 * MIB)
         self.expect_nothing_left()
         status = pathlib.Path(f"/proc/{self.node.processes[0].pid}/status").read_text()
         peak_mib = int(re.search(r"VmHWM:\s*(\d+)", status)[1]) // 1024
         print(f"the node held at most {peak_mib} MiB")
         self.assertLess(peak_mib, 512)
+        self.assertGreater(self.metric("spill_written_bytes_total"), 1024 * MIB)
 
 
 if __name__ == "__main__":
