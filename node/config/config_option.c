@@ -80,7 +80,7 @@ static const struct config_option options[] = {
          "node the same URL"},
     {"object-cache-size", OPTION_SIZE, FIELD(object_cache_size),
      .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback = "4GiB",
-     .help = "the disk space for data that was read from object-store; 0 turns the cache off"},
+     .help = "the disk space for data that was read from object-store; 0 keeps none on disk"},
     {"peers", OPTION_PEERS, FIELD(peers), .fallback_help = "none: a standalone node",
      .help = "the peer addresses of all nodes of the cluster, including this one; give every node "
              "the same list"},
