@@ -61,6 +61,7 @@ class Samples:
         run.oracle.connection.execute(self.insert)
         run.cluster.wait("samples to be stored", attempt)
         run.succeed(run.own, "DROP TABLE IF EXISTS metadata")  # which OTLP fills
+        run.succeed(run.own, "DROP VIEW IF EXISTS metrics")  # the oracle's columns have no view
         run.outcomes["requests of metrics"] += 1
         run.changed("samples")
 

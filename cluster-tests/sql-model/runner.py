@@ -128,7 +128,7 @@ class Servers(contextlib.ExitStack):
 
     def start_postgres(self):
         server = self.enter_context(postgres.Postgres(ORACLE_SETTINGS))
-        self.postgres = self.enter_context(answers.connect(server.dsn))
+        self.postgres = self.enter_context(contextlib.closing(answers.connect(server.dsn)))
         self.postgres.execute(answers.POSTGRES_FUNCTIONS)
 
     def replace_cluster(self):
