@@ -51,6 +51,8 @@ const struct table *sql_relation_fill(struct sql_execution *x, const struct tabl
                                       struct table *added, struct sql_select *rows,
                                       struct sql_list converted);
 
+/* Whether one of these names is a field of the constraint. */
+bool constraint_lists_any(const struct constraint *k, struct sql_list fields);
 /* After the put that has added it: fails with 23505, 23503 or 23514 if a row violates the
  * constraint. Others cannot change the table from then on. */
 bool sql_relation_validate(struct sql_execution *x, const struct table *t,
@@ -58,6 +60,10 @@ bool sql_relation_validate(struct sql_execution *x, const struct table *t,
 /* The same for NOT NULL, with 23502. */
 bool sql_relation_validate_not_null(struct sql_execution *x, const struct table *t,
                                     const char *field);
+/* The same for the constraints of a table that sql_relation_fill() has put. A foreign key whose
+ * values have stayed is left to the deferred checks, if the transaction has any. */
+bool sql_relation_validate_fill(struct sql_execution *x, const struct table *removed,
+                                const struct table *t, struct sql_list converted);
 /* Whether the table has no row. Others cannot change it from then on. */
 bool sql_relation_is_empty(struct sql_execution *x, const struct table *t, bool *is_empty);
 /* Deletes all rows, and does not look at foreign keys that refer to them. */

@@ -3,16 +3,6 @@
 #include "proto/cluster_version.h"
 #include "sql/hypertables/hypertables.h"
 
-bool constraint_lists_any(const struct constraint *k, struct sql_list fields)
-{
-    for (uint32_t i = 0; i < fields.count; i++) {
-        if (constraint_lists(k, sql_name_at(fields, i))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 const struct constraint *primary_key_of(const struct table *t)
 {
     for (size_t i = 0; i < t->declared.constraint_count; i++) {

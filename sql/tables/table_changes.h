@@ -97,7 +97,6 @@ static inline bool constraint_is_index(const struct constraint *k)
     return k->kind == CONSTRAINT_UNIQUE_INDEX || k->kind >= CONSTRAINT_INDEX;
 }
 
-bool constraint_lists_any(const struct constraint *k, struct sql_list fields);
 /* Adds checks, then keys, then foreign keys, which gives PostgreSQL's names. */
 void draft_add_constraints(struct table_draft *d, struct sql_list clauses);
 /* Adds a complete constraint or index, after a check of its name. NULL after an error. */

@@ -68,6 +68,45 @@ TEST(key_checks, a_deferred_key_is_checked_by_the_commit_or_by_set_constraints)
     rivals_close(&r);
 }
 
+#define REWRITE "ALTER TABLE c ADD d int DEFAULT 7"
+
+TEST(key_checks, a_rewrite_leaves_an_unchanged_key_to_its_deferred_check)
+{
+    static const char *const cases[][2] = {
+        {"BEGIN; DELETE FROM p; " REWRITE, "INSERT INTO p VALUES (1); COMMIT"},
+        {"BEGIN; INSERT INTO c VALUES (11, 8); " REWRITE, "INSERT INTO p VALUES (8); COMMIT"},
+        {"BEGIN; DELETE FROM p; " REWRITE ", ALTER p TYPE int8", "DELETE FROM c; COMMIT"},
+    };
+    for (size_t i = 0; i < SQL_COUNT(cases); i++) {
+        struct rivals r;
+        rivals_open(&r, "DEFERRABLE INITIALLY DEFERRED");
+        EXPECT_DONE(&r.a, cases[i][0]);
+        EXPECT_RUN(&r.a, "COMMIT", "ERROR 23503");
+        EXPECT_DONE(&r.a, cases[i][0]);
+        EXPECT_DONE(&r.a, cases[i][1]);
+        rivals_close(&r);
+    }
+}
+
+TEST(key_checks, a_rewrite_validates_new_and_converted_keys_despite_deferred_checks)
+{
+    static const char *const cases[] = {
+        "ALTER TABLE c ALTER p TYPE int USING p + 50",
+        REWRITE " REFERENCES p",
+        REWRITE ", DROP CONSTRAINT c_p_fkey, ADD CONSTRAINT c_p_fkey FOREIGN KEY (id) REFERENCES p",
+        "ALTER TABLE l ALTER id TYPE int USING id + 50",
+    };
+    for (size_t i = 0; i < SQL_COUNT(cases); i++) {
+        struct rivals r;
+        rivals_open(&r, "DEFERRABLE INITIALLY DEFERRED");
+        EXPECT_DONE(&r.a, "CREATE TABLE l (id int PRIMARY KEY, up int REFERENCES l);"
+                          "INSERT INTO l VALUES (1, 1)");
+        EXPECT_DONE(&r.a, "BEGIN; INSERT INTO c VALUES (11, 1)");
+        EXPECT_RUN(&r.a, cases[i], "ERROR 23503");
+        rivals_close(&r);
+    }
+}
+
 TEST(key_checks, the_second_insert_of_a_key_waits_for_the_first)
 {
     struct rivals r;

@@ -276,9 +276,5 @@ const struct table *sql_relation_fill(struct sql_execution *x, const struct tabl
     ok = put != NULL && add_kept_rows(&f, put) && view_successors_exchange(&f.views);
     buf_deinit(&f.requests);
     table_unref(added);
-    for (size_t i = 0; ok && i < put->declared.constraint_count; i++) {
-        const struct constraint *k = &put->declared.constraints[i];
-        ok = k->is_unvalidated || sql_relation_validate(x, put, k);
-    }
-    return ok ? put : NULL;
+    return ok && sql_relation_validate_fill(x, removed, put, converted) ? put : NULL;
 }

@@ -7,8 +7,10 @@
 #include "sql/changes/keys/key_checks.h"
 #include "sql/changes/relations/relation_steps.h"
 #include "sql/core/sql_check.h"
+#include "sql/core/sql_strings.h"
 #include "sql/describe/sql_describe.h"
 #include "sql/types/sql_text.h"
+#include "tsdb/catalog/table_edit.h"
 
 /* Of the first row of a query. */
 struct finding {
@@ -211,4 +213,41 @@ bool sql_relation_validate(struct sql_execution *x, const struct table *t,
              "check constraint \"%s\" of relation \"%s\" is violated by some row", k->name,
              t->name);
     return sql_name_constraint(c, t, k);
+}
+
+bool constraint_lists_any(const struct constraint *k, struct sql_list fields)
+{
+    for (uint32_t i = 0; i < fields.count; i++) {
+        if (constraint_lists(k, sql_name_at(fields, i))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether 'k' was a valid foreign key before a rewrite, with the same values on both sides. */
+static bool keeps_references(const struct table *removed, const struct table *t,
+                             const struct constraint *k, struct sql_list converted)
+{
+    const struct constraint *old = removed != NULL ? declarations_constraint(removed, k->id) : NULL;
+    return k->kind == CONSTRAINT_FOREIGN_KEY && old != NULL && !old->is_unvalidated &&
+           !constraint_lists_any(k, converted) &&
+           (k->parent_id != table_relation_id(t) ||
+            !constraint_lists_any(declarations_constraint(t, k->parent_key), converted));
+}
+
+bool sql_relation_validate_fill(struct sql_execution *x, const struct table *removed,
+                                const struct table *t, struct sql_list converted)
+{
+    bool ok = true;
+    for (size_t i = 0; ok && i < t->declared.constraint_count; i++) {
+        const struct constraint *k = &t->declared.constraints[i];
+        if (x->transaction->now.has_deferred_checks && keeps_references(removed, t, k, converted)) {
+            ok = close_table(x, t) &&
+                 close_parent(x, t, catalog_relation(x->context->catalog, k->parent_id));
+        } else {
+            ok = k->is_unvalidated || sql_relation_validate(x, t, k);
+        }
+    }
+    return ok;
 }
