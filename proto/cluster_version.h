@@ -5,6 +5,7 @@
  *   2   release 0.2.0: later command kinds, manifest format 7
  *   3   release 0.3.0: manifest format 8, archive files that name their cluster
  *   4   release 0.4.0: manifest format 9
+ *   5   release 0.5.0: manifest format 10
  *
  * The version is replicated state (catalog_cluster_version(), tsdb_cluster_version()). It starts
  * at 1, and only a CLUSTER_VERSION command raises it, by one version or by several. At each
@@ -29,9 +30,10 @@ enum {
     CLUSTER_VERSION_2 = 2,
     CLUSTER_VERSION_3 = 3,
     CLUSTER_VERSION_4 = 4,
+    CLUSTER_VERSION_5 = 5,
     /* The range that this program supports. */
     CLUSTER_VERSION_MIN = CLUSTER_VERSION_1,
-    CLUSTER_VERSION_MAX = CLUSTER_VERSION_4,
+    CLUSTER_VERSION_MAX = CLUSTER_VERSION_5,
 };
 
 /* Refuses a feature that needs a higher version. The text is "<format> needs cluster version
