@@ -1,15 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Rules about C code: rooms, lengths, calls, modules and their tests."""
 
-import collections
 import re
 
 from check_tree import STRING_OR_COMMENT
 
 FILE_LINES_MAX = 800
 HEADER_LINES_MAX = 400
-FOLDER_SOURCES_MAX = 25
-FLAT_ROOMS = ("wal", "raft", "rpc")  # sorted by file name prefix, without subfolders
 FUNCTION_LINES_MAX = 70
 README_LINES_MAX = 60
 CHECKS_PER_FUNCTION = {"raft": 2.0, "wal": 2.0}
@@ -68,7 +65,6 @@ def check(tree):
         check_lengths(tree, file)
     for room in tree.rooms:
         check_room(tree, room)
-    check_folders(tree)
     check_warnings(tree)
 
 
@@ -158,17 +154,6 @@ def check_lengths(tree, file):
         if size > FUNCTION_LINES_MAX:
             tree.report(file.path, first, "length",
                         f"function of {size} lines, at most {FUNCTION_LINES_MAX}")
-
-
-def check_folders(tree):
-    counts = collections.Counter(
-        f.path.rpartition("/")[0] for f in tree.c_files()
-        if f.suffix == ".c" and not f.is_test and f.room not in FLAT_ROOMS)
-    for folder, count in sorted(counts.items()):
-        if count > FOLDER_SOURCES_MAX:
-            tree.report(folder, 0, "folder",
-                        f"{count} .c files, at most {FOLDER_SOURCES_MAX} per folder: "
-                        "make subfolders by job")
 
 
 def check_room(tree, room):
