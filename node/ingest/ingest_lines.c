@@ -274,6 +274,8 @@ const struct service_method service_lines_methods[] = {
     {"/tidemark.v1.Data/WriteLines", .serve = on_write_lines, .checks_readiness = true},
     {"/tidemark.v1.Data/WriteRows", .serve = ingest_rows_serve, .checks_readiness = true},
     {"/tidemark.v1.Data/WriteJson", .serve = ingest_json_serve, .checks_readiness = true},
+    {"/tidemark.v1.Data/WriteJsonWithOptions", .serve = ingest_json_serve,
+     .checks_readiness = true},
     {"/opentelemetry.proto.collector.metrics.v1.MetricsService/Export", .serve = ingest_otlp_serve},
     {0},
 };
