@@ -9,6 +9,8 @@
  *   followed       a view follows a change of rows that are older than its start_offset
  *   stale buckets  a DELETE has frozen buckets that lack the last changes of their rows
  *   future rows    the table keeps them, but their time is too far ahead (future_rows.h)
+ *   replaced rows  a different row of the same write has their series and time (store/row_overlap.h)
+ *   rows in 1970   the table keeps them, but their time is probably in the wrong unit
  *
  * Losses are no part of the replicated state. They are neither stored nor hashed. */
 #ifndef TIDEMARK_TSDB_WRITE_LOSSES_H
@@ -31,8 +33,14 @@ enum write_loss_kind {
     WRITE_LOSS_FOLLOWED,
     WRITE_LOSS_STALE_BUCKETS,
     WRITE_LOSS_FUTURE_ROWS,
+    WRITE_LOSS_REPLACED_ROWS,
+    WRITE_LOSS_ROWS_IN_1970,
     WRITE_LOSS_KIND_COUNT
 };
+
+/* SQL warns of the kinds before this one. A statement often means the others. */
+enum { WRITE_LOSS_WARNED_COUNT = WRITE_LOSS_REPLACED_ROWS };
+enum { WRITE_LOSS_SHARES_MAX = 8, WRITE_LOSS_TABLES_MAX = WRITE_LOSS_SHARES_MAX + 2 };
 
 struct write_loss {
     uint64_t count;
@@ -40,20 +48,32 @@ struct write_loss {
     uint32_t tag_id;   /* the same, of a tag value */
 };
 
+/* The part of a loss that belongs to another table than the first. */
+struct write_loss_share {
+    uint64_t table_id;
+    uint32_t count; /* 0: this share and those after it are free */
+    uint32_t kind;
+};
+
 struct write_losses {
     struct write_loss of[WRITE_LOSS_KIND_COUNT];
+    struct write_loss_share shares[WRITE_LOSS_SHARES_MAX];
+    uint32_t unplaced[WRITE_LOSS_KIND_COUNT]; /* of further tables, for which no share was left */
 };
 
 /* Apply lane. Adds the losses of a batch whose series exist. With 'commit_time_us' 0, which cluster
  * version 1 has, only rows below the table's floor count as expired. Rows before the time
- * 'cutoff' count in any case. */
-void write_losses_count(struct write_losses *l, const struct write_batch *w,
-                        uint64_t commit_time_us, int64_t cutoff);
+ * 'cutoff' count in any case. Returns the first time that has not expired. */
+int64_t write_losses_count(struct write_losses *l, const struct write_batch *w,
+                           uint64_t commit_time_us, int64_t cutoff);
 /* The same for the new rows of an UPDATE, which bring no tag values. */
 void write_losses_count_expired(struct write_losses *l, const struct write_batch *w,
                                 uint64_t commit_time_us);
 void write_losses_add(struct write_losses *sum, const struct write_losses *more);
 bool write_losses_any(const struct write_losses *l);
+/* Splits one kind of loss by table, and returns the number of parts. Table 0 stands for unknown ones. */
+size_t write_losses_by_table(const struct write_losses *l, enum write_loss_kind kind,
+                             struct write_loss out[WRITE_LOSS_TABLES_MAX]);
 
 /* The table of the first loss, or NULL if the catalog does not have it. */
 const struct table *write_loss_table(const struct write_loss *loss, const struct catalog *catalog);

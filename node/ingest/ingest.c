@@ -63,6 +63,8 @@ struct ingest {
         call; /* first; its request is a change of the catalog, or the read of CATCHING_UP */
     struct ingest_request request;
     enum state state;
+    char
+        database[WRITE_NAME_SIZE]; /* for the account: the name in the request ends with the call */
     struct line_options options;
     struct line_batch *batch;
     struct ingest_refusals refusals;
@@ -79,6 +81,7 @@ struct ingest {
     size_t write_next;                /* the first one that was not out yet */
     struct write_losses losses;       /* of the batches that have ended */
     struct write_losses batch_losses; /* of this one, since it was last read */
+    struct write_tally tally;         /* of the batches that have ended */
     bool fails_for_expired;           /* HTTP answers 400 if rows have expired */
     unsigned rounds;
     bool is_prepared;
@@ -104,6 +107,8 @@ static void release(struct call *c)
         parsed_write_close(in->parts[i].request.parsed);
     }
     c->service->line_requests--;
+    service_account(c->service, bytes_str(in->database), &in->tally);
+    write_tally_deinit(&in->tally);
     line_batch_close(in->batch);
     catalog_unref(in->catalog);
     access_unref(in->access);
@@ -131,6 +136,7 @@ static void answer(struct ingest *in)
         .refusals = in->refusals.items,
         .refusal_count = in->refusals.count,
         .losses = in->losses,
+        .tally = &in->tally,
         .fails_for_expired = in->fails_for_expired,
         .database = catalog_find_database(in->catalog, in->options.database),
         .catalog = in->catalog,
@@ -211,6 +217,8 @@ static void insert_records(struct job *job)
                             .future = in->options.future,
                             .is_repeated = in->request.is_repeated,
                             .refusals = &in->refusals,
+                            .doubts = in->request.doubts,
+                            .tally = &in->tally,
                             .parse = parse_records,
                             .done = done_records,
                             .owner = in,
@@ -296,6 +304,7 @@ static void end_batch(struct ingest *in)
 {
     in->options.before = *line_batch_counts(in->batch);
     write_losses_add(&in->losses, &in->batch_losses);
+    write_tally_merge(&in->tally, line_batch_tally(in->batch));
     in->refusals_before = in->refusals.count;
     if (in->refusals.count > 0) {
         in->refusals.items[0].is_type_conflict = in->options.before.type_conflict;
@@ -593,8 +602,10 @@ static void read_text(struct ingest *in)
         return;
     }
     in->state = READING;
+    write_name_copy(in->database, in->options.database);
     in->options.create = tsdb_setting_value(db, SETTING_KEY_LINES_AUTO_CREATE) != 0;
     in->fails_for_expired = tsdb_setting_value(db, SETTING_KEY_LINES_PARTIAL_WRITE_ON_EXPIRED) != 0;
+    in->options.doubts = in->request.doubts;
     in->options.series_limits = tsdb_series_limits(db);
     in->options.future = future_rule_now(db, io_wall_us(in->call.service->io));
     catalog_unref(in->catalog);
@@ -615,6 +626,12 @@ static void read_text(struct ingest *in)
 struct ingest_request *ingest_request_of(struct call *c)
 {
     return &((struct ingest *)c)->request;
+}
+
+void ingest_count(struct call *c, struct bytes table, enum write_reason reason, uint64_t count,
+                  struct bytes column)
+{
+    write_tally_add(&((struct ingest *)c)->tally, table, reason, count, column);
 }
 
 void ingest_resume(struct call *c)

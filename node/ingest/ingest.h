@@ -26,6 +26,7 @@ struct ingest_report {
     const struct ingest_refusal *refusals; /* the first LINE_REFUSALS_MAX, by rising position */
     size_t refusal_count;
     struct write_losses losses;
+    const struct write_tally *tally; /* what the request adds to the write account */
     bool fails_for_expired;          /* the cluster wants expired rows reported as an error */
     const struct database *database; /* NULL: it does not exist */
     const struct catalog *catalog;
@@ -69,6 +70,7 @@ struct ingest_request {
     void *state;                      /* the protocol's */
     size_t group_count;               /* these two as in ingest_refusals.h */
     unsigned group_shift;
+    uint32_t doubts; /* of write_reason_bit(): every stored record is counted under these */
     bool is_gated;
     bool needs_session; /* parse() is called also without spans */
 };
@@ -80,6 +82,11 @@ struct ingest_request *ingest_request_of(struct call *c);
 void ingest_resume(struct call *c);
 
 /* --- for the entrances --- */
+
+/* Counts records that only the protocol knows of in the write account (README.md). Call it on the
+ * loop, before the call ends. The names may be empty. */
+void ingest_count(struct call *c, struct bytes table, enum write_reason reason, uint64_t count,
+                  struct bytes column);
 
 /* The rights for the tables of the request's sources, as node/access/line_rights.h has them. */
 MUST_CHECK enum err_code ingest_check_sources(const struct access *a, struct actor actor,

@@ -81,7 +81,7 @@ void ingest_upload_progress(struct http_stream *stream, size_t size_read, uint64
 void ingest_upload_answer(struct call *c, const struct ingest_report *report, struct buf *notes,
                           uint64_t (*line_of)(uint64_t position))
 {
-    for (unsigned kind = 0; kind < WRITE_LOSS_KIND_COUNT; kind++) {
+    for (unsigned kind = 0; kind < WRITE_LOSS_WARNED_COUNT; kind++) {
         if (report->losses.of[kind].count > 0) {
             buf_printf(notes, "warning: ");
             write_losses_describe(&report->losses, (enum write_loss_kind)kind, report->catalog,

@@ -36,6 +36,23 @@ static void fail(struct call *c, const struct err *e)
     call_fail_write(c, e->code, c->http != NULL ? http_error_text(e, text) : e->text, NULL);
 }
 
+static void put_account(struct buf *message, const struct write_tally *tally)
+{
+    wire_put_uint(message, PB_WRITE_LINES_RESPONSE_REPLACED_ROWS, write_tally_replaced(tally));
+    for (size_t i = 0; i < tally->count; i++) {
+        const struct write_count *c = &tally->items[i];
+        const struct write_reason_info *info = write_reason_info(c->reason);
+        size_t mark = wire_begin(message, PB_WRITE_LINES_RESPONSE_ACCOUNT);
+        wire_put_str(message, PB_ACCOUNTED_RECORDS_TABLE, c->table);
+        wire_put_str(message, PB_ACCOUNTED_RECORDS_REASON, info->name);
+        wire_put_str(message, PB_ACCOUNTED_RECORDS_OUTCOME, write_outcome_name(info->outcome));
+        wire_put_uint(message, PB_ACCOUNTED_RECORDS_RECORDS, c->count);
+        wire_put_str(message, PB_ACCOUNTED_RECORDS_COLUMN, c->column);
+        wire_put_str(message, PB_ACCOUNTED_RECORDS_CURE, info->cure);
+        wire_end(message, mark);
+    }
+}
+
 void ingest_reply(struct call *c, const struct ingest_report *report,
                   const struct bytes *absent_tag,
                   void (*put_position)(struct buf *message, uint64_t position))
@@ -62,6 +79,7 @@ void ingest_reply(struct call *c, const struct ingest_report *report,
     }
     wire_put_uint(&message, PB_WRITE_LINES_RESPONSE_FUTURE_ROWS,
                   lost[WRITE_LOSS_FUTURE_ROWS].count);
+    put_account(&message, report->tally);
     call_reply(c, buf_bytes(&message));
     buf_deinit(&message);
 }
@@ -90,6 +108,7 @@ void ingest_put_losses(struct call *c, const struct ingest_report *report)
     const struct write_loss *lost = report->losses.of;
     put_count(c, "X-Tidemark-Expired-Rows", lost[WRITE_LOSS_EXPIRED_ROWS].count);
     put_count(c, "X-Tidemark-Dropped-Tag-Values", lost[WRITE_LOSS_TAG_VALUES].count);
+    put_count(c, "X-Tidemark-Replaced-Rows", write_tally_replaced(report->tally));
     put_count(c, "X-Tidemark-Frozen-Rows", lost[WRITE_LOSS_FROZEN_ROWS].count);
     put_count(c, "X-Tidemark-Future-Rows", lost[WRITE_LOSS_FUTURE_ROWS].count);
 }

@@ -99,6 +99,7 @@ bool ingest_records_add(struct ingest_records *r, const struct sql_record *recor
     *copy = *record;
     copy->table = arena_copy(&r->arena, record->table);
     copy->values = values;
+    copy->doubts.column = arena_copy(&r->arena, record->doubts.column);
     r->record_count++;
     return r->err.code == ERR_OK;
 }
@@ -181,6 +182,8 @@ void ingest_records_init(struct ingest_records *r, const struct ingest_records_o
                                            .now_ns = options->now_ns,
                                            .series_limits = options->series_limits,
                                            .future = options->future,
+                                           .doubts = options->doubts,
+                                           .tally = options->tally,
                                            .refuse = refuse_record,
                                            .self = r}};
     sql_task_init(&r->task,

@@ -28,7 +28,9 @@ struct ingest_records_options {
     /* An earlier attempt may have stored the records. The request then fails with ERR_STATE at
      * the first one that would not replace its own row. */
     bool is_repeated;
-    struct ingest_refusals *refusals; /* gets more */
+    struct ingest_refusals *refusals; /* the refused records are added to it */
+    uint32_t doubts;                  /* these two as in struct sql_records */
+    struct write_tally *tally;
     /* An error fails the request. */
     enum err_code (*parse)(void *owner, struct ingest_records *r, struct err *e);
     void (*done)(void *owner); /* on the loop */

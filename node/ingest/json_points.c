@@ -57,6 +57,7 @@ static enum line_step next(void *self, struct line_point *point, struct err *e)
                                  .offset = row.offset,
                                  .series = row.series,
                                  .time = row.record.time,
+                                 .doubts = row.record.doubts,
                                  .uses_clock = row.uses_clock};
     if (step == JSON_STEP_BAD) {
         return LINE_BAD;

@@ -81,8 +81,12 @@ static bool parse_line(struct ingest_records *r, struct parsed_line *p, struct l
         ingest_records_refuse(r, reader->number, count, e.text);
         return true;
     }
-    return ingest_records_add(r, &(struct sql_record){reader->number, table, p->values, p->count,
-                                                      reader->has_time, reader->time});
+    return ingest_records_add(r, &(struct sql_record){.position = reader->number,
+                                                      .table = table,
+                                                      .values = p->values,
+                                                      .value_count = p->count,
+                                                      .has_time = reader->has_time,
+                                                      .time = reader->time});
 }
 
 void line_records_parse(struct ingest_records *r, struct bytes text, const struct line_span *spans,

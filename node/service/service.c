@@ -6,6 +6,7 @@
 #include "node/service/service_internal.h"
 #include "node/sql/sql_server.h"
 #include "proto/descriptors.h"
+#include "tsdb/account/write_account.h"
 
 bool service_is_ready(struct service *s, struct grpc_call *grpc)
 {
@@ -92,6 +93,7 @@ enum err_code service_open(const struct service_options *options, struct service
     s->log = options->log;
     s->io = options->io;
     s->tls = options->tls;
+    s->account = write_account_open(s->log);
     s->started_us = io_monotonic_us(s->io);
     s->started_wall_us = (uint64_t)io_wall_us(s->io);
     s->start = io_entropy_u64(s->io) | 1;
@@ -274,5 +276,6 @@ void service_close(struct service *s)
     service_access_close(s);
     mem_free(s->methods);
     mem_free(s->routes);
+    write_account_close(s->account);
     mem_free(s);
 }

@@ -39,11 +39,13 @@
 #include "rpc/grpc_reflection.h"
 #include "rpc/grpc_server.h"
 #include "rpc/http_server.h"
+#include "tsdb/account/write_tally.h"
 #include "tsdb/core/arena.h"
 #include "tsdb/tsdb.h"
 
 struct sql_server;
 struct watcher;
+struct write_account;
 
 enum { SERVICE_ADDRESS_SIZE = LIMIT_ADDRESS_SIZE_MAX + 9 };
 
@@ -98,6 +100,7 @@ struct service {
     struct sql_task_queue ingest_tasks; /* apart, so that slow queries hold up no writes */
     struct watcher *watchers;
     struct service_access access;
+    struct write_account *account;
     struct scan_runner scans;
     size_t line_requests;            /* open writes in the line protocol */
     uint64_t policy_warning_next_us; /* monotonic; until then policy-ignored is not logged */
@@ -161,6 +164,9 @@ bool service_is_ready(struct service *s, struct grpc_call *grpc);
 /* Calls done() on the first tick from that time on, or when the service drains, unless the call has
  * ended by then. The service must not be draining. */
 void service_pause(struct service *s, struct service_pause *p);
+/* Adds to the node's account of lost and doubtful records (tsdb/account/write_account.h). */
+void service_account(const struct service *s, struct bytes database,
+                     const struct write_tally *tally);
 /* What a limit of memory for clients is on this machine. */
 size_t service_limit(const struct service *s, size_t limit);
 /* "": this node knows none. */

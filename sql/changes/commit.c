@@ -56,7 +56,7 @@ static enum err_code propose(struct sql_transaction *t, enum command_kind kind, 
 
 void sql_transaction_warn_of_losses(struct sql_transaction *t)
 {
-    for (size_t kind = 0; kind < WRITE_LOSS_KIND_COUNT; kind++) {
+    for (size_t kind = 0; kind < WRITE_LOSS_WARNED_COUNT; kind++) {
         if (t->losses.of[kind].count == 0) {
             continue;
         }

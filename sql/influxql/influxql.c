@@ -114,7 +114,7 @@ static void describe_losses(struct sql_execution *x, void *request)
 {
     struct request *r = request;
     struct buf text = {0};
-    for (size_t kind = 0; kind < WRITE_LOSS_KIND_COUNT; kind++) {
+    for (size_t kind = 0; kind < WRITE_LOSS_WARNED_COUNT; kind++) {
         if (r->losses.of[kind].count > 0) {
             buf_put(&text, " ", text.size > 0 ? 1 : 0);
             write_losses_describe(&r->losses, (enum write_loss_kind)kind, x->context->catalog,

@@ -132,6 +132,16 @@ static void correct_tag_losses(const struct record_rows *rows, uint64_t count_be
     loss->count = loss->count < count_max ? loss->count : count_max;
 }
 
+static void count_doubts(const struct record_rows *rows)
+{
+    for (const struct record_entry *k = rows->items; k < rows->items + rows->count; k++) {
+        struct write_doubts doubts = k->record->doubts;
+        doubts.reasons |= rows->records->doubts;
+        write_tally_add_doubts(rows->records->tally, k->record->table, doubts,
+                               k->is_refused ? 0 : 1);
+    }
+}
+
 enum err_code sql_records_store(struct sql_session *s, struct sql_records *records, struct err *e)
 {
     if (records->count == 0) {
@@ -148,6 +158,9 @@ enum err_code sql_records_store(struct sql_session *s, struct sql_records *recor
     struct sql_error error;
     bool ok = store(s, rows, &error);
     correct_tag_losses(&rows, lost_tag_count);
+    if (ok && records->tally != NULL) {
+        count_doubts(&rows);
+    }
     mem_free(rows.items);
     return ok ? ERR_OK : err_set(e, sql_records_code_of(error.state), "%s", error.message);
 }

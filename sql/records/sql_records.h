@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "tsdb/account/write_tally.h"
 #include "tsdb/future_rows.h"
 #include "tsdb/write_losses.h"
 
@@ -44,6 +45,7 @@ struct sql_record {
     size_t value_count;
     bool has_time;
     int64_t time; /* since 1970, in sql_records.unit_ns */
+    struct write_doubts doubts;
 };
 
 /* A batch that is small enough for one transaction, as a rule. */
@@ -57,6 +59,8 @@ struct sql_records {
     /* Records whose series would exceed them are refused. NULL: they fail the batch instead. */
     const struct series_limits *series_limits;
     struct future_rule future;
+    uint32_t doubts; /* of write_reason_bit(): every stored record is counted under these */
+    struct write_tally *tally; /* gets the lost and doubtful records; may be NULL */
     /* Called at most once for a record, in no order. */
     void (*refuse)(void *self, const struct sql_record *record, const char *reason,
                    bool is_type_conflict);

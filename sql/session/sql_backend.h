@@ -18,6 +18,7 @@ struct sql_lock_backend;
 struct sql_row_ids;
 struct sql_trial;
 struct sql_usage;
+struct write_account;
 
 enum sql_confirmation {
     SQL_CONFIRM_RIGHTS,
@@ -49,6 +50,7 @@ struct sql_backend {
 
     struct sql_activities *activities;  /* where the session shows what it does; may be NULL */
     struct sql_row_ids *row_ids;        /* of all sessions of the node; may be NULL */
+    struct write_account *account;      /* of lost and doubtful records; may be NULL */
     struct sql_endpoint client, server; /* of the connection */
     struct actor actor;                 /* who has logged in */
     struct sql_usage *usage;            /* of that user, whose caps then hold; may be NULL */

@@ -39,6 +39,7 @@ struct line_batch {
     size_t size;        /* of rows and writes, about */
     const uint8_t *end; /* in the text: lines from there on are for the next batch */
     struct line_counts counts;
+    struct write_tally tally;
     struct command_list changes;
     struct command_list writes;
     struct line_span *spans;
@@ -71,6 +72,7 @@ void line_batch_close(struct line_batch *b)
     free_commands(&b->writes);
     line_tables_deinit(&b->tables);
     line_fields_deinit(&b->fields);
+    write_tally_deinit(&b->tally);
     mem_free(b->carried);
     mem_free(b->spans);
     mem_free(b->changes.items);
@@ -81,6 +83,11 @@ void line_batch_close(struct line_batch *b)
 const struct line_counts *line_batch_counts(const struct line_batch *b)
 {
     return &b->counts;
+}
+
+const struct write_tally *line_batch_tally(const struct line_batch *b)
+{
+    return &b->tally;
 }
 
 const struct line_command *line_batch_changes(const struct line_batch *b, size_t *count)
@@ -147,6 +154,7 @@ void line_batch_append(struct line_batch *b, struct line_batch *next)
         l->items[l->count++] = next->writes.items[i];
     }
     next->writes.count = 0;
+    write_tally_merge(&b->tally, &next->tally);
     b->counts.lines += next->counts.lines;
     b->counts.size = next->counts.size;
     b->counts.uses_clock |= next->counts.uses_clock;
@@ -229,6 +237,7 @@ static enum err_code store_row(struct line_batch *b, const struct line_series *s
         }
     }
     line_limits_keep(&b->tables.limits);
+    t->line_count++;
     return ERR_OK;
 }
 
@@ -475,7 +484,7 @@ static void read_lines(struct line_batch *b, struct bytes text)
 static void take_points(struct line_batch *b, struct line_table *t)
 {
     const struct line_source *source = b->source;
-    struct line_point point;
+    struct line_point point = {0};
     struct err why;
     for (;;) {
         enum line_step step = source->next(source->self, &point, &why);
@@ -492,6 +501,7 @@ static void take_points(struct line_batch *b, struct line_table *t)
         }
         if (code == ERR_OK) {
             b->counts.lines++;
+            write_tally_add_doubts(&b->tally, source->table, point.doubts, 1);
         } else {
             refuse_lines(b, point.number, 1, &why);
         }
@@ -499,7 +509,7 @@ static void take_points(struct line_batch *b, struct line_table *t)
 }
 
 /* False: some point may have to be refused, skipped, or left for the next batch. */
-static bool take_whole(struct line_batch *b, const struct line_table *t, size_t start)
+static bool take_whole(struct line_batch *b, struct line_table *t, size_t start)
 {
     const struct line_source *source = b->source;
     int64_t latest = 0;
@@ -517,6 +527,7 @@ static bool take_whole(struct line_batch *b, const struct line_table *t, size_t 
         b->size += body->size;
     }
     b->counts.lines += source->end - start;
+    t->line_count += source->end - start;
     return true;
 }
 
@@ -589,6 +600,8 @@ static void end_tables(struct line_batch *b)
 {
     for (size_t i = 0; i < b->tables.count; i++) {
         struct line_table *t = b->tables.items[i];
+        write_tally_add_doubts(&b->tally, t->draft.name,
+                               (struct write_doubts){.reasons = b->options.doubts}, t->line_count);
         if (t->draft.row_total > 0) {
             put_changes(b, &t->draft);
         }
@@ -605,6 +618,7 @@ enum err_code line_batch_read(struct line_batch *b, const struct catalog *catalo
 {
     free_commands(&b->changes);
     free_commands(&b->writes);
+    write_tally_deinit(&b->tally);
     b->size = 0;
     b->span_count = 0;
     b->options = *options;

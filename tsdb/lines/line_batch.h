@@ -43,6 +43,7 @@ struct line_batch;
 struct line_reader;
 struct line_source;
 struct parsed_write;
+struct write_tally;
 
 struct line_counts {
     uint64_t lines;     /* that hold something */
@@ -69,6 +70,7 @@ struct line_options {
     size_t size_max; /* of a write request, about; 0: as large as one log entry */
     struct series_limits series_limits; /* zeros: the defaults */
     struct future_rule future;
+    uint32_t doubts; /* of write_reason_bit(): every stored line is counted under these */
     /* Of the batches that read the text in front of this one: it goes on, and counts on, there. */
     struct line_counts before;
     /* 0, or where the batch ended when it was read before: it ends no later, but for lines of a
@@ -98,6 +100,8 @@ MUST_CHECK enum err_code line_batch_read(struct line_batch *b, const struct cata
                                          const struct line_options *options, struct bytes text,
                                          struct err *e);
 const struct line_counts *line_batch_counts(const struct line_batch *b);
+/* The lost and doubtful lines of this batch alone, without those that only storage can tell. */
+const struct write_tally *line_batch_tally(const struct line_batch *b);
 /* To be carried out one after the other, then read again with the new catalog: writes that name
  * the table by its id, and all its primary tags, come of that. ERR_EXISTS: somebody else was
  * quicker; read again as well. */

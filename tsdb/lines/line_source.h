@@ -7,6 +7,7 @@
 #define TIDEMARK_TSDB_LINES_LINE_SOURCE_H
 
 #include "proto/line_protocol.h"
+#include "tsdb/account/write_tally.h"
 
 struct table;
 
@@ -28,6 +29,7 @@ struct line_point {
     bool uses_clock;
     /* Equal tags have an equal 'series'. That and the tags' values stay valid while the batch reads. */
     bool is_canonical;
+    struct write_doubts doubts;
 };
 
 struct line_source {

@@ -44,6 +44,7 @@ struct line_table {
     size_t usual_misses;   /* lines since the last one that had these fields */
     int64_t unit_ns;       /* of the table's times */
     size_t not_null_count; /* columns that each row must have, besides the time */
+    uint64_t line_count;   /* that are not refused */
 
     /* For line_series.c. */
     bool keyed;                  /* its series are in the map by key, too */

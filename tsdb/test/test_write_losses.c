@@ -54,8 +54,8 @@ TEST(write_losses, a_sum_keeps_the_first_example_and_survives_its_encoding)
     struct buf encoded = {0};
     write_losses_encode(&sum, &encoded);
     EXPECT_UINT(encoded.size, 0);
-    write_losses_add(&sum, &(struct write_losses){{{0}, {2, 7, 3}}});
-    write_losses_add(&sum, &(struct write_losses){{{300, 8, 0}, {1, 9, 4}}});
+    write_losses_add(&sum, &(struct write_losses){.of = {{0}, {2, 7, 3}}});
+    write_losses_add(&sum, &(struct write_losses){.of = {{300, 8, 0}, {1, 9, 4}}});
     write_losses_encode(&sum, &encoded);
     struct write_losses read = write_losses_decode(buf_bytes(&encoded));
     EXPECT(read.of[0].count == 300 && read.of[0].table_id == 8);

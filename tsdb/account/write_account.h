@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The write account: the records that writers have sent to this node and that are lost or doubtful,
+ * by table and reason (write_reason.h). It holds names and counts, but no values. It is neither
+ * stored nor replicated.
+ *
+ * When it is full, the entry that has been quiet for longest moves into the entry of its reason that
+ * has no names. So the total of a reason never falls.
+ *
+ * It logs each entry at a limited rate, except duplicates. Any thread. */
+#ifndef TIDEMARK_TSDB_ACCOUNT_WRITE_ACCOUNT_H
+#define TIDEMARK_TSDB_ACCOUNT_WRITE_ACCOUNT_H
+
+#include "tsdb/account/write_tally.h"
+
+enum {
+    WRITE_ACCOUNT_NAMED_MAX = 1000,      /* entries that name a database */
+    WRITE_ACCOUNT_QUIET_MINUTES = 10,    /* between two log lines of one entry */
+    WRITE_ACCOUNT_LINES_PER_MINUTE = 20, /* of all entries */
+};
+
+struct log;
+struct write_account;
+
+struct write_entry {
+    char database[WRITE_NAME_SIZE]; /* "": not known, and neither is the table */
+    struct write_count sum;
+    int64_t first_us; /* since 1970 UTC */
+    int64_t last_us;
+};
+
+struct write_moment {
+    int64_t wall_us;
+    uint64_t monotonic_us;
+};
+
+struct write_account *write_account_open(const struct log *log);
+void write_account_close(struct write_account *a); /* NULL is fine */
+
+void write_account_add(struct write_account *a, struct bytes database,
+                       const struct write_tally *tally, struct write_moment now);
+/* Returns a copy of the entries, which the caller frees. It must check the reader's rights. */
+struct write_entry *write_account_list(struct write_account *a, size_t *count);
+
+#endif

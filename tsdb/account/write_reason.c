@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The name, the outcome and the cure of each reason. */
+#include "tsdb/account/write_reason.h"
+
+#include "base/check.h"
+
+static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
+    [WRITE_REASON_REFUSED] =
+        {"refused", WRITE_OUTCOME_LOST,
+         "The records are malformed or break a rule of the table. The response to the writer gives "
+         "the reason for each: read the writer's log, or send one of them again by hand."},
+
+    [WRITE_REASON_TYPE_CONFLICT] =
+        {"type_conflict", WRITE_OUTCOME_LOST,
+         "A value has another type than its column. Correct the writer, or change the column with "
+         "ALTER TABLE ... ALTER COLUMN ... TYPE."},
+
+    [WRITE_REASON_SERIES_LIMIT] =
+        {"series_limit", WRITE_OUTCOME_LOST,
+         "The records would add series beyond a limit. Find the tag with too many values with SHOW "
+         "CARDINALITY, or raise the cluster setting ts.series.max."},
+
+    [WRITE_REASON_EXPIRED] = {"expired", WRITE_OUTCOME_LOST,
+                              "The records are older than the table's retention. Check the "
+                              "writer's clock and precision, or extend the retention with ALTER "
+                              "TABLE ... SET RETENTIONS and write them again."},
+
+    [WRITE_REASON_REPLACED] = {"replaced", WRITE_OUTCOME_LOST,
+                               "Different records of one request have the same series and time, so "
+                               "the table keeps only one. Make the field that tells them apart a "
+                               "tag (tags= or --tags for JSON and CSV), or send finer times."},
+
+    [WRITE_REASON_TAG_OUTSIDE_KEY] =
+        {"tag_outside_key", WRITE_OUTCOME_LOST,
+         "Records of one request have the same key and time, and differ in a tag that is not part "
+         "of the key, so the table keeps only one. Use a table whose primary key has that tag."},
+
+    [WRITE_REASON_INVALID_SAMPLE] = {"invalid_sample", WRITE_OUTCOME_LOST,
+                                     "The samples have labels, a time or a type that cannot be "
+                                     "stored. The sender's log has the reason."},
+
+    [WRITE_REASON_PAIR_DUPLICATE] =
+        {"pair_duplicate", WRITE_OUTCOME_DUPLICATE,
+         "The other sender of a pair has delivered these series. No action is needed."},
+
+    [WRITE_REASON_NUMBER_AS_TEXT] =
+        {"number_as_text", WRITE_OUTCOME_DOUBTFUL,
+         "Numbers went into a text column that a write has created. Change it with ALTER TABLE ... "
+         "ALTER COLUMN ... TYPE ... USING."},
+
+    [WRITE_REASON_FIELD_DROPPED] = {"field_dropped", WRITE_OUTCOME_DOUBTFUL,
+                                    "The records are stored without a field that does not fit its "
+                                    "column. Change the column's type, or skip the field."},
+
+    [WRITE_REASON_TOPICS_SHARE_SERIES] = {"topics_share_series", WRITE_OUTCOME_DOUBTFUL,
+                                          "Different MQTT topics fill one series. Store the levels "
+                                          "that differ as tags, with {NAME} in --topic."},
+
+    [WRITE_REASON_RESOURCES_SHARE_SERIES] =
+        {"resources_share_series", WRITE_OUTCOME_DOUBTFUL,
+         "Different OTLP resources fill one series. Give each sender its own service.instance.id."},
+
+    [WRITE_REASON_SHARED_POLICY] =
+        {"shared_policy", WRITE_OUTCOME_DOUBTFUL,
+         "The records name a retention policy that shares its tables with the other policies, so "
+         "their rows can replace each other. Write each policy to its own database."},
+
+    [WRITE_REASON_TIME_IN_1970] =
+        {"time_in_1970", WRITE_OUTCOME_DOUBTFUL,
+         "The records have a time in 1970. Give the unit of their times, such as precision=s or "
+         "--precision s, or set the device's clock."},
+
+    [WRITE_REASON_FUTURE_TIME] =
+        {"future_time", WRITE_OUTCOME_DOUBTFUL,
+         "The records have a time far in the future. Check the writer's clock and precision, or "
+         "raise the cluster setting ts.future_rows.after."},
+
+    [WRITE_REASON_TAG_VALUE_DROPPED] = {"tag_value_dropped", WRITE_OUTCOME_DOUBTFUL,
+                                        "A write sets a tag outside the primary key only when it "
+                                        "creates the series. Change the tag with UPDATE."},
+
+    [WRITE_REASON_FROZEN_BUCKET] =
+        {"frozen_bucket", WRITE_OUTCOME_DOUBTFUL,
+         "The table has the rows, but this view does not count them, because their buckets are "
+         "frozen. Write all rows of that time, and then run REFRESH MATERIALIZED VIEW with "
+         "RECOMPUTE FROZEN."},
+
+    [WRITE_REASON_REQUEST_REFUSED] =
+        {"request_refused", WRITE_OUTCOME_FAILED,
+         "Whole requests were refused, and a repeat cannot help. Check the writer's database, "
+         "table, parameters, format and request size. Its log has the reason."},
+
+    [WRITE_REASON_REQUEST_DENIED] = {"request_denied", WRITE_OUTCOME_FAILED,
+                                     "Whole requests were refused for lack of a login or a right. "
+                                     "Check the writer's credentials, or use GRANT INSERT."},
+};
+
+const struct write_reason_info *write_reason_info(enum write_reason reason)
+{
+    CHECK(reason < WRITE_REASON_COUNT);
+    return &reasons[reason];
+}
+
+const char *write_outcome_name(enum write_outcome outcome)
+{
+    static const char *const names[] = {[WRITE_OUTCOME_LOST] = "lost",
+                                        [WRITE_OUTCOME_DUPLICATE] = "duplicate",
+                                        [WRITE_OUTCOME_DOUBTFUL] = "doubtful",
+                                        [WRITE_OUTCOME_FAILED] = "failed"};
+    return names[outcome];
+}
