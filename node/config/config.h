@@ -30,7 +30,7 @@ enum {
 enum config_command { CONFIG_RUN, CONFIG_HELP, CONFIG_VERSION, CONFIG_PRINT };
 enum config_source { CONFIG_DEFAULT, CONFIG_FILE, CONFIG_ENVIRONMENT, CONFIG_FLAG };
 enum config_tls_mode { CONFIG_TLS_REQUIRE, CONFIG_TLS_OPTIONAL };
-enum config_console { CONFIG_CONSOLE_ON, CONFIG_CONSOLE_OFF };
+enum config_switch { CONFIG_ON, CONFIG_OFF };
 enum config_log_format { CONFIG_LOG_TEXT, CONFIG_LOG_JSON };
 
 struct config_peers {
@@ -63,7 +63,8 @@ struct config {
     char certs_dir[IO_PATH_MAX];                     /* "": no TLS */
     char server_certs_dir[IO_PATH_MAX]; /* "": clients get the certificate of certs_dir */
     enum config_tls_mode tls_mode;
-    enum config_console console;
+    enum config_switch console;
+    enum config_switch metrics_names;
 
     char http_hosts[CONFIG_HOSTS_SIZE];                                   /* separated by commas */
     char own_hosts[CONFIG_HOSTS_SIZE + 3 * (LIMIT_ADDRESS_SIZE_MAX + 1)]; /* with own addresses */

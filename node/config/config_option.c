@@ -37,9 +37,9 @@ static const char *const tls_modes[] = {
     NULL,
 };
 
-static const char *const console_states[] = {
-    [CONFIG_CONSOLE_ON] = "on",
-    [CONFIG_CONSOLE_OFF] = "off",
+static const char *const switch_states[] = {
+    [CONFIG_ON] = "on",
+    [CONFIG_OFF] = "off",
     NULL,
 };
 
@@ -126,9 +126,12 @@ static const struct config_option options[] = {
      .flag_only = true},
     {"metrics-without-login", OPTION_SWITCH, FIELD(metrics_without_login), .fallback = "false",
      .help = "serve /metrics to anyone, even if the cluster has users"},
-    {"console", OPTION_CHOICE, FIELD(console), .choices = console_states, .fallback = "on",
+    {"console", OPTION_CHOICE, FIELD(console), .choices = switch_states, .fallback = "on",
      .help = "whether listen-http serves the web console and queries in SQL, InfluxQL and PromQL",
      .exact_variable = true},
+    {"metrics-names", OPTION_CHOICE, FIELD(metrics_names), .choices = switch_states,
+     .fallback = "on", .exact_variable = true,
+     .help = "whether /metrics, which every user can read, names tables, views and slots"},
     {"wal-segment-size", OPTION_SIZE, FIELD(wal_segment_size), .min = CONFIG_TEST_SEGMENT_SIZE_MIN,
      .max = LIMIT_SEGMENT_SIZE_MAX, .fallback = "16MiB",
      .help = "the size of one log segment, a power of two from 4MiB to 1GiB; fixed when the data "

@@ -213,7 +213,8 @@ static enum err_code open_service(struct host *h, struct err *e)
         .data_dir = c->data_dir,
         .exposed = config_is_exposed(c),
         .metrics_without_login = c->metrics_without_login,
-        .without_console = c->console == CONFIG_CONSOLE_OFF,
+        .without_console = c->console == CONFIG_OFF,
+        .hides_metrics_names = c->metrics_names == CONFIG_OFF,
         .admin_verifier = has_admin ? &admin : NULL,
         .reset_admin = c->reset_admin_password,
     };

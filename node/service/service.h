@@ -47,6 +47,7 @@ struct service_options {
     bool exposed;         /* a port of the node listens beyond loopback */
     bool metrics_without_login;
     bool without_console;                        /* and without queries over HTTP */
+    bool hides_metrics_names;                    /* --metrics-names off */
     const struct scram_verifier *admin_verifier; /* as in node/access/first_admin.h; NULL: none */
     bool reset_admin;
     size_t core_count; /* that the process may use; 0: unknown */

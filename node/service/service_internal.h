@@ -107,8 +107,9 @@ struct service {
     struct metric_intake intake;
     struct service_pause *pauses;
     size_t core_count;
-    bool hashing;         /* a state hash is being computed */
-    uint64_t memory_size; /* that this process may use; 0: unknown */
+    bool hides_metrics_names; /* /metrics names no table, view or slot */
+    bool hashing;             /* a state hash is being computed */
+    uint64_t memory_size;     /* that this process may use; 0: unknown */
     uint64_t started_us, started_wall_us;
     uint64_t start_count;
     uint64_t start; /* random, of this process; not 0 */

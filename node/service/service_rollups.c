@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The metrics of materialized views. */
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "base/mem.h"
@@ -21,11 +22,16 @@ static const struct {
      "How long rows past their retention have waited for the view.", true},
 };
 
-static void put_sample(struct buf *out, size_t family, const struct rollup_status *s)
+static void put_sample(struct buf *out, size_t family, const struct rollup_status *s,
+                       bool hides_name)
 {
     const uint64_t values[] = {s->size, s->dirty_count, s->lag_ms, s->expiry_delay_ms};
     char view[sizeof s->database + sizeof s->name];
-    (void)snprintf(view, sizeof view, "%s.%s", s->database, s->name);
+    if (hides_name) {
+        (void)snprintf(view, sizeof view, "%" PRIu64, s->id);
+    } else {
+        (void)snprintf(view, sizeof view, "%s.%s", s->database, s->name);
+    }
     const struct metrics_label label = {"view", view};
     if (families[family].is_ms) {
         metrics_text_us(out, families[family].name, label, values[family] * 1000);
@@ -43,7 +49,7 @@ void service_rollup_metrics(const struct service *s, struct buf *out)
     for (size_t f = 0; count > 0 && f < sizeof families / sizeof families[0]; f++) {
         metrics_text_family(out, families[f].name, METRICS_GAUGE, families[f].help);
         for (size_t i = 0; i < count; i++) {
-            put_sample(out, f, &views[i]);
+            put_sample(out, f, &views[i], s->hides_metrics_names);
         }
     }
     mem_free(views);

@@ -89,7 +89,7 @@ TEST(service_console, console_off_removes_the_pages_and_sql)
     live_http_open(&f);
     live_client_close(&f.live.client);
     live_node_stop(&f.live.node);
-    f.live.node.config.console = CONFIG_CONSOLE_OFF;
+    f.live.node.config.console = CONFIG_OFF;
     live_service_start(&f.live);
     EXPECT_INT(get(&f, "", ""), 404);
     EXPECT_INT(live_http_sql(&f, "SELECT 1"), 404);

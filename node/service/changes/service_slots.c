@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The methods of tidemark.v1.Changes that manage replication slots, and the slots' metrics. */
+#include <stdio.h>
+
 #include "node/member/commit/member_streams.h"
 #include "node/service/metrics_text.h"
 #include "node/service/service_internal.h"
@@ -134,7 +136,10 @@ void service_slots_metrics(const struct service *s, struct buf *out)
         for (size_t i = 0; i < slots->count; i++) {
             const struct replication_slot *slot = &slots->items[i];
             const uint64_t values[] = {slots_retained_size(slots, slot), slot->confirmed_lsn};
-            metrics_text_uint(out, families[f].name, (struct metrics_label){"slot", slot->name},
+            char number[24];
+            (void)snprintf(number, sizeof number, "%zu", i + 1);
+            const char *name = s->hides_metrics_names ? number : slot->name;
+            metrics_text_uint(out, families[f].name, (struct metrics_label){"slot", name},
                               values[f]);
         }
     }
