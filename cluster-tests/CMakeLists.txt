@@ -201,6 +201,9 @@ set_tests_properties(cluster.table_kinds PROPERTIES SKIP_RETURN_CODE 77)
 tidemark_add_ctest(cluster.read_replicas cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/read_replicas.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.read_replicas PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
+# Statements and writes on followers and read replicas, with a long heartbeat interval.
+tidemark_add_ctest(cluster.follower_waits cluster ${SECONDS_MAX}
+    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/follower_waits.py" "${CMAKE_BINARY_DIR}/bin")
 # Conflicts and VACUUM.
 tidemark_add_ctest(cluster.sql.bank cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_bank.py" "${CMAKE_BINARY_DIR}/bin")

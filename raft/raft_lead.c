@@ -150,6 +150,7 @@ void raft_lead_end(struct replica *r)
     r->transfer.wanted = false;
     for (size_t i = 0; i < r->peer_count; i++) {
         r->peers[i].match_before_link = 0;
+        r->peers[i].announce_ms = 0;
         r->peers[i].feed = (struct raft_feed){0};
         r->peers[i].transfer = (struct raft_guard_transfer){0};
     }
@@ -372,6 +373,9 @@ void raft_lead_settle(struct replica *r)
     }
     CHECK(r->core.state == RAFT_LEADER);
     settle_reads(r);
+    for (size_t i = 0; i < r->peer_count; i++) {
+        raft_send_announce(r, &r->peers[i]);
+    }
     settle_transfer(r);
     if (!r->stopped && r->core.state == RAFT_LEADER) {
         raft_change_settle(r);
@@ -399,6 +403,11 @@ uint64_t raft_lead_deadline(const struct replica *r)
     }
     if (r->transfer.wanted) {
         due = earlier(due, r->transfer.deadline_ms);
+    }
+    for (size_t i = 0; i < r->peer_count; i++) {
+        if (r->peers[i].announce_ms != 0) {
+            due = earlier(due, r->peers[i].announce_ms);
+        }
     }
     CHECK(due > 0);
     return due;

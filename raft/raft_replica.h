@@ -41,6 +41,7 @@ enum {
     RAFT_GONE_ELECTIONS = 10,    /* election timeouts between two elections without a pre-vote */
     RAFT_ELECTION_MS = 500,      /* with which a cluster is founded: its network allows that */
     RAFT_VOTE_MS = 8000,         /* in which the slowest disk that works has stored a vote */
+    RAFT_ANNOUNCE_MS = 2,        /* how long a commit index waits for an append that carries it */
 };
 
 /* Committed entries that a peer lacks, from memory or disk. The next piece goes when the
@@ -62,6 +63,7 @@ struct raft_peer {
     uint64_t sent_ms;           /* last append of any kind */
     uint64_t sent_index;        /* last entry of that append, or the one before it */
     uint64_t sent_commit;       /* up to where it knows from us what is committed */
+    uint64_t announce_ms;       /* when a later commit gets a message of its own; 0: none is due */
     bool reads;                 /* it waits for the index of a read */
     uint64_t neutral_ms;        /* last one that is answered at once, whatever the disk does */
     uint64_t match_before_link; /* what it had acknowledged to us before its link came up */
@@ -220,6 +222,8 @@ void raft_send_packet(struct replica *r, uint64_t peer, const struct raft_packet
 void raft_send_core(struct replica *r, const struct raft_message *m);
 /* Tells the peer that 'index' is committed, unless an append did, or will. */
 void raft_send_commit(struct replica *r, struct raft_peer *peer, uint64_t index);
+/* Sends the commit index to a peer that has lacked it for RAFT_ANNOUNCE_MS. */
+void raft_send_announce(struct replica *r, struct raft_peer *peer);
 /* Goes on feeding the peer, if it is fed. */
 void raft_send_feed(struct replica *r, struct raft_peer *peer);
 enum err_code raft_send_log_read(struct replica *r, const struct event *event, struct err *e);

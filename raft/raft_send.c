@@ -132,6 +132,23 @@ void raft_send_commit(struct replica *r, struct raft_peer *peer, uint64_t index)
     peer->sent_commit = index;
 }
 
+/* Under load the next append carries the commit index in time, and this sends nothing. */
+void raft_send_announce(struct replica *r, struct raft_peer *peer)
+{
+    CHECK(r->leading);
+    CHECK(peer->id != r->options.id);
+    uint64_t index = r->commit < peer->sent_index ? r->commit : peer->sent_index;
+    if (index <= peer->sent_commit || index < r->lead_index || peer->feed.active ||
+        peer->transfer.running) {
+        peer->announce_ms = 0;
+    } else if (peer->announce_ms == 0) {
+        peer->announce_ms = r->now_ms + RAFT_ANNOUNCE_MS;
+    } else if (r->now_ms >= peer->announce_ms) {
+        peer->announce_ms = 0;
+        raft_send_commit(r, peer, index);
+    }
+}
+
 /* Entries are answered once they are durable, and while they flow libraft sends nothing else:
  * it would take a peer whose disk stalls for dead, and step down. */
 static void ask_for_life(struct replica *r, struct raft_peer *peer)

@@ -340,6 +340,7 @@ void member_flush(struct member *m, uint64_t now_ms)
     member_time(m, now_ms);
     member_locks_flush(m);
     member_propose_batch(m);
+    member_forward_flush(m);
 }
 
 static uint64_t earliest(uint64_t a, uint64_t b)

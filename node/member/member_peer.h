@@ -78,6 +78,7 @@ struct peer {
     /* Its last request for a file of our checkpoints. */
     uint64_t fetch_ms;
     uint64_t fetch_index;
+    uint64_t index_awaited; /* of a command that it forwarded, until the commit is announced */
 };
 
 struct member_peers {

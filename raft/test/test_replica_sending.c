@@ -178,6 +178,30 @@ TEST(replica_sending, tells_a_follower_of_a_commit_that_it_waits_for)
     single_close(&s);
 }
 
+TEST(replica_sending, announces_a_commit_once_unless_an_append_carries_it)
+{
+    for (unsigned appends = 0; appends <= 1; appends++) {
+        struct single s;
+        single_open(&s, &(struct single_options){.count = 3});
+        single_lead(&s);
+        single_acknowledge(&s, 3);
+        EXPECT_OK(single_submit(&s, 1, 8));
+        single_acknowledge(&s, 2);
+        single_forget(&s);
+        if (appends > 0) {
+            EXPECT_OK(single_submit(&s, 1, 8));
+        }
+        for (unsigned i = 0; i < 10; i++) {
+            EXPECT_OK(single_tick(&s, 1));
+        }
+        REQUIRE_UINT(single_sent_count(&s, 3, RAFT_APPEND_ENTRIES), 1);
+        struct single_sent sent = single_sent(&s, 3, RAFT_APPEND_ENTRIES, 0);
+        EXPECT_UINT(sent.packet.core.append_entries.n_entries, appends);
+        EXPECT_UINT(sent.packet.core.append_entries.leader_commit, single_status(&s).commit_index);
+        single_close(&s);
+    }
+}
+
 TEST(replica_sending, asks_again_when_an_answer_is_lost)
 {
     struct single s;

@@ -213,6 +213,28 @@ static void send_answer(struct member *m, uint64_t peer, Tidemark__Peer__V1__For
     }
 }
 
+/* The client's next statement waits until its own node has applied the command. A reply may come
+ * from within a step of the replica, so the announcement waits for the end of the loop's turn. */
+static void note_awaited(struct member *m, uint64_t peer_id, uint64_t index)
+{
+    struct peer *p = member_peer(m, peer_id);
+    if (p != NULL && index > p->index_awaited) {
+        p->index_awaited = index;
+    }
+}
+
+void member_forward_flush(struct member *m)
+{
+    for (size_t i = 0; i < m->peers.count; i++) {
+        struct peer *p = &m->peers.items[i];
+        uint64_t index = p->index_awaited;
+        if (index != 0) {
+            p->index_awaited = 0;
+            member_raft_announce(m, p->id, index);
+        }
+    }
+}
+
 static void done_forwarded(struct member_request *r, const struct member_reply *reply)
 {
     struct forwarded *f = (struct forwarded *)r;
@@ -232,6 +254,7 @@ static void done_forwarded(struct member_request *r, const struct member_reply *
     answer.losses.data = losses.data;
     answer.losses.len = losses.size;
     send_answer(f->owner, f->peer, &answer);
+    note_awaited(f->owner, f->peer, reply->result.index);
     buf_deinit(&result);
     buf_deinit(&losses);
     mem_free(f);

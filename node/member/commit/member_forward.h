@@ -56,5 +56,7 @@ void member_forwards_lost(struct member *m, uint64_t peer_id);
 /* A leader is expected soon: restarts the wait after which forwarded requests
  * fail. */
 void member_expect_leader(struct member *m);
+/* Announces the commits of the forwarded commands that this turn of the loop has answered. */
+void member_forward_flush(struct member *m);
 
 #endif

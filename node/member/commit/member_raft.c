@@ -280,6 +280,14 @@ enum err_code member_raft_step(struct member *m, struct event *event, struct err
     return code;
 }
 
+void member_raft_announce(struct member *m, uint64_t peer_id, uint64_t index)
+{
+    if (m->replica != NULL && !member_is_ending(m) && peer_id != member_hard(m)->directory_id) {
+        struct event ev = {.type = EVENT_COMMIT_WANTED, .id = peer_id, .index = index};
+        (void)member_raft_step(m, &ev, NULL); /* refused unless this node still leads */
+    }
+}
+
 /* --- time --- */
 
 void member_peer_dead(struct member *m, uint64_t peer_id)

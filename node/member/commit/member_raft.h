@@ -22,6 +22,8 @@ struct member_raft {
 
 /* Gives the replica one event and runs its actions. 'e' may be NULL. */
 enum err_code member_raft_step(struct member *m, struct event *event, struct err *e);
+/* Tells a peer at once that 'index' is committed, because a client of that peer waits for it. */
+void member_raft_announce(struct member *m, uint64_t peer_id, uint64_t index);
 void member_run_actions(struct member *m);
 void member_raft_tick(struct member *m);
 /* Whether this follower has stored nothing for seconds although its leader has committed more. */

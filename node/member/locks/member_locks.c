@@ -71,14 +71,9 @@ static uint64_t lease_timeout_ms(void *context, uint64_t node)
     return ms > MEMBER_LEASE_MS_MIN ? ms : MEMBER_LEASE_MS_MIN;
 }
 
-/* Otherwise the follower would learn of that commit only with the next entry or heartbeat. */
 static void announce(void *context, uint64_t node, uint64_t index)
 {
-    struct member *m = context;
-    if (m->replica != NULL && node != own_id(m)) {
-        struct event ev = {.type = EVENT_COMMIT_WANTED, .id = node, .index = index};
-        (void)member_raft_step(m, &ev, NULL);
-    }
+    member_raft_announce(context, node, index);
 }
 
 /* --- the role --- */
