@@ -61,8 +61,18 @@ struct tsdb_scrubbed {
     bool all_read; /* the last part was read to its end; the next step begins anew */
 };
 
-/* 'start': any number, so that a node that starts often comes to all parts. */
-struct tsdb_scrub *tsdb_scrub_open(uint64_t start);
+/* A round has read the parts before this position. All zero: the beginning. */
+struct tsdb_scrub_position {
+    unsigned vgroup;
+    uint64_t index_from;
+};
+
+/* Rounds over all parts. The first round continues at 'start'; NULL: at the beginning. */
+struct tsdb_scrub *tsdb_scrub_open(const struct tsdb_scrub_position *start);
+/* Rounds over the parts that no scrub has verified yet. The parts that exist at the first step and
+ * end at or before 'index_verified' count as verified. */
+struct tsdb_scrub *tsdb_scrub_open_new(uint64_t index_verified);
+struct tsdb_scrub_position tsdb_scrub_position(const struct tsdb_scrub *s);
 void tsdb_scrub_close(struct tsdb_scrub *s); /* NULL is fine */
 /* Any one thread; the tsdb stays open meanwhile. Reads up to size_max bytes more, from
  * the disk, and judges each part by the hash of its name. */

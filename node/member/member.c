@@ -245,7 +245,7 @@ static void copy_options(struct member *m, const struct member_options *o)
     m->options.rows_size_max = o->rows_size_max != 0 ? o->rows_size_max : UINT64_MAX;
     m->options.cache_size_max =
         o->cache_size_max != 0 ? o->cache_size_max : (size_t)MEMBER_CACHE_SIZE;
-    m->options.scrub_pause_ms = o->scrub_pause_ms != 0 ? o->scrub_pause_ms : MEMBER_SCRUB_PAUSE_MS;
+    m->options.scrub_pause_ms = o->scrub_pause_ms;
     m->options.checkpoint_step = o->checkpoint_step;
     m->options.recovery_grace_ms = o->recovery_grace_ms;
     m->options.weaken = o->weaken;

@@ -105,7 +105,7 @@ struct member_options {
     size_t cache_size_max;      /* applied entries kept in memory for followers; 0: 32 MiB */
     uint64_t rows_size_max;     /* caps ts.mem_segment_size.max_limit on this node; 0: no cap */
     uint64_t series_budget;     /* bytes of memory that series may take here; 0: no limit */
-    uint64_t scrub_pause_ms;    /* from one round of the scrubber to the next, at least; 0: 10 s */
+    uint64_t scrub_pause_ms;    /* from one round of the scrubber to the next; 0: by the settings */
     uint64_t recovery_grace_ms; /* rule A11; UINT64_MAX: for ever */
     size_t checkpoint_step;     /* bytes of a checkpoint written at a time; 0: 1 MiB */
     uint64_t seed;              /* of election timeouts and random waits */

@@ -2,8 +2,19 @@
 /* Follows changes of the replicated settings. */
 #include "node/member/member_settings.h"
 
+#include <string.h>
+
 #include "node/member/member_internal.h"
 #include "tsdb/settings/settings.h"
+
+/* A user who sets only a rate asks for continuous scrubbing at that rate. */
+static uint64_t scrub_period_ms(const struct settings *values)
+{
+    int64_t period_ms = settings_value(values, SETTING_KEY_SCRUB_PERIOD);
+    bool has_default_rate = strcmp(settings_value_text(values, SETTING_KEY_SCRUB_RATE),
+                                   settings_at(SETTING_KEY_SCRUB_RATE)->initial) == 0;
+    return period_ms == 0 && has_default_rate ? MEMBER_SCRUB_PERIOD_MS : (uint64_t)period_ms;
+}
 
 static void follow_settings(struct member *m)
 {
@@ -23,6 +34,7 @@ static void follow_settings(struct member *m)
         (unsigned)settings_value(m->settings.values, SETTING_KEY_CHECKPOINT_COMPLETION_TARGET);
     s->wal_size_max = (uint64_t)settings_value(m->settings.values, SETTING_KEY_MAX_WAL_SIZE);
     s->scrub_rate = (uint64_t)settings_value(m->settings.values, SETTING_KEY_SCRUB_RATE);
+    s->scrub_period_ms = scrub_period_ms(m->settings.values);
     s->snapshot_rate = (uint64_t)settings_value(m->settings.values, SETTING_KEY_SNAPSHOT_RATE);
     s->slot_size_max =
         (uint64_t)settings_value(m->settings.values, SETTING_KEY_MAX_SLOT_WAL_KEEP_SIZE);

@@ -25,6 +25,7 @@ struct member_settings {
     unsigned wal_compression; /* enum packed_method of the entries made here */
     uint64_t writer_delay_ms; /* an acknowledged write is synced after this long */
     uint64_t scrub_rate;      /* bytes per second; 0: off */
+    uint64_t scrub_period_ms; /* between the starts of two rounds; 0: only a short pause */
     uint64_t snapshot_rate;   /* bytes per second sent; 0: no limit */
 };
 

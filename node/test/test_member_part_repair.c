@@ -466,7 +466,7 @@ TEST(member_part_repair, a_part_that_was_just_found_damaged_is_not_called_lost)
     solo_run(&s, LONG_MS);
     EXPECT_UINT(count_lost(&s), 1);
     flip_parts(&s, IN_BLOCK);
-    struct tsdb_scrub *scrub = tsdb_scrub_open(0);
+    struct tsdb_scrub *scrub = tsdb_scrub_open(NULL);
     (void)tsdb_scrub_step(scrub, member_tsdb(s.member), SIZE_MAX);
     tsdb_scrub_close(scrub);
     member_damage_seen(s.member);

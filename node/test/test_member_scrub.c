@@ -6,16 +6,18 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/test/solo.h"
+#include "proto/cluster_version.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
 #include "tsdb/store/part.h"
 #include "tsdb/tsdb_install.h"
 #include "wal/wal_inspect.h"
 
-enum { ROWS = 40, ROUND_MS = 11000, KIB = 1024 };
+enum { ROWS = 40, ROUND_MS = 11000, MINUTE_MS = 60000, KIB = 1024 };
 
 static void fill(struct solo *s)
 {
+    EXPECT_OK(solo_set(s, "ts.scrub.rate", "8MiB")); /* so that the rounds are continuous */
     EXPECT_OK(solo_make_table(s));
     for (int64_t i = 1; i <= ROWS; i++) {
         EXPECT_OK(solo_write(s, i));
@@ -70,7 +72,7 @@ static size_t holes(struct solo *s, enum storage_log log)
 }
 
 /* Nothing is asked of the node meanwhile. */
-TEST(member_scrub, an_idle_node_reads_its_logs_and_parts_again_and_again)
+TEST(member_scrub, a_rate_without_a_period_reads_logs_and_parts_again_and_again)
 {
     for (unsigned level = 2; level <= 3; level++) {
         struct solo s;
@@ -96,6 +98,47 @@ TEST(member_scrub, an_idle_node_reads_its_logs_and_parts_again_and_again)
     }
 }
 
+static void open_with_part(struct solo *s)
+{
+    solo_open(s, (struct solo_options){.wal_level = 3, .cluster_version_new = CLUSTER_VERSION_5});
+    solo_run(s, 1500);
+    solo_fill(s, ROWS);
+    EXPECT_OK(solo_propose(s, COMMAND_CHECKPOINT, (struct bytes){0}));
+}
+
+TEST(member_scrub, by_default_a_new_part_is_read_once_and_an_idle_hour_reads_nothing)
+{
+    struct solo s;
+    open_with_part(&s);
+    uint64_t before = damage_of(&s).scrubbed;
+    solo_run(&s, ROUND_MS);
+    uint64_t after = damage_of(&s).scrubbed;
+    EXPECT(after > before);
+    solo_run(&s, 60 * MINUTE_MS);
+    EXPECT_UINT(damage_of(&s).scrubbed, after);
+    solo_close(&s);
+}
+
+TEST(member_scrub, a_restart_neither_repeats_nor_postpones_the_round_of_a_period)
+{
+    struct solo s;
+    open_with_part(&s);
+    EXPECT_OK(solo_set(&s, "ts.scrub.rate", "8MiB"));
+    EXPECT_OK(solo_set(&s, "ts.scrub.period", "10m"));
+    solo_run(&s, 26 * MINUTE_MS);
+    EXPECT_UINT(damage_of(&s).rounds_parts, 3);
+    EXPECT_UINT(damage_of(&s).rounds_logs, 3);
+    solo_crash(&s, false);
+    /* The fake wall clock stands still, and the last round began six minutes ago. */
+    fake_disk_set_wall(s.disk, io_wall_us(fake_disk_io(s.disk)) + 6LL * MINUTE_MS * 1000);
+    solo_start(&s);
+    solo_run(&s, 3 * MINUTE_MS);
+    EXPECT_UINT(damage_of(&s).rounds_parts, 0);
+    solo_run(&s, 2 * MINUTE_MS);
+    EXPECT_UINT(damage_of(&s).rounds_parts, 1);
+    solo_close(&s);
+}
+
 /* At a rate below the size of all there is, never more than that. */
 TEST(member_scrub, reads_no_faster_than_it_may)
 {
@@ -117,12 +160,12 @@ TEST(member_scrub, reads_no_faster_than_it_may)
     solo_close(&s);
 }
 
-TEST(member_scrub, finds_a_damaged_part_that_nobody_reads)
+TEST(member_scrub, finds_a_damaged_new_part_that_nobody_reads)
 {
     struct solo s;
     solo_open(&s, (struct solo_options){.wal_level = 2});
     solo_run(&s, 1500);
-    fill(&s);
+    solo_fill(&s, ROWS);
     EXPECT_OK(solo_propose(&s, COMMAND_CHECKPOINT, (struct bytes){0}));
     solo_run(&s, 1000);
     struct io_name *names = NULL;
@@ -240,6 +283,7 @@ TEST(member_scrub, a_checkpoint_in_place_of_a_lost_entry_does_not_take_its_time)
     struct solo s;
     solo_open(&s, (struct solo_options){.wal_level = 3, .cache_size = 1, .checkpoint_step = 1});
     solo_run(&s, 1500);
+    EXPECT_OK(solo_set(&s, "ts.scrub.rate", "8MiB"));
     EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "1h"));
     EXPECT_OK(solo_set(&s, "checkpoint_completion_target", "1"));
     EXPECT_OK(solo_make_table(&s));

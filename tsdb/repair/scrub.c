@@ -14,13 +14,31 @@ struct tsdb_scrub {
     struct hash128 reading; /* its name's hash; offset 0: none */
     uint64_t offset;
     struct content_hash hash;
+    bool only_new;
+    uint64_t index_verified; /* 0 after the first step */
 };
 
-struct tsdb_scrub *tsdb_scrub_open(uint64_t start)
+struct tsdb_scrub *tsdb_scrub_open(const struct tsdb_scrub_position *start)
 {
     struct tsdb_scrub *s = mem_zalloc(sizeof *s);
-    s->vgroup = (unsigned)(start % HASH_VGROUP_COUNT);
+    if (start != NULL) {
+        s->vgroup = start->vgroup;
+        s->index_from = start->index_from;
+    }
     return s;
+}
+
+struct tsdb_scrub *tsdb_scrub_open_new(uint64_t index_verified)
+{
+    struct tsdb_scrub *s = tsdb_scrub_open(NULL);
+    s->only_new = true;
+    s->index_verified = index_verified;
+    return s;
+}
+
+struct tsdb_scrub_position tsdb_scrub_position(const struct tsdb_scrub *s)
+{
+    return (struct tsdb_scrub_position){s->vgroup, s->index_from};
 }
 
 void tsdb_scrub_close(struct tsdb_scrub *s)
@@ -39,6 +57,7 @@ static struct part *find(const struct tsdb_scrub *s, const struct part_set *part
         for (size_t j = parts->counts[i]; j-- > 0;) { /* the oldest first */
             struct part *p = parts->items[i][j];
             bool read = i == s->vgroup && part_info(p)->index_from < s->index_from;
+            read |= s->only_new && part_is_scrubbed(p);
             if (!read && !part_is_damaged(p) && !part_is_cold(p)) {
                 return p;
             }
@@ -57,6 +76,18 @@ static bool has_damaged(const struct part_set *parts)
         }
     }
     return has;
+}
+
+static void mark_verified(const struct part_set *parts, uint64_t index)
+{
+    for (unsigned i = 0; i < PART_GROUP_COUNT; i++) {
+        for (size_t j = 0; j < parts->counts[i]; j++) {
+            /* The range of a series file counts ids, and does not tell its age. */
+            if (i == PART_GROUP_SERIES || part_info(parts->items[i][j])->index_until <= index) {
+                part_set_scrubbed(parts->items[i][j]);
+            }
+        }
+    }
 }
 
 static void begin(struct tsdb_scrub *s, const struct part_info *info)
@@ -93,6 +124,8 @@ static size_t read_some(struct tsdb_scrub *s, struct part *p, size_t size_max)
         struct hash128 hash = content_hash_end(&s->hash);
         if (!hash128_equal(hash, info->hash)) {
             part_set_damaged(p);
+        } else {
+            part_set_scrubbed(p);
         }
     }
     if (s->offset == info->size || part_is_damaged(p)) {
@@ -106,6 +139,10 @@ struct tsdb_scrubbed tsdb_scrub_step(struct tsdb_scrub *s, struct tsdb *db, size
     CHECK(size_max > 0);
     struct tsdb_scrubbed done = {0};
     struct version *version = versions_pin(&db->versions);
+    if (s->index_verified != 0) {
+        mark_verified(version->parts, s->index_verified);
+        s->index_verified = 0;
+    }
     while (done.size < size_max && !done.all_read) {
         struct part *p = find(s, version->parts);
         if (p == NULL) {

@@ -307,6 +307,18 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "rows",
      .scope = "cluster",
      .description = "The maximum number of rows in one message of a scan's response."},
+    {.key = SETTING_KEY_SCRUB_PERIOD,
+     .name = "ts.scrub.period",
+     .type = SETTING_DURATION,
+     .min = 0,
+     .max = 365 * DAY,
+     .initial = "0ms",
+     .unit = "ms",
+     .scope = "cluster",
+     .cluster_version = CLUSTER_VERSION_5,
+     .description =
+         "How often each node verifies all its logs and parts, at most once in 10 s. "
+         "0 means 7 days while ts.scrub.rate has its default value, and 10 s otherwise."},
     {.key = SETTING_KEY_SCRUB_RATE,
      .name = "ts.scrub.rate",
      .type = SETTING_BYTES,

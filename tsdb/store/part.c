@@ -29,6 +29,7 @@ struct part {
     struct part_info info;
     _Atomic(struct content *) content; /* NULL: it could not be opened */
     atomic_bool damaged;
+    atomic_bool scrubbed;
     struct extents extents;
     struct part_cache *cache;
     struct key_holder keys;
@@ -334,6 +335,16 @@ bool part_is_damaged(const struct part *p)
 void part_set_damaged(struct part *p)
 {
     atomic_store_explicit(&p->damaged, !p->is_cold, memory_order_release);
+}
+
+bool part_is_scrubbed(const struct part *p)
+{
+    return atomic_load_explicit(&p->scrubbed, memory_order_relaxed);
+}
+
+void part_set_scrubbed(struct part *p)
+{
+    atomic_store_explicit(&p->scrubbed, true, memory_order_relaxed);
 }
 
 /* What is wrong with the file is damage, whether its bytes are wrong or can't be had. */

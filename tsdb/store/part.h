@@ -105,8 +105,11 @@ bool part_is_awaited(const struct part *p); /* until part_reopen() */
 MUST_CHECK enum err_code part_reopen(struct io *io, const char *dir, struct part *p, struct err *e);
 bool part_is_damaged(const struct part *p); /* any thread */
 void part_set_damaged(struct part *p);      /* any thread */
-struct part *part_ref(struct part *p);      /* references are counted by one thread */
-void part_close(struct part *p);            /* gives one back; NULL is fine */
+/* Any thread. Whether the scrubber has verified the file at least once. */
+bool part_is_scrubbed(const struct part *p);
+void part_set_scrubbed(struct part *p);
+struct part *part_ref(struct part *p); /* references are counted by one thread */
+void part_close(struct part *p);       /* gives one back; NULL is fine */
 const struct part_info *part_info(const struct part *p);
 /* What the manifest says that it holds; takes *x. Before others know of the part. */
 void part_set_extents(struct part *p, struct extents *x);

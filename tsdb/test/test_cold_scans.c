@@ -99,7 +99,7 @@ TEST(cold_scans, recent_rows_and_last_points_need_no_request)
         world_expect(w, recent_queries[i], want[i]);
         EXPECT_UINT(world_requests(w), 0);
     }
-    struct tsdb_scrub *scrub = tsdb_scrub_open(0);
+    struct tsdb_scrub *scrub = tsdb_scrub_open(NULL);
     const struct tsdb_scrubbed scrubbed = tsdb_scrub_step(scrub, w->f.db, SIZE_MAX);
     EXPECT(scrubbed.all_read && !scrubbed.damaged);
     EXPECT_UINT(world_requests(w), 0);

@@ -111,7 +111,7 @@ TEST(ordinary_vgroup, salvage_copies_its_parts_and_a_scrub_finds_their_corruptio
 
     char path[IO_PATH_MAX];
     struct tsdb_damage damage[TSDB_DAMAGE_MAX];
-    struct tsdb_scrub *scrub = tsdb_scrub_open(0);
+    struct tsdb_scrub *scrub = tsdb_scrub_open(NULL);
     path_of_part(parts_of(&f)->items[VGROUP_ORDINARY][0], path);
     fake_disk_flip_bit(f.disk, path, 200, 1);
     for (unsigned i = 0; i < 2 * VGROUP_COUNT; i++) {

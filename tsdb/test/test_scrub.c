@@ -62,7 +62,7 @@ TEST(scrub, reads_every_part_once_a_round_in_steps_of_any_size)
     uint64_t size = parts_size(&f, path);
     static const size_t steps[] = {1, 7, 100, 1 << 20};
     for (size_t i = 0; i < 4; i++) {
-        struct tsdb_scrub *s = tsdb_scrub_open(0);
+        struct tsdb_scrub *s = tsdb_scrub_open(NULL);
         for (int round = 0; round < 2; round++) {
             bool damaged = false;
             EXPECT_UINT(read_all(&f, s, steps[i], &damaged), size);
@@ -82,7 +82,7 @@ TEST(scrub, finds_damage_anywhere_in_a_part)
     uint64_t size = fake_disk_file_size(f.disk, path);
     struct tsdb_damage found[TSDB_DAMAGE_MAX];
     for (uint64_t at = 0; at <= size; at++) {
-        struct tsdb_scrub *s = tsdb_scrub_open(at);
+        struct tsdb_scrub *s = tsdb_scrub_open(NULL);
         bool damaged = false;
         if (at < size) {
             fake_disk_flip_bit(f.disk, path, at, (unsigned)(at % 8));
@@ -110,7 +110,7 @@ TEST(scrub, reports_a_part_that_another_reader_has_found_damaged)
     tsdb_suspect(f.db, strrchr(path, '/') + 1);
     struct tsdb_damage found[TSDB_DAMAGE_MAX];
     REQUIRE_UINT(tsdb_damaged(f.db, found), 1);
-    struct tsdb_scrub *s = tsdb_scrub_open(0);
+    struct tsdb_scrub *s = tsdb_scrub_open(NULL);
     bool damaged = false;
     (void)read_all(&f, s, 1000, &damaged);
     EXPECT(damaged);
@@ -118,19 +118,37 @@ TEST(scrub, reports_a_part_that_another_reader_has_found_damaged)
     fixture_close(&f);
 }
 
-/* Wherever it starts, the second round has read all. */
-TEST(scrub, starts_anywhere)
+TEST(scrub, continues_at_the_position_of_another_scrub)
 {
     struct fixture f = open_with_parts();
     char path[IO_PATH_MAX] = "";
     uint64_t size = parts_size(&f, path);
-    for (uint64_t start = 0; start < 100; start++) {
-        struct tsdb_scrub *s = tsdb_scrub_open(start * 1000003);
-        bool damaged = false;
-        EXPECT(read_all(&f, s, 1000, &damaged) <= size);
-        EXPECT_UINT(read_all(&f, s, 1000, &damaged), size);
-        tsdb_scrub_close(s);
-    }
+    struct tsdb_scrub *first = tsdb_scrub_open(NULL);
+    EXPECT(!tsdb_scrub_step(first, f.db, size - 1).all_read);
+    const struct tsdb_scrub_position position = tsdb_scrub_position(first);
+    struct tsdb_scrub *s = tsdb_scrub_open(&position);
+    bool damaged = false;
+    uint64_t rest = read_all(&f, s, 1000, &damaged);
+    EXPECT(rest > 0 && rest < size);
+    EXPECT_UINT(read_all(&f, s, 1000, &damaged), size);
+    tsdb_scrub_close(s);
+    tsdb_scrub_close(first);
+    fixture_close(&f);
+}
+
+TEST(scrub, reads_a_new_part_once)
+{
+    struct fixture f = open_with_parts();
+    char path[IO_PATH_MAX] = "";
+    uint64_t size = parts_size(&f, path);
+    struct tsdb_scrub *s = tsdb_scrub_open_new(f.index);
+    bool damaged = false;
+    EXPECT_UINT(read_all(&f, s, 1000, &damaged), 0);
+    EXPECT_OK(put(&f, "h1", "3 3 - - -"));
+    EXPECT_OK(checkpoint(&f, NULL));
+    EXPECT_UINT(read_all(&f, s, 1000, &damaged), parts_size(&f, path) - size);
+    EXPECT_UINT(read_all(&f, s, 1000, &damaged), 0);
+    tsdb_scrub_close(s);
     fixture_close(&f);
 }
 
@@ -138,7 +156,7 @@ TEST(scrub, starts_anywhere)
 TEST(scrub, goes_on_when_parts_are_replaced)
 {
     struct fixture f = open_with_parts();
-    struct tsdb_scrub *s = tsdb_scrub_open(0);
+    struct tsdb_scrub *s = tsdb_scrub_open(NULL);
     for (int i = 0; i < 60; i++) {
         EXPECT(!tsdb_scrub_step(s, f.db, 100).damaged);
         EXPECT_OK(put(&f, "h1", "3 3 - - -"));

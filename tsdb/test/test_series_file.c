@@ -42,7 +42,7 @@ TEST(series_file, the_scrubber_finds_corruption_and_a_checkpoint_writes_the_file
     struct tsdb_damage damage[TSDB_DAMAGE_MAX];
     path_of_part(series_file_at(&f, 1), path);
     fake_disk_flip_bit(f.disk, path, 100, 0);
-    struct tsdb_scrub *scrub = tsdb_scrub_open(0);
+    struct tsdb_scrub *scrub = tsdb_scrub_open(NULL);
     EXPECT(tsdb_scrub_step(scrub, f.db, LIMIT_MIB).damaged);
     tsdb_scrub_close(scrub);
     REQUIRE(tsdb_damaged(f.db, damage) == 1);

@@ -3,7 +3,9 @@
  * an idle node. It finds corruption while replicas still have intact copies.
  *
  * Each step reads from a log on the log lane or from the parts in the pool.
- * There is a pause between rounds. The remedy depends on what is corrupt:
+ * A round over all parts, and one over each log, begins once in ts.scrub.period.
+ * Between those, short rounds verify new parts, and look for corruption that
+ * other readers have found. The remedy depends on what is corrupt:
  *
  *   a part                member_part_repair.c fetches it
  *   the manifest          the next checkpoint proposed here replaces it
@@ -17,6 +19,7 @@
 
 #include <inttypes.h>
 
+#include "node/disk/scrub_progress.h"
 #include "node/member/member_internal.h"
 #include "raft/repair_wire.h"
 
@@ -27,16 +30,25 @@ enum {
     HOLES_MAX = LIMIT_REPAIR_WANTS,
 };
 
-enum target { TARGET_PARTS, TARGET_RAFT, TARGET_LOCAL, TARGET_COUNT };
+enum target {
+    TARGET_PARTS,
+    TARGET_RAFT,
+    TARGET_LOCAL,
+    TARGET_NEW_PARTS,
+    TARGET_HOLES, /* lists the known holes of the Raft log, and reads nothing */
+    TARGET_COUNT
+};
 
 struct scrub {
     int64_t allowed; /* bytes that may be read by now; below 0: one step read more */
     uint64_t allowed_ms;
     bool job_out;
     enum target turn;
-    uint64_t round_ms[TARGET_COUNT]; /* when the round began; the next waits a while */
+    int64_t round_ms[TARGET_COUNT]; /* when the round began, which may be before the start */
     bool round_ended[TARGET_COUNT];
-    struct tsdb_scrub *parts;
+    struct tsdb_scrub *parts, *new_parts; /* NULL: the progress is not loaded yet */
+    struct scrub_progress progress;       /* belongs to the job while one is out */
+    uint64_t index_new; /* the newest checkpoint when the round over new parts began */
     /* holes of the Raft log that were found */
     bool holes; /* there may be some */
     bool fill_out;
@@ -56,13 +68,101 @@ struct scrub_job {
     uint64_t hole_last; /* highest index of a hole; 0: none */
     struct tsdb_scrubbed parts;
     uint64_t index;          /* of the checkpoint that was the newest */
-    struct hash128 manifest; /* its hash, when the round of parts ended */
+    struct hash128 manifest; /* its hash, if has_manifest */
+    bool has_manifest;
 };
 
 static bool takes_part(const struct member *m)
 {
     return m->db != NULL && !member_is_draining(m) &&
            !is_weakened(m->options.weaken, WEAKEN_FOUND) && member_is_active(m);
+}
+
+/* --- the schedule --- */
+
+static bool reads_parts(enum target t)
+{
+    return t == TARGET_PARTS || t == TARGET_NEW_PARTS;
+}
+
+/* When the target's next step is due. UINT64_MAX: never. */
+static uint64_t due_ms(const struct member *m, enum target t)
+{
+    uint64_t period_ms = m->settings.scrub_period_ms;
+    bool is_continuous = m->options.scrub_pause_ms != 0 || period_ms <= MEMBER_SCRUB_PAUSE_MS;
+    bool is_short = t == TARGET_NEW_PARTS || t == TARGET_HOLES;
+    if (is_short && is_continuous) {
+        return UINT64_MAX;
+    }
+    if (!m->scrub->round_ended[t]) {
+        return m->now_ms;
+    }
+    if (is_short || is_continuous) {
+        period_ms =
+            m->options.scrub_pause_ms != 0 ? m->options.scrub_pause_ms : MEMBER_SCRUB_PAUSE_MS;
+    }
+    int64_t at = m->scrub->round_ms[t] + (int64_t)period_ms;
+    return at > 0 ? (uint64_t)at : 0;
+}
+
+static void begin_round(struct member *m, enum target t)
+{
+    struct scrub *s = m->scrub;
+    s->round_ended[t] = false;
+    s->round_ms[t] = (int64_t)m->now_ms;
+    if (t == TARGET_PARTS) {
+        s->progress.began_ms = member_wall_ms(m);
+        s->progress.has_ended = false;
+    } else if (t == TARGET_NEW_PARTS) {
+        s->index_new = member_control(m)->checkpoint_index;
+    }
+}
+
+static void work_load(struct job *job)
+{
+    struct scrub_job *j = (struct scrub_job *)job;
+    struct storage *storage = j->member->storage;
+    struct scrub_progress stored;
+    /* Progress from the future has a wrong clock or other data as its cause. */
+    if (scrub_progress_read(storage_io(storage), storage_dir(storage), &stored) &&
+        stored.began_ms <= j->scrub->progress.began_ms && stored.index_verified <= j->index) {
+        j->scrub->round_ms[TARGET_PARTS] -=
+            (int64_t)(j->scrub->progress.began_ms - stored.began_ms);
+        j->scrub->progress = stored;
+    }
+}
+
+static void done_load(struct job *job)
+{
+    struct scrub_job *j = (struct scrub_job *)job;
+    struct scrub *s = j->scrub;
+    (void)member_job_ended(j->member, job);
+    s->job_out = false;
+    s->round_ended[TARGET_PARTS] = s->progress.has_ended;
+    s->parts = tsdb_scrub_open(&s->progress.position);
+    s->new_parts = tsdb_scrub_open_new(s->progress.index_verified);
+    mem_free(j);
+}
+
+static struct scrub_job *new_job(struct member *m)
+{
+    CHECK(!m->scrub->job_out);
+    struct scrub_job *j = mem_zalloc(sizeof *j);
+    j->member = m;
+    j->scrub = m->scrub;
+    j->index = member_control(m)->checkpoint_index;
+    m->scrub->job_out = true;
+    return j;
+}
+
+/* Without stored progress, the first round covers the parts that exist, so they are not new. */
+static void load(struct member *m)
+{
+    for (unsigned i = 0; i < TARGET_COUNT; i++) {
+        begin_round(m, (enum target)i);
+    }
+    m->scrub->progress.index_verified = m->scrub->index_new;
+    member_submit(m, &new_job(m)->job, LANE_POOL, work_load, done_load);
 }
 
 /* --- a step --- */
@@ -84,17 +184,48 @@ static void read_manifest(struct scrub_job *j)
         file_close(file);
     }
     j->manifest = member_manifest_hash(j->member, j->index);
+    j->has_manifest = true;
     j->read += size;
+}
+
+static void step_parts(struct scrub_job *j, struct tsdb_scrub *parts)
+{
+    j->parts = tsdb_scrub_step(parts, j->member->db, STEP_SIZE);
+    j->read = j->parts.size;
+    j->ended = j->parts.all_read;
+}
+
+static void save_progress(const struct scrub_job *j)
+{
+    const struct storage *s = j->member->storage;
+    scrub_progress_write(storage_io(s), storage_dir(s), &j->scrub->progress);
 }
 
 static void work_parts(struct job *job)
 {
     struct scrub_job *j = (struct scrub_job *)job;
-    j->parts = tsdb_scrub_step(j->scrub->parts, j->member->db, STEP_SIZE);
-    j->read = j->parts.size;
-    j->ended = j->parts.all_read;
+    struct scrub_progress *p = &j->scrub->progress;
+    step_parts(j, j->scrub->parts);
     if (j->ended) {
         read_manifest(j);
+    }
+    const struct tsdb_scrub_position at = tsdb_scrub_position(j->scrub->parts);
+    if (j->ended || at.vgroup != p->position.vgroup || at.index_from != p->position.index_from) {
+        p->position = at;
+        p->has_ended = j->ended;
+        save_progress(j);
+    }
+}
+
+static void work_new_parts(struct job *job)
+{
+    struct scrub_job *j = (struct scrub_job *)job;
+    struct scrub *s = j->scrub;
+    step_parts(j, s->new_parts);
+    if (j->ended && s->progress.index_verified != s->index_new) {
+        read_manifest(j);
+        s->progress.index_verified = s->index_new;
+        save_progress(j);
     }
 }
 
@@ -102,13 +233,14 @@ static void work_log(struct job *job)
 {
     struct scrub_job *j = (struct scrub_job *)job;
     struct storage *s = j->member->storage;
-    struct wal *w = storage_wal(s, j->target == TARGET_RAFT ? STORAGE_RAFT : STORAGE_LOCAL);
+    struct wal *w = storage_wal(s, j->target == TARGET_LOCAL ? STORAGE_LOCAL : STORAGE_RAFT);
     struct err e;
     j->ended = true;
     if (w == NULL || storage_failed(s) != NULL) {
         return;
     }
-    if (wal_scrub(w, LOG_STEP_SIZE, &j->read, &j->found, &e) != ERR_OK) {
+    if (j->target != TARGET_HOLES &&
+        wal_scrub(w, LOG_STEP_SIZE, &j->read, &j->found, &e) != ERR_OK) {
         (void)storage_fail(s, &e);
         return;
     }
@@ -143,10 +275,10 @@ static void take_step(struct member *m, const struct scrub_job *j)
     if (j->parts.damaged) {
         member_damage_seen(m);
     }
-    if (j->target == TARGET_PARTS && j->ended) {
+    if (j->has_manifest) {
         check_manifest(m, j);
     }
-    if (j->target == TARGET_RAFT && j->hole_last > 0) {
+    if (j->target != TARGET_LOCAL && j->hole_last > 0) {
         s->holes = true;
     }
     if (j->target == TARGET_LOCAL && j->found > 0 && m->state == MEMBER_STANDALONE) {
@@ -160,7 +292,7 @@ static void done_step(struct job *job)
     struct member *m = j->member;
     bool go = member_job_ended(m, job);
     j->scrub->job_out = false;
-    if (j->target == TARGET_PARTS) {
+    if (reads_parts(j->target)) {
         member_view_closed(m);
     }
     if (go) {
@@ -175,15 +307,14 @@ static bool choose(struct member *m, enum target *target)
     struct scrub *s = m->scrub;
     for (unsigned i = 1; i <= TARGET_COUNT; i++) {
         enum target t = (enum target)((s->turn + i) % TARGET_COUNT);
-        if (s->round_ended[t] && m->now_ms < s->round_ms[t] + m->options.scrub_pause_ms) {
+        if (m->now_ms < due_ms(m, t)) {
             continue;
         }
-        if (t == TARGET_PARTS && !member_may_view(m)) {
+        if (reads_parts(t) && !member_may_view(m)) {
             continue;
         }
         if (s->round_ended[t]) {
-            s->round_ended[t] = false;
-            s->round_ms[t] = m->now_ms;
+            begin_round(m, t);
         }
         s->turn = t;
         *target = t;
@@ -195,18 +326,19 @@ static bool choose(struct member *m, enum target *target)
 static void begin_step(struct member *m)
 {
     enum target target = TARGET_PARTS;
+    if (m->scrub->parts == NULL) {
+        load(m);
+        return;
+    }
     if (!choose(m, &target)) {
         return;
     }
-    struct scrub_job *j = mem_zalloc(sizeof *j);
-    j->member = m;
-    j->scrub = m->scrub;
+    struct scrub_job *j = new_job(m);
     j->target = target;
-    j->index = member_control(m)->checkpoint_index;
-    m->scrub->job_out = true;
-    if (target == TARGET_PARTS) {
+    if (reads_parts(target)) {
         member_view_opened(m); /* the tsdb stays */
-        member_submit(m, &j->job, LANE_POOL, work_parts, done_step);
+        member_submit(m, &j->job, LANE_POOL, target == TARGET_PARTS ? work_parts : work_new_parts,
+                      done_step);
     } else {
         member_submit(m, &j->job, LANE_LOG, work_log, done_step);
     }
@@ -408,10 +540,6 @@ void member_scrub_tick(struct member *m)
     if (m->scrub == NULL) {
         m->scrub = mem_zalloc(sizeof *m->scrub);
         m->scrub->allowed_ms = m->now_ms;
-        m->scrub->parts = tsdb_scrub_open(random_u64(&m->random));
-        for (unsigned i = 0; i < TARGET_COUNT; i++) {
-            m->scrub->round_ms[i] = m->now_ms;
-        }
     }
     struct scrub *s = m->scrub;
     step_tick(m);
@@ -429,8 +557,7 @@ uint64_t member_scrub_deadline_ms(const struct member *m)
     }
     uint64_t at = UINT64_MAX; /* of the next round that goes on or begins */
     for (unsigned i = 0; i < TARGET_COUNT; i++) {
-        uint64_t begins =
-            s->round_ended[i] ? s->round_ms[i] + m->options.scrub_pause_ms : m->now_ms;
+        uint64_t begins = due_ms(m, (enum target)i);
         at = begins < at ? begins : at;
     }
     uint64_t missing = s->allowed < STEP_SIZE ? (uint64_t)(STEP_SIZE - s->allowed) : 0;
@@ -444,6 +571,7 @@ void member_scrub_close(struct member *m)
         CHECK(!m->scrub->job_out);
         CHECK(!m->scrub->fill_out);
         tsdb_scrub_close(m->scrub->parts);
+        tsdb_scrub_close(m->scrub->new_parts);
         mem_free(m->scrub);
         m->scrub = NULL;
     }

@@ -8,7 +8,10 @@
 #include "base/bytes.h"
 #include "node/member/member.h"
 
-enum { MEMBER_SCRUB_PAUSE_MS = 10000 }; /* between rounds, so that small data is not read nonstop */
+enum {
+    MEMBER_SCRUB_PAUSE_MS = 10000, /* the shortest period, and that of the search for new parts */
+    MEMBER_SCRUB_PERIOD_MS = 7 * 24 * 3600 * 1000, /* with default settings */
+};
 
 struct scrub;
 
