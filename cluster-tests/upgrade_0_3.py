@@ -127,7 +127,7 @@ class Upgrade(unittest.TestCase):
             self.assertNotIn("WARNING", c.messages(statement))
         self.check_features_work(c, 10)
         c.restart(2, NEW, signal.SIGKILL)
-        self.check(4)
+        self.check(5)
         self.assertEqual(c.psql(BUCKETS), buckets)
         self.check_copies(dump, buckets)
 
