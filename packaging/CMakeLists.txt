@@ -29,7 +29,8 @@ install(DIRECTORY "${CMAKE_SOURCE_DIR}/proto/tidemark/v1"
     DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/tidemark" FILES_MATCHING PATTERN "*.proto")
 
 # An installation never writes to /etc, where it could overwrite an operator's file.
-install(FILES tidemark.toml mqtt.toml backup.env DESTINATION "${CMAKE_INSTALL_DATADIR}/tidemark")
+install(FILES tidemark.toml mqtt.toml backup.env ../docker/monitoring/alerts.yaml
+    DESTINATION "${CMAKE_INSTALL_DATADIR}/tidemark")
 
 # A unit names its program, whose place "cmake --install --prefix" can still change.
 install(CODE "

@@ -188,7 +188,8 @@ enum err_code backup_store_begin(struct backup_store *s, const Tidemark__V1__Bac
     if (s->previous != NULL && s->previous->cluster_id != d->cluster_id) {
         return err_set(e, ERR_EXISTS,
                        "%s holds a backup of cluster %016" PRIx64
-                       ", and this is cluster %016" PRIx64 "; name another directory",
+                       ", and this is cluster %016" PRIx64
+                       "; move that backup aside, or name another directory",
                        s->dir, s->previous->cluster_id, d->cluster_id);
     }
     if (s->previous != NULL && s->previous->index > d->index) {

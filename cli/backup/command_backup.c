@@ -9,6 +9,7 @@
 #include "cli/backup/cli_store.h"
 #include "cli/commands.h"
 #include "io/io_posix.h"
+#include "io/private_tmp.h"
 #include "proto/backup_request.h"
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
@@ -300,6 +301,9 @@ static enum err_code write_checkpoint(struct cli *cli, uint64_t *index, struct e
     if (code == ERR_OK || code == ERR_PERMISSION) {
         return code;
     }
+    if (code != ERR_DEADLINE) {
+        return err_wrap(e, "cannot write a checkpoint (--no-checkpoint needs none)");
+    }
     return err_wrap(e, "cannot write a checkpoint (raise --timeout, or copy the last one with "
                        "--no-checkpoint)");
 }
@@ -388,6 +392,10 @@ static enum cli_exit check_usage(struct cli *cli)
         return cli_usage(cli, "a backup goes to a directory or to s3://bucket/prefix; "
                               "AWS_ENDPOINT_URL names the server");
     }
+    struct err e;
+    if (private_tmp_refuse(target, &e) != ERR_OK) {
+        return cli_usage(cli, "%s", e.text);
+    }
     if (flag_switch(cli->flags, "full") && !object_url_is(target)) {
         return cli_usage(cli,
                          "--full applies to a bucket; in a directory, every run checks all parts");
@@ -448,7 +456,7 @@ static const struct flag_definition backup_flags[] = {
      .max = 1000000},
     {.name = "no-checkpoint",
      .type = FLAG_SWITCH,
-     .help = "copy the node's last checkpoint, which also works without a leader"},
+     .help = "copy the node's last checkpoint; without users, that needs no leader"},
     {.name = "full",
      .type = FLAG_SWITCH,
      .help = "in a bucket, upload every part again, and share none with earlier backups"},

@@ -69,7 +69,8 @@ static enum err_code take_keys(struct issuer *s, enum s3_keys_format format, str
     if (code == ERR_OK && s->keys->expiry_s != 0 &&
         s->keys->expiry_s <= io_wall_us(s->io) / 1000000) {
         return err_set(e, ERR_PERMISSION,
-                       "the new keys have already expired; check this machine's clock");
+                       "the new keys have already expired; check this machine's clock, and whether "
+                       "their issuer has an outage");
     }
     return code;
 }

@@ -17,6 +17,7 @@
 #include "base/mem.h"
 #include "base/version.h"
 #include "io/fatal_signal.h"
+#include "io/private_tmp.h"
 #include "node/archive/restore.h"
 #include "node/config/restore_flags.h"
 #include "node/disk/salvage.h"
@@ -145,6 +146,9 @@ static int run(const struct config *config, struct io *io, const char *notify_so
     options.s3_sources.context = &log;
     int exit_code = HOST_PROGRAM_FAILED;
     struct err e;
+    if (private_tmp_refuse(config->external_dir, &e) != ERR_OK) {
+        log_warn(&log, "node", "external-dir-temporary", "reason=\"%s\"", e.text);
+    }
     if (fit_address_space(&options, &e) != ERR_OK || host_run(&options, &exit_code, &e) != ERR_OK) {
         log_error(&log, "node", "start-failed", "reason=\"%s\"", e.text);
         if (!log.json) { /* a person reads it */
@@ -159,6 +163,11 @@ static int open_and_run(const struct host_program *program, const struct config 
 {
     struct io *io = program->io;
     struct err e;
+    if (private_tmp_refuse(config->data_dir, &e) != ERR_OK ||
+        private_tmp_refuse(config->archive_dir, &e) != ERR_OK) {
+        (void)fprintf(stderr, "tidemarkd: cannot start: %s\n", e.text);
+        return HOST_PROGRAM_USAGE;
+    }
     if (program->open_io != NULL && program->open_io(program->context, config, &io, &e) != ERR_OK) {
         (void)fprintf(stderr, "tidemarkd: %s\n", e.text);
         return HOST_PROGRAM_FAILED;

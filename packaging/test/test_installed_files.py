@@ -7,6 +7,7 @@
 import pathlib
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -98,6 +99,38 @@ class Installed(unittest.TestCase):
         self.assertIn(f"\nExecStart={self.prefix}/bin/tidemark mqtt ", self.mqtt_unit.read_text())
         self.assertIn(f"\nExecStart={self.prefix}/bin/tidemark backup ",
                       self.backup_unit.read_text())
+
+    def test_the_alert_rules_are_valid(self):
+        self.assertIn("SUCCESS",
+                      run("promtool", "check", "rules", self.prefix / "share/tidemark/alerts.yaml"))
+
+    def test_a_backup_that_finds_no_node_says_so_and_fails_in_a_way_that_systemd_repeats(self):
+        with socket.socket() as closed:
+            closed.bind(("127.0.0.1", 0))
+            done = subprocess.run(
+                [self.prefix / "bin/tidemark", "backup", self.prefix / "backup", "--timeout=10m",
+                 f"--endpoints=127.0.0.1:{closed.getsockname()[1]}"],
+                capture_output=True, text=True, timeout=100)
+        self.assertIn("check that a node is running", done.stderr)
+        self.assertNotIn("--timeout", done.stderr)
+        self.assertEqual(done.returncode, 3)
+        self.assertIn("\nRestart=on-failure\n", self.backup_unit.read_text())
+
+    def test_data_archives_and_backups_are_refused_in_a_private_tmp(self):
+        if subprocess.run(["unshare", "-rm", "true"], capture_output=True).returncode != 0:
+            self.skipTest("this user cannot create a mount namespace")
+        private, mounted = self.prefix / "systemd-private-1-a.service-b/tmp", self.prefix / "tmp"
+        private.mkdir(parents=True)
+        mounted.mkdir()
+        (self.prefix / "link").symlink_to(mounted)
+        for command in ("tidemarkd --data-dir=tmp/a/b", f"tidemarkd --archive-dir={mounted}",
+                        "tidemark backup link/new"):
+            done = subprocess.run(
+                ["unshare", "-rm", "sh", "-c", f'mount --bind "$0" tmp && exec bin/{command}',
+                 private], cwd=self.prefix, capture_output=True, text=True, timeout=30)
+            self.assertEqual(done.returncode, 2, done.stderr)
+            self.assertIn("PrivateTmp", done.stderr)
+        self.assertEqual(list(private.iterdir()), [])
 
     @unittest.skipUnless(shutil.which("systemd-analyze"), "systemd-analyze is not installed")
     def test_systemd_accepts_the_unit_and_rates_it_as_hardened(self):
