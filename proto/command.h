@@ -9,8 +9,9 @@
  *   commit time:    0xff | microseconds since 1970 UTC, u64
  *
  * Entries have a commit time from cluster version 2 on. It is no command: command_next() skips it,
- * and a command that is "alone in its entry" has it too. The times in a log never fall. A barrier
- * or a configuration has no commands, and counts as committed at the time of the entry before it.
+ * and a command that is "alone in its entry" has it too. The times in a log fall only at an
+ * ACCEPT_CLOCK (clock_change.h). A barrier or a configuration has no commands, and counts as
+ * committed at the time of the entry before it.
  *
  * The body is a protobuf message, for writes the very bytes that the client sent.
  *

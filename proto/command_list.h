@@ -145,7 +145,14 @@
     /* tidemark.v1.RecordBackupRequest */                                                          \
     X(COMMAND_RECORD_BACKUP, 31, "record_backup", 4, COMMAND_OF_CLIENT | COMMAND_METADATA,         \
       (0), (.need = NEED_BACKUP, .action = "record a backup"),                                     \
-      validate_record_backup, apply_record_backup)
+      validate_record_backup, apply_record_backup)                                                 \
+    /* clock_change.h */                                                                           \
+    X(COMMAND_HOLD_CLOCK, 32, "hold_clock", 5, COMMAND_METADATA,                                   \
+      (0), (.need = NEED_ADMIN), NULL, apply_hold_clock)                                           \
+    /* clock_change.h */                                                                           \
+    X(COMMAND_ACCEPT_CLOCK, 33, "accept_clock", 5,                                                 \
+      COMMAND_OF_CLIENT | COMMAND_METADATA | COMMAND_FREES_SPACE,                                  \
+      (0), (.need = NEED_ADMIN, .action = "accept the clock"), NULL, apply_accept_clock)
 /* clang-format on */
 
 #endif

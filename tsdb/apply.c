@@ -14,6 +14,7 @@
 #include "tsdb/archive_state.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/checkpoint/checkpoint.h"
+#include "tsdb/clock_state.h"
 #include "tsdb/command_handlers.h"
 #include "tsdb/db.h"
 #include "tsdb/gap_recall.h"
@@ -259,17 +260,6 @@ static struct checkpoint_order read_order(struct bytes checkpoint)
     return c.bad ? (struct checkpoint_order){0} : order;
 }
 
-static void note_commit_time(struct tsdb *db, struct bytes entry)
-{
-    if (tsdb_cluster_version(db) < CLUSTER_VERSION_2) {
-        return;
-    }
-    uint64_t time_us = commit_time_of_entry(entry);
-    if (time_us > tsdb_commit_time_us(db)) {
-        atomic_store_explicit(&db->commit_time_us, time_us, memory_order_relaxed);
-    }
-}
-
 enum err_code tsdb_apply(struct tsdb *db, uint64_t index, uint64_t term, struct bytes entry,
                          struct tsdb_results *results, struct err *e)
 {
@@ -292,7 +282,7 @@ enum err_code tsdb_apply_parsed(struct tsdb *db, const struct tsdb_entry *entry,
     if (checkpoint && db->freeze != NULL) {
         return err_set(e, ERR_STATE, "the checkpoint before is still being written");
     }
-    note_commit_time(db, entry->payload);
+    clock_state_note_entry(db, index, entry->payload);
     gap_recall_note_entry(db, index);
     if (code == ERR_OK && first.kind == COMMAND_PART) {
         code = apply_part(db, index, term, first.body, results, e);

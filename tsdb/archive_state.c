@@ -208,6 +208,20 @@ static void take_event(struct archive_state *a, const struct archive_event *even
     }
 }
 
+void archive_state_accept_clock(struct tsdb *db)
+{
+    struct archive_state *a = db->archive;
+    uint64_t *times_us[] = {&a->now.stats.stored_us, &a->now.stats.failed_us, &a->now.gaps.time_us};
+    lock(a);
+    for (size_t i = 0; i < sizeof times_us / sizeof times_us[0]; i++) {
+        if (*times_us[i] > tsdb_commit_time_us(db)) {
+            *times_us[i] = tsdb_commit_time_us(db);
+        }
+    }
+    a->seal_wanted = true;
+    unlock(a);
+}
+
 enum err_code archive_state_apply(struct tsdb *db, struct bytes body, struct err *e)
 {
     struct archive_event event;

@@ -84,6 +84,9 @@ void archive_state_add_entry(struct tsdb *db, const struct archive_record *entry
                              const struct tsdb_results *results);
 /* Before the cluster version rises to 'version'. */
 void archive_state_raise_version(struct tsdb *db, uint32_t version);
+/* Lowers the times of the statistics to the commit time. The open file ends with this entry, so that
+ * its header shows a restore that the commit time has fallen. */
+void archive_state_accept_clock(struct tsdb *db);
 /* For a restore or a salvage, once archive_mode is off: forgets the old cluster's archive. If the
  * origin is continuous, the entries from 'index_first' on are held. */
 void archive_state_begin_timeline(struct tsdb *db, const struct archive_timeline *timeline,

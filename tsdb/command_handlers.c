@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "proto/clock_change.h"
 #include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire_message.h"
@@ -11,6 +12,7 @@
 #include "tsdb/archive_state.h"
 #include "tsdb/changes/change_capture.h"
 #include "tsdb/changes/change_log.h"
+#include "tsdb/clock_state.h"
 #include "tsdb/db.h"
 #include "tsdb/definitions.h"
 #include "tsdb/future_rows.h"
@@ -359,6 +361,20 @@ static enum err_code apply_archive(struct command_run *r, struct err *e)
 static enum err_code apply_record_backup(struct command_run *r, struct err *e)
 {
     return last_backup_apply(r->db, r->command->body, e);
+}
+
+/* clock_state_note_entry() has already carried out a valid command. */
+static enum err_code apply_hold_clock(struct command_run *r, struct err *e)
+{
+    uint64_t ahead_ms = 0;
+    return clock_change_read_hold(r->command->body, &ahead_ms)
+               ? ERR_OK
+               : err_set(e, ERR_INVALID, "the hold of the clock is malformed");
+}
+
+static enum err_code apply_accept_clock(struct command_run *r, struct err *e)
+{
+    return clock_state_accept(r->db, r->command->body, r->result->index, e);
 }
 
 /* --- materialized views --- */

@@ -55,6 +55,8 @@ struct tsdb {
     _Atomic uint64_t applied_term;
     _Atomic uint64_t checkpoint_index;
     _Atomic uint64_t commit_time_us;
+    _Atomic uint64_t clock_index; /* both as in clock_state.h */
+    _Atomic uint64_t clock_ahead_ms;
     uint64_t gaps_until;      /* entries up to this index may follow one that is lost */
     uint64_t lease_ended_max; /* of those that this process has seen end; read only after gaps */
     struct gap_recall *gap_recall; /* NULL but in a standalone node's replay with gaps */

@@ -5,6 +5,7 @@
 
 #include "base/text/duration.h"
 #include "tsdb/catalog/time_unit.h"
+#include "tsdb/clock_state.h"
 #include "tsdb/db.h"
 #include "tsdb/settings/settings.h"
 #include "tsdb/store/write_batch.h"
@@ -22,9 +23,16 @@ struct future_rule future_rule_at(const struct settings *values, uint64_t now_us
                                 settings_value(values, SETTING_KEY_FUTURE_ROWS_REFUSE) != 0};
 }
 
+/* A clock that is held may be right, so rows of its time are not in the future. */
+static uint64_t latest_time_us(const struct tsdb *db)
+{
+    struct clock_state clock = clock_state_of(db);
+    return clock.time_us + (clock.ahead_ms * 1000);
+}
+
 struct future_rule future_rule_now(struct tsdb *db, int64_t wall_us)
 {
-    uint64_t now_us = tsdb_commit_time_us(db);
+    uint64_t now_us = latest_time_us(db);
     if (wall_us > 0 && (uint64_t)wall_us > now_us) {
         now_us = (uint64_t)wall_us;
     }
@@ -64,7 +72,7 @@ enum err_code future_rule_check_row(const struct future_rule *rule, const struct
 
 static struct future_rule rule_of_entry(const struct tsdb *db)
 {
-    return future_rule_at(db->versions.current->settings, tsdb_commit_time_us(db));
+    return future_rule_at(db->versions.current->settings, latest_time_us(db));
 }
 
 static uint64_t count_rows(const struct future_rule *rule, const struct write_batch *w)

@@ -85,6 +85,15 @@ void last_backup_forget(struct tsdb *db)
     sections_update(db);
 }
 
+void last_backup_accept_clock(struct tsdb *db)
+{
+    struct last_backup b = last_backup_of(db);
+    if (b.time_us > tsdb_commit_time_us(db)) {
+        b.time_us = tsdb_commit_time_us(db);
+        store(db, &b);
+    }
+}
+
 void last_backup_encode(const struct tsdb *db, struct buf *out)
 {
     struct last_backup b = last_backup_of(db);

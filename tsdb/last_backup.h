@@ -28,6 +28,8 @@ struct last_backup last_backup_of(const struct tsdb *db); /* any thread */
 MUST_CHECK enum err_code last_backup_check(struct bytes body, struct err *e);
 MUST_CHECK enum err_code last_backup_apply(struct tsdb *db, struct bytes body, struct err *e);
 void last_backup_forget(struct tsdb *db);
+/* Lowers the time of the backup to the commit time. */
+void last_backup_accept_clock(struct tsdb *db);
 
 /* The codec of its section (sections.h). */
 void last_backup_encode(const struct tsdb *db, struct buf *out);

@@ -8,6 +8,7 @@
 #include "tsdb/access/access_state.h"
 #include "tsdb/archive_state.h"
 #include "tsdb/changes/change_log.h"
+#include "tsdb/clock_state.h"
 #include "tsdb/db.h"
 #include "tsdb/last_backup.h"
 #include "tsdb/leases.h"
@@ -143,6 +144,7 @@ static const struct codec codecs[SECTION_END] = {
     [SECTION_TIER] = {"tier", encode_tier, decode_tier},
     [SECTION_LIMITS] = {"limits", encode_limits, decode_limits},
     [SECTION_BACKUP] = {"backup", last_backup_encode, last_backup_decode},
+    [SECTION_CLOCK] = {"clock", clock_state_encode, clock_state_decode},
 };
 
 void sections_update(struct tsdb *db)

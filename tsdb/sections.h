@@ -35,6 +35,7 @@ enum section {
     SECTION_TIER,        /* tsdb/tier/tier_state.h; cluster version 3 */
     SECTION_LIMITS,      /* tsdb/access/access_state.h; cluster version 4 */
     SECTION_BACKUP,      /* last_backup.h; cluster version 4, and not hashed */
+    SECTION_CLOCK,       /* clock_state.h; cluster version 5 */
     SECTION_END
 };
 

@@ -235,7 +235,7 @@ static void make_refresh(struct downsampler *d, struct tsdb *db, struct buf *out
 }
 
 /* The late refreshes pause now and then, or no mark would grow old. */
-static void make_request(struct downsampler *d, const struct member *m, struct buf *body)
+static void make_request(struct downsampler *d, struct member *m, struct buf *body)
 {
     struct tsdb *db = m->db;
     uint64_t choice = random_below(&d->random, 32);
@@ -252,7 +252,7 @@ static void make_request(struct downsampler *d, const struct member *m, struct b
         make_retention(d, body);
     } else if (choice < 10 && member_may_propose(m)) {
         d->kind = COMMAND_EXPIRE;
-        wire_put_uint(body, PB_EXPIRE_TIME_MS, member_time_of_voters_ms(m));
+        wire_put_uint(body, PB_EXPIRE_TIME_MS, member_trusted_time_ms(m));
     } else if (choice < 18 && now_ms(d) / COARSE_MS % 2 == 0) {
         d->kind = COMMAND_ROLLUP_REFRESH;
         make_refresh(d, db, body);

@@ -307,6 +307,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_contradiction_tick(m);
         member_upgrade_tick(m);
         member_peer_tick(m);
+        member_clock_tick(m);
         member_install_tick(m);
         member_snapshot_send_tick(m);
         member_part_repair_tick(m);

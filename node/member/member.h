@@ -302,6 +302,13 @@ struct member_snapshot {
     char from[LIMIT_NAME_SIZE_MAX + 1];
 };
 
+/* What is wrong with the clocks, as this node sees it. Zeros: nothing. */
+struct member_clock_faults {
+    uint64_t held_ms;   /* the voters' clocks have jumped so far ahead, and are not trusted */
+    uint64_t future_ms; /* the commit time is so far ahead of the voters' clocks */
+    int64_t skew_ms;    /* this node's clock is so far ahead of the voters' clocks */
+};
+
 struct member_status {
     enum member_state state;
     uint64_t cluster_id, directory_id;
@@ -327,6 +334,7 @@ struct member_status {
     struct write_losses losses;    /* of those writes */
     struct repair_status repair;   /* REPAIRING */
     struct repair_status repaired; /* all repairs that ended since the start */
+    struct member_clock_faults clock;
     struct member_damage damage;
     struct member_snapshot snapshot;
     struct recovery recovery;           /* of this start */

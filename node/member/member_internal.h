@@ -26,6 +26,7 @@
 #include "node/member/checkpoint/member_snapshot_send.h"
 #include "node/member/checkpoint/member_truncate.h"
 #include "node/member/commit/member_apply.h"
+#include "node/member/commit/member_clock.h"
 #include "node/member/commit/member_commit_time.h"
 #include "node/member/commit/member_disk_space.h"
 #include "node/member/commit/member_forward.h"
@@ -118,6 +119,7 @@ struct member {
     struct member_standalone standalone;
     struct level_switch *level; /* NULL: the level is not being changed */
     struct member_proposer proposer;
+    struct member_clock clock;
     struct member_commit_time commit_time;
     struct member_forwarder forwarder;
     struct member_apply apply;

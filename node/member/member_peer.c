@@ -475,7 +475,7 @@ void member_peer_up(struct member *m, const struct peer_hello *hello)
     member_locks_peer_up(m, p->id);
     member_bootstrap_peer(m, p->peer_address, true);
     member_repair_peers(m);
-    m->peers.progress_ms = m->now_ms;
+    member_send_progress(m); /* before any vote, so that a new leader knows the voters' clocks */
     propose_start(m, hello);
     member_loader_peer_answered(m, p->id);
     member_raft_try_start(m);

@@ -170,6 +170,7 @@ static void put_message(const struct member *m, char *dst, size_t size)
     if (dst[0] == '\0') {
         member_tier_message(m, dst, size);
     }
+    member_clock_message(m, dst, size);
     if (member_fsync_is_off(m)) {
         size_t used = strlen(dst);
         (void)snprintf(dst + used, size - used,
@@ -201,6 +202,7 @@ void member_status_poll(const struct member *m, struct member_status *s)
     s->rows_written = m->proposer.rows_written;
     s->losses = m->proposer.losses.total;
     s->reads = m->reads.served;
+    s->clock = m->clock.faults;
     s->damage = m->damage;
     s->recovery = m->recovery.progress;
     s->recovery_view = recovery_look(&m->recovery.progress, m->now_ms);

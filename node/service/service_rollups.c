@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/mem.h"
-#include "node/member/checkpoint/member_retention.h"
+#include "node/member/commit/member_clock.h"
 #include "node/service/metrics_text.h"
 #include "node/service/service_internal.h"
 #include "tsdb/rollup/rollup_status.h"

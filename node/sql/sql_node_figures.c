@@ -7,6 +7,7 @@
 #include "node/archive/archiver.h"
 #include "node/member/checkpoint/member_checkpoint.h"
 #include "node/member/checkpoint/member_erasure.h"
+#include "node/member/commit/member_clock.h"
 #include "node/member/commit/member_log.h"
 #include "node/member/commit/member_recall.h"
 #include "node/member/commit/member_streams.h"
@@ -106,6 +107,13 @@ static void read_archive(struct member *m, void *figures)
     *(struct archive_status *)figures = archiver_status(m);
 }
 
+static void read_clock(struct member *m, void *figures)
+{
+    struct sql_clock_figures *f = figures;
+    f->voters_ms = member_time_of_voters_ms(m);
+    f->trusted_ms = member_trusted_time_ms(m);
+}
+
 static void read_slot(struct member *m, void *figures)
 {
     struct sql_slot_figures *f = figures;
@@ -191,6 +199,7 @@ static const struct sql_figures_source sources[SQL_FIGURES_END] = {
     [SQL_FIGURES_NODE] = {.on_loop = read_progress},
     [SQL_FIGURES_LOG] = {begin_log, read_log, LANE_LOG},
     [SQL_FIGURES_ARCHIVE] = {.on_loop = read_archive},
+    [SQL_FIGURES_CLOCK] = {.on_loop = read_clock},
     [SQL_FIGURES_TIER] = {.on_loop = read_tier},
     [SQL_FIGURES_ERASURE] = {.on_loop = read_erasure},
 };

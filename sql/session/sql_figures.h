@@ -19,6 +19,7 @@ enum sql_figures_kind {
     SQL_FIGURES_SLOT,    /* struct sql_slot_figures */
     SQL_FIGURES_TIER,    /* struct sql_tier_figures */
     SQL_FIGURES_ERASURE, /* struct sql_erasure_figures */
+    SQL_FIGURES_CLOCK,   /* struct sql_clock_figures */
     SQL_FIGURES_END
 };
 
@@ -63,6 +64,12 @@ struct sql_log_figures {
     uint64_t durable_index;
     uint64_t records, size, buffers_full;
     struct sql_log_calls writes, syncs;
+};
+
+/* Both count from 1970. 0: the node does not know the voters' clocks. */
+struct sql_clock_figures {
+    uint64_t voters_ms;
+    uint64_t trusted_ms; /* the time that expiry follows */
 };
 
 struct sql_slot_figures {

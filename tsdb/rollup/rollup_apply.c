@@ -60,16 +60,6 @@ enum err_code rollup_apply_advance(struct tsdb *db, struct bytes body, uint64_t 
 
 /* --- a refresh --- */
 
-/* Frozen buckets of view 'id' change, which no write tells the views above it. */
-static void mark_stacked(struct rollups **r, uint64_t id, struct rollup_mark mark)
-{
-    for (size_t i = 0; i < rollups_count(*r); i++) {
-        if (rollups_is_stacked_on(*r, (*r)->items[i], id)) {
-            rollups_mark(r, (*r)->items[i]->id, mark);
-        }
-    }
-}
-
 static bool has_valid_runs(const struct table *view, struct bytes series)
 {
     struct cursor in = cursor_of(series);
@@ -114,7 +104,8 @@ static void carry_out(struct tsdb *db, const struct rollup_refresh *r, const str
     for (size_t i = 0; i < s->marks.count; i++) {
         const struct rollup_mark *m = &s->marks.items[i];
         if (m->kind == MARK_THAW) {
-            mark_stacked(&v.rollups, view->id, rollup_mark_of_all(db, index, m->first, m->last));
+            rollups_mark_stacked(&v.rollups, view->id,
+                                 rollup_mark_of_all(db, index, m->first, m->last));
         }
     }
     rollup_marks_clear(&rollups_edit(&v.rollups, view->id)->marks, &r->slice,
@@ -235,7 +226,7 @@ static void thaw(const struct request *r, struct store_change *c, struct rollups
     first = rollup_round_up(&s->scale, first);
     if (first < end) {
         struct rollup_mark mark = rollup_mark_of_all(c->db, c->index, first, end - 1);
-        mark_stacked(all, r->view->id, mark);
+        rollups_mark_stacked(all, r->view->id, mark);
         mark.kind = MARK_THAW;
         rollup_marks_add(&s->marks, &mark);
     }
@@ -261,7 +252,8 @@ static void remove_frozen(const struct request *r, struct store_change *c, struc
     for (size_t i = 0; !has_keys && i < series_set_count(r->view->series); i++) {
         store_change_remove(c, series_set_at(r->view->series, i), range);
     }
-    mark_stacked(all, r->view->id, rollup_mark_of_all(c->db, c->index, range.first, range.last));
+    rollups_mark_stacked(all, r->view->id,
+                         rollup_mark_of_all(c->db, c->index, range.first, range.last));
 }
 
 /* A stacked view may have counted what the dirty buckets lack, so it must read them again. */
@@ -270,7 +262,8 @@ static void keep(const struct request *r, const struct store_change *c, struct r
     int64_t dirty = rollup_first_dirty(rollups_find(*all, r->view->id));
     rollups_freeze_stored(all, r->view->id, r->change.last);
     if (dirty <= r->change.last) {
-        mark_stacked(all, r->view->id, rollup_mark_of_all(c->db, c->index, dirty, r->change.last));
+        rollups_mark_stacked(all, r->view->id,
+                             rollup_mark_of_all(c->db, c->index, dirty, r->change.last));
     }
 }
 
@@ -331,7 +324,8 @@ static void load(const struct request *r, struct store_change *c, struct rollups
     }
     rollup_record_deinit(&record);
     if (s->frozen > INT64_MIN) {
-        mark_stacked(all, s->id, rollup_mark_of_all(c->db, c->index, INT64_MIN, s->frozen - 1));
+        rollups_mark_stacked(all, s->id,
+                             rollup_mark_of_all(c->db, c->index, INT64_MIN, s->frozen - 1));
     }
 }
 

@@ -207,6 +207,15 @@ void rollups_mark(struct rollups **r, uint64_t id, struct rollup_mark mark)
     rollup_marks_add(&rollups_edit(r, id)->marks, &mark);
 }
 
+void rollups_mark_stacked(struct rollups **r, uint64_t id, struct rollup_mark mark)
+{
+    for (size_t i = 0; i < rollups_count(*r); i++) {
+        if (rollups_is_stacked_on(*r, (*r)->items[i], id)) {
+            rollups_mark(r, (*r)->items[i]->id, mark);
+        }
+    }
+}
+
 void rollup_freeze(struct rollup_state *s, int64_t frozen)
 {
     if (frozen > s->frozen) {

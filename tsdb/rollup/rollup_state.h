@@ -5,7 +5,7 @@
  *   ───────────┼──────────────────────────────┼───────────► time
  *      final     stored, unless marked dirty    not stored yet
  *
- * Both boundaries are starts of buckets, or INT64_MIN. Neither moves back.
+ * Both boundaries are starts of buckets, or INT64_MIN. Only rollup_rewind.h moves them back.
  *
  *   encoded:  time_ms | count | (id | watermark i64 | frozen i64 | refresh index | hurry index
  *                                | marks (rollup_marks.h)) ...              by ascending id
@@ -71,6 +71,8 @@ bool rollups_is_stacked_on(const struct rollups *r, const struct rollup_state *s
 
 /* Marks the whole buckets around the mark's times, as far as they are stored and not frozen. */
 void rollups_mark(struct rollups **r, uint64_t id, struct rollup_mark mark);
+/* Marks the views above view 'id', whose frozen buckets change without a write. */
+void rollups_mark_stacked(struct rollups **r, uint64_t id, struct rollup_mark mark);
 
 /* Raises the frozen boundary to a start of a bucket. */
 void rollup_freeze(struct rollup_state *s, int64_t frozen);

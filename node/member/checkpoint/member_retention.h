@@ -12,9 +12,5 @@ struct member_retention {
 };
 
 void member_retention_tick(struct member *m);
-/* This node's wall clock, in milliseconds since 1970. */
-uint64_t member_wall_ms(const struct member *m);
-/* The median of the voters' clocks. 0: too few voters have reported theirs. */
-uint64_t member_time_of_voters_ms(const struct member *m);
 
 #endif

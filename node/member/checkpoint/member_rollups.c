@@ -165,7 +165,7 @@ void member_rollups_tick(struct member *m)
         return;
     }
     r->poll_ms = m->now_ms + POLL_MS;
-    uint64_t time_ms = member_time_of_voters_ms(m);
+    uint64_t time_ms = member_trusted_time_ms(m);
     struct rollup_work work = tsdb_rollup_work(m->db, time_ms);
     if (work.advances && m->now_ms >= r->advance_ms) {
         struct buf body = {0};

@@ -4,17 +4,14 @@
 #include <string.h>
 
 #include "node/member/member_internal.h"
+#include "proto/clock_change.h"
 #include "proto/cluster_version.h"
-
-/* How far the leader's clock may be ahead of the voters' median. One clock that is years ahead
- * would otherwise freeze the commit time for years. */
-enum { AHEAD_MS_MAX = 60 * 1000 };
 
 struct entry *member_entry_new(const struct member *m, struct bytes commands)
 {
     CHECK(commands.size > 0);
     /* A new leader may not have applied the upgrade yet. A time in its log proves it. */
-    if (m->upgrade.version < CLUSTER_VERSION_2 && m->commit_time.seen_us == 0) {
+    if (m->upgrade.version < CLUSTER_VERSION_2 && m->commit_time.seen.time_us == 0) {
         return entry_new(ENTRY_COMMAND, 0, 0, commands);
     }
     struct bytes space = {NULL, commands.size + COMMIT_TIME_SIZE};
@@ -29,13 +26,24 @@ static uint64_t later(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-static uint64_t read_clock_us(const struct member *m)
+struct clock_state member_commit_time_last(struct member *m)
 {
-    int64_t wall_us = io_wall_us(storage_io(m->storage));
-    uint64_t now_us = wall_us > 0 ? (uint64_t)wall_us : 1;
-    uint64_t voters_ms = member_time_of_voters_ms(m);
-    bool ahead = voters_ms != 0 && now_us / 1000 > voters_ms + AHEAD_MS_MAX;
-    return ahead ? voters_ms * 1000 : now_us;
+    struct clock_state *seen = &m->commit_time.seen;
+    if (m->db == NULL) {
+        return *seen;
+    }
+    struct clock_state applied = clock_state_of(m->db);
+    if (applied.index == seen->index) {
+        seen->time_us = later(seen->time_us, applied.time_us);
+    } else if (applied.index > seen->index || m->applied_index >= seen->index) {
+        *seen = applied; /* it comes from a checkpoint, a snapshot or the local WAL */
+    }
+    return *seen;
+}
+
+bool member_commit_time_is_ahead(uint64_t commit_us, uint64_t now_us)
+{
+    return commit_us > now_us + (UINT64_C(2000) * CLOCK_SKEW_MS_MAX);
 }
 
 void member_commit_time_stamp(struct member *m, struct entry **entries, size_t count)
@@ -43,22 +51,35 @@ void member_commit_time_stamp(struct member *m, struct entry **entries, size_t c
     if (commit_time_of_entry(entry_payload(entries[0])) == 0) {
         return;
     }
-    uint64_t applied_us = m->db == NULL ? 0 : tsdb_commit_time_us(m->db);
-    m->commit_time.seen_us = later(read_clock_us(m), later(m->commit_time.seen_us, applied_us));
+    uint64_t time_us = member_clock_read_us(m);
+    uint64_t last_us = member_commit_time_last(m).time_us;
+    if (entries[0]->payload[0] != COMMAND_ACCEPT_CLOCK ||
+        last_us <= time_us + (UINT64_C(1000) * CLOCK_SKEW_MS_MAX)) {
+        time_us = later(time_us, last_us);
+    }
     for (size_t i = 0; i < count; i++) {
         CHECK(entries[i]->size > COMMIT_TIME_SIZE);
-        commit_time_write(entries[i]->payload + entries[i]->size - COMMIT_TIME_SIZE,
-                          m->commit_time.seen_us);
+        commit_time_write(entries[i]->payload + entries[i]->size - COMMIT_TIME_SIZE, time_us);
     }
 }
 
 void member_commit_time_seen(struct member *m, struct entry *const *entries, size_t count)
 {
-    for (size_t i = count; i-- > 0;) {
-        if (entries[i]->type == ENTRY_COMMAND) {
-            uint64_t time_us = commit_time_of_entry(entry_payload(entries[i]));
-            m->commit_time.seen_us = later(m->commit_time.seen_us, time_us);
-            return;
+    struct member_commit_time *t = &m->commit_time;
+    if (count > 0 && entries[0]->index <= t->seen.index && t->seen.index > m->applied_index) {
+        t->seen = t->before.index < entries[0]->index ? t->before : (struct clock_state){0};
+    }
+    (void)member_commit_time_last(m);
+    for (size_t i = 0; i < count; i++) {
+        if (entries[i]->type != ENTRY_COMMAND || entries[i]->index <= t->seen.index) {
+            continue;
         }
+        struct bytes payload = entry_payload(entries[i]);
+        struct clock_change change;
+        if (clock_change_of_entry(payload, &change)) {
+            t->before = t->seen;
+            t->seen = (struct clock_state){.index = entries[i]->index, .ahead_ms = change.ahead_ms};
+        }
+        t->seen.time_us = later(t->seen.time_us, commit_time_of_entry(payload));
     }
 }

@@ -1,23 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Gives each entry that this node proposes its commit time (proto/command.h).
  *
- * The time is the wall clock, but never earlier than the time of any entry or checkpoint that the
- * node has seen. A leader has seen all entries of its log, so the times in a log never fall. */
+ * The time is that of member_clock.h, but never earlier than the time of any entry or checkpoint
+ * that the node has seen since the last ACCEPT_CLOCK. A leader has seen all entries of its log, so
+ * the times in a log fall only at that command. */
 #ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_COMMIT_TIME_H
 #define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_COMMIT_TIME_H
 
 #include "node/member/member.h"
 #include "raft/entry.h"
+#include "tsdb/clock_state.h"
 
 struct member_commit_time {
-    uint64_t seen_us; /* the latest time in the log since the start */
+    struct clock_state seen;   /* at the end of the log, which may not be applied yet */
+    struct clock_state before; /* what is left if the entry at seen.index is replaced */
 };
 
 /* An entry of these commands, the caller's. From cluster version 2 on it has space for its time. */
 struct entry *member_entry_new(const struct member *m, struct bytes commands);
 /* Fills in the time of entries from member_entry_new(), just before they are submitted. */
 void member_commit_time_stamp(struct member *m, struct entry **entries, size_t count);
-/* These consecutive entries were read from the Raft log, or are appended to it. */
+/* These consecutive entries were read from the Raft log, or are appended to a log. */
 void member_commit_time_seen(struct member *m, struct entry *const *entries, size_t count);
+/* The clock state at the end of this node's log. */
+struct clock_state member_commit_time_last(struct member *m);
+/* Whether a commit time is further ahead than clocks that agree can explain. */
+bool member_commit_time_is_ahead(uint64_t commit_us, uint64_t now_us);
 
 #endif

@@ -189,6 +189,7 @@ static void propose_standalone(struct member *m, struct entry **entries, size_t 
         entries[i]->index = m->standalone.index + 1 + i;
         entries[i]->term = m->standalone.term;
     }
+    member_commit_time_seen(m, entries, count);
     keep_proposals(m, entries, count);
     for (size_t i = 0; i < count; i++) {
         member_standalone_submit(m, entries[i], sync);
@@ -375,6 +376,17 @@ static enum err_code check_manifest_size(const struct member *m, struct err *e)
                    size / LIMIT_MIB, LIMIT_MANIFEST_SIZE_MAX / LIMIT_MIB);
 }
 
+static void accept_clock(struct member *m, struct command command, struct member_request *r)
+{
+    struct err e;
+    member_propose_batch(m);
+    if (member_clock_accept(m, &command, &e) == ERR_OK) {
+        add_to_batch(m, &command, (struct tsdb_load){0}, NULL, r);
+    } else {
+        member_reply_error(r, e.code, "%s", e.text);
+    }
+}
+
 /* Here, which leads or is alone. */
 static void propose_here(struct member *m, const struct command *command, struct precheck *precheck,
                          struct member_request *r)
@@ -409,13 +421,14 @@ static void propose_here(struct member *m, const struct command *command, struct
         return;
     }
     member_audit_command(m, command, r);
-    if (command->body.size > LIMIT_MESSAGE_SIZE_MAX) {
+    member_clock_log_hold(m); /* the check for future rows needs the hold before the rows */
+    if (command->kind == COMMAND_ACCEPT_CLOCK) {
+        accept_clock(m, *command, r);
+    } else if (command->body.size > LIMIT_MESSAGE_SIZE_MAX) {
         add_in_parts(m, command, load, r);
-    } else {
-        if (!member_level_take(m, command, r)) {
-            add_to_batch(m, command, load, precheck->write, r);
-            precheck->write = NULL;
-        }
+    } else if (!member_level_take(m, command, r)) {
+        add_to_batch(m, command, load, precheck->write, r);
+        precheck->write = NULL;
     }
 }
 

@@ -64,6 +64,13 @@ void member_upgrade_tick(struct member *m)
 enum err_code member_upgrade_allows(const struct member *m, enum command_kind kind, struct err *e)
 {
     uint32_t needed = command_cluster_version(kind);
+    if (kind == COMMAND_ACCEPT_CLOCK && needed > m->upgrade.version) {
+        /* member_clock_accept() proposes an older command, but an older leader cannot do that. */
+        return member_may_propose(m)
+                   ? ERR_OK
+                   : cluster_version_refuse(e, ERR_STATE, needed,
+                                            "accept_clock() on another node than the leader");
+    }
     if (needed > CLUSTER_VERSION_1 && needed > m->upgrade.version) {
         return cluster_version_refuse(e, ERR_STATE, needed, "this request");
     }

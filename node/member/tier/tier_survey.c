@@ -175,7 +175,7 @@ static void start_survey(struct member *m, bool is_thorough)
     j->member = m;
     j->db = m->db;
     j->question =
-        (struct tsdb_tier_question){member_time_of_voters_ms(m), is_thorough, find_index_last(m)};
+        (struct tsdb_tier_question){member_trusted_time_ms(m), is_thorough, find_index_last(m)};
     j->result.checkpoint_index = m->divergence.index;
     j->result.time_ms = j->question.now_ms;
     j->result.is_thorough = is_thorough;

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The effect of ACCEPT_CLOCK on materialized views. */
+#include "tsdb/rollup/rollup_rewind.h"
+
+#include "base/check.h"
+#include "proto/clock_change.h"
+#include "tsdb/query/series_reader.h"
+#include "tsdb/rollup/rollup_apply.h"
+#include "tsdb/rollup/rollup_hooks.h"
+#include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_store.h"
+
+enum { BATCH_ROWS = 4096 };
+
+static int64_t later(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* The last time that a right clock may show. */
+static int64_t present_end(const struct table *view, uint64_t now_ms)
+{
+    return rollup_has_clock(&view->declared.rollup)
+               ? rollup_time_at(view->store, (int64_t)now_ms + CLOCK_SKEW_MS_MAX)
+               : INT64_MAX;
+}
+
+bool rollup_is_frozen_ahead(const struct version *v, const struct table *view, uint64_t now_ms)
+{
+    const struct rollup_state *s = rollups_find(v->rollups, view->id);
+    return s != NULL && s->frozen > rollup_round_up(&s->scale, present_end(view, now_ms));
+}
+
+/* --- proposing --- */
+
+/* Raises range->stored_end past each frozen bucket of the view. */
+static enum err_code find_stored_end(const struct tsdb_view *v, const struct table *view,
+                                     struct empty_range *range, struct err *e)
+{
+    const struct rollup_state *s = rollups_find(v->version->rollups, view->id);
+    uint32_t position = 1;
+    const struct scan_request request = {.table = view->store,
+                                         .positions = &position,
+                                         .read_count = 1,
+                                         .from = INT64_MIN,
+                                         .until = INT64_MAX};
+    struct series_reader *reader = series_reader_new(v, &request);
+    struct rows rows;
+    rows_init(&rows, view->store, &position, 1);
+    enum err_code code = ERR_OK;
+    size_t count = view_series_count(v, view->store);
+    for (size_t i = 0; code == ERR_OK && i < count && range->stored_end < s->frozen; i++) {
+        series_reader_begin_within(reader, series_set_at(view->series, i), range->stored_end,
+                                   s->frozen - 1);
+        for (bool is_done = false; code == ERR_OK && !is_done; rows_clear(&rows)) {
+            code = series_reader_next(reader, &rows, BATCH_ROWS, &is_done, e);
+            if (code == ERR_OK && rows.count > 0) {
+                range->stored_end = rollup_round_up(&s->scale, rows.times[rows.count - 1] + 1);
+            }
+        }
+    }
+    rows_deinit(&rows);
+    series_reader_close(reader);
+    return code;
+}
+
+enum err_code rollup_rewind_prepare(const struct tsdb_view *v, uint64_t now_ms, struct buf *body,
+                                    struct err *e)
+{
+    for (size_t i = 0; i < rollups_count(v->version->rollups); i++) {
+        const struct rollup_state *s = v->version->rollups->items[i];
+        const struct table *view = catalog_table_of_id(v->version->catalog, s->id);
+        struct empty_range range = {s->id, v->index, s->frozen, INT64_MIN};
+        if (!rollup_is_frozen_ahead(v->version, view, now_ms)) {
+            continue;
+        }
+        if (find_stored_end(v, view, &range, e) != ERR_OK) {
+            return err_wrap(e, "reading the buckets of \"%s\"", view->name);
+        }
+        clock_change_put_range(body, &range);
+    }
+    return ERR_OK;
+}
+
+/* --- applying --- */
+
+/* The lowest frozen boundary that keeps all stored buckets, as far as the body proves it. */
+static int64_t stored_end_of(const struct rollup_state *s, struct bytes body)
+{
+    struct cursor in = cursor_of(body);
+    for (struct empty_range r; clock_change_next_range(&in, &r);) {
+        if (r.view_id == s->id && r.frozen == s->frozen && r.index >= s->refresh_index) {
+            return r.stored_end;
+        }
+    }
+    return s->frozen;
+}
+
+static int64_t choose_frozen(const struct store_change *c, const struct version *next,
+                             struct bytes body)
+{
+    const struct rollup_state *s = rollups_find(next->rollups, c->view->id);
+    const struct catalog *before = c->db->versions.current->catalog;
+    int64_t frozen = later(stored_end_of(s, body), c->view->time_floor);
+    frozen = later(frozen, catalog_table_of_id(next->catalog, rollup_input_id(s))->time_floor);
+    /* The view's own buckets have expired, so nothing shows which past buckets have lost rows. */
+    if (catalog_table_of_id(before, s->id)->time_floor > c->view->time_floor) {
+        frozen = later(
+            frozen, rollup_time_at(c->view->store, (int64_t)(tsdb_commit_time_us(c->db) / 1000)));
+    }
+    frozen = rollup_round_up(&s->scale, frozen);
+    return frozen < s->frozen ? frozen : s->frozen;
+}
+
+static void cut_marks(struct rollup_state *s, uint64_t now_ms)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < s->marks.count; i++) {
+        struct rollup_mark mark = s->marks.items[i];
+        if (mark.first >= s->watermark) {
+            continue;
+        }
+        if (mark.last >= s->watermark) {
+            mark.last = s->watermark - 1;
+        }
+        if (mark.time_ms > now_ms) {
+            mark.time_ms = now_ms;
+        }
+        s->marks.items[count++] = mark;
+    }
+    s->marks.count = count;
+}
+
+/* No delete marks a bucket past the watermark, so a stored one would outlive its rows. */
+static void remove_unstored(struct store_change *c, struct version *next, int64_t watermark)
+{
+    for (size_t i = 0; i < series_set_count(c->view->series); i++) {
+        store_change_remove(c, series_set_at(c->view->series, i),
+                            (struct time_range){watermark, INT64_MAX});
+    }
+    store_change_end(c, next);
+}
+
+static void rewind_view(struct store_change *c, struct version *next, struct bytes body)
+{
+    uint64_t now_ms = tsdb_commit_time_us(c->db) / 1000;
+    struct rollup_state *s = rollups_edit(&next->rollups, c->view->id);
+    int64_t frozen =
+        rollup_is_frozen_ahead(next, c->view, now_ms) ? choose_frozen(c, next, body) : s->frozen;
+    /* The next advance marks the buckets that are no longer frozen. */
+    int64_t watermark =
+        frozen < s->frozen ? frozen : later(frozen, rollup_watermark_at(c->view, now_ms));
+    CHECK(watermark <= s->watermark);
+    if (watermark == s->watermark) {
+        return;
+    }
+    s->frozen = frozen;
+    s->watermark = watermark;
+    cut_marks(s, now_ms);
+    remove_unstored(c, next, watermark);
+    rollups_mark_stacked(&next->rollups, c->view->id,
+                         rollup_mark_of_all(c->db, c->index, watermark, INT64_MAX));
+}
+
+void rollup_rewind(struct tsdb *db, struct version *next, struct bytes body, uint64_t index)
+{
+    uint64_t now_ms = tsdb_commit_time_us(db) / 1000;
+    if (next->rollups != NULL && next->rollups->time_ms > now_ms) {
+        rollups_set_time(&next->rollups, now_ms);
+    }
+    for (size_t i = 0; i < rollups_count(next->rollups); i++) {
+        const struct rollup_state *s = next->rollups->items[i];
+        const struct table *view = catalog_table_of_id(next->catalog, s->id);
+        /* A rewrite is still loading the frozen buckets of a view that is being filled. */
+        if (s->watermark > present_end(view, now_ms) && !view->declared.is_filling) {
+            rewind_view(&(struct store_change){.db = db, .view = view, .index = index}, next, body);
+        }
+    }
+}
