@@ -13,6 +13,9 @@ tidemark_add_ctest(sim.alone sim 600 simulator --nodes 1 --share 0/4)
 tidemark_add_ctest(sim.tables sim 600 simulator --tables --share 0/5)
 # Materialized views; the same.
 tidemark_add_ctest(sim.rollups sim 600 simulator --rollups --share 0/40)
+# Clocks that leap by years; the same.
+tidemark_add_ctest(sim.clocks sim 600 simulator --clocks --seeds 6)
+tidemark_add_ctest(sim.clocks.alone sim 600 simulator --clocks --nodes 1 --seeds 6)
 # Cold parts; the same.
 tidemark_add_ctest(sim.tier sim 600 simulator --tier --seeds 12)
 # Read replicas, also with cold parts; the same.

@@ -95,7 +95,7 @@ static void make_file_setting(struct aging *a, struct buf *out)
 
 static void make_write(struct aging *a, const struct node *n, struct buf *out)
 {
-    int64_t now_us = (int64_t)a->world->now_us + a->world->wall_offset_us[n->number];
+    int64_t now_us = world_wall_us(a->world) + a->world->wall_offset_us[n->number];
     uint64_t times[ROWS_MAX];
     size_t count = (size_t)random_between(&a->random, 1, ROWS_MAX);
     for (size_t i = 0; i < count; i++) {

@@ -119,7 +119,7 @@ static void empty_disk(struct node *n)
 static void step_clock(struct world *w)
 {
     struct node *n = any_node(w);
-    bool expires = w->downsampler != NULL || w->tiering != NULL;
+    bool expires = w->downsampler != NULL || w->tiering != NULL || w->clock_leaps != NULL;
     uint64_t most_us = expires ? WORLD_SMALL_CLOCK_STEP_MS * WORLD_MS : 3600 * WORLD_SECOND;
     w->wall_offset_us[n->number] =
         (int64_t)random_below(&w->random, 2 * most_us) - (int64_t)most_us;

@@ -10,6 +10,7 @@
 #include "node/member/checkpoint/member_erasure.h"
 #include "node/member/member_invariants.h"
 #include "proto/wire.h"
+#include "sim/clock_leaps.h"
 #include "sim/read_replicas.h"
 #include "sim/tier/tiering.h"
 #include "sim/world.h"
@@ -203,6 +204,7 @@ void check_step(struct node *n)
     read_replicas_check_step(n);
     archivist_check_step(n);
     shop_check_step(n);
+    clock_leaps_check_step(n);
     downsampler_check_step(n);
     tiering_check_step(n, &s);
     check_cut(n, &s);
@@ -308,7 +310,7 @@ static void check_commit_times(struct node *n)
             continue;
         }
         uint64_t time_us = commit_time_of_entry(record.payload);
-        if (time_us < before_us) {
+        if (time_us < before_us && record.payload.data[0] != COMMAND_ACCEPT_CLOCK) {
             world_fail(n->world, "%s: the commit time falls at entry %" PRIu64, n->name, index);
         }
         before_us = time_us;

@@ -59,6 +59,7 @@ struct downsampler {
     struct cell cells[KEYS][CELLS];
     struct change changes[CHANGED_MAX]; /* of the open request */
     size_t change_count;
+    int64_t epoch_ms; /* the stored time of the first cell; all other times count from it */
     uint64_t index;   /* of the last change in the ledger */
     int64_t floor;    /* the highest that any node was seen to have */
     struct buf slice; /* a refresh that is on its way */
@@ -184,7 +185,7 @@ static void make_write(struct downsampler *d, struct buf *out)
         size_t cell = choose_cell(d);
         uint64_t value = random_between(&d->random, 1, 1000000);
         write_builder_put_tag(&b, bytes_of(&(char){(char)('0' + key)}, 1));
-        write_builder_put_word(&b, times, cell * CELL_MS);
+        write_builder_put_word(&b, times, (uint64_t)d->epoch_ms + (cell * CELL_MS));
         write_builder_put_word(&b, values, value);
         write_builder_end_row(&b);
         note_change(d, key, cell, (int64_t)value);
@@ -201,9 +202,9 @@ static void make_delete(struct downsampler *d, struct buf *out)
     wire_put_str(out, PB_DELETE_REQUEST_DATABASE, "sim");
     wire_put_str(out, PB_DELETE_REQUEST_TABLE, "meter");
     wire_put_uint(out, PB_DELETE_REQUEST_HAS_FROM, 1);
-    wire_put_fixed64(out, PB_DELETE_REQUEST_FROM, first * CELL_MS);
+    wire_put_fixed64(out, PB_DELETE_REQUEST_FROM, (uint64_t)d->epoch_ms + (first * CELL_MS));
     wire_put_uint(out, PB_DELETE_REQUEST_HAS_UNTIL, 1);
-    wire_put_fixed64(out, PB_DELETE_REQUEST_UNTIL, end * CELL_MS);
+    wire_put_fixed64(out, PB_DELETE_REQUEST_UNTIL, (uint64_t)d->epoch_ms + (end * CELL_MS));
     size_t filter = wire_begin(out, PB_DELETE_REQUEST_TAGS);
     wire_put_str(out, PB_TAG_FILTER_TAG, "key");
     wire_put_item(out, PB_TAG_FILTER_ANY_OF, bytes_of(&(char){(char)('0' + key)}, 1));
@@ -268,6 +269,7 @@ void downsampler_open(struct world *w, bool on)
         struct downsampler *d = mem_zalloc(sizeof *d);
         d->world = w;
         d->random = random_seeded((w->seed * UINT64_C(0x9E3779B97F4A7C15)) + 35);
+        d->epoch_ms = (world_wall_us(w) - (int64_t)w->now_us) / (int64_t)WORLD_MS;
         w->downsampler = d;
     }
 }
@@ -320,7 +322,7 @@ uint64_t downsampler_next_us(const struct world *w)
 /* --- checking --- */
 
 /* False: a part is damaged. */
-static bool read_buckets(struct tsdb_view *v, struct tsdb_query query,
+static bool read_buckets(const struct downsampler *d, struct tsdb_view *v, struct tsdb_query query,
                          struct bucket_sum out[KEYS][BUCKETS], uint64_t *stored_count)
 {
     const struct bytes key = bytes_str("key");
@@ -342,7 +344,7 @@ static bool read_buckets(struct tsdb_view *v, struct tsdb_query query,
             size_t series = b->series_of_row != NULL ? b->series_of_row[row] : 0;
             const struct aggregate_state *states = &b->states[2 * row];
             out[scan_batch_tag(b, series, 0).word]
-               [b->columns[0].words[row] / (uint64_t)query.bucket.width] =
+               [(b->columns[0].words[row] - (uint64_t)d->epoch_ms) / (uint64_t)query.bucket.width] =
                    (struct bucket_sum){states[0].count, (int64_t)states[1].wide_sum.low};
         }
     }
@@ -374,7 +376,7 @@ static void check_view(struct downsampler *d, struct node *n, struct tsdb_view *
     const struct table *view = catalog_table_of_id(v->version->catalog, id);
     int64_t width = view->declared.rollup.width;
     struct bucket_sum found[KEYS][BUCKETS];
-    if (!read_buckets(v, (struct tsdb_query){.bucket = {width, 0}, .rollup_id = id}, found,
+    if (!read_buckets(d, v, (struct tsdb_query){.bucket = {width, 0}, .rollup_id = id}, found,
                       &counts->stored)) {
         return;
     }
@@ -383,7 +385,7 @@ static void check_view(struct downsampler *d, struct node *n, struct tsdb_view *
         size_t bucket = i / KEYS;
         int64_t start = (int64_t)bucket * width;
         struct bucket_sum wanted = {0};
-        if (start >= view->time_floor &&
+        if (d->epoch_ms + start >= view->time_floor &&
             !sum_cells(d, i % KEYS, bucket * cells, (bucket + 1) * cells, &wanted)) {
             counts->unknown++;
             continue;
@@ -407,9 +409,9 @@ static void check_table(struct downsampler *d, struct node *n, struct tsdb_view 
     struct bucket_sum found[2][KEYS][BUCKETS];
     struct tsdb_query query = {.bucket = {COARSE_MS, 0}};
     uint64_t *stored = &d->world->rollup_counts.stored;
-    bool is_read = read_buckets(v, query, found[0], stored);
+    bool is_read = read_buckets(d, v, query, found[0], stored);
     query.without_rollups = true;
-    if (is_read && read_buckets(v, query, found[1], stored) &&
+    if (is_read && read_buckets(d, v, query, found[1], stored) &&
         memcmp(found[0], found[1], sizeof found[0]) != 0) {
         world_fail(d->world, "a view differs from the rows on %s at entry %" PRIu64, n->name,
                    v->index);
@@ -426,8 +428,8 @@ void downsampler_check_step(struct node *n)
     struct tsdb_view *v = tsdb_view_pin(n->member->db);
     const struct table *t = catalog_table_of_id(v->version->catalog, TABLE_ID);
     d->index_checked[n->number] = v->index;
-    if (t != NULL && t->time_floor > d->floor) {
-        d->floor = t->time_floor;
+    if (t != NULL && t->time_floor > d->epoch_ms + d->floor) {
+        d->floor = t->time_floor - d->epoch_ms;
         d->world->rollup_counts.expiries++;
     }
     if (t != NULL && v->index >= d->index && (v->index + n->number) % CHECK_PERIOD == 0) {

@@ -60,6 +60,9 @@ static void add(struct world_counts *total, const struct world_counts *one)
     total->vacuums += one->vacuums;
     total->locked_commits += one->locked_commits;
     total->fenced += one->fenced;
+    total->clock_leaps += one->clock_leaps;
+    total->clock_holds += one->clock_holds;
+    total->clock_accepts += one->clock_accepts;
     total->replica_kills += one->replica_kills;
     total->replica_pauses += one->replica_pauses;
     total->replica_wipes += one->replica_wipes;
@@ -223,6 +226,7 @@ struct arguments {
     bool tier;
     bool tables;
     bool rollups;
+    bool clocks;
     bool verbose;
 };
 
@@ -246,11 +250,13 @@ static bool set_flag(struct arguments *a, const char *name)
     bool is_tables = strcmp(name, "--tables") == 0;
     bool is_rollups = strcmp(name, "--rollups") == 0;
     bool is_tier = strcmp(name, "--tier") == 0;
+    bool is_clocks = strcmp(name, "--clocks") == 0;
+    a->clocks |= is_clocks;
     a->tier |= is_tier;
     a->rollups |= is_rollups;
     a->verbose |= is_verbose;
     a->tables |= is_tables;
-    return is_verbose || is_tables || is_rollups || is_tier;
+    return is_verbose || is_tables || is_rollups || is_tier || is_clocks;
 }
 
 static bool has_possible_size(const struct arguments *a)
@@ -301,7 +307,7 @@ static bool parse(int argc, char **argv, struct arguments *a)
 
 static struct world_options options_of(const struct arguments *a, uint64_t seed)
 {
-    bool is_general = !a->tables && !a->rollups && !a->tier;
+    bool is_general = !a->tables && !a->rollups && !a->tier && !a->clocks;
     bool upgrades = is_general && a->replicas == 0;
     return (struct world_options){
         .versions =
@@ -311,11 +317,12 @@ static struct world_options options_of(const struct arguments *a, uint64_t seed)
         .weaken_state = a->weaken_state,
         .verbose = a->verbose,
         .weaken_sql = a->weaken_sql,
-        .aging = is_general,
+        .aging = is_general || a->clocks,
+        .clocks = a->clocks,
         .transactions = is_general,
         .locks = is_general,
         .tables = a->tables,
-        .rollups = a->rollups,
+        .rollups = a->rollups || (a->clocks && seed % 3 != 0),
         .tier = a->tier,
         .weaken_tier = a->weaken_tier,
         .nodes = (size_t)a->nodes,
@@ -330,7 +337,8 @@ int main(int argc, char **argv)
         (void)fprintf(
             stderr,
             "usage: simulator [--first N] [--seeds N] [--share I/N] [--nodes N] [--replicas N] "
-            "[--weaken RULE (debug builds)] [--tables | --rollups | --tier] [--verbose]\n");
+            "[--weaken RULE (debug builds)] [--tables | --rollups | --tier | --clocks] "
+            "[--verbose]\n");
         return 2;
     }
     struct world_counts total = {0};
@@ -358,7 +366,11 @@ int main(int argc, char **argv)
     if (a.tables) {
         print_shop(&shop_total);
     }
-    if (a.rollups) {
+    if (a.clocks) {
+        (void)printf("clocks: leaps %" PRIu64 " holds %" PRIu64 " accepted %" PRIu64 "\n",
+                     total.clock_leaps, total.clock_holds, total.clock_accepts);
+    }
+    if (a.rollups || a.clocks) {
         print_rollups(&rollup_total);
     }
     if (a.tier && !print_tier(&tier_total, run)) {

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
+#include "sim/clock_leaps.h"
 #include "sim/read_replicas.h"
 #include "sim/tier/tier_script.h"
 #include "sql/session/sql_trial.h"
@@ -42,6 +43,9 @@ void world_fail(struct world *w, const char *format, ...)
     const char *mode = w->tiering != NULL ? " --tier" : "";
     (void)fprintf(stderr, "\nreplay: simulator --first %" PRIu64 " --seeds 1%s", w->seed,
                   w->shop != NULL ? " --tables" : mode);
+    if (w->clock_leaps != NULL) {
+        (void)fprintf(stderr, " --clocks --nodes %zu", w->node_count - w->replica_count);
+    }
     if (w->downsampler != NULL) {
         (void)fputs(" --rollups", stderr);
     }
@@ -72,6 +76,9 @@ bool world_is_healing(const struct world *w)
 
 int64_t world_wall_us(const struct world *w)
 {
+    if (w->clock_leaps != NULL) { /* far from 1970, so that a clock can be years behind */
+        return (WORLD_TIER_EPOCH_S * (int64_t)WORLD_SECOND) + (int64_t)w->now_us;
+    }
     return w->tiering == NULL ? (int64_t)w->now_us
                               : (WORLD_TIER_EPOCH_S * (int64_t)WORLD_SECOND) +
                                     ((int64_t)w->now_us * WORLD_TIER_SPEED);
@@ -158,6 +165,7 @@ unsigned world_weaken_named(const char *name)
         {"refusals", WEAKEN_REFUSALS},
         {"doubt", WEAKEN_DOUBT},
         {"lost-acks", WEAKEN_LOST_ACKS},
+        {"clock", WEAKEN_CLOCK},
         {"changes", WORLD_WEAKEN_CHANGES},
         {"transactions", WORLD_WEAKEN_TRANSACTIONS},
         {"conflicts", WORLD_WEAKEN_CONFLICTS},
@@ -265,6 +273,7 @@ struct world *world_create(const struct world_options *options)
     upgrader_open(w);
     read_replicas_open(w);
     tiering_open(w, options);
+    clock_leaps_open(w, options->clocks);
     open_nodes(w, options);
     clients_open(w);
     leveler_open(w);
@@ -288,6 +297,7 @@ void world_destroy(struct world *w)
     leveler_close(w);
     upgrader_close(w);
     read_replicas_close(w);
+    clock_leaps_close(w);
     aging_close(w);
     archivist_close(w);
     ledger_close(w);
@@ -399,6 +409,7 @@ static void check_all(struct world *w)
     upgrader_check_end(w);
     clients_check(w);
     ledger_check_end(w);
+    clock_leaps_check_end(w);
     bank_check_end(w);
     downsampler_check_end(w);
     lockers_check_end(w);
@@ -460,6 +471,7 @@ static void run_timed(struct world *w, bool healed)
         chaos_run(w);
         leveler_run(w);
         upgrader_run(w);
+        clock_leaps_run(w);
         aging_run(w);
         ledger_run(w);
         bank_run(w);
@@ -483,6 +495,7 @@ void world_run(struct world *w)
         if (!healed && world_is_healing(w)) {
             healed = true;
             chaos_heal(w);
+            clock_leaps_heal(w);
             upgrader_heal(w);
             read_replicas_heal(w);
             tier_script_end_seed(w);

@@ -150,6 +150,7 @@ struct world_options {
     bool locks;        /* sessions commit under locks, from cluster version 3 on */
     bool tables;       /* SQL clients use the shop, and the others do little; needs WORLD_NEWEST */
     bool rollups;      /* a table with materialized views is changed too; needs WORLD_NEWEST */
+    bool clocks;       /* clocks leap by years (clock_leaps.h); needs WORLD_NEWEST */
     bool archive;      /* archive_mode is turned on; needs WORLD_NEWEST */
     size_t nodes;      /* 0: three. One: it changes the way it commits too. Eight: the first one
                           founds no cluster with the others, it joins theirs */
@@ -199,6 +200,7 @@ struct world {
     struct bank *bank;
     struct lockers *lockers;
     struct downsampler *downsampler; /* NULL: there are no materialized views */
+    struct clock_leaps *clock_leaps; /* NULL: no clock leaps */
     struct connection *connections;  /* a list */
     struct shop *shop;               /* NULL: there is none */
     struct archivist *archivist;     /* NULL: there is no archive */
