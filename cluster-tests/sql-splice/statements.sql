@@ -165,6 +165,7 @@ VACUUM FULL logs
 VACUUM (COLD, VERBOSE true) metrics
 VACUUM (ERASE) mixed, t
 SELECT tier_now()
+SELECT accept_clock()
 SELECT tier_dismiss_claim(c) FROM pg_stat_tier, unnest(foreign_claims || '{00c0ffee00c0ffee}') c
 ANALYZE metrics (load, host)
 

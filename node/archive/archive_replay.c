@@ -6,8 +6,10 @@
 
 #include "base/lsn.h"
 #include "base/text/utc_text.h"
+#include "node/cluster/clock_guard.h"
 #include "proto/cluster_version.h"
 #include "tsdb/archive_state.h"
+#include "tsdb/clock_state.h"
 #include "wal/wal.h"
 
 struct replay {
@@ -24,6 +26,9 @@ struct replay {
     uint64_t index;        /* the history is known up to this entry ... */
     uint32_t chain;        /* ... where it has this chain */
     uint64_t time_us;      /* ... and this commit time */
+    uint64_t next_index;   /* of the first entry past the target; 0: none was read */
+    uint64_t next_time_us;
+    bool time_falls; /* a later entry has an earlier commit time than that one */
     bool reached;
     bool state_failed; /* the error is not the file's */
     struct archive_replay_progress progress;
@@ -79,9 +84,17 @@ static bool is_target(const struct restore_target *t, const struct archive_recor
     return t->kind == RESTORE_TO_LSN && record->index == t->number;
 }
 
+static void note_later_time(struct replay *r, uint64_t index, uint64_t time_us)
+{
+    r->time_falls |= index > r->next_index && time_us != 0 && time_us < r->next_time_us;
+}
+
 static enum err_code take_record(struct replay *r, const struct archive_record *record,
                                  uint32_t chain_before, struct err *e)
 {
+    if (r->reached) {
+        note_later_time(r, record->index, commit_time_of_entry(record->payload));
+    }
     if (r->reached || is_at_origin(r) || record->index <= r->index) {
         return ERR_OK;
     }
@@ -92,6 +105,8 @@ static enum err_code take_record(struct replay *r, const struct archive_record *
     }
     r->reached = is_past_target(&r->options->target, record);
     if (r->reached) {
+        r->next_index = record->index;
+        r->next_time_us = commit_time_of_entry(record->payload);
         return ERR_OK;
     }
     const struct wal_entry entry = {
@@ -289,6 +304,47 @@ static enum err_code replay_timelines(struct replay *r, struct err *e)
     return code;
 }
 
+/* A file ends with each ACCEPT_CLOCK, so the headers show where the commit time falls. */
+static void read_later_headers(struct replay *r)
+{
+    struct archive_header named = r->wanted;
+    while (!r->time_falls) {
+        struct archive_header h;
+        struct err e;
+        if (archive_shelf_read_header(&r->options->shelf, &named, &h, &e) == ERR_OK) {
+            note_later_time(r, h.range.index_last, h.range.time_last_us);
+            named.range.number++;
+        } else if (!named.names_cluster) {
+            named.names_cluster = true; /* the cluster version may have risen here */
+        } else {
+            return;
+        }
+    }
+}
+
+/* A target time is ambiguous if the commit times around it do not come from a trusted clock. */
+static enum err_code check_target_time(struct replay *r, struct err *e)
+{
+    const struct restore_target *t = &r->options->target;
+    int64_t latest_us = io_wall_us(r->options->shelf.io) + (INT64_C(1000) * CLOCK_JUMP_MS_MAX);
+    const char *why = NULL;
+    read_later_headers(r);
+    if (r->time_falls) {
+        why = "accept_clock() has lowered the commit times";
+    } else if (clock_state_of(r->db).ahead_ms != 0) {
+        why = "the clock was not trusted then";
+    } else if ((int64_t)t->number <= latest_us && (int64_t)r->next_time_us > latest_us) {
+        why = "the next commit time is in the future";
+    } else {
+        return ERR_OK;
+    }
+    char lsn[LSN_TEXT_SIZE];
+    return err_set(e, ERR_RANGE,
+                   "--target-time '%.40s' is ambiguous at LSN %s, because %s; choose an entry with "
+                   "'tidemark archive dump', and use --target-lsn",
+                   t->text, lsn_print(r->index, lsn), why);
+}
+
 static enum err_code check_start(const struct replay *r, struct err *e)
 {
     const struct restore_target *t = &r->options->target;
@@ -339,6 +395,9 @@ enum err_code archive_replay(const struct archive_replay_options *options, struc
     }
     if (code == ERR_OK) {
         code = replay_timelines(&r, &why);
+    }
+    if (code == ERR_OK && options->target.kind == RESTORE_TO_TIME) {
+        code = check_target_time(&r, &why);
     }
     archive_history_describe(&r.history, r.followed_count, notes);
     if (code == ERR_OK && options->target.kind == RESTORE_TO_XID &&

@@ -33,7 +33,7 @@ enum member_weaken {
     WEAKEN_DOUBT = 1U << 21,       /* A11: a node votes as usual after a power failure */
     WEAKEN_LOST_ACKS = 1U << 22,   /* A13: a leader trusts what a restarted peer acknowledged */
     WEAKEN_ALONE = 1U << 18,       /* F1: a leader leaves Raft whoever else is a member */
-    WEAKEN_CLOCK = 1U << 23, /* K1, K2: any time of the voters is trusted, or else the own clock */
+    WEAKEN_CLOCK = 1U << 23, /* Z1, Z2: any time of the voters is trusted, or else the own clock */
 };
 
 #ifdef TIDEMARK_VERIFY

@@ -54,6 +54,7 @@ struct node_values {
     uint64_t rows_expired, rows_future, tags_dropped;
     uint64_t healthy, has_leader, draining, stalled, contradiction;
     uint64_t read_replica, voters_unreachable, read_replicas_unreachable;
+    uint64_t clock_held_us, clock_behind_us, clock_skew_us;
     uint64_t disk_full, disk_free;
     uint64_t term, commit_index, applied_index, last_index;
     uint64_t checkpoint_index, checkpoint_time_us, checkpoint_us, checkpoint_size;
@@ -85,6 +86,15 @@ static const struct metric node_metrics[] = {
     {"tidemark_contradiction", METRICS_GAUGE,
      "1: the cluster contradicted this node's history, and nobody has acknowledged it.",
      OF(contradiction), false},
+    {"tidemark_clock_held_seconds", METRICS_GAUGE,
+     "How far the clock has jumped ahead of the time that expiry follows; 0: it is trusted.",
+     OF(clock_held_us), true},
+    {"tidemark_clock_behind_log_seconds", METRICS_GAUGE,
+     "How far the last commit time is ahead of the clock; 0 up to two minutes.",
+     OF(clock_behind_us), true},
+    {"tidemark_clock_skew_seconds", METRICS_GAUGE,
+     "How far this node's clock is from the voters' median; 0 up to a minute.", OF(clock_skew_us),
+     true},
     {"tidemark_disk_full", METRICS_GAUGE,
      "1: writes are refused, or a checkpoint waits for disk space.", OF(disk_full), false},
     {"tidemark_disk_free_bytes", METRICS_GAUGE,
@@ -171,6 +181,10 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
         .draining = draining,
         .stalled = s->stalled,
         .contradiction = s->contradicted,
+        .clock_held_us = s->clock.held_ms * 1000,
+        .clock_behind_us = s->clock.future_ms * 1000,
+        .clock_skew_us =
+            (uint64_t)(s->clock.skew_ms < 0 ? -s->clock.skew_ms : s->clock.skew_ms) * 1000,
         .disk_full = s->disk_full,
         .disk_free = f->disk_free,
         .term = s->replica.term,

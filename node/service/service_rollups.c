@@ -44,8 +44,9 @@ void service_rollup_metrics(const struct service *s, struct buf *out)
 {
     struct tsdb *db = member_tsdb(s->member);
     size_t count = 0;
-    struct rollup_status *views =
-        db != NULL ? tsdb_rollup_statuses(db, member_wall_ms(s->member), &count) : NULL;
+    uint64_t trusted_ms = member_trusted_time_ms(s->member);
+    uint64_t now_ms = trusted_ms != 0 ? trusted_ms : member_wall_ms(s->member);
+    struct rollup_status *views = db != NULL ? tsdb_rollup_statuses(db, now_ms, &count) : NULL;
     for (size_t f = 0; count > 0 && f < sizeof families / sizeof families[0]; f++) {
         metrics_text_family(out, families[f].name, METRICS_GAUGE, families[f].help);
         for (size_t i = 0; i < count; i++) {

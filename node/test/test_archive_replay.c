@@ -8,14 +8,14 @@
 
 enum { SECOND_US = 1000000 };
 
-/* The row of time N is committed in second N * 1000, at entry indexes[N]. Files 1 to 3 end with the
+/* The row of time N is committed in second N * 100, at entry indexes[N]. Files 1 to 3 end with the
  * rows 3, 5 and 7, at the restore points "three", "again" and "again". */
 static void make_history(struct solo *s, uint64_t indexes[8])
 {
     solo_open_archiving(s, 2);
     indexes[1] = member_status(s->member).checkpoint_index;
     for (int64_t time = 2; time <= 7; time++) {
-        fake_disk_set_wall(s->disk, time * 1000 * SECOND_US);
+        fake_disk_set_wall(s->disk, time * 100 * SECOND_US);
         EXPECT_OK(solo_write(s, time));
         indexes[time] = s->reply.index;
         if (time % 2 == 1) {
@@ -38,8 +38,8 @@ TEST(archive_replay, each_target_has_exactly_the_rows_up_to_it)
         {{RESTORE_TO_END, 0, NULL}, 7},
         {{RESTORE_TO_NAME, 0, "three"}, 3},
         {{RESTORE_TO_NAME, 0, "again"}, 5},
-        {{RESTORE_TO_TIME, UINT64_C(4000) * SECOND_US, NULL}, 4},
-        {{RESTORE_TO_TIME, UINT64_C(4000) * SECOND_US - 1, NULL}, 3},
+        {{RESTORE_TO_TIME, UINT64_C(400) * SECOND_US, NULL}, 4},
+        {{RESTORE_TO_TIME, UINT64_C(400) * SECOND_US - 1, NULL}, 3},
         {{RESTORE_TO_LSN, indexes[1], NULL}, 1},
         {{RESTORE_TO_LSN, indexes[6] - 1, NULL}, 5},
         {{RESTORE_TO_LSN, indexes[6], NULL}, 6},
@@ -61,13 +61,13 @@ TEST(archive_replay, a_target_outside_the_archive_is_refused)
     uint64_t indexes[8];
     make_history(&s, indexes);
     const struct restore_target beyond[] = {{RESTORE_TO_NAME, 0, "T"},
-                                            {RESTORE_TO_TIME, UINT64_C(7000) * SECOND_US, NULL},
+                                            {RESTORE_TO_TIME, UINT64_C(700) * SECOND_US, NULL},
                                             {RESTORE_TO_XID, indexes[1] - 1, NULL},
                                             {RESTORE_TO_LSN, indexes[7] + 2, NULL}};
     for (size_t i = 0; i < sizeof beyond / sizeof beyond[0]; i++) {
         EXPECT_INT(solo_restored_rows(&s, beyond[i], &e), -1);
         EXPECT_CONTAINS(e.text, "'T' is not in the archive");
-        EXPECT_CONTAINS(e.text, "(1970-01-01 01:56:40.000000+00)");
+        EXPECT_CONTAINS(e.text, "(1970-01-01 00:11:40.000000+00)");
     }
     EXPECT_INT(solo_restored_rows(&s, (struct restore_target){RESTORE_TO_LSN, 1, NULL}, &e), -1);
     EXPECT_CONTAINS(e.text, "before the backup");

@@ -190,6 +190,7 @@ static const struct sql_rule functions[] = {
     {"pg_logical_slot_get_changes", ADMIN("read the change stream")},
     {"pg_logical_slot_peek_binary_changes", ADMIN("read the change stream")},
     {"pg_logical_slot_peek_changes", ADMIN("read the change stream")},
+    {"accept_clock", ADMIN("accept the clock")},
     {"tier_now", ADMIN("move parts to the object store")},
     {"tier_dismiss_claim", ADMIN("dismiss claims")},
 };

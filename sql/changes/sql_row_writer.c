@@ -243,7 +243,7 @@ static uint64_t memory_size(const struct sql_row_writer *w)
 
 static void encode_buckets(struct sql_row_writer *w, struct buf *body)
 {
-    uint64_t now_ms = (uint64_t)w->context->settings->now / 1000000;
+    uint64_t now_ms = (uint64_t)sql_earliest_now(w->context) / 1000000;
     struct cursor values = cursor_of(buf_bytes(&w->fields[0].column->values));
     struct wire_field record;
     sql_put_bucket_change(body, w->table,

@@ -50,6 +50,7 @@ static const struct sql_function_set *const sets[] = {
     &sql_transaction_id_functions,
     &sql_statement_functions,
     &sql_archive_functions,
+    &sql_accept_clock_functions,
     &sql_sequence_functions, &sql_hypertable_functions, &sql_policy_functions, &sql_job_functions,
     &sql_refresh_functions, &sql_bucket_export_functions,
     &sql_advisory_functions,

@@ -192,6 +192,7 @@ extern const struct sql_function_set sql_transaction_id_functions;
 extern const struct sql_function_set sql_statement_functions;
 
 extern const struct sql_function_set sql_archive_functions;
+extern const struct sql_function_set sql_accept_clock_functions;
 extern const struct sql_function_set sql_tier_functions;
 extern const struct sql_function_set sql_arithmetic_functions;
 extern const struct sql_function_set sql_string_functions;

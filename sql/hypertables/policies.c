@@ -4,6 +4,7 @@
  *
  * A table has no chunks. A retention policy is its retention, and dropping
  * chunks deletes a range of time. The other functions check their table and send a notice. */
+#include "base/text/duration.h"
 #include "proto/number_text.h"
 #include "sql/changes/rollups/bucket_changes.h"
 #include "sql/functions/sql_cast.h"
@@ -85,6 +86,14 @@ static bool counts_units(const struct table *t, enum sql_type type, union sql_va
            (type == SQL_TEXT ? is_number_text(*value.text) : sql_type_category(type) == 'N');
 }
 
+static void warn_of_minutes(const struct sql_context *c, enum sql_type type, union sql_value age)
+{
+    char warning[DURATION_WARNING_SIZE];
+    if (type == SQL_TEXT && duration_warn_of_capital_m(*age.text, warning)) {
+        sql_session_notice(c->settings->session, "WARNING", SQLSTATE_WARNING, "%s", warning);
+    }
+}
+
 uint64_t retention_of_age(struct sql_arena *a, const struct table *t, enum sql_type type,
                           union sql_value age)
 {
@@ -92,6 +101,7 @@ uint64_t retention_of_age(struct sql_arena *a, const struct table *t, enum sql_t
     struct sql_context *c = a->context;
     t = table_is_rollup(t) && t->store != NULL ? t->store : t;
     bool counts = counts_units(t, type, age);
+    warn_of_minutes(c, type, age);
     if (!need_time_unit(c, t, "a retention") ||
         !sql_cast(a, type, counts ? SQL_INT8 : SQL_INTERVAL, &age)) {
         return 0;
@@ -135,6 +145,9 @@ static bool add_retention_policy(struct sql_call *call)
     if (argument_is_given(call, AGE) && !argument_as(call, AGE, type, &age)) {
         return false;
     }
+    if (argument_is_given(call, AGE)) {
+        warn_of_minutes(call->context, call->types[AGE], call->args[AGE]);
+    }
     struct table_call *later = table_call_later(call, t, ACCESS_DEFINE, add_policy);
     later->retention_ms = retention_of_age(call->arena, t, type, age);
     later->tolerant = argument_flag(call, TOLERANT);
@@ -167,6 +180,12 @@ static bool remove_retention_policy(struct sql_call *call)
 
 /* --- drop_chunks() --- */
 
+static union sql_value time_of_age(struct sql_context *c, const struct sql_interval *age)
+{
+    return sql_integer(
+        sql_time_add(c, c->settings->zone, sql_trusted_time(c, c->settings->now), age, -1));
+}
+
 /* A moment within a unit of an integer or a date is rounded so that fewer rows are dropped. */
 static sql_wide first_count_from(struct sql_call *call, size_t index, const struct table *t,
                                  bool is_start)
@@ -178,7 +197,7 @@ static sql_wide first_count_from(struct sql_call *call, size_t index, const stru
         return argument_as(call, index, SQL_INT8, &time) ? time.integer : 0;
     }
     if (call->types[index] == SQL_INTERVAL) {
-        time = sql_integer(sql_time_add(c, c->settings->zone, c->settings->now, time.interval, -1));
+        time = time_of_age(c, time.interval);
     } else {
         argument_as(call, index, SQL_TIMESTAMPTZ, &time);
     }
@@ -209,7 +228,7 @@ static sql_wide first_time_from(struct sql_call *call, size_t index, const struc
     struct sql_stored_type s = sql_stored_type_of(t, table_column_index(0));
     union sql_value time = call->args[index];
     if (call->types[index] == SQL_INTERVAL) {
-        time = sql_integer(sql_time_add(c, c->settings->zone, c->settings->now, time.interval, -1));
+        time = time_of_age(c, time.interval);
         (void)(sql_failed(c) || sql_cast(call->arena, SQL_TIMESTAMPTZ, s.type, &time));
     } else {
         argument_as(call, index, s.type, &time);

@@ -2,6 +2,7 @@
 #include "sql/hypertables/retention_start.h"
 
 #include "proto/cluster_version.h"
+#include "sql/session/sql_figures.h"
 #include "sql/types/sql_time.h"
 
 /* Rounds up, so that no row expires early. A start is printed with a year of four digits, so
@@ -9,7 +10,7 @@
 uint64_t retention_start_of_time(const struct sql_context *c, int64_t time)
 {
     enum { MS_NANOS = 1000000, LAST_YEAR = 9999, LAST_MONTH = 12, LAST_DAY = 31 };
-    if (time <= c->settings->now || time <= 0) {
+    if (time <= sql_earliest_now(c) || time <= 0) {
         return 0;
     }
     sql_wide last = (sql_wide)sql_days_of(LAST_YEAR, LAST_MONTH, LAST_DAY) * SQL_DAY;

@@ -30,6 +30,7 @@ struct sql_parser {
     uint16_t deepest;       /* of the trees built in the current query */
     struct sql_asof_word *asof_words; /* the last one that may be an alias */
     struct sql_into *into;            /* NULL: no SELECT may have that clause */
+    const char *warning;              /* for the client, when this statement runs; may be NULL */
     bool has_asof_alias; /* in this statement, one was taken so where an ASOF join could be meant */
 };
 

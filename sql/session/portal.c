@@ -42,6 +42,9 @@ struct sql_portal *sql_portal_new(struct sql_session *s, struct sql_prepared *pr
                                                .arena = &portal->arena,
                                                .parameters = portal->parameters};
     adopt_plan(portal);
+    if (prepared->parsed != NULL && prepared->parsed->warning != NULL) {
+        sql_session_notice(s, "WARNING", SQLSTATE_WARNING, "%s", prepared->parsed->warning);
+    }
     if (prepared->parsed != NULL && prepared->parsed->has_asof_alias) {
         sql_session_notice(s, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
                            "\"asof\" before JOIN is taken as a table alias, because a qualifier "

@@ -123,5 +123,10 @@ struct sql_disk_figures {
 
 /* Waits for the node. Fails with 0A000 where no node serves the statement. */
 bool sql_figures_read(struct sql_context *c, enum sql_figures_kind kind, void *figures);
+/* Corrects a reading of this node's clock, if that clock is far from the time that expiry follows.
+ * Waits for the node, and never fails. */
+int64_t sql_trusted_time(const struct sql_context *c, int64_t time_ns);
+/* now(), or the trusted time if that is earlier. Nothing expires early by it. */
+int64_t sql_earliest_now(const struct sql_context *c);
 
 #endif

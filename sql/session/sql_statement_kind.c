@@ -168,6 +168,7 @@ const struct sql_parsed *sql_parse_statement(struct sql_parser *p)
     struct sql_parsed *parsed = sql_new(p->arena, 1, sizeof *parsed);
     uint32_t start = p->token.position;
     p->deepest = 0;
+    p->warning = NULL;
     parsed->kind = accept_kind(p);
     if (parsed->kind == NULL) {
         refuse(p);
@@ -185,6 +186,7 @@ const struct sql_parsed *sql_parse_statement(struct sql_parser *p)
     if (sql_failed(p->arena->context)) {
         return NULL;
     }
+    parsed->warning = p->warning;
     parsed->has_asof_alias = p->has_asof_alias;
     size_t end = p->token.kind == SQL_TOKEN_END ? p->text.size : p->token.position - 1;
     parsed->text = bytes_of(p->text.data + start - 1, end - (start - 1));

@@ -167,7 +167,8 @@ struct sql_parsed {
     const struct sql_statement_kind *kind;
     const void *tree;
     struct bytes text;   /* points into the parsed text */
-    bool has_asof_alias; /* see struct sql_parser */
+    const char *warning; /* both as in struct sql_parser */
+    bool has_asof_alias;
 };
 
 /* Parses one statement of any kind, up to its semicolon. Returns NULL on failure. */

@@ -146,6 +146,15 @@ uint64_t sql_parse_period(struct sql_parser *p)
                     "invalid period \"%.40s\"", token.text);
         sql_hint(p->arena->context, "Write a number and one of the units ms, s, m, h, d, w, "
                                     "mon and y, such as 30d. 0 keeps rows for ever.");
+        return 0;
+    }
+    /* The token of a word is in lower case. */
+    size_t start = token.position - 1;
+    struct bytes written =
+        has_unit ? bytes_of(p->text.data + start, p->previous_end - start) : bytes_str(token.text);
+    char *warning = sql_new(p->arena, DURATION_WARNING_SIZE, 1);
+    if (!sql_failed(p->arena->context) && duration_warn_of_capital_m(written, warning)) {
+        p->warning = warning;
     }
     return ms;
 }

@@ -57,6 +57,7 @@ TEST(rights_table, all_rights_on_a_database_make_no_admin)
         "CREATE USER x PASSWORD 'x'",
         "GRANT admin TO ann",
         "SELECT pg_reload_conf()",
+        "SELECT accept_clock()",
         "SELECT tier_now()",
         "SELECT tier_dismiss_claim('0123456789abcdef')",
         "SELECT sys_stat_statements_reset()",

@@ -4,13 +4,11 @@
 
 #include "base/check.h"
 #include "proto/clock_change.h"
-#include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_store.h"
-
-enum { BATCH_ROWS = 4096 };
+#include "tsdb/rollup/rollup_stored.h"
 
 static int64_t later(int64_t a, int64_t b)
 {
@@ -33,51 +31,22 @@ bool rollup_is_frozen_ahead(const struct version *v, const struct table *view, u
 
 /* --- proposing --- */
 
-/* Raises range->stored_end past each frozen bucket of the view. */
-static enum err_code find_stored_end(const struct tsdb_view *v, const struct table *view,
-                                     struct empty_range *range, struct err *e)
-{
-    const struct rollup_state *s = rollups_find(v->version->rollups, view->id);
-    uint32_t position = 1;
-    const struct scan_request request = {.table = view->store,
-                                         .positions = &position,
-                                         .read_count = 1,
-                                         .from = INT64_MIN,
-                                         .until = INT64_MAX};
-    struct series_reader *reader = series_reader_new(v, &request);
-    struct rows rows;
-    rows_init(&rows, view->store, &position, 1);
-    enum err_code code = ERR_OK;
-    size_t count = view_series_count(v, view->store);
-    for (size_t i = 0; code == ERR_OK && i < count && range->stored_end < s->frozen; i++) {
-        series_reader_begin_within(reader, series_set_at(view->series, i), range->stored_end,
-                                   s->frozen - 1);
-        for (bool is_done = false; code == ERR_OK && !is_done; rows_clear(&rows)) {
-            code = series_reader_next(reader, &rows, BATCH_ROWS, &is_done, e);
-            if (code == ERR_OK && rows.count > 0) {
-                range->stored_end = rollup_round_up(&s->scale, rows.times[rows.count - 1] + 1);
-            }
-        }
-    }
-    rows_deinit(&rows);
-    series_reader_close(reader);
-    return code;
-}
-
 enum err_code rollup_rewind_prepare(const struct tsdb_view *v, uint64_t now_ms, struct buf *body,
                                     struct err *e)
 {
     for (size_t i = 0; i < rollups_count(v->version->rollups); i++) {
         const struct rollup_state *s = v->version->rollups->items[i];
         const struct table *view = catalog_table_of_id(v->version->catalog, s->id);
-        struct empty_range range = {s->id, v->index, s->frozen, INT64_MIN};
+        struct rollup_tally frozen;
         if (!rollup_is_frozen_ahead(v->version, view, now_ms)) {
             continue;
         }
-        if (find_stored_end(v, view, &range, e) != ERR_OK) {
+        if (rollup_stored_tally(v, view, s->frozen - 1, UINT64_MAX, &frozen, e) != ERR_OK) {
             return err_wrap(e, "reading the buckets of \"%s\"", view->name);
         }
-        clock_change_put_range(body, &range);
+        int64_t end =
+            frozen.count > 0 ? rollup_round_up(&s->scale, frozen.start_last + 1) : INT64_MIN;
+        clock_change_put_range(body, &(struct empty_range){s->id, v->index, s->frozen, end});
     }
     return ERR_OK;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Moves back the watermarks and frozen boundaries that a wrong clock has put into the future
- * (safety-rules-clocks.md K5).
+ * (safety-rules-clocks.md Z5).
  *
  * A frozen bucket is the only copy of its rows, so the boundary stops after the last one. Applying
  * an entry reads no file. The proposer therefore looks for that bucket, and the command states it. */

@@ -151,3 +151,29 @@ enum err_code rollup_stored_next(struct rollup_stored *r, struct rollup_bucket *
                ? code
                : err_set(e, ERR_CORRUPT, "a bucket of \"%s\" lacks a piece", r->store->name);
 }
+
+enum err_code rollup_stored_tally(const struct tsdb_view *v, const struct table *view, int64_t last,
+                                  uint64_t count_max, struct rollup_tally *out, struct err *e)
+{
+    struct rollup_stored *r = mem_zalloc(sizeof *r);
+    *r = (struct rollup_stored){
+        .view = v, .store = view->store, .last = last, .heads.positions = {1}};
+    struct column_reader *c = &r->heads;
+    open_columns(r, c, 1);
+    *out = (struct rollup_tally){.start_last = INT64_MIN};
+    enum err_code code = ERR_OK;
+    size_t series_count = view_series_count(v, r->store);
+    for (size_t i = 0; code == ERR_OK && i < series_count && out->count < count_max; i++) {
+        r->twin = series_set_at(r->store->series, i);
+        begin_columns(r, c, INT64_MIN);
+        for (code = fill(c, e); code == ERR_OK && c->at < c->rows.count; code = fill(c, e)) {
+            c->at = c->rows.count;
+            out->count += c->rows.count;
+            if (c->rows.times[c->at - 1] > out->start_last) {
+                out->start_last = c->rows.times[c->at - 1];
+            }
+        }
+    }
+    rollup_stored_close(r);
+    return code;
+}

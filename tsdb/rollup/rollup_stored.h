@@ -27,4 +27,15 @@ void rollup_stored_begin(struct rollup_stored *r, uint64_t series_id, int64_t fi
 MUST_CHECK enum err_code rollup_stored_next(struct rollup_stored *r, struct rollup_bucket *out,
                                             struct err *e);
 
+struct rollup_tally {
+    uint64_t count; /* one for each series and bucket */
+    int64_t start_last;
+};
+
+/* Counts the stored buckets of any kind of view that start up to 'last'. It stops soon after
+ * 'count_max'. The errors of rollup_stored_next(). */
+MUST_CHECK enum err_code rollup_stored_tally(const struct tsdb_view *v, const struct table *view,
+                                             int64_t last, uint64_t count_max,
+                                             struct rollup_tally *out, struct err *e);
+
 #endif

@@ -166,6 +166,11 @@ void parameter_warn_of_unit(const struct parameter *p, const char *text,
     uint64_t ms = 0;
     char taken[DURATION_TEXT_SIZE];
     warning[0] = '\0';
+    _Static_assert((int)PARAMETER_WARNING_SIZE >= (int)DURATION_WARNING_SIZE, "either one fits");
+    if (p->setting->type == SETTING_DURATION &&
+        duration_warn_of_capital_m(bytes_str(text), warning)) {
+        return;
+    }
     if (p->setting->type == SETTING_DURATION && is_bare_number(text) &&
         read_duration(p, text, &ms) && text[strspn(text, "0.+ ")] != '\0') {
         (void)snprintf(warning, PARAMETER_WARNING_SIZE,

@@ -125,6 +125,31 @@ bool duration_parse(const char *text, struct duration_rules rules, uint64_t *ms)
     return good;
 }
 
+bool duration_warn_of_capital_m(struct bytes text, char warning[DURATION_WARNING_SIZE])
+{
+    enum { SHOWN_MAX = 20 };
+    const struct duration_rules rules = {.ms_max = UINT64_MAX, .capital_m = true};
+    struct bytes rest = text;
+    uint64_t ms = 0;
+    if (!duration_take(&rest, rules, &ms) || rest.size > 0) {
+        return false;
+    }
+    struct cursor in = cursor_of(text);
+    long double number = 0;
+    while (in.size > 0 && take_number(&in, &number)) {
+        if (take_unit(&in, false) == 0 && take_unit(&in, true) != 0 && number > 0) {
+            char shown[SHOWN_MAX];
+            (void)snprintf(shown, sizeof shown, "%.10Lg", number);
+            (void)snprintf(warning, DURATION_WARNING_SIZE,
+                           "%sM means minutes, not months. Write %smon for months, or %smin for "
+                           "minutes",
+                           shown, shown, shown);
+            return true;
+        }
+    }
+    return false;
+}
+
 static const char *print(uint64_t ms, bool postgres, char dst[DURATION_TEXT_SIZE])
 {
     size_t i = ms > 0 ? 0 : MILLISECONDS;

@@ -19,13 +19,15 @@ struct duration_rules {
     bool nearest;          /* rounds to the nearest millisecond, and otherwise up */
 };
 
-enum { DURATION_TEXT_SIZE = 24 };
+enum { DURATION_TEXT_SIZE = 24, DURATION_WARNING_SIZE = 200 };
 
 /* Takes a duration, and the spaces after it, off the front of *text. False: there is none, or it
  * is too long. Nothing is changed then. */
 bool duration_take(struct bytes *text, struct duration_rules rules, uint64_t *ms);
 /* The same for a text that must hold nothing else. */
 bool duration_parse(const char *text, struct duration_rules rules, uint64_t *ms);
+/* If the text is a duration with the unit M, writes a warning that names "mon", and returns true. */
+bool duration_warn_of_capital_m(struct bytes text, char warning[DURATION_WARNING_SIZE]);
 
 /* Prints one number, in the largest unit up to days that divides it: "90s". Returns dst. */
 const char *duration_print(uint64_t ms, char dst[DURATION_TEXT_SIZE]);

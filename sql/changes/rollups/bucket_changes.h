@@ -7,11 +7,14 @@
 #include "proto/rollup_change.h"
 #include "sql/changes/row_changes.h"
 #include "sql/planner/view_buckets.h"
+#include "sql/session/sql_figures.h"
 
+/* The time that the watermarks follow. */
 static inline uint64_t sql_now_ms(const struct sql_context *c)
 {
     const struct sql_backend *b = c->settings->backend;
-    return (uint64_t)(b != NULL ? b->now_ns(b->self) : c->settings->now) / 1000000;
+    return (uint64_t)sql_trusted_time(c, b != NULL ? b->now_ns(b->self) : c->settings->now) /
+           1000000;
 }
 
 /* --- bucket_times.c. Times are stored ones. --- */

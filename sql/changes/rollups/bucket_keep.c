@@ -46,8 +46,8 @@ static int64_t offset_start(struct sql_execution *x, const struct table *t,
     sql_context_init(&c, x->context->settings, x->context->catalog);
     struct sql_arena a = {.context = &c};
     struct sql_stored_type type = sql_stored_type_of(t, table_column_index(0));
-    union sql_value time =
-        sql_integer(sql_time_add(&c, c.settings->zone, c.settings->now, &age, -1));
+    int64_t now = sql_trusted_time(x->context, c.settings->now);
+    union sql_value time = sql_integer(sql_time_add(&c, c.settings->zone, now, &age, -1));
     sql_wide first = !sql_failed(&c) && sql_cast(&a, SQL_TIMESTAMPTZ, type.type, &time)
                          ? sql_stored_words_of(&a, &type, time).first
                          : INT64_MIN;
