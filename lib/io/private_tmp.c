@@ -12,7 +12,7 @@
 #include "io/io_posix.h"
 #include "io/object_url.h"
 
-enum { MOUNTS_SIZE_MAX = 16 * LIMIT_MIB, FIELD_SIZE = 1024 };
+enum { MOUNTS_SIZE_MAX = 16 * LIMIT_MIB, LINE_SIZE = 2048 };
 
 /* The kernel writes a space in a mount point as \040. */
 static bool is_below(const char *path, const char *mount_point)
@@ -34,14 +34,18 @@ bool private_tmp_contains(struct bytes mounts, const char *path)
     for (size_t at = 0; at < mounts.size;) {
         const uint8_t *end = memchr(mounts.data + at, '\n', mounts.size - at);
         size_t size = (end != NULL ? (size_t)(end - mounts.data) : mounts.size) - at;
-        char line[2 * FIELD_SIZE] = "";
-        char source[FIELD_SIZE];
-        char mount_point[FIELD_SIZE];
+        char line[LINE_SIZE] = "";
         memcpy(line, mounts.data + at, size < sizeof line ? size : sizeof line - 1);
         at += size + 1;
+        char *rest = line;
+        for (unsigned i = 0; i < 3; i++) {
+            (void)strsep(&rest, " "); /* the ids of the mount, its parent and its device */
+        }
+        const char *source = strsep(&rest, " ");
+        const char *mount_point = strsep(&rest, " ");
         /* The deepest mount counts, and of several at one point the last. */
-        if (sscanf(line, "%*s %*s %*s %1023s %1023s", source, mount_point) == 2 &&
-            is_below(path, mount_point) && strlen(mount_point) >= longest) {
+        if (source != NULL && mount_point != NULL && is_below(path, mount_point) &&
+            strlen(mount_point) >= longest) {
             longest = strlen(mount_point);
             is_private = strstr(source, "/systemd-private-") != NULL;
         }
