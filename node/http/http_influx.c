@@ -16,8 +16,8 @@
 #include "base/text/json_text.h"
 #include "node/http/http_handlers.h"
 #include "node/http/influx_bucket.h"
-#include "node/http/influx_plan.h"
 #include "rpc/http_pairs.h"
+#include "sql/influxql/influx_plan.h"
 #include "sql/influxql/influxql.h"
 #include "tsdb/access/access.h"
 

@@ -11,8 +11,8 @@
  *                                        to that policy would expire earlier than it promises.
  *
  * The functions depend only on their arguments. */
-#ifndef TIDEMARK_NODE_HTTP_INFLUX_PLAN_H
-#define TIDEMARK_NODE_HTTP_INFLUX_PLAN_H
+#ifndef TIDEMARK_SQL_INFLUXQL_INFLUX_PLAN_H
+#define TIDEMARK_SQL_INFLUXQL_INFLUX_PLAN_H
 
 #include "proto/influx_query.h"
 #include "tsdb/access/access.h"

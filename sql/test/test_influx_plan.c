@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/http/influx_plan.h"
+#include "sql/influxql/influx_plan.h"
 
 #include <stdio.h>
 
