@@ -77,6 +77,8 @@ tidemark_add_ctest(cluster.influxql.comparison cluster ${SECONDS_MAX} ${influxql
 tidemark_add_ctest(cluster.influxql.long nightly 3600 ${influxql} Long)
 set_tests_properties(cluster.influxql.comparison cluster.influxql.long PROPERTIES
     SKIP_REGULAR_EXPRESSION "skipped: ")
+tidemark_add_ctest(cluster.influx_policies cluster ${SECONDS_MAX}
+    python3 "${CMAKE_CURRENT_SOURCE_DIR}/influx_policies.py" "${CMAKE_BINARY_DIR}/bin")
 # "tidemark influx copy" from a real InfluxDB. The large one has 10 million values.
 tidemark_add_ctest(cluster.influx_copy.small cluster ${SECONDS_MAX}
     python3 "${CMAKE_CURRENT_SOURCE_DIR}/influx_copy.py" "${CMAKE_BINARY_DIR}/bin" Small)

@@ -197,7 +197,6 @@ class Tables(WithNode):
                 ("CREATE CONTINUOUS QUERY c ON d BEGIN", 400, "materialized view"),
                 ('from(bucket: "d")', 400, "Flux is not supported"),
                 ("SHOW USERS", 400, "SHOW USERS is not supported"),
-                ("CREATE DATABASE e; SELECT v FROM m", 400, "two requests"),
                 ("SELECT v FROM one_year.m", 200, "retention policy not found: one_year"),
                 ("SELECT holt_winters(mean(v), 1, 1) FROM m", 200,
                  "holt_winters() is not supported"),

@@ -12,9 +12,9 @@ enum { NANOS_PER_MS = 1000000, SHOWN_SIZE_MAX = 40 };
 static enum err_code expected(const char *what, struct bytes text, struct err *e)
 {
     if (text.size == 0) {
-        return err_set(e, ERR_INVALID, "error parsing query: expected %s at the end", what);
+        return err_set(e, ERR_INVALID, "expected %s at the end", what);
     }
-    return err_set(e, ERR_INVALID, "error parsing query: expected %s at '%.*s'", what,
+    return err_set(e, ERR_INVALID, "expected %s at '%.*s'", what,
                    (int)(text.size < SHOWN_SIZE_MAX ? text.size : SHOWN_SIZE_MAX),
                    (const char *)text.data);
 }
@@ -22,21 +22,9 @@ static enum err_code expected(const char *what, struct bytes text, struct err *e
 static enum err_code take_name(struct bytes *text, char dst[LIMIT_SCHEMA_NAME_SIZE_MAX + 1],
                                struct err *e)
 {
-    struct bytes start = *text;
-    struct buf name = {0};
-    bool closed = true;
-    if (text->size > 0 && text->data[0] == '"') {
-        closed = influx_take_quoted(text, &name);
-    } else {
-        buf_put_bytes(&name, influx_take_plain(text));
-    }
-    bool good = closed && name.size > 0 && name.size <= LIMIT_SCHEMA_NAME_SIZE_MAX;
-    if (good) {
-        memcpy(dst, name.data, name.size);
-        dst[name.size] = '\0';
-    }
-    buf_deinit(&name);
-    return good ? ERR_OK : expected("a name of 1 to 255 bytes", start, e);
+    return influx_take_text(text, '"', dst, LIMIT_SCHEMA_NAME_SIZE_MAX + 1)
+               ? ERR_OK
+               : expected("a name of 1 to 255 bytes", *text, e);
 }
 
 static enum err_code take_duration(struct bytes *text, uint64_t *ms, struct err *e)

@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "tsdb/access/access.h"
+#include "tsdb/access/access_state.h"
 #include "tsdb/core/index_map.h"
 #include "tsdb/leases.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -287,6 +287,11 @@ void versions_put(struct versions *v, struct version pieces)
     x->catalog = pieces.catalog;
     x->settings = pieces.settings;
     x->access = pieces.access;
+    if (x->access != NULL && x->catalog != NULL &&
+        (v->current == NULL || x->catalog != v->current->catalog ||
+         x->access != v->current->access)) {
+        x->access = access_follow_links(x->access, x->catalog);
+    }
     x->leases = pieces.leases;
     x->parts = pieces.parts;
     x->tombstones = pieces.tombstones;

@@ -42,6 +42,9 @@ struct http_language_options {
     struct bytes body;    /* of the request */
     bool body_is_form;    /* its fields are parameters too */
     const void *argument; /* for the language; borrowed until the end */
+    /* The call gets only a backend. Like a write, it is then bound by no limit on queries, and is
+     * served although queries are off. */
+    bool without_session;
     /* NULL: the call's response is sent. Otherwise this is called once in its place, perhaps before
      * http_language_run() returns. The owner then answers the request, which may be cancelled and is
      * watched by nobody. */

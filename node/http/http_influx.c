@@ -1,18 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The HTTP routes with which InfluxDB's clients manage databases: /query for version 1
- * (proto/influx_query.h), and /api/v2/buckets and /api/v2/orgs for version 2 (influx_bucket.h).
+/* The HTTP routes of InfluxDB's clients: /query for version 1 (sql/influxql/influxql.h), and
+ * /api/v2/buckets and /api/v2/orgs for version 2 (influx_bucket.h).
  *
- *   parse all statements ──► read ──► plan ──► propose its commands ──► respond
- *                             ▲                    │
- *                             └── next statement ──┘
- *
- * The read makes this node's catalog current before a statement is planned (influx_plan.h). A
- * request that only lists databases skips it, so that it works without a leader.
- *
- * A request with any other statement of InfluxQL goes to a SQL session (sql/influxql/influxql.h). */
-#include <stdio.h>
+ * A request that only manages databases gets no SQL session, because collectors send such requests
+ * before they write. One that only lists databases also needs no leader. */
 #include <stdlib.h>
 
+#include "base/text/ascii.h"
 #include "base/text/json_text.h"
 #include "node/http/http_handlers.h"
 #include "node/http/influx_bucket.h"
@@ -21,54 +15,7 @@
 #include "sql/influxql/influxql.h"
 #include "tsdb/access/access.h"
 
-enum { STATEMENTS_MAX = 100 };
-
 static const char json_type[] = "application/json";
-
-struct query {
-    struct call call; /* first */
-    struct influx_query *statements;
-    size_t count;
-    size_t capacity;
-    size_t next;    /* the statement that is running */
-    bool of_bucket; /* the one statement creates a bucket */
-    bool stale;     /* the statements only list databases */
-    struct influx_plan plan;
-    struct cursor commands; /* of the plan, not proposed yet */
-    enum command_kind kind; /* of the last one that was */
-};
-
-static void release(struct call *c)
-{
-    struct query *q = (struct query *)c;
-    mem_free(q->statements);
-    buf_deinit(&q->plan.commands);
-    buf_deinit(&q->plan.result);
-    mem_free(q);
-}
-
-/* --- running statements --- */
-
-static void fail(struct query *q, enum err_code code, const char *text)
-{
-    char full[ERR_TEXT_SIZE + 100];
-    if (q->next > 0) {
-        (void)snprintf(full, sizeof full, "statement %zu: %s (the statements before it have run)",
-                       q->next + 1, text);
-    }
-    call_fail(&q->call, code, q->next > 0 ? full : text, NULL);
-}
-
-static void respond(struct query *q)
-{
-    struct buf *json = &q->plan.result;
-    if (q->of_bucket) {
-        buf_reset(json);
-        influx_bucket_put(json, q->statements[0].database, q->statements[0].duration_ms);
-    }
-    buf_printf(json, q->of_bucket ? "\n" : "]}\n");
-    call_answer(&q->call, q->of_bucket ? HTTP_CREATED : HTTP_OK, json_type, buf_bytes(json));
-}
 
 /* NULL: the node is starting. */
 static struct catalog *catalog_of(struct service *s)
@@ -77,202 +24,37 @@ static struct catalog *catalog_of(struct service *s)
     return db == NULL ? NULL : tsdb_catalog(db);
 }
 
-/* NULL: the client has left. */
-static struct query *resume(struct job *job)
-{
-    struct call *c = call_of_job(job);
-    (void)call_job_ended(c);
-    return call_is_over(c) ? NULL : (struct query *)c;
-}
-
-static void begin_statement(struct query *q);
-static void propose_next(struct job *job);
-
-static void done_command(struct member_request *r, const struct member_reply *reply)
-{
-    struct query *q = (struct query *)r;
-    call_answered(&q->call);
-    /* Another client may have dropped or changed the same thing since the plan was made. */
-    bool overtaken = (reply->code == ERR_NOT_FOUND || reply->code == ERR_EXISTS) &&
-                     q->kind != COMMAND_ALTER_DATABASE;
-    if (reply->code == ERR_OK || overtaken) {
-        call_defer(&q->call, propose_next);
-    } else {
-        fail(q, reply->code, reply->text);
-    }
-}
-
-static void continue_statement(struct query *q)
-{
-    if (q->commands.size == 0) {
-        buf_printf(&q->plan.result, "}");
-        q->next++;
-        begin_statement(q);
-        return;
-    }
-    struct command command;
-    enum err_code code = command_next(&q->commands, &command, NULL);
-    CHECK(code == ERR_OK);
-    q->kind = command.kind;
-    call_prepare(&q->call, done_command);
-    member_propose(q->call.member, &command, &q->call.request);
-}
-
-static void propose_next(struct job *job)
-{
-    struct query *q = resume(job);
-    if (q != NULL) {
-        continue_statement(q);
-    }
-}
-
-static void refuse_existing_bucket(struct query *q)
-{
-    char text[ERR_TEXT_SIZE];
-    struct http_request *http = q->call.http;
-    (void)snprintf(text, sizeof text, "bucket with name %s already exists",
-                   q->statements[0].database);
-    q->call.http = NULL;
-    http_request_refuse(http, HTTP_UNPROCESSABLE, text);
-    call_end(&q->call);
-}
-
-static void plan_statement(struct job *job)
-{
-    struct query *q = resume(job);
-    if (q == NULL) {
-        return;
-    }
-    struct catalog *c = catalog_of(q->call.service);
-    if (c == NULL) {
-        fail(q, ERR_UNAVAILABLE, "the node is starting");
-        return;
-    }
-    struct err e;
-    buf_reset(&q->plan.commands);
-    buf_printf(&q->plan.result, "%s{\"statement_id\":%zu", q->next > 0 ? "," : "", q->next);
-    struct access *a = member_access(q->call.member);
-    q->plan.access = a;
-    q->plan.actor = q->call.actor;
-    enum err_code code = influx_plan_make(c, &q->statements[q->next], &q->plan, &e);
-    access_unref(a);
-    catalog_unref(c);
-    q->commands = cursor_of(buf_bytes(&q->plan.commands));
-    if (code != ERR_OK) {
-        fail(q, code, e.text);
-    } else if (q->of_bucket && q->commands.size == 0) {
-        refuse_existing_bucket(q);
-    } else {
-        continue_statement(q);
-    }
-}
-
-static void done_read(struct member_request *r, const struct member_reply *reply)
-{
-    struct query *q = (struct query *)r;
-    call_answered(&q->call);
-    if (reply->code == ERR_OK) {
-        call_defer(&q->call, plan_statement);
-    } else {
-        fail(q, reply->code, reply->text);
-    }
-}
-
-static void begin_statement(struct query *q)
-{
-    if (q->next == q->count) {
-        respond(q);
-    } else if (q->stale) {
-        call_defer(&q->call, plan_statement);
-    } else {
-        call_prepare(&q->call, done_read);
-        member_read(q->call.member, false, 0, &q->call.request);
-    }
-}
-
-/* --- who may do what --- */
-
 /* A web page can make a browser send requests to this machine, but cannot hide the browser. */
-static bool is_from_browser(const struct http_request *r)
+static const enum influxql_sender *sender_of(const struct http_request *r)
 {
-    return http_request_is_from_browser(r) || http_request_header(r, "referer") != NULL;
-}
-
-static enum err_code check_sender(const struct http_request *r, const struct influx_query *s,
-                                  struct err *e)
-{
+    static const enum influxql_sender senders[] = {
+        INFLUXQL_FROM_BROWSER, INFLUXQL_FROM_BROWSER_WITH_POST, INFLUXQL_WITH_HEAD,
+        INFLUXQL_WITH_GET, INFLUXQL_WITH_POST};
     const char *method = http_request_method(r);
-    if (influx_plan_deletes(s) && is_from_browser(r)) {
-        return err_set(e, ERR_PERMISSION,
-                       "DROP DATABASE and retention changes are refused from a browser: send "
-                       "them with curl or the tidemark client");
+    bool posts = strcmp(method, "POST") == 0;
+    if (http_request_is_from_browser(r) || http_request_header(r, "referer") != NULL) {
+        return &senders[posts ? INFLUXQL_FROM_BROWSER_WITH_POST : INFLUXQL_FROM_BROWSER];
     }
-    if (influx_plan_changes(s) && strcmp(method, "POST") != 0 &&
-        (strcmp(method, "GET") != 0 || is_from_browser(r))) {
-        return err_set(e, ERR_INVALID, "a browser must send changes with POST");
+    if (posts) {
+        return &senders[INFLUXQL_WITH_POST];
     }
-    return ERR_OK;
+    return &senders[strcmp(method, "GET") == 0 ? INFLUXQL_WITH_GET : INFLUXQL_WITH_HEAD];
 }
 
-static struct query *begin(struct service *s, struct http_request *r)
+/* A session would ask the access gate by itself. */
+static void run_without_session(struct service *s, struct http_request *r,
+                                struct http_language_options *options, bool stale)
 {
-    struct query *q = mem_zalloc(sizeof *q);
-    call_begin_http(&q->call, s, r, release);
-    return q;
-}
-
-static struct influx_query *add_statement(struct query *q)
-{
-    q->statements = mem_grow(q->statements, &q->capacity, q->count + 1, sizeof *q->statements);
-    return &q->statements[q->count++];
-}
-
-/* No statement runs unless all of them were parsed and are allowed. 'e' is the parser's. */
-static void start(struct query *q, struct err *e)
-{
-    struct access *a = member_access(q->call.member);
-    q->stale = true;
-    for (size_t i = 0; i < q->count && e->code == ERR_OK; i++) {
-        q->stale = q->stale && q->statements[i].statement == INFLUX_SHOW_DATABASES;
-        if (check_sender(q->call.http, &q->statements[i], e) == ERR_OK) {
-            e->code = influx_plan_check(a, q->call.actor, &q->statements[i], e);
-        }
-    }
-    access_unref(a);
-    if (e->code == ERR_OK) {
-        e->code = access_gate_check(&q->call.service->access.gate, q->call.member, q->stale, e);
-    }
-    if (e->code != ERR_OK) {
-        fail(q, e->code, e->text);
+    struct err e;
+    if (access_gate_check(&s->access.gate, s->member, stale, &e) != ERR_OK) {
+        http_request_refuse(r, http_status_of_err(e.code), e.text);
         return;
     }
-    buf_printf(&q->plan.result, "{\"results\":[");
-    begin_statement(q);
+    options->without_session = true;
+    http_language_run(s, r, options);
 }
 
 /* --- /query --- */
-
-static enum err_code parse(struct query *q, const char *statements, const char *database,
-                           struct err *e)
-{
-    if (statements == NULL) {
-        return err_set(e, ERR_INVALID, "the statement is missing: q");
-    }
-    struct bytes text = bytes_str(statements);
-    do {
-        if (q->count == STATEMENTS_MAX) {
-            return err_set(e, ERR_RANGE, "at most %d statements are allowed", STATEMENTS_MAX);
-        }
-        struct influx_query *s = add_statement(q);
-        if (influx_query_read(&text, s, e) != ERR_OK) {
-            return q->count == 1 ? e->code : err_wrap(e, "statement %zu (none has run)", q->count);
-        }
-        if (s->database[0] == '\0' && database != NULL && strlen(database) < sizeof s->database) {
-            (void)snprintf(s->database, sizeof s->database, "%s", database);
-        }
-    } while (influx_query_has_more(&text));
-    return ERR_OK;
-}
 
 /* Of the URL, or else of the form in the body. */
 static const char *parameter(const struct http_request *r, const struct http_pairs *form,
@@ -282,12 +64,12 @@ static const char *parameter(const struct http_request *r, const struct http_pai
     return value != NULL ? value : http_pairs_find(form, name);
 }
 
+/* Clears *stale unless the statements only list databases. */
 static bool needs_session(const struct service *service, const struct http_request *r,
-                          const char *statements)
+                          struct bytes text, bool *stale)
 {
     const char *accept = http_request_header(r, "accept");
-    struct bytes text = bytes_str(statements != NULL ? statements : "");
-    bool lists_as_csv = text.size > 0 && accept != NULL && influxql_wants_csv(accept);
+    bool lists_as_csv = accept != NULL && influxql_wants_csv(accept);
     while (influx_query_has_more(&text)) {
         struct influx_query s;
         struct err e;
@@ -297,6 +79,7 @@ static bool needs_session(const struct service *service, const struct http_reque
         if (influx_query_read(&text, &s, &e) != ERR_OK) {
             return false;
         }
+        *stale &= s.statement == INFLUX_SHOW_DATABASES;
         lists_as_csv &= !influx_plan_changes(&s);
     }
     return lists_as_csv && service->http_query_refusal == NULL; /* JSON needs no session */
@@ -304,24 +87,22 @@ static bool needs_session(const struct service *service, const struct http_reque
 
 /* The session is in the request's database, so that the settings of that database apply. If this node
  * does not know the database, each statement looks for it in a current catalog. */
-static void run_in_session(struct service *s, struct http_request *r, struct bytes form,
-                           const char *database)
+static const char *session_database(struct service *s, const char *database)
 {
-    static const enum influxql_sender senders[] = {INFLUXQL_FROM_BROWSER, INFLUXQL_WITHOUT_POST,
-                                                   INFLUXQL_WITH_POST};
-    bool posts = strcmp(http_request_method(r), "POST") == 0;
-    size_t sender = posts ? INFLUXQL_WITH_POST : INFLUXQL_WITHOUT_POST;
     struct catalog *c = catalog_of(s);
     bool is_known = c != NULL && database != NULL && catalog_has_database(c, bytes_str(database));
     catalog_unref(c);
-    http_language_run(s, r,
-                      &(struct http_language_options){
-                          .language = &influxql_language,
-                          .database = is_known ? database : NULL,
-                          .body = form,
-                          .body_is_form = true,
-                          .argument = &senders[is_from_browser(r) ? INFLUXQL_FROM_BROWSER : sender],
-                      });
+    return is_known ? database : NULL;
+}
+
+static void refuse_without_statement(struct http_request *r)
+{
+    const char *type = http_request_header(r, "content-type");
+    bool is_multipart = type != NULL && ascii_starts_with(bytes_str(type), "multipart/");
+    http_request_refuse(r, HTTP_BAD_REQUEST,
+                        is_multipart ? "a multipart form is not supported: send q in a URL-encoded "
+                                       "form, as with curl --data-urlencode q@FILE"
+                                     : "the statement is missing: q");
 }
 
 void http_influx_query(struct http_request *r, struct bytes body, void *context)
@@ -335,17 +116,24 @@ void http_influx_query(struct http_request *r, struct bytes body, void *context)
     if (body.size > 0 && !http_pairs_decode(body, form_text, &form, &written)) {
         form = (struct http_pairs){0};
     }
-    if (needs_session(context, r, parameter(r, &form, "q"))) {
-        run_in_session(context, r, form.count > 0 ? body : bytes_str(""),
-                       parameter(r, &form, "db"));
-        mem_free(form_text);
-        return;
+    struct http_language_options options = {
+        .language = &influxql_language,
+        .database = session_database(context, parameter(r, &form, "db")),
+        .body = form.count > 0 ? body : bytes_str(""),
+        .body_is_form = true,
+        .argument = sender_of(r),
+    };
+    const char *statements = parameter(r, &form, "q");
+    struct bytes text = bytes_str(statements != NULL ? statements : "");
+    bool stale = true;
+    if (!influx_query_has_more(&text)) {
+        refuse_without_statement(r);
+    } else if (needs_session(context, r, text, &stale)) {
+        http_language_run(context, r, &options);
+    } else {
+        run_without_session(context, r, &options, stale);
     }
-    struct query *q = begin(context, r);
-    struct err e = {.code = ERR_OK};
-    (void)parse(q, parameter(r, &form, "q"), parameter(r, &form, "db"), &e);
     mem_free(form_text);
-    start(q, &e);
 }
 
 /* --- /api/v2 --- */
@@ -358,16 +146,52 @@ void http_influx_refuse_flux(struct http_request *r, struct bytes body, void *co
                         "Flux is not supported: send InfluxQL to /query, or use SQL");
 }
 
+static void create_bucket(struct sql_language_call *call)
+{
+    struct influx_query q;
+    struct influxql_outcome outcome;
+    struct err e;
+    if (influx_bucket_read(call->request_body, &q, &e) != ERR_OK ||
+        influxql_admit_management(call, &q, &e) != ERR_OK ||
+        influxql_manage(call->backend, &q, &outcome, &e) != ERR_OK) {
+        call->failure = e;
+    } else if (outcome.has_proposed) {
+        call->status = HTTP_CREATED;
+        influx_bucket_put(&call->body, q.database, q.duration_ms);
+        buf_put_u8(&call->body, '\n');
+    } else {
+        (void)err_set(&call->failure, ERR_EXISTS, "bucket with name %s already exists", q.database);
+    }
+}
+
+static void refuse_bucket(struct sql_language_call *call, const char *state, const char *message)
+{
+    (void)state;
+    (void)err_set(&call->failure,
+                  call->status >= HTTP_UNAVAILABLE ? ERR_UNAVAILABLE : ERR_PERMISSION, "%s",
+                  message);
+}
+
+static void answer_bucket(void *request, const struct sql_language_call *call)
+{
+    if (call->failure.code == ERR_EXISTS) {
+        http_request_refuse(request, HTTP_UNPROCESSABLE, call->failure.text);
+    } else {
+        http_language_answer(request, call);
+    }
+}
+
 void http_influx_create_bucket(struct http_request *r, struct bytes body, void *context)
 {
-    if (!service_http_is_ready(context, r)) {
-        return;
+    static const struct sql_language language = {"buckets", create_bucket, refuse_bucket};
+    struct http_language_options options = {.language = &language,
+                                            .body = body,
+                                            .argument = sender_of(r),
+                                            .done = answer_bucket,
+                                            .owner = r};
+    if (service_http_is_ready(context, r)) {
+        run_without_session(context, r, &options, false);
     }
-    struct query *q = begin(context, r);
-    struct err e = {.code = ERR_OK};
-    e.code = influx_bucket_read(body, add_statement(q), &e);
-    q->of_bucket = true;
-    start(q, &e);
 }
 
 static bool is_listed(const struct http_request *r, const char *database)

@@ -40,6 +40,10 @@ struct http_refusal http_language_admit(const struct service *s, struct http_req
 
 void http_language_answer(struct http_request *r, const struct sql_language_call *call)
 {
+    if (call->failure.code != ERR_OK) {
+        http_request_refuse(r, http_status_of_err(call->failure.code), call->failure.text);
+        return;
+    }
     enum http_status status = (enum http_status)call->status;
     if (call->content_encoding != NULL) {
         http_request_put_header(r, "Content-Encoding", call->content_encoding);
@@ -123,7 +127,7 @@ void http_language_run(struct service *s, struct http_request *r,
                                          .content_type = "application/json"};
     struct http_refusal refusal = {HTTP_BAD_REQUEST, "the form has an invalid % escape"};
     if (read_parameters(q)) {
-        refusal = http_language_admit(s, r);
+        refusal = options->without_session ? (struct http_refusal){0} : http_language_admit(s, r);
     }
     if (refusal.status != HTTP_NOT_REFUSED) {
         q->call.status = (int)refusal.status;
@@ -137,6 +141,7 @@ void http_language_run(struct service *s, struct http_request *r,
     struct sql_task *task = sql_http_query_open_language(&(struct sql_http_language_options){
         .language = options->language,
         .call = &q->call,
+        .without_session = options->without_session,
         .database = q->database,
         .actor = http_request_pass(r)->actor,
         .client = service_http_client(r),
@@ -144,5 +149,5 @@ void http_language_run(struct service *s, struct http_request *r,
         .owner = q,
     });
     http_request_watch(r, on_cancelled, task);
-    sql_task_enqueue(task, &s->sql_calls, s->sql);
+    sql_task_enqueue(task, options->without_session ? &s->ingest_tasks : &s->sql_calls, s->sql);
 }

@@ -592,6 +592,18 @@ static void submit_reading(struct ingest *in)
     call_submit(&in->call, LANE_POOL, work_read, done_read);
 }
 
+/* False: the node must catch up first. */
+static bool route(struct ingest *in)
+{
+    if (in->request.protocol->route == NULL) {
+        return true;
+    }
+    bool is_decided = in->request.protocol->route(&in->request, in->catalog);
+    in->options.database = in->request.database;
+    in->options.doubts = in->request.doubts;
+    return is_decided || in->caught_up;
+}
+
 static void read_text(struct ingest *in)
 {
     struct tsdb *db = member_tsdb(in->call.member);
@@ -616,7 +628,7 @@ static void read_text(struct ingest *in)
     in->write_next = 0;
     in->batch_losses = (struct write_losses){0};
     in->parse_writes = member_may_propose(in->call.member);
-    if (in->request.protocol->check_rights != NULL) {
+    if (route(in) && in->request.protocol->check_rights != NULL) {
         submit_reading(in);
     } else {
         call_defer(&in->call, in->caught_up ? insert_records : catch_up);

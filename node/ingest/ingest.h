@@ -8,6 +8,7 @@
 
 #include "node/ingest/ingest_records.h"
 #include "node/service/service_internal.h"
+#include "tsdb/catalog/policy_links.h"
 #include "tsdb/lines/line_batch.h"
 
 /* Unpacked. It becomes several write requests. */
@@ -33,6 +34,9 @@ struct ingest_report {
 };
 
 struct ingest_protocol {
+    /* May be NULL. It runs on the loop with each catalog, and may replace the request's database and
+     * doubts. The database may point into that catalog. False: only a current catalog can decide. */
+    bool (*route)(struct ingest_request *request, const struct catalog *catalog);
     /* May be NULL. It runs first, in the pool, and may replace the text and the source. The catalog
      * may be old. An error fails the request. */
     enum err_code (*prepare)(struct ingest_request *request, const struct catalog *catalog,
@@ -63,6 +67,8 @@ struct ingest_request {
     struct http_request *http;
     struct bytes text;
     struct bytes database;
+    struct policy_link
+        addressed;    /* the database and policy that line protocol names; may be empty */
     int64_t unit_ns;  /* of the times of the records; 0: they are no points (sql_records.h) */
     int64_t now_ns;   /* for records without a time */
     bool is_repeated; /* an earlier attempt may have taken effect; see ingest_records.h */

@@ -113,25 +113,16 @@ void ingest_put_losses(struct call *c, const struct ingest_report *report)
     put_count(c, "X-Tidemark-Future-Rows", lost[WRITE_LOSS_FUTURE_ROWS].count);
 }
 
-/* "rp" of version 1, or what follows the slash in "bucket". NULL: the request names none. */
-static const char *policy_of(struct http_request *r)
-{
-    const char *bucket = http_request_parameter(r, "bucket");
-    const char *slash = bucket != NULL ? strchr(bucket, '/') : NULL;
-    const char *policy = slash != NULL ? slash + 1 : http_request_parameter(r, "rp");
-    return policy != NULL && policy[0] != '\0' ? policy : NULL;
-}
-
 /* InfluxDB keeps the rows of each policy apart, and for a time of their own. Few of its clients
  * show a header, so the operator is told too. */
-static void warn_of_other_policy(struct call *c, const struct database *d)
+static void warn_of_other_policy(struct call *c, const struct ingest_report *report)
 {
-    static const char warning[] =
-        "the retention policy is ignored: the rows share the tables and "
-        "the retention of the default policy; write them to another database";
+    static const char warning[] = "the retention policy is ignored: the rows share the tables and "
+                                  "the retention of the default policy; " POLICY_ADVICE;
     const uint64_t pause_us = UINT64_C(60) * 1000 * 1000;
-    const char *policy = call_is_open(c) ? policy_of(c->http) : NULL;
-    if (policy == NULL || d == NULL || strcmp(policy, database_policy(d)) == 0) {
+    const struct database *d = report->database;
+    if (!call_is_open(c) || d == NULL ||
+        (report->request->doubts & write_reason_bit(WRITE_REASON_SHARED_POLICY)) == 0) {
         return;
     }
     http_request_put_header(c->http, "X-Tidemark-Warning", warning);
@@ -168,7 +159,7 @@ static void answer(struct call *c, const struct ingest_report *report)
     }
     uint64_t expired = report->losses.of[WRITE_LOSS_EXPIRED_ROWS].count;
     ingest_put_losses(c, report);
-    warn_of_other_policy(c, report->database);
+    warn_of_other_policy(c, report);
     uint64_t dropped = report->refused_count + (report->fails_for_expired ? expired : 0);
     char text[HTTP_ERROR_SIZE];
     if (dropped == 0 || !call_is_open(c)) {
@@ -188,10 +179,32 @@ static void answer(struct call *c, const struct ingest_report *report)
     call_fail(c, ERR_INVALID, text, NULL);
 }
 
+/* A policy's rows go to its linked database. Without one, they share the default policy's tables.
+ * A node that lags may not know the link yet. */
+static bool route(struct ingest_request *r, const struct catalog *catalog)
+{
+    if (r->addressed.policy.size == 0) {
+        return true;
+    }
+    const struct database *linked = policy_find_linked(catalog, r->addressed);
+    const struct database *d = catalog_find_database(catalog, r->addressed.parent);
+    bool is_known = d != NULL && bytes_equal(r->addressed.policy, bytes_str(database_policy(d)));
+    r->database = r->addressed.parent;
+    if (linked != NULL) {
+        r->database = bytes_str(linked->name);
+        is_known = true;
+    }
+    r->doubts = is_known ? 0 : write_reason_bit(WRITE_REASON_SHARED_POLICY);
+    return is_known;
+}
+
 static enum err_code check_rights(const struct access *a, struct actor actor,
                                   const struct ingest_request *r, struct err *e)
 {
-    return line_rights_check(a, actor, r->database, r->text, e);
+    /* A refusal must not tell a stranger which policies exist. */
+    bool is_hidden =
+        r->addressed.policy.size > 0 && !access_may_see(a, actor, r->database, bytes_str(""));
+    return line_rights_check(a, actor, is_hidden ? r->addressed.parent : r->database, r->text, e);
 }
 
 static enum err_code parse(struct ingest_records *r, const struct ingest_request *request,
@@ -203,7 +216,7 @@ static enum err_code parse(struct ingest_records *r, const struct ingest_request
 }
 
 static const struct ingest_protocol protocol = {
-    .check_rights = check_rights, .parse = parse, .answer = answer, .fail = fail};
+    .route = route, .check_rights = check_rights, .parse = parse, .answer = answer, .fail = fail};
 
 /* --- requests --- */
 
@@ -213,16 +226,14 @@ const char *ingest_parameter(struct http_request *r, const char *name)
     return value == NULL ? "" : value;
 }
 
-/* "db" of version 1; of version 2 "bucket", which may name a retention policy behind a
- * slash. Policies and organisations are names of something that is not here. */
-static struct bytes database_of(struct http_request *r)
+/* Version 1 has "db" and "rp". Version 2 has "bucket", which may name a policy after a slash. */
+static struct policy_link address_of(struct http_request *r)
 {
-    const char *bucket = ingest_parameter(r, "bucket");
-    const char *slash = strchr(bucket, '/');
-    if (bucket[0] == '\0') {
-        return bytes_str(ingest_parameter(r, "db"));
-    }
-    return slash == NULL ? bytes_str(bucket) : bytes_of(bucket, (size_t)(slash - bucket));
+    struct bytes bucket = bytes_str(ingest_parameter(r, "bucket"));
+    struct policy_link address = {bucket.size > 0 ? bucket : bytes_str(ingest_parameter(r, "db")),
+                                  bytes_str(ingest_parameter(r, "rp"))};
+    (void)policy_link_read(bucket, &address);
+    return address;
 }
 
 static enum err_code make_request(struct service *s, struct bytes precision,
@@ -241,7 +252,8 @@ static enum err_code make_request(struct service *s, struct bytes precision,
 void service_http_write(struct http_request *r, struct bytes body, void *context)
 {
     struct service *s = context;
-    struct ingest_request request = {.http = r, .text = body, .database = database_of(r)};
+    struct ingest_request request = {.http = r, .text = body, .addressed = address_of(r)};
+    request.database = request.addressed.parent;
     struct err e;
     if (!service_http_is_ready(s, r)) {
         return;

@@ -176,14 +176,18 @@ static void run_language(struct sql_task *task)
                                       .complete = count_statement,
                                       .report = note_report,
                                       .parameter = ignore_parameter};
-    call->session = sql_task_open_session(task, &client, parameters, SQL_COUNT(parameters));
-    if (call->session != NULL) {
+    call->backend = &task->backend;
+    if (!q->options.without_session) {
+        call->session = sql_task_open_session(task, &client, parameters, SQL_COUNT(parameters));
+    }
+    if (call->session != NULL || q->options.without_session) {
         q->options.language->respond(call);
         /* If the task was ended, that is the cause of an error. But the client must learn that a
          * change may have taken effect. */
         q->has_responded = task->ending == NULL || q->state[0] == '\0' ||
                            sqlstate_is(q->state, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN);
     }
+    call->backend = NULL;
     call->session = NULL;
     sql_task_close_session(task);
 }
@@ -211,5 +215,6 @@ struct sql_task *sql_http_query_open_language(const struct sql_http_language_opt
     q->options = *options;
     sql_task_init(&q->task, &(struct sql_task_options){options->actor, options->client,
                                                        run_language, finish_language});
+    q->task.is_ingest = options->without_session;
     return &q->task;
 }

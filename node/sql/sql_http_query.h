@@ -30,6 +30,7 @@ struct sql_language_call;
 struct sql_http_language_options {
     const struct sql_language *language;
     struct sql_language_call *call;
+    bool without_session; /* the call gets only the backend */
     const char *database; /* "": the default one */
     struct actor actor;
     struct sql_endpoint client;

@@ -104,6 +104,27 @@ bool influx_take_quoted(struct bytes *text, struct buf *out)
     return false;
 }
 
+bool influx_take_text(struct bytes *text, uint8_t quote, char *dst, size_t dst_size)
+{
+    struct bytes rest = *text;
+    struct buf taken = {0};
+    bool is_name = quote == '"';
+    bool good = is_name;
+    if (rest.size > 0 && rest.data[0] == quote) {
+        good = influx_take_quoted(&rest, &taken);
+    } else {
+        buf_put_bytes(&taken, influx_take_plain(&rest));
+    }
+    good = good && taken.size < dst_size && (taken.size > 0 || !is_name);
+    if (good) {
+        buf_put_u8(&taken, 0);
+        memcpy(dst, taken.data, taken.size);
+        *text = rest;
+    }
+    buf_deinit(&taken);
+    return good;
+}
+
 /* 0: no unit comes next. */
 static int64_t take_unit(struct bytes *text)
 {

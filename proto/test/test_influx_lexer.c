@@ -144,3 +144,32 @@ TEST(influx_lexer, what_is_no_duration_stays)
         EXPECT(is(text, cases[i]));
     }
 }
+
+TEST(influx_lexer, a_name_may_be_plain_and_a_string_may_be_empty)
+{
+    struct bytes text = bytes_str("abc \"a\\\"b\" '' 'x y'");
+    char taken[4];
+    EXPECT(influx_take_text(&text, '"', taken, sizeof taken));
+    EXPECT_STR(taken, "abc");
+    EXPECT(influx_take_text(&text, '"', taken, sizeof taken));
+    EXPECT_STR(taken, "a\"b");
+    EXPECT(influx_take_text(&text, '\'', taken, sizeof taken));
+    EXPECT_STR(taken, "");
+    EXPECT(influx_take_text(&text, '\'', taken, sizeof taken));
+    EXPECT_STR(taken, "x y");
+    EXPECT_UINT(text.size, 0);
+}
+
+TEST(influx_lexer, a_text_that_is_too_long_or_of_the_other_kind_stays)
+{
+    static const struct {
+        const char *text;
+        uint8_t quote;
+    } cases[] = {{"abcd", '"'}, {"\"\"", '"'}, {"'a'", '"'}, {"", '"'}, {"a", '\''}, {"'a", '\''}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct bytes text = bytes_str(cases[i].text);
+        char taken[4];
+        EXPECT(!influx_take_text(&text, cases[i].quote, taken, sizeof taken));
+        EXPECT_UINT(text.size, strlen(cases[i].text));
+    }
+}

@@ -2,11 +2,12 @@
 #include "sql/influxql/influx_plan.h"
 
 #include "base/check.h"
-#include "base/text/json_text.h"
+#include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "proto/command.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
+#include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/schema_rules.h"
 
 bool influx_plan_changes(const struct influx_query *q)
@@ -60,10 +61,11 @@ static void add_command(struct influx_plan *plan, enum command_kind kind, struct
     buf_deinit(body);
 }
 
-static void alter_database(struct influx_plan *plan, const struct influx_query *q)
+static void alter_database(struct influx_plan *plan, const struct database *d,
+                           const struct influx_query *q)
 {
     struct buf body = {0};
-    wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_DATABASE, q->database);
+    wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_DATABASE, d->name);
     wire_put_uint(&body, PB_ALTER_DATABASE_REQUEST_RETENTION_MS, q->duration_ms);
     wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_POLICY, q->policy);
     add_command(plan, COMMAND_ALTER_DATABASE, &body);
@@ -82,11 +84,6 @@ static void alter_table(struct influx_plan *plan, const struct table *t, uint64_
 
 /* --- changes --- */
 
-static void warn(struct influx_plan *plan, const char *text)
-{
-    buf_printf(&plan->result, ",\"messages\":[{\"level\":\"warning\",\"text\":\"%s\"}]", text);
-}
-
 static enum err_code check_retention(const struct catalog *c, uint64_t retention_ms, struct err *e)
 {
     if (catalog_cluster_version(c) < CLUSTER_VERSION_2) {
@@ -95,14 +92,13 @@ static enum err_code check_retention(const struct catalog *c, uint64_t retention
     return table_check_retention(retention_ms, e);
 }
 
-static enum err_code create_database(const struct catalog *c, const struct influx_query *q,
-                                     struct influx_plan *plan, struct err *e)
+/* 'name' is that of the command, and is valid. */
+static enum err_code create_database(const struct catalog *c, const char *name,
+                                     const struct influx_query *q, struct influx_plan *plan,
+                                     struct err *e)
 {
     uint32_t version = catalog_cluster_version(c);
-    enum err_code code = schema_check_database(version, bytes_str(q->database), e);
-    if (code == ERR_OK && q->duration_ms > 0) {
-        code = check_retention(c, q->duration_ms, e);
-    }
+    enum err_code code = q->duration_ms > 0 ? check_retention(c, q->duration_ms, e) : ERR_OK;
     if (code == ERR_OK && catalog_database_count(c) >= LIMIT_DATABASES_MAX) {
         code = err_set(e, ERR_RANGE, "at most %d databases are allowed", LIMIT_DATABASES_MAX);
     }
@@ -110,7 +106,7 @@ static enum err_code create_database(const struct catalog *c, const struct influ
         return code;
     }
     struct buf body = {0};
-    wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_DATABASE, q->database);
+    wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_DATABASE, name);
     wire_put_uint(&body, PB_CREATE_DATABASE_REQUEST_IF_NOT_EXISTS, 1);
     if (version >= CLUSTER_VERSION_2) {
         wire_put_uint(&body, PB_CREATE_DATABASE_REQUEST_RETENTION_MS, q->duration_ms);
@@ -145,12 +141,79 @@ static bool has_tables(const struct catalog *c, const struct database *d)
     return false;
 }
 
+static struct policy_link link_of(const struct influx_query *q)
+{
+    return (struct policy_link){bytes_str(q->database), bytes_str(q->policy)};
+}
+
+static enum err_code adopt_database(const struct database *d, const struct influx_query *q,
+                                    struct influx_plan *plan, struct err *e)
+{
+    if (plan->access != NULL && access_need(plan->access, plan->actor, ACCESS_DEFINE,
+                                            bytes_str(d->name), bytes_str(""), e) != ERR_OK) {
+        return ERR_PERMISSION;
+    }
+    if (database_setting(d, POLICY_LINK_SETTING) != NULL) {
+        return err_set(e, ERR_EXISTS,
+                       "database \"%s\" holds another retention policy: choose another name",
+                       d->name);
+    }
+    struct buf body = {0};
+    alter_database(plan, d, q);
+    policy_put_link(&body, d->name, link_of(q));
+    add_command(plan, COMMAND_DATABASE_SETTING, &body); /* last, so that a retry does it all */
+    plan->warning =
+        "an existing database now holds the policy, shares the rights of its parent and "
+        "is dropped with it; its tables keep their retention";
+    return ERR_OK;
+}
+
+static enum err_code link_policy(const struct catalog *c, const struct influx_query *q,
+                                 struct influx_plan *plan, struct err *e)
+{
+    struct database wanted = {.retention_ms = 0};
+    if (policy_name_database(link_of(q), &wanted, e) != ERR_OK ||
+        policy_check_database(c, &wanted, e) != ERR_OK) {
+        return err_wrap(e, "the retention policy cannot get a database");
+    }
+    const struct database *existing = catalog_find_database(c, bytes_str(wanted.name));
+    if (existing != NULL) {
+        return adopt_database(existing, q, plan, e);
+    }
+    char *name = mem_format("%s/%s", q->database, q->policy);
+    enum err_code code = create_database(c, name, q, plan, e);
+    mem_free(name);
+    return code;
+}
+
+/* Sets *out to the database whose retention is the policy's, or to NULL if there is none. */
+static enum err_code find_policy(const struct catalog *c, const struct database *d,
+                                 const struct influx_query *q, const struct database **out,
+                                 struct err *e)
+{
+    *out = policy_find_linked(c, link_of(q));
+    if (*out != NULL && q->is_default) {
+        return err_set(e, ERR_UNSUPPORTED,
+                       "the policy cannot become the default, because its rows are in the database "
+                       "\"%s\": name that database in writes and queries",
+                       (*out)->name);
+    }
+    if (*out == NULL && strcmp(q->policy, database_policy(d)) == 0) {
+        *out = d;
+    }
+    return ERR_OK;
+}
+
 static enum err_code create_policy(const struct catalog *c, const struct database *d,
                                    const struct influx_query *q, struct influx_plan *plan,
                                    struct err *e)
 {
-    if (strcmp(q->policy, database_policy(d)) == 0) {
-        return q->duration_ms == d->retention_ms
+    const struct database *holder = NULL;
+    if (find_policy(c, d, q, &holder, e) != ERR_OK) {
+        return e->code;
+    }
+    if (holder != NULL) {
+        return q->duration_ms == holder->retention_ms
                    ? ERR_OK
                    : err_set(e, ERR_EXISTS,
                              "retention policy already exists: use ALTER RETENTION POLICY");
@@ -160,30 +223,39 @@ static enum err_code create_policy(const struct catalog *c, const struct databas
         if (code != ERR_OK) {
             return code;
         }
-        alter_database(plan, q);
+        alter_database(plan, d, q);
         if (has_tables(c, d)) {
-            warn(plan, "the policy applies to new tables; existing tables keep their retention");
+            plan->warning =
+                "the policy applies to new tables; existing tables keep their retention";
         }
         return ERR_OK;
+    }
+    if (policy_is_separating(d)) {
+        return link_policy(c, q, plan, e);
     }
     if (d->retention_ms > 0 && (q->duration_ms == 0 || q->duration_ms > d->retention_ms)) {
         return err_set(e, ERR_INVALID,
                        "a database has one retention, and rows of this policy would expire with "
-                       "the shorter default policy: write them to another database");
+                       "the shorter default policy: " POLICY_ADVICE);
     }
-    warn(plan, "only a DEFAULT policy has an effect; rows of this policy follow the default");
+    plan->warning = "only a DEFAULT policy has an effect; rows of this policy follow the default, "
+                    "and replace its rows of the same series and time; " POLICY_ADVICE;
     return ERR_OK;
 }
 
-static enum err_code alter_policy(const struct catalog *c, const struct database *d,
+static enum err_code alter_policy(const struct catalog *c, const struct database *parent,
                                   const struct influx_query *q, struct influx_plan *plan,
                                   struct err *e)
 {
-    if (strcmp(q->policy, database_policy(d)) != 0) {
+    const struct database *d = NULL;
+    if (find_policy(c, parent, q, &d, e) != ERR_OK) {
+        return e->code;
+    }
+    if (d == NULL) {
         return err_set(e, ERR_NOT_FOUND,
-                       "retention policy not found: %.100s; only the default policy, %.100s, is "
-                       "kept: replace it with CREATE RETENTION POLICY ... DEFAULT",
-                       q->policy, database_policy(d));
+                       "retention policy not found: %.100s; the default policy is %.100s, and "
+                       "CREATE RETENTION POLICY ... DEFAULT replaces it; " POLICY_ADVICE,
+                       q->policy, database_policy(parent));
     }
     if (!q->has_duration || q->duration_ms == d->retention_ms) {
         return ERR_OK;
@@ -198,37 +270,14 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
             alter_table(plan, t, q->duration_ms);
         }
     }
-    alter_database(plan, q); /* last, so that a retry finds the tables that are left */
-    return ERR_OK;
-}
-
-/* --- results --- */
-
-static void show_databases(const struct catalog *c, struct influx_plan *plan)
-{
-    struct buf *json = &plan->result;
-    size_t count = 0;
-    buf_printf(json, ",\"series\":[{\"name\":\"databases\",\"columns\":[\"name\"],\"values\":[");
-    for (size_t i = 0; i < catalog_database_count(c); i++) {
-        if (!may_see(plan->access, plan->actor, catalog_database(c, i))) {
-            continue;
-        }
-        buf_printf(json, "%s[", count++ > 0 ? "," : "");
-        json_text_put(json, bytes_str(catalog_database(c, i)));
-        buf_printf(json, "]");
+    bool shortens =
+        q->duration_ms > 0 && (d->retention_ms == 0 || q->duration_ms < d->retention_ms);
+    if (shortens && d == parent && !policy_is_separating(d) && has_tables(c, d)) {
+        plan->warning = "rows that were written to other policies share these tables, and expire "
+                        "too; " POLICY_ADVICE;
     }
-    buf_printf(json, "]}]");
-}
-
-/* Clients expect all five columns. Shard duration and replication have InfluxDB's defaults. */
-static void show_policy(const struct database *d, struct buf *json)
-{
-    buf_printf(json, ",\"series\":[{\"columns\":[\"name\",\"duration\",\"shardGroupDuration\","
-                     "\"replicaN\",\"default\"],\"values\":[[");
-    json_text_put(json, bytes_str(database_policy(d)));
-    buf_printf(json, ",\"");
-    influx_query_put_duration(json, d->retention_ms);
-    buf_printf(json, "\",\"" INFLUX_SHARD_DURATION "\",1,true]]}]");
+    alter_database(plan, d, q); /* last, so that a retry finds the tables that are left */
+    return ERR_OK;
 }
 
 static enum err_code plan_for_existing(const struct catalog *c, const struct database *d,
@@ -238,7 +287,8 @@ static enum err_code plan_for_existing(const struct catalog *c, const struct dat
     switch (q->statement) {
     case INFLUX_CREATE_DATABASE:
         if (q->has_duration && q->duration_ms != d->retention_ms) {
-            warn(plan, "the database exists and keeps its retention; use ALTER RETENTION POLICY");
+            plan->warning =
+                "the database exists and keeps its retention; use ALTER RETENTION POLICY";
         }
         return ERR_OK;
     case INFLUX_DROP_DATABASE:
@@ -249,7 +299,6 @@ static enum err_code plan_for_existing(const struct catalog *c, const struct dat
     case INFLUX_ALTER_POLICY:
         return alter_policy(c, d, q, plan, e);
     case INFLUX_SHOW_POLICIES:
-        show_policy(d, &plan->result);
         return ERR_OK;
     case INFLUX_SHOW_DATABASES:
         break;
@@ -265,7 +314,6 @@ enum err_code influx_plan_make(const struct catalog *c, const struct influx_quer
         return code;
     }
     if (q->statement == INFLUX_SHOW_DATABASES) {
-        show_databases(c, plan);
         return ERR_OK;
     }
     if (q->database[0] == '\0') {
@@ -276,7 +324,8 @@ enum err_code influx_plan_make(const struct catalog *c, const struct influx_quer
         return plan_for_existing(c, d, q, plan, e);
     }
     if (q->statement == INFLUX_CREATE_DATABASE) {
-        return create_database(c, q, plan, e);
+        code = schema_check_database(catalog_cluster_version(c), bytes_str(q->database), e);
+        return code == ERR_OK ? create_database(c, q->database, q, plan, e) : code;
     }
     return q->statement == INFLUX_DROP_DATABASE
                ? ERR_OK

@@ -6,6 +6,7 @@
 
 #include "base/text/digits.h"
 #include "sql/core/sql_guard.h"
+#include "sql/influxql/influx_plan.h"
 #include "sql/influxql/influxql_answer.h"
 #include "sql/influxql/influxql_select.h"
 #include "sql/session/sql_single_statement.h"
@@ -26,7 +27,8 @@ struct request {
     struct sql_arena arena;
     struct sql_list statements;
     struct influxql_answer answer;
-    bool may_have_deleted;
+    bool may_have_changed;
+    bool only_lists_databases; /* which needs no leader */
 
     /* Of the running statement: */
     const struct influxql_statement *statement;
@@ -103,10 +105,10 @@ static void run_with_view(struct sql_execution *x, void *request)
                                .statement = r->statement};
     if (r->statement->kind == INFLUXQL_SELECT) {
         run_select(&run, &r->answer);
-    } else if (r->statement->kind < INFLUXQL_DELETE) {
-        influxql_show(&run, &r->answer);
-    } else {
+    } else if (influxql_deletes(r->statement->kind)) {
         influxql_plan_deletes(&run, &r->arena, &r->deletes);
+    } else if (r->statement->kind != INFLUXQL_MANAGEMENT) {
+        influxql_show(&run, &r->answer);
     }
 }
 
@@ -133,7 +135,7 @@ static bool run_deletes(struct request *r, struct sql_error *error)
         ok = sql_parse_statements(&r->arena, bytes_str(sql_name_at(r->deletes, i)), &parsed);
         *error = r->context.error;
         ok = ok && sql_session_run_parsed(r->call->session, parsed.items[0], &r->losses, error);
-        r->may_have_deleted |= ok;
+        r->may_have_changed |= ok;
         if (!ok && i > 0) {
             (void)snprintf(r->warning, sizeof r->warning,
                            "the rows of %u of %u measurements were deleted", i, r->deletes.count);
@@ -150,6 +152,32 @@ static bool run_deletes(struct request *r, struct sql_error *error)
     return ok;
 }
 
+static bool run_management(struct request *r, struct sql_error *error)
+{
+    struct sql_language_call *call = r->call;
+    const struct influx_query *q = r->statement->management;
+    bool stale = call->session != NULL || r->only_lists_databases; /* a session has caught up */
+    struct influxql_outcome outcome = {.warning = NULL};
+    struct err e;
+    enum err_code code = influx_plan_changes(q)
+                             ? influxql_manage(call->backend, q, &outcome, &e)
+                             : influxql_list(call->backend, q, stale, &r->answer, &e);
+    r->may_have_changed |= outcome.has_proposed;
+    if (outcome.warning != NULL) {
+        (void)snprintf(r->warning, sizeof r->warning, "%s", outcome.warning);
+    }
+    if (code == ERR_OK) {
+        return true;
+    }
+    if (call->session == NULL) {
+        call->failure = e;
+    }
+    sql_fail_with(&r->context, &e);
+    *error = r->context.error;
+    return false;
+}
+
+/* A session counts each statement and applies its limits, also if the backend then does the work. */
 static bool run_statement(struct request *r, struct sql_error *error)
 {
     const struct influxql_answer before = r->answer;
@@ -157,11 +185,12 @@ static bool run_statement(struct request *r, struct sql_error *error)
     r->deletes = (struct sql_list){0};
     r->losses = (struct write_losses){0};
     r->warning[0] = '\0';
-    if (!sql_language_run(r->call, &work, error)) {
+    CHECK(r->call->session != NULL || r->statement->management != NULL);
+    if (r->call->session != NULL && !sql_language_run(r->call, &work, error)) {
         r->answer = before;
         return false;
     }
-    return run_deletes(r, error);
+    return r->statement->management != NULL ? run_management(r, error) : run_deletes(r, error);
 }
 
 /* --- the request --- */
@@ -227,15 +256,46 @@ static void parse(void *request)
 {
     struct request *r = request;
     const char *text = sql_language_parameter(r->call, "q");
-    const char *values = sql_language_parameter(r->call, "params");
+    const char *values =
+        r->call->session != NULL ? sql_language_parameter(r->call, "params") : NULL;
     (void)!influxql_parse(&r->arena, bytes_str(text != NULL ? text : ""),
                           bytes_str(values != NULL ? values : ""), &r->statements);
+}
+
+static bool admit_management(struct request *r, struct influx_query *q)
+{
+    const char *database = sql_language_parameter(r->call, "db");
+    if (q->database[0] == '\0' && database != NULL && strlen(database) < sizeof q->database) {
+        (void)snprintf(q->database, sizeof q->database, "%s", database);
+    }
+    r->only_lists_databases &= q->statement == INFLUX_SHOW_DATABASES;
+    return influxql_admit_management(r->call, q, &r->call->failure) == ERR_OK;
+}
+
+static bool admit_statement(struct request *r, const struct influxql_statement *s)
+{
+    enum influxql_sender sender = *(const enum influxql_sender *)r->call->argument;
+    if (s->management != NULL) {
+        return admit_management(r, s->management);
+    }
+    r->only_lists_databases = false;
+    if (!influxql_deletes(s->kind) || sender == INFLUXQL_WITH_POST) {
+        return true;
+    }
+    if (influxql_is_browser(sender)) {
+        refuse_with(r, FORBIDDEN,
+                    "DELETE, DROP SERIES and DROP MEASUREMENT are refused from a "
+                    "browser: send them with curl or the influx shell");
+    } else {
+        refuse_with(r, BAD_REQUEST,
+                    "DELETE, DROP SERIES and DROP MEASUREMENT need the method POST");
+    }
+    return false;
 }
 
 static bool admit(struct request *r)
 {
     char message[MESSAGE_SIZE];
-    enum influxql_sender sender = *(const enum influxql_sender *)r->call->argument;
     if (!sql_guard_run(&r->context, parse, r) || sql_failed(&r->context)) {
         char place[sizeof "statement 4294967295 (none has run): "] = "";
         if (r->statements.count > 1) {
@@ -244,17 +304,15 @@ static bool admit(struct request *r)
         }
         (void)snprintf(message, sizeof message, "error parsing query: %s%s", place,
                        r->context.error.message);
+        if (r->call->session == NULL) {
+            (void)err_set(&r->call->failure, ERR_INVALID, "%s", message);
+        }
         refuse_with(r, BAD_REQUEST, message);
         return false;
     }
-    for (uint32_t i = 0; i < r->statements.count && sender != INFLUXQL_WITH_POST; i++) {
-        const struct influxql_statement *s = r->statements.items[i];
-        if (s->kind >= INFLUXQL_DELETE) {
-            refuse_with(r, sender == INFLUXQL_FROM_BROWSER ? FORBIDDEN : BAD_REQUEST,
-                        sender == INFLUXQL_FROM_BROWSER
-                            ? "DELETE, DROP SERIES and DROP MEASUREMENT are refused from a "
-                              "browser: send them with curl or the influx shell"
-                            : "DELETE, DROP SERIES and DROP MEASUREMENT need the method POST");
+    r->only_lists_databases = true;
+    for (uint32_t i = 0; i < r->statements.count; i++) {
+        if (!admit_statement(r, r->statements.items[i])) {
             return false;
         }
     }
@@ -266,7 +324,7 @@ static bool admit(struct request *r)
 static bool fails_request(const struct request *r, const char *state)
 {
     int status = r->call->status_of(state);
-    return !r->may_have_deleted && (status == FORBIDDEN || status >= FIRST_SERVER_ERROR) &&
+    return !r->may_have_changed && (status == FORBIDDEN || status >= FIRST_SERVER_ERROR) &&
            !sqlstate_is(state, SQLSTATE_CLASS_INSUFFICIENT_RESOURCES);
 }
 
@@ -288,6 +346,11 @@ static void run_statements(struct request *r)
                            error.hint[0] != '\0' ? ". In SQL: " : "", error.hint);
             failure = message;
         }
+        if (r->call->failure.code != ERR_OK && i > 0) {
+            (void)err_set(&r->call->failure, r->call->failure.code,
+                          "statement %u: %s (the statements before it have run)", i + 1,
+                          error.message);
+        }
         if (failure != NULL && fails_request(r, error.state)) {
             refuse_with(r, r->call->status_of(error.state), failure);
             return;
@@ -299,8 +362,13 @@ static void run_statements(struct request *r)
 
 static void respond(struct sql_language_call *call)
 {
-    struct request r = {.call = call, .answer = answer_of(call)};
-    sql_context_init(&r.context, sql_session_settings(call->session), NULL);
+    const struct sql_settings defaults = {.database = NULL};
+    struct request r = {.call = call, .answer = {.out = &call->body}};
+    if (call->session != NULL) { /* otherwise the response is one JSON object */
+        r.answer = answer_of(call);
+    }
+    sql_context_init(&r.context,
+                     call->session != NULL ? sql_session_settings(call->session) : &defaults, NULL);
     r.arena.context = &r.context;
     if (admit(&r)) {
         run_statements(&r);

@@ -284,6 +284,15 @@ void influxql_answer_row(struct influxql_answer *a, int64_t time,
     }
 }
 
+void influxql_answer_keep_series(struct influxql_answer *a)
+{
+    if (!a->is_csv && !a->has_series) {
+        put_json_heading(a);
+        put(a->out, "]}");
+        a->has_series = true;
+    }
+}
+
 void influxql_answer_end_result(struct influxql_answer *a, const char *error, const char *warning)
 {
     if (a->is_csv) {

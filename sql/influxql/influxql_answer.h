@@ -40,6 +40,8 @@ void influxql_answer_begin_result(struct influxql_answer *a, size_t statement);
 void influxql_answer_series(struct influxql_answer *a, const struct influxql_heading *heading);
 void influxql_answer_row(struct influxql_answer *a, int64_t time,
                          const struct influxql_value *values);
+/* After the rows of a result's only series. JSON then has that series even if it is empty. */
+void influxql_answer_keep_series(struct influxql_answer *a);
 /* Both texts may be NULL. */
 void influxql_answer_end_result(struct influxql_answer *a, const char *error, const char *warning);
 void influxql_answer_end(struct influxql_answer *a);

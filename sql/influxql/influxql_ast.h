@@ -5,12 +5,13 @@
 #define TIDEMARK_SQL_INFLUXQL_INFLUXQL_AST_H
 
 #include "base/check.h"
+#include "base/limits.h"
 #include "sql/core/sql_strings.h"
 
 enum {
-    INFLUXQL_LIMIT_STATEMENTS = 100, /* of a request */
-    INFLUXQL_LIMIT_DEPTH = 100,      /* of parentheses, calls and subqueries */
-    INFLUXQL_LIMIT_HEIGHT = 2000,    /* of an expression, in which each operator of a row counts */
+    INFLUXQL_LIMIT_STATEMENTS = LIMIT_DATABASES_MAX, /* of a request: one for each database */
+    INFLUXQL_LIMIT_DEPTH = 100,                      /* of parentheses, calls and subqueries */
+    INFLUXQL_LIMIT_HEIGHT = 2000, /* of an expression, in which each operator of a row counts */
 };
 
 /* If measurements give a name several types, the first one after NULL wins. */
@@ -122,17 +123,23 @@ enum influxql_fill {
 
 enum influxql_statement_kind {
     INFLUXQL_SELECT,
-    INFLUXQL_SHOW_DATABASES,
-    INFLUXQL_SHOW_POLICIES,
+    INFLUXQL_MANAGEMENT, /* of databases and retention policies */
+    INFLUXQL_SHOW_SUBSCRIPTIONS,
     INFLUXQL_SHOW_MEASUREMENTS,
     INFLUXQL_SHOW_SERIES,
     INFLUXQL_SHOW_TAG_KEYS,
     INFLUXQL_SHOW_TAG_VALUES,
     INFLUXQL_SHOW_FIELD_KEYS,
-    INFLUXQL_DELETE, /* from here on, statements that delete */
+    INFLUXQL_DELETE,
     INFLUXQL_DROP_SERIES,
     INFLUXQL_DROP_MEASUREMENT,
 };
+
+static inline bool influxql_deletes(enum influxql_statement_kind kind)
+{
+    return kind == INFLUXQL_DELETE || kind == INFLUXQL_DROP_SERIES ||
+           kind == INFLUXQL_DROP_MEASUREMENT;
+}
 
 struct influxql_page {
     uint64_t limit; /* 0: none */
@@ -147,6 +154,8 @@ struct influxql_statement {
     struct influxql_expr *condition; /* may be NULL */
     struct influxql_page rows;
     struct influxql_page series;
+
+    struct influx_query *management; /* NULL for the other kinds */
 
     /* SELECT: */
     struct sql_list fields;     /* struct influxql_field */

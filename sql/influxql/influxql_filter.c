@@ -340,11 +340,33 @@ struct influxql_filter influxql_filter_make(struct influxql_run *run,
     return s.filter;
 }
 
+/* The columns that a condition of the running statement can name. SHOW does not see a field that a
+ * tag hides, or any field if it names no measurement: another measurement may have such a tag. */
+static struct sql_list visible_columns(struct influxql_run *run,
+                                       const struct influxql_measurement *m)
+{
+    const struct influxql_statement *s = run->statement;
+    if (influxql_deletes(s->kind) || s->condition == NULL) {
+        return m->columns;
+    }
+    bool names_one = s->sources.count == 1 &&
+                     ((const struct influxql_source *)s->sources.items[0])->name != NULL;
+    struct sql_list visible = {0};
+    for (uint32_t i = 0; i < m->columns.count; i++) {
+        struct influxql_column *column = m->columns.items[i];
+        if (column->can_group ||
+            (names_one && influxql_find_column(m, column->name, true) == NULL)) {
+            sql_list_add(run->arena, &visible, column);
+        }
+    }
+    return visible;
+}
+
 struct influxql_filter influxql_tag_filter(struct influxql_run *run,
                                            const struct influxql_measurement *m)
 {
     struct influxql_filter f =
-        influxql_filter_make(run, run->statement->condition, m->columns, NULL);
+        influxql_filter_make(run, run->statement->condition, visible_columns(run, m), NULL);
     for (uint32_t i = 0; i < f.names.count; i++) {
         struct influxql_expr *name = f.names.items[i];
         if (name->type != INFLUXQL_TAG && name->type != INFLUXQL_NULL &&

@@ -30,7 +30,7 @@ struct influxql_filter {
 struct influxql_filter influxql_filter_make(struct influxql_run *run,
                                             const struct influxql_expr *where,
                                             struct sql_list schema, const struct time_zone *zone);
-/* The filter of the running SHOW, DELETE or DROP SERIES. It fails if it names a field. */
+/* The filter of the running SHOW, DELETE or DROP SERIES. It fails if it means a field. */
 struct influxql_filter influxql_tag_filter(struct influxql_run *run,
                                            const struct influxql_measurement *m);
 /* Appends a SQL condition. False: it passes more rows than the filter, so the caller must test them.

@@ -9,7 +9,7 @@
 #include "sql/core/sql_guard.h"
 #include "sql/functions/text/sql_regex.h"
 #include "sql/types/sql_time.h"
-#include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/time_unit.h"
 
 /* --- lists --- */
@@ -242,7 +242,9 @@ static struct influxql_measurement *describe(struct sql_arena *a, const struct t
 
 /* --- sources --- */
 
-const char *influxql_database(struct influxql_run *run, const char *database)
+/* The database that a statement means if it names 'database', which may be NULL. Returns NULL after
+ * an error. */
+static const struct database *find_database(struct influxql_run *run, const char *database)
 {
     struct sql_context *c = run->context;
     const char *name = database != NULL ? database : run->database;
@@ -253,31 +255,14 @@ const char *influxql_database(struct influxql_run *run, const char *database)
     } else if (!catalog_has_database(c->catalog, bytes_str(name))) {
         sql_fail(c, SQLSTATE_INVALID_CATALOG_NAME, "database not found: %s", name);
     }
-    return sql_failed(c) ? NULL : name;
+    return sql_failed(c) ? NULL : catalog_find_database(c->catalog, bytes_str(name));
 }
 
-/* Writes ignore the policy, so any other one would show rows that were not written to it. */
-static bool check_policy(struct influxql_run *run, const char *database, const char *policy)
-{
-    const char *own =
-        database_policy(catalog_find_database(run->context->catalog, bytes_str(database)));
-    return policy == NULL || policy[0] == '\0' || strcmp(policy, own) == 0 ||
-           sql_fail(run->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                    "retention policy not found: %.100s; a database has only its default policy, "
-                    "%.60s: keep the rows of another policy in another database, such as "
-                    "%.60s_%.60s after tidemark influx copy",
-                    policy, own, database, policy);
-}
-
-void influxql_find_measurements(struct influxql_run *run, const struct influxql_source *source,
-                                unsigned rights, struct sql_list *out)
+static void add_measurements(struct influxql_run *run, const struct influxql_source *source,
+                             const char *database, unsigned rights, struct sql_list *out)
 {
     struct sql_context *c = run->context;
-    const char *database = influxql_database(
-        run, source->database != NULL ? source->database : run->statement->database);
-    if (database == NULL ||
-        !check_policy(run, database, source->policy != NULL ? source->policy : run->policy) ||
-        (source->name != NULL && !sql_need_rights(c, rights, database, source->name))) {
+    if (source->name != NULL && !sql_need_rights(c, rights, database, source->name)) {
         return;
     }
     struct sql_regex *regex = source->pattern != NULL ? influxql_compile(c, source->pattern) : NULL;
@@ -289,6 +274,48 @@ void influxql_find_measurements(struct influxql_run *run, const struct influxql_
             (source->pattern == NULL || influxql_matches(regex, t->name)) &&
             (sql_rights_on(c->settings, database, t->name) & rights) != 0) {
             sql_list_add(run->arena, out, describe(run->arena, t));
+        }
+    }
+}
+
+/* Returns NULL if the source names no policy of 'd', or after an error. Writes to an unknown policy
+ * share the default's tables, so reading those would show rows that were not written to it. But as
+ * in InfluxDB, SHOW ignores an unknown policy, and that of the request. */
+static const struct database *find_policy(struct influxql_run *run, const struct database *d,
+                                          const char *policy)
+{
+    bool shows = run->statement->kind != INFLUXQL_SELECT && !influxql_deletes(run->statement->kind);
+    if (policy == NULL && !shows) {
+        policy = run->policy;
+    }
+    if (policy == NULL || policy[0] == '\0') {
+        return NULL;
+    }
+    const struct database *holder = policy_resolve(run->context->catalog, d, bytes_str(policy));
+    if (holder == NULL && !shows) {
+        sql_fail(run->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                 "retention policy not found: %.100s; the default policy is %.60s, and ALTER "
+                 "DATABASE ... POLICY renames it; " POLICY_ADVICE,
+                 policy, database_policy(d));
+    }
+    return holder;
+}
+
+void influxql_find_measurements(struct influxql_run *run, const struct influxql_source *source,
+                                unsigned rights, struct sql_list *out)
+{
+    const struct database *d =
+        find_database(run, source->database != NULL ? source->database : run->statement->database);
+    const struct database *holder = d != NULL ? find_policy(run, d, source->policy) : NULL;
+    if (d == NULL || sql_failed(run->context)) {
+        return;
+    }
+    add_measurements(run, source, holder != NULL ? holder->name : d->name, rights, out);
+    if (holder == NULL && run->statement->kind != INFLUXQL_SELECT) {
+        const struct catalog *catalog = run->context->catalog;
+        for (size_t place = 0;
+             (holder = policy_next_linked(catalog, bytes_str(d->name), &place)) != NULL;) {
+            add_measurements(run, source, holder->name, rights, out);
         }
     }
     sort_list(out, compare_measurements, repeats_measurement);

@@ -38,12 +38,10 @@ struct influxql_measurement {
     int64_t unit_ns;                    /* of a time that is a date or an integer; else 0 */
 };
 
-/* The database that a statement means if it names 'database', which may be NULL. Returns NULL after
- * an error. */
-const char *influxql_database(struct influxql_run *run, const char *database);
 /* Adds the measurements of a source other than a subquery, and keeps the list sorted by name and
  * without duplicates. A source without a name and a pattern has all. A pattern skips those that
- * the user has none of 'rights' on, and a name fails for them. */
+ * the user has none of 'rights' on, and a name fails for them. Without a retention policy, a
+ * SELECT means the default one, and the other statements mean all. */
 void influxql_find_measurements(struct influxql_run *run, const struct influxql_source *source,
                                 unsigned rights, struct sql_list *out);
 /* The same for all sources of the running statement, which is no SELECT. */

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The SHOW statements. Each lists rows of texts for one measurement after the other. */
-#include "proto/influx_query.h"
+#include <stdlib.h>
+
 #include "sql/access/sql_rights.h"
 #include "sql/influxql/influxql.h"
 #include "sql/influxql/influxql_answer.h"
 #include "sql/influxql/influxql_table.h"
-#include "tsdb/catalog/catalog.h"
 
 struct listing {
     struct influxql_run *run;
@@ -13,6 +13,8 @@ struct listing {
     struct influxql_heading heading;
     struct influxql_filter filter; /* for the current measurement */
     uint64_t row_count;            /* since the heading */
+    bool merges; /* several tables have the current name, as in several retention policies */
+    struct sql_list merged; /* their rows, each two struct bytes */
 };
 
 static void begin(struct listing *l, const char *name, const char *column, const char *second)
@@ -26,7 +28,7 @@ static void begin(struct listing *l, const char *name, const char *column, const
     influxql_answer_series(l->answer, &l->heading);
 }
 
-static void add(struct listing *l, struct bytes first, struct bytes second)
+static void put_row(struct listing *l, struct bytes first, struct bytes second)
 {
     const struct influxql_statement *s = l->run->statement;
     const struct influxql_value row[] = {{INFLUXQL_STRING, .text = &first},
@@ -36,6 +38,41 @@ static void add(struct listing *l, struct bytes first, struct bytes second)
         (s->rows.limit == 0 || index - s->rows.offset < s->rows.limit)) {
         influxql_answer_row(l->answer, 0, row);
     }
+}
+
+static void add(struct listing *l, struct bytes first, struct bytes second)
+{
+    if (!l->merges) {
+        put_row(l, first, second);
+        return;
+    }
+    struct bytes *row = sql_new(l->run->arena, 2, sizeof *row);
+    row[0] = first;
+    row[1] = second;
+    sql_list_add(l->run->arena, &l->merged, row);
+}
+
+static int compare_rows(const void *a, const void *b)
+{
+    const struct bytes *x = *(void *const *)a;
+    const struct bytes *y = *(void *const *)b;
+    int order = bytes_compare(x[0], y[0]);
+    return order != 0 ? order : bytes_compare(x[1], y[1]);
+}
+
+static void put_merged(struct listing *l)
+{
+    void **rows = l->merged.items;
+    if (l->merged.count > 1) {
+        qsort((void *)rows, l->merged.count, sizeof *rows, compare_rows);
+    }
+    for (uint32_t i = 0; i < l->merged.count; i++) {
+        const struct bytes *row = rows[i];
+        if (i == 0 || compare_rows((const void *)&rows[i - 1], (const void *)&rows[i]) != 0) {
+            put_row(l, row[0], row[1]);
+        }
+    }
+    l->merged.count = 0;
 }
 
 static void add_name(struct listing *l, const char *name)
@@ -49,42 +86,6 @@ static void put_count(struct listing *l, const char *name, const char *column)
     struct influxql_value count = influxql_integer((int64_t)l->row_count);
     begin(l, name, column, NULL);
     influxql_answer_row(l->answer, 0, &count);
-}
-
-/* --- databases --- */
-
-static void show_databases(struct listing *l)
-{
-    const struct sql_context *c = l->run->context;
-    begin(l, "databases", "name", NULL);
-    for (size_t i = 0; i < catalog_database_count(c->catalog); i++) {
-        if (sql_may_see(c->settings, catalog_database(c->catalog, i), "")) {
-            add_name(l, catalog_database(c->catalog, i));
-        }
-    }
-}
-
-static void show_policies(struct listing *l)
-{
-    struct sql_arena *a = l->run->arena;
-    const char *name = influxql_database(l->run, l->run->statement->database);
-    if (name == NULL) {
-        return;
-    }
-    const struct database *d = catalog_find_database(l->run->context->catalog, bytes_str(name));
-    struct buf duration = {0};
-    influx_query_put_duration(&duration, d->retention_ms);
-    const struct influxql_value row[] = {influxql_string(a, database_policy(d)),
-                                         influxql_string(a, sql_keep_buf(a, &duration)),
-                                         influxql_string(a, INFLUX_SHARD_DURATION),
-                                         influxql_integer(1),
-                                         {INFLUXQL_BOOLEAN, .integer = 1}};
-    begin(l, NULL, "name", "duration");
-    sql_names_add(a, &l->heading.columns, "shardGroupDuration");
-    sql_names_add(a, &l->heading.columns, "replicaN");
-    sql_names_add(a, &l->heading.columns, "default");
-    influxql_answer_series(l->answer, &l->heading);
-    influxql_answer_row(l->answer, 0, row);
 }
 
 /* --- one measurement --- */
@@ -196,6 +197,27 @@ static void list_measurement(struct listing *l, const struct influxql_measuremen
     }
 }
 
+/* The number of tables from 'first' on that have one name. */
+static uint32_t count_namesakes(struct sql_list all, uint32_t first)
+{
+    const struct influxql_measurement *m = all.items[first];
+    uint32_t end = first + 1;
+    while (end < all.count &&
+           strcmp(((const struct influxql_measurement *)all.items[end])->name, m->name) == 0) {
+        end++;
+    }
+    return end - first;
+}
+
+static void list_namesakes(struct listing *l, void *const *measurements, uint32_t count)
+{
+    l->merges = count > 1;
+    for (uint32_t i = 0; i < count; i++) {
+        list_measurement(l, measurements[i]);
+    }
+    put_merged(l);
+}
+
 static void show_measurements(struct listing *l)
 {
     const struct influxql_statement *s = l->run->statement;
@@ -206,17 +228,19 @@ static void show_measurements(struct listing *l)
     struct sql_list all =
         influxql_statement_measurements(l->run, reads_rows ? ACCESS_SELECT : ACCESS_ALL);
     begin(l, of_series ? NULL : "measurements", of_series ? "key" : "name", NULL);
-    for (uint32_t i = 0; i < all.count && sql_continue(l->run->context); i++) {
-        const struct influxql_measurement *m = all.items[i];
+    for (uint32_t i = 0, first = 0; first < all.count && sql_continue(l->run->context); i++) {
+        const struct influxql_measurement *m = all.items[first];
+        uint32_t count = count_namesakes(all, first);
         if (i >= s->series.offset &&
             (s->series.limit == 0 || i - s->series.offset < s->series.limit)) {
-            list_measurement(l, m);
+            list_namesakes(l, all.items + first, count);
         }
+        first += count;
         if (s->counts && !counts_all && l->row_count > 0) {
             put_count(l, m->name, "count");
         }
     }
-    if (s->counts && counts_all) {
+    if (s->counts && counts_all && (l->row_count > 0 || !is_exact)) {
         put_count(l, NULL, is_exact ? "count" : "cardinality estimation");
     }
 }
@@ -224,11 +248,7 @@ static void show_measurements(struct listing *l)
 void influxql_show(struct influxql_run *run, struct influxql_answer *answer)
 {
     struct listing l = {.run = run, .answer = answer};
-    if (run->statement->kind == INFLUXQL_SHOW_DATABASES) {
-        show_databases(&l);
-    } else if (run->statement->kind == INFLUXQL_SHOW_POLICIES) {
-        show_policies(&l);
-    } else {
+    if (run->statement->kind != INFLUXQL_SHOW_SUBSCRIPTIONS) { /* there are none */
         show_measurements(&l);
     }
 }

@@ -16,7 +16,7 @@ static const struct {
     {"CREATE CONTINUOUS QUERY", USE_VIEWS},
     {"DROP CONTINUOUS QUERY", USE_VIEWS},
     {"SHOW CONTINUOUS QUERIES", USE_VIEWS},
-    {"DROP RETENTION POLICY", "a database has one policy, which ALTER RETENTION POLICY changes"},
+    {"DROP RETENTION POLICY", "with separate_policies, drop the database that holds the policy"},
     {"CREATE USER", USE_SQL_USERS},
     {"DROP USER", USE_SQL_USERS},
     {"SET PASSWORD", USE_SQL_USERS},
@@ -33,7 +33,6 @@ static const struct {
     {"DROP SHARD", "use DELETE with a range of time"},
     {"CREATE SUBSCRIPTION", "read the change stream"},
     {"DROP SUBSCRIPTION", "read the change stream"},
-    {"SHOW SUBSCRIPTIONS", "read the change stream"},
 };
 
 static void refuse(struct influxql_parser *p, const char *what, const char *advice)
@@ -263,7 +262,15 @@ static void parse_show_subject(struct influxql_parser *p, struct influxql_statem
             return;
         }
     }
-    influxql_parser_expected(p, "DATABASES, FIELD, MEASUREMENTS, RETENTION, SERIES, TAG");
+    if (influxql_parser_accept(p, "TAG")) {
+        influxql_parser_expected(p, "KEYS, VALUES");
+    } else if (influxql_parser_accept(p, "FIELD")) {
+        influxql_parser_expected(p, "KEYS");
+    } else if (influxql_parser_accept(p, "RETENTION")) {
+        influxql_parser_expected(p, "POLICIES");
+    } else {
+        influxql_parser_expected(p, "DATABASES, FIELD, MEASUREMENTS, RETENTION, SERIES, TAG");
+    }
 }
 
 static void parse_show(struct influxql_parser *p, struct influxql_statement *s)
@@ -299,19 +306,14 @@ static void parse_delete(struct influxql_parser *p, struct influxql_statement *s
     }
 }
 
-/* Returns whether it changes a database. The node runs those, without a session. */
-static bool parse_management(struct influxql_parser *p, struct influxql_statement *s)
+static void parse_management(struct influxql_parser *p, struct influxql_statement *s)
 {
-    struct influx_query q;
     struct err e;
-    if (influx_query_read(&p->rest, &q, &e) != ERR_OK) {
+    s->kind = INFLUXQL_MANAGEMENT;
+    s->management = sql_new(p->arena, 1, sizeof *s->management);
+    if (influx_query_read(&p->rest, s->management, &e) != ERR_OK) {
         influxql_parser_fail(p, SQLSTATE_SYNTAX_ERROR, "%s", e.text);
-        return false;
     }
-    s->kind =
-        q.statement == INFLUX_SHOW_POLICIES ? INFLUXQL_SHOW_POLICIES : INFLUXQL_SHOW_DATABASES;
-    s->database = q.database[0] != '\0' ? sql_string(p->arena, bytes_str(q.database)) : NULL;
-    return q.statement != INFLUX_SHOW_POLICIES && q.statement != INFLUX_SHOW_DATABASES;
 }
 
 static void refuse_other(struct influxql_parser *p)
@@ -338,6 +340,8 @@ static void parse_statement(struct influxql_parser *p, struct influxql_statement
         parse_select(p, s);
     } else if (influxql_parser_accept(p, "SELECT")) {
         parse_select(p, s);
+    } else if (influxql_parser_accept(p, "SHOW SUBSCRIPTIONS")) {
+        s->kind = INFLUXQL_SHOW_SUBSCRIPTIONS;
     } else if (influxql_parser_accept(p, "SHOW")) {
         parse_show(p, s);
     } else if (influxql_parser_accept(p, "DELETE")) {
@@ -365,6 +369,9 @@ static void check_inputs(struct influxql_parser *p)
     }
     if (json_reader_check(p->parameters, &offset) == JSON_FINE) {
         p->parameters = json_reader_trim(p->parameters);
+        if (bytes_equal(p->parameters, bytes_str("null"))) { /* from InfluxDB's Go client */
+            p->parameters = bytes_str("{}");
+        }
         if (p->parameters.data[0] == '{') {
             return;
         }
@@ -376,7 +383,6 @@ bool influxql_parse(struct sql_arena *a, struct bytes text, struct bytes paramet
                     struct sql_list *out)
 {
     struct influxql_parser p = {.arena = a, .text = text, .rest = text, .parameters = parameters};
-    bool manages = false;
     check_inputs(&p);
     while (influx_query_has_more(&p.rest)) {
         struct influxql_statement *s = sql_new(a, 1, sizeof *s);
@@ -387,7 +393,7 @@ bool influxql_parse(struct sql_arena *a, struct bytes text, struct bytes paramet
         sql_list_add(a, out, s);
         s->text = p.rest;
         if (influx_query_is_next(p.rest)) {
-            manages |= parse_management(&p, s);
+            parse_management(&p, s);
         } else {
             parse_statement(&p, s);
         }
@@ -395,10 +401,6 @@ bool influxql_parse(struct sql_arena *a, struct bytes text, struct bytes paramet
         if (p.rest.size > 0) {
             influxql_parser_expect(&p, ";");
         }
-    }
-    if (manages) {
-        refuse(&p, "a request that both changes databases or policies and has other statements",
-               "send them in two requests");
     }
     return !sql_failed(a->context);
 }

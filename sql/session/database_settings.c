@@ -6,7 +6,7 @@
 #include "sql/session/session_state.h"
 #include "sql/session/variable_definitions.h"
 #include "tsdb/access/access_limits.h"
-#include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/policy_links.h"
 
 static const char keys_name[] = "ordinary_keys";
 
@@ -83,7 +83,8 @@ static void take_database_settings(struct sql_session *s)
     const struct database *d = catalog_find_database(catalog, bytes_str(s->database));
     struct database_setting setting;
     for (size_t offset = 0; d != NULL && database_next_setting(d, &offset, &setting);) {
-        if (strcmp(setting.name, keys_name) != 0) {
+        if (strcmp(setting.name, keys_name) != 0 &&
+            policy_setting_named(bytes_str(setting.name)) == NULL) {
             take_setting(s, setting.name, setting.value, SQL_VARIABLE_DATABASE);
         }
     }

@@ -12,6 +12,8 @@
 
 #include "sql/session/sql_statement_kind.h"
 
+struct sql_backend;
+
 struct sql_language_parameter {
     const char *name;
     const char *value;
@@ -25,7 +27,8 @@ struct sql_language_call {
     const char *accept; /* the header; "": there is none */
     struct bytes request_body;
     const void *argument;                /* of the route's handler */
-    struct sql_session *session;         /* NULL in refuse() */
+    struct sql_session *session;         /* NULL in refuse(), and if the route wants none */
+    const struct sql_backend *backend;   /* NULL in refuse() */
     int (*status_of)(const char *state); /* the HTTP status that fits a SQLSTATE */
 
     /* The response. The texts are static. */
@@ -33,6 +36,7 @@ struct sql_language_call {
     const char *content_type;     /* starts as "application/json" */
     const char *content_encoding; /* may stay NULL */
     struct buf body;
+    struct err failure; /* with a code, the node's usual error response replaces all of the above */
 };
 
 struct sql_language {

@@ -11,7 +11,7 @@
 #include "sql/session/database_settings.h"
 #include "sql/statements/definitions.h"
 #include "sql/types/sql_encoding.h"
-#include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/schema_rules.h"
 
 enum locale_option { LOCALE, LOCALE_COLLATE, LOCALE_PROVIDER, ICU_LOCALE, LOCALE_OPTION_COUNT = 8 };
@@ -156,6 +156,10 @@ static void *parse_alter(struct sql_parser *p)
     if (sql_accept(p, "owner to")) {
         sql_parse_label(p);
         d->ignored = "OWNER";
+        return d;
+    }
+    if (sql_accept(p, "policy")) {
+        d->policy = sql_parse_label(p);
         return d;
     }
     if (sql_accept(p, "reset")) {
@@ -320,6 +324,61 @@ void sql_create_database_as(struct sql_execution *x, const void *tree, const cha
     create_database(x, &d);
 }
 
+/* The catalog checks the value when the command is applied. */
+static bool check_policy_setting(struct sql_execution *x, const struct sql_assignment *a)
+{
+    struct sql_context *c = x->context;
+    if (a->is_from_current) {
+        return sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE,
+                        "%s is no setting of a session: give it a value", a->name);
+    }
+    if (a->value == NULL) {
+        return true;
+    }
+    if (catalog_cluster_version(c->catalog) < CLUSTER_VERSION_5) {
+        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s needs cluster version 5",
+                 a->name);
+        sql_hint(c, "Run 'tidemark upgrade finalize'.");
+        return false;
+    }
+    struct policy_link link;
+    if (strcmp(a->name, POLICY_LINK_SETTING) != 0 ||
+        !policy_link_read(bytes_str(a->value), &link)) {
+        return true;
+    }
+    const char *name = sql_string(x->arena, link.parent);
+    if (!sql_need_rights(c, ACCESS_DEFINE, name, "")) {
+        return false;
+    }
+    const struct database *parent = catalog_find_database(c->catalog, link.parent);
+    if (parent == NULL) {
+        sql_session_notice(
+            x->session, "WARNING", SQLSTATE_WARNING,
+            "database \"%.100s\" does not exist: the link takes effect when it is created", name);
+    } else if (bytes_equal(link.policy, bytes_str(database_policy(parent)))) {
+        sql_session_notice(
+            x->session, "WARNING", SQLSTATE_WARNING,
+            "the link takes the name of the default policy of \"%.100s\": rename that "
+            "policy with ALTER DATABASE ... POLICY name",
+            name);
+    }
+    return true;
+}
+
+static bool check_assignment(struct sql_execution *x, const char *database,
+                             struct sql_assignment *a)
+{
+    if (a->name == NULL) {
+        return sql_database_may_reset_all(x->context, database);
+    }
+    const char *policy_setting = policy_setting_named(bytes_str(a->name));
+    if (policy_setting == NULL) {
+        return sql_database_setting_check(x, a);
+    }
+    a->name = policy_setting;
+    return check_policy_setting(x, a);
+}
+
 void sql_set_database_setting(struct sql_execution *x, const char *database,
                               struct sql_assignment a)
 {
@@ -333,9 +392,7 @@ void sql_set_database_setting(struct sql_execution *x, const char *database,
         sql_hint(c, "Run 'tidemark upgrade finalize', or use SET in each session.");
         return;
     }
-    bool is_valid = a.name != NULL ? sql_database_setting_check(x, &a)
-                                   : sql_database_may_reset_all(c, database);
-    if (!is_valid || !sql_need_database(x, database)) {
+    if (!check_assignment(x, database, &a) || !sql_need_database(x, database)) {
         return;
     }
     struct buf body = {0};
@@ -346,6 +403,18 @@ void sql_set_database_setting(struct sql_execution *x, const char *database,
     (void)sql_define(x, COMMAND_DATABASE_SETTING, &body, false, ERR_OK);
 }
 
+static void rename_policy(struct sql_execution *x, const struct database_change *d)
+{
+    /* The default database is not in the statement's catalog if it has only now been stored. */
+    const struct database *stored = catalog_find_database(x->context->catalog, bytes_str(d->name));
+    struct buf body = {0};
+    wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_DATABASE, d->name);
+    wire_put_uint(&body, PB_ALTER_DATABASE_REQUEST_RETENTION_MS,
+                  stored != NULL ? stored->retention_ms : 0);
+    wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_POLICY, d->policy);
+    (void)sql_define(x, COMMAND_ALTER_DATABASE, &body, false, ERR_OK);
+}
+
 static void run_alter(struct sql_execution *x)
 {
     const struct database_change *d = x->tree;
@@ -354,10 +423,14 @@ static void run_alter(struct sql_execution *x)
         return;
     }
     if (sql_execution_newest_catalog(x, false) == NULL ||
-        (d->has_retention && !check_retention(x->context)) || !sql_need_database(x, d->name)) {
+        ((d->has_retention || d->policy != NULL) && !check_retention(x->context)) ||
+        !sql_need_database(x, d->name)) {
         return;
     }
     sql_notice_ignored(x, d->ignored);
+    if (d->policy != NULL) {
+        rename_policy(x, d);
+    }
     if (!d->has_retention) {
         return;
     }

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/text/json_reader.h"
 #include "sql/influxql/influxql.h"
+#include "sql/session/sql_single_statement.h"
 #include "testkit/test.h"
 
 /* The fixture runs without CUnit here. */
@@ -63,6 +64,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                      .accept = "",
                                      .argument = &sender,
                                      .session = f.client.session,
+                                     .backend = sql_session_settings(f.client.session)->backend,
                                      .status_of = status_of};
     influxql_language.respond(&call);
     size_t offset = 0;

@@ -16,6 +16,7 @@
 #define TIDEMARK_SQL_TEST_INFLUXQL_FIXTURE_H
 
 #include "sql/influxql/influxql.h"
+#include "sql/session/sql_single_statement.h"
 #include "sql/test/session_fixture.h"
 
 static inline void influxql_fixture_open(struct session_fixture *f)
@@ -47,6 +48,7 @@ static inline const char *influxql_fixture_ask(struct session_fixture *f, const 
                                      .accept = "text/csv",
                                      .argument = &sender,
                                      .session = f->client.session,
+                                     .backend = sql_session_settings(f->client.session)->backend,
                                      .status_of = influxql_fixture_status};
     influxql_language.respond(&call);
     buf_put_u8(&call.body, 0);

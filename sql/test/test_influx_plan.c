@@ -23,16 +23,7 @@ static struct catalog *catalog_at(uint32_t version)
 static void apply(struct catalog **c, enum command_kind kind, struct bytes body)
 {
     struct catalog *next = NULL;
-    if (kind == COMMAND_CREATE_DATABASE) {
-        REQUIRE_OK(catalog_create_database(*c, body, &next, &err));
-    } else if (kind == COMMAND_ALTER_DATABASE) {
-        REQUIRE_OK(catalog_alter_database(*c, body, &next, &err));
-    } else if (kind == COMMAND_CREATE_TABLE) {
-        REQUIRE_OK(catalog_create_table(*c, body, 1, &next, &err));
-    } else {
-        REQUIRE(kind == COMMAND_ALTER_TABLE);
-        REQUIRE_OK(catalog_alter_table(*c, body, &next, &err));
-    }
+    REQUIRE_OK(catalog_change(*c, &(struct command){.kind = kind, .body = body}, 1, &next, &err));
     catalog_unref(*c);
     *c = next;
 }
@@ -50,10 +41,8 @@ static enum err_code run(struct catalog **c, const char *statement)
         REQUIRE_OK(command_next(&in, &command, &err));
         apply(c, command.kind, command.body);
     }
-    buf_put_u8(&plan.result, 0);
-    (void)snprintf(result, sizeof result, "%s", (const char *)plan.result.data);
+    (void)snprintf(result, sizeof result, "%s", plan.warning != NULL ? plan.warning : "");
     buf_deinit(&plan.commands);
-    buf_deinit(&plan.result);
     return code;
 }
 
@@ -81,8 +70,8 @@ TEST(influx_plan, with_duration_never_changes_an_existing_database)
     EXPECT_OK(run(&c, "CREATE DATABASE d WITH DURATION 90m NAME brief"));
     EXPECT_OK(run(&c, "CREATE DATABASE d WITH DURATION 1h"));
     EXPECT_CONTAINS(result, "keeps its retention");
-    EXPECT_OK(run(&c, "SHOW RETENTION POLICIES ON d"));
-    EXPECT_CONTAINS(result, "[[\"brief\",\"1h30m0s\",");
+    EXPECT_STR(catalog_find_database(c, bytes_str("d"))->policy, "brief");
+    EXPECT_UINT(catalog_find_database(c, bytes_str("d"))->retention_ms, 5400000);
     catalog_unref(c);
 }
 
@@ -98,6 +87,7 @@ TEST(influx_plan, only_altering_a_policy_reaches_the_tables_that_have_it)
     EXPECT_UINT(catalog_table(c, 1)->retention_ms, UINT64_C(7) * DAY_MS);
     EXPECT_ERR(run(&c, "ALTER RETENTION POLICY other ON d DURATION 1h"), ERR_NOT_FOUND);
     EXPECT_OK(run(&c, "ALTER RETENTION POLICY week ON d DURATION 1d"));
+    EXPECT_CONTAINS(result, "other policies share these tables");
     EXPECT_UINT(catalog_table(c, 0)->retention_ms, 0);
     EXPECT_UINT(catalog_table(c, 1)->retention_ms, DAY_MS);
     EXPECT_UINT(catalog_table(c, 2)->retention_ms, 5);
@@ -111,7 +101,7 @@ TEST(influx_plan, a_second_policy_is_refused_if_its_rows_would_expire_early)
     struct catalog *c = catalog_at(2);
     EXPECT_OK(run(&c, "CREATE DATABASE d WITH DURATION 1d"));
     EXPECT_OK(run(&c, "CREATE RETENTION POLICY p ON d DURATION 1h REPLICATION 1"));
-    EXPECT_CONTAINS(result, "\"warning\"");
+    EXPECT_CONTAINS(result, "separate_policies");
     EXPECT_ERR(run(&c, "CREATE RETENTION POLICY p ON d DURATION 2d REPLICATION 1"), ERR_INVALID);
     EXPECT_ERR(run(&c, "CREATE RETENTION POLICY p ON d DURATION INF REPLICATION 1"), ERR_INVALID);
     EXPECT_ERR(run(&c, "CREATE RETENTION POLICY autogen ON d DURATION 1h"), ERR_EXISTS);

@@ -12,6 +12,7 @@
 #include "sql/tables/sql_relation_names.h"
 #include "sql/transfer/export_parquet.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/temporary_catalog.h"
 
 struct export_tree {
@@ -169,6 +170,18 @@ static void print_settings(const struct database *d, struct buf *out)
     }
 }
 
+static void warn_of_linked(struct sql_execution *x, const char *database)
+{
+    const struct database *d = NULL;
+    for (size_t place = 0;
+         (d = policy_next_linked(x->context->catalog, bytes_str(database), &place)) != NULL;) {
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                           "the export lacks the retention policy in the linked database \"%s\": "
+                           "export that database too",
+                           d->name);
+    }
+}
+
 static void print_head(struct sql_execution *x, struct buf *out)
 {
     const struct export_tree *tree = x->tree;
@@ -183,6 +196,7 @@ static void print_head(struct sql_execution *x, struct buf *out)
         sql_print_database(d != NULL ? d : &unstored, out);
         buf_printf(out, ";\n");
         print_settings(d, out);
+        warn_of_linked(x, tree->database);
     } else {
         buf_printf(out, TRANSFER_DATABASE_LINE);
         sql_quote_name(bytes_str(((const struct table *)plan->tables.items[0])->database), out);

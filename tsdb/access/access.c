@@ -44,6 +44,7 @@ void access_unref(struct access *a)
         mem_free(a->grants);
         mem_free(a->tokens);
         mem_free(a->defaults);
+        mem_free(a->links);
         mem_free(a);
     }
 }
@@ -181,6 +182,34 @@ static unsigned granted(const struct access *a, uint64_t user, struct bytes data
                : 0;
 }
 
+static int compare_link(const void *database, const void *link)
+{
+    return bytes_compare(*(const struct bytes *)database,
+                         bytes_str(((const struct access_link *)link)->database));
+}
+
+/* NULL: the database is linked to no other. */
+static const char *parent_of(const struct access *a, struct bytes database)
+{
+    const struct access_link *link =
+        a->link_count == 0
+            ? NULL
+            : bsearch(&database, a->links, a->link_count, sizeof *a->links, compare_link);
+    return link != NULL ? link->parent : NULL;
+}
+
+static unsigned granted_in(const struct access *a, uint64_t user, struct bytes database,
+                           struct bytes table)
+{
+    return granted(a, user, database, bytes_str("")) | granted(a, user, database, table);
+}
+
+static bool has_grant_in(const struct access *a, uint64_t user, struct bytes database)
+{
+    return access_grant_is_in(a, access_grant_place(a, user, database, bytes_str("")), user,
+                              database);
+}
+
 unsigned access_rights(const struct access *a, struct actor actor, struct bytes database,
                        struct bytes table)
 {
@@ -190,8 +219,9 @@ unsigned access_rights(const struct access *a, struct actor actor, struct bytes 
     if (user_of(a, actor) == NULL) {
         return 0;
     }
-    return granted(a, actor.user, database, bytes_str("")) |
-           granted(a, actor.user, database, table);
+    const char *parent = parent_of(a, database);
+    return granted_in(a, actor.user, database, table) |
+           (parent != NULL ? granted_in(a, actor.user, bytes_str(parent), table) : 0);
 }
 
 bool access_may_see(const struct access *a, struct actor actor, struct bytes database,
@@ -200,9 +230,10 @@ bool access_may_see(const struct access *a, struct actor actor, struct bytes dat
     if (access_rights(a, actor, database, table) != 0) {
         return true;
     }
+    const char *parent = parent_of(a, database);
     return table.size == 0 && user_of(a, actor) != NULL &&
-           access_grant_is_in(a, access_grant_place(a, actor.user, database, table), actor.user,
-                              database);
+           (has_grant_in(a, actor.user, database) ||
+            (parent != NULL && has_grant_in(a, actor.user, bytes_str(parent))));
 }
 
 const char *access_actor_name(const struct access *a, struct actor actor)

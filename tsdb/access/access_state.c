@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/text/ascii.h"
 #include "base/utf8.h"
+#include "tsdb/catalog/policy_links.h"
 
 enum { ROLE_ADMIN = 1, ROLE_BACKUP = 2 };
 
@@ -26,6 +27,34 @@ struct access *access_copy(const struct access *a)
     n->defaults = copy_items(a->defaults, a->default_count, sizeof *a->defaults);
     n->default_count = a->default_count;
     n->cluster_defaults_hash = a->cluster_defaults_hash;
+    n->links = copy_items(a->links, a->link_count, sizeof *a->links);
+    n->link_count = a->link_count;
+    return n;
+}
+
+struct access *access_follow_links(struct access *a, const struct catalog *catalog)
+{
+    struct buf links = {0};
+    for (size_t i = 0; i < catalog_database_count(catalog); i++) {
+        struct bytes name = bytes_str(catalog_database(catalog, i));
+        struct policy_link link;
+        if (policy_link_of(catalog_find_database(catalog, name), &link) &&
+            catalog_has_database(catalog, link.parent)) {
+            struct access_link added = {{0}, {0}};
+            memcpy(added.database, name.data, name.size);
+            memcpy(added.parent, link.parent.data, link.parent.size);
+            buf_put(&links, &added, sizeof added);
+        }
+    }
+    struct access *n = a;
+    if (!bytes_equal(buf_bytes(&links), bytes_of(a->links, a->link_count * sizeof *a->links))) {
+        n = access_copy(a);
+        mem_free(n->links);
+        n->link_count = links.size / sizeof *n->links;
+        n->links = copy_items(links.data, n->link_count, sizeof *n->links);
+        access_unref(a);
+    }
+    buf_deinit(&links);
     return n;
 }
 

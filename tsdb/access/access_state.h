@@ -14,6 +14,12 @@
 
 #include "tsdb/access/access_limits.h"
 
+/* The grants of 'parent' also hold in 'database' (tsdb/catalog/policy_links.h). */
+struct access_link {
+    char database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
+    char parent[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
+};
+
 struct access {
     atomic_uint references;
     uint64_t id_next;        /* of users and tokens */
@@ -27,10 +33,15 @@ struct access {
     struct access_default *defaults; /* in the order in which they were first set */
     size_t default_count;
     uint64_t cluster_defaults_hash;
+    struct access_link *links; /* by database; derived from the catalog, and not encoded */
+    size_t link_count;
 };
 
 /* A copy that the caller owns, and may change until it shares it. */
 struct access *access_copy(const struct access *a);
+struct catalog;
+/* Takes the reference to 'a'. The result has the links of the catalog, and is the caller's. */
+struct access *access_follow_links(struct access *a, const struct catalog *catalog);
 /* The place of the first grant that does not sort before the given one. */
 size_t access_grant_place(const struct access *a, uint64_t user, struct bytes database,
                           struct bytes table);

@@ -4,7 +4,7 @@
 #include "proto/rollup_change.h"
 #include "proto/table_steps.h"
 #include "tsdb/access/access_change.h"
-#include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/policy_links.h"
 
 enum need {
     NEED_ADMIN,
@@ -116,6 +116,14 @@ enum err_code command_rights_check(const struct access *a, struct actor actor,
     const struct rule *rule = &rules[command->kind];
     if (access_is_admin(a, actor) || !access_knows(a, actor)) {
         return access_need_login(a, actor, e);
+    }
+    struct policy_link link;
+    if (policy_link_of_command(command, &link)) {
+        /* A link needs ALL on its parent, and on the linked database unless that is new. */
+        enum err_code code = access_need(a, actor, ACCESS_DEFINE, link.parent, bytes_str(""), e);
+        if (code != ERR_OK || command->kind == COMMAND_CREATE_DATABASE) {
+            return code;
+        }
     }
     bool for_lines = actor.for_lines && rule->rights_for_lines != 0;
     switch (rule->need) {

@@ -63,7 +63,8 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
     [WRITE_REASON_SHARED_POLICY] =
         {"shared_policy", WRITE_OUTCOME_DOUBTFUL,
          "The records name a retention policy that shares its tables with the other policies, so "
-         "their rows can replace each other. Write each policy to its own database."},
+         "their rows can replace each other. Run ALTER DATABASE ... SET separate_policies = on, "
+         "and then InfluxQL's CREATE RETENTION POLICY."},
 
     [WRITE_REASON_TIME_IN_1970] =
         {"time_in_1970", WRITE_OUTCOME_DOUBTFUL,

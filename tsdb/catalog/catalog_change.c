@@ -7,6 +7,7 @@
 #include "proto/wire_message.h"
 #include "tsdb/catalog/alteration.h"
 #include "tsdb/catalog/catalog_state.h"
+#include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/references.h"
 #include "tsdb/catalog/schema_rules.h"
 
@@ -31,16 +32,36 @@ static enum err_code read_request(struct bytes message, bool has_table, struct r
                                       : err_set(e, ERR_INVALID, "the request is malformed");
 }
 
+/* "parent/policy" asks for a linked database, if the parent separates its policies. */
+static enum err_code name_database(const struct catalog *c, struct bytes name, struct database *d,
+                                   struct err *e)
+{
+    struct policy_link link;
+    if (c->cluster_version >= CLUSTER_VERSION_5 && policy_link_read(name, &link)) {
+        const struct database *parent = catalog_find_database(c, link.parent);
+        if (parent != NULL && policy_is_separating(parent)) {
+            enum err_code code = policy_name_database(link, d, e);
+            return code == ERR_OK ? policy_check_database(c, d, e) : code;
+        }
+    }
+    enum err_code code = schema_check_database(c->cluster_version, name, e);
+    if (code == ERR_OK) {
+        CHECK(name.data != NULL); /* a valid name is not empty */
+        memcpy(d->name, name.data, name.size);
+    }
+    return code;
+}
+
 enum err_code catalog_create_database(struct catalog *c, struct bytes request, struct catalog **out,
                                       struct err *e)
 {
     *out = NULL;
     struct request r;
     enum err_code code = read_request(request, false, &r, e);
-    if (code == ERR_OK) {
-        code = schema_check_database(c->cluster_version, r.database, e);
-    }
     struct database database = {.retention_ms = 0};
+    if (code == ERR_OK) {
+        code = name_database(c, r.database, &database, e);
+    }
     if (code == ERR_OK && c->cluster_version >= CLUSTER_VERSION_2) {
         code = database_read_retention(request, &database, e);
     }
@@ -48,20 +69,17 @@ enum err_code catalog_create_database(struct catalog *c, struct bytes request, s
         return code;
     }
     size_t place = 0;
-    if (catalog_place_of_database(c, r.database, &place)) {
+    if (catalog_place_of_database(c, bytes_str(database.name), &place)) {
         if (r.flag) {
             *out = catalog_ref(c);
             return ERR_OK;
         }
-        return err_set(e, ERR_EXISTS, "database \"%.*s\" exists", (int)r.database.size,
-                       (const char *)r.database.data);
+        return err_set(e, ERR_EXISTS, "database \"%s\" exists", database.name);
     }
     if (c->database_count == LIMIT_DATABASES_MAX) {
         return err_set(e, ERR_FULL, "there are %d databases, no more are allowed",
                        LIMIT_DATABASES_MAX);
     }
-    CHECK(r.database.data != NULL); /* a valid name is not empty */
-    memcpy(database.name, r.database.data, r.database.size);
     *out = catalog_copy(c);
     catalog_insert_database(*out, place, &database);
     catalog_check_invariants(*out);
@@ -80,6 +98,13 @@ static enum err_code edit_database(struct catalog *c, struct bytes name, struct 
     }
     struct database database = c->databases[place];
     enum err_code code = edit(request, &database, e);
+    if (code == ERR_OK && c->cluster_version >= CLUSTER_VERSION_5) {
+        const char *policy_before = database_policy(&c->databases[place]);
+        if (strcmp(policy_before, database_policy(&database)) != 0) {
+            policy_keep_former(&database, policy_before);
+        }
+        code = policy_check_database(c, &database, e);
+    }
     if (code == ERR_OK) {
         *out = catalog_copy(c);
         (*out)->databases[place] = database;
@@ -112,6 +137,14 @@ static void remove_database(struct catalog *c, size_t place)
             (c->database_count - place) * sizeof *c->databases);
 }
 
+/* The databases of its retention policies go with a database. */
+static bool is_dropped_with(const struct catalog *c, size_t place, struct bytes name)
+{
+    const struct database *d = &c->databases[place];
+    return bytes_equal(bytes_str(d->name), name) ||
+           (c->cluster_version >= CLUSTER_VERSION_5 && policy_is_linked_to(d, name));
+}
+
 enum err_code catalog_drop_database(struct catalog *c, struct bytes request, struct catalog **out,
                                     struct err *e)
 {
@@ -125,15 +158,23 @@ enum err_code catalog_drop_database(struct catalog *c, struct bytes request, str
     if (!catalog_place_of_database(c, r.database, &place)) {
         return catalog_no_database(r.database, e);
     }
-    size_t tables = catalog_count_tables(c, r.database);
-    if (tables > 0 && !r.flag) {
-        return err_set(e, ERR_STATE,
-                       "database \"%.*s\" is not empty (%zu tables): drop them first, or use "
-                       "cascade",
-                       (int)r.database.size, (const char *)r.database.data, tables);
+    for (size_t i = 0; i < c->database_count && !r.flag; i++) {
+        const char *name = c->databases[i].name;
+        size_t tables =
+            is_dropped_with(c, i, r.database) ? catalog_count_tables(c, bytes_str(name)) : 0;
+        if (tables > 0) {
+            return err_set(e, ERR_STATE,
+                           "%sdatabase \"%s\" is not empty (%zu tables): drop them first, or use "
+                           "cascade",
+                           i == place ? "" : "the linked ", name, tables);
+        }
     }
     *out = catalog_copy(c);
-    remove_database(*out, place);
+    for (size_t i = c->database_count; i-- > 0;) {
+        if (is_dropped_with(c, i, r.database)) {
+            remove_database(*out, i);
+        }
+    }
     catalog_check_invariants(*out);
     return ERR_OK;
 }

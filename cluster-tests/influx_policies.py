@@ -1,0 +1,182 @@
+# SPDX-License-Identifier: Apache-2.0
+"""InfluxDB's retention policies as linked databases, on a follower of a cluster with users.
+
+influx_policies.py PROGRAMS
+"""
+
+import contextlib
+import json
+import pathlib
+import signal
+import subprocess
+import sys
+import unittest
+import urllib.parse
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
+from sql_nodes import SqlCluster  # noqa: E402
+
+PROGRAMS = sys.argv.pop(1)
+PASSWORD = "long enough"
+
+
+class Policies(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(SqlCluster(PROGRAMS, count=3, password=PASSWORD))
+        cls.follower = cls.cluster.followers()[0]
+
+    def post(self, path, body="", user="admin", **parameters):
+        target = f"{path}?{urllib.parse.urlencode(parameters)}"
+        connection = self.cluster.http_post(target, body, self.follower, (user, PASSWORD))
+        with contextlib.closing(connection):
+            response = connection.getresponse()
+            self.warning = response.getheader("X-Tidemark-Warning")
+            return response.status, response.read().decode()
+
+    def write(self, lines, **parameters):
+        self.assertEqual(self.post("/write", lines, **parameters), (204, ""))
+
+    def rows(self, database, text, **parameters):
+        """Those of the last statement."""
+        status, body = self.post("/query", db=database, q=text, epoch="ns", **parameters)
+        self.assertEqual(status, 200, body)
+        result = json.loads(body)["results"][-1]
+        self.assertNotIn("error", result, body)
+        return [row for series in result.get("series", []) for row in series["values"]]
+
+    def create(self, name):
+        """A database whose two policies each have a row of one series and time."""
+        self.cluster.psql(f"CREATE DATABASE {name};"
+                          f"ALTER DATABASE {name} SET separate_policies = on")
+        self.rows(name, f"CREATE RETENTION POLICY daily ON {name} DURATION INF REPLICATION 1")
+        self.write("e,h=b w=5 0", db=name)
+        self.write("e,h=b w=1200 0", db=name, rp="daily")
+        self.assertIsNone(self.warning)
+
+    def check_apart(self, name, **parameters):
+        self.assertEqual(self.rows(name, "SELECT w FROM e", **parameters), [[0, 5]])
+        self.assertEqual(self.rows(name, "SELECT w FROM daily.e", **parameters), [[0, 1200]])
+
+    def add_user(self, name, rights):
+        self.cluster.psql(f"CREATE USER {name} PASSWORD '{PASSWORD}'; GRANT {rights} TO {name}")
+
+    def test_each_policy_has_its_own_rows_and_retention(self):
+        self.create("own")
+        self.check_apart("own", params="null")
+        self.cluster.psql("CREATE TABLE c (time timestamptz, v float8 CHECK (v > 0))",
+                          database="own_daily")
+        self.assertEqual(self.post("/api/v2/write", "c v=1 0", bucket="own/daily")[0], 204)
+        self.assertEqual(self.rows("own", "SELECT v FROM c", rp="daily"), [[0, 1]])
+        self.rows("own", "ALTER RETENTION POLICY autogen ON own DURATION 7d;"
+                         "ALTER RETENTION POLICY daily ON own DURATION 10000w")
+        self.assertEqual([row[:2] + row[4:] for row in self.rows("own", "SHOW RETENTION POLICIES")],
+                         [["autogen", "168h0m0s", True], ["daily", "1680000h0m0s", False]])
+        self.assertIn("70000d", self.cluster.psql("SHOW CREATE TABLE own_daily.e"))
+        self.assertEqual(self.post("/query", q="ALTER RETENTION POLICY daily ON own DEFAULT")[0],
+                         400)
+
+    def test_a_follower_that_lags_finds_a_new_link(self):
+        leader, late = self.cluster.await_leader(), self.cluster.followers()[0]
+        self.cluster.psql("CREATE DATABASE late; CREATE DATABASE other")
+        self.cluster.write_lines("late", "e w=5 0", late)
+        self.cluster.processes[late].send_signal(signal.SIGSTOP)
+        try:
+            self.cluster.psql("ALTER DATABASE other SET policy_of = 'late/daily'", leader)
+            connection = self.cluster.http_post("/write?db=late&rp=daily", "e w=1200 0", late)
+        finally:
+            self.cluster.processes[late].send_signal(signal.SIGCONT)
+        with contextlib.closing(connection):
+            self.assertEqual(connection.getresponse().status, 204)
+        self.check_apart("late")
+
+    def test_lists_and_deletes_cover_all_policies(self):
+        self.create("every")
+        self.write("e,h=a w=1 0\nlone w=1 0", db="every", rp="daily")
+        self.assertEqual(self.rows("every", "SHOW MEASUREMENTS"), [["e"], ["lone"]])
+        self.assertEqual(self.rows("every", "SHOW TAG VALUES WITH KEY = h"),
+                         [["h", "a"], ["h", "b"]])
+        self.assertEqual(self.rows("every", "SHOW SERIES FROM autogen.e"), [["e,h=b"]])
+        self.assertEqual(self.rows("every", "DELETE FROM e WHERE h = 'b'; SHOW SERIES FROM e"),
+                         [["e,h=a"]])
+        self.assertNotIn(["every_daily"], self.rows("every", "DROP DATABASE every; SHOW DATABASES"))
+
+    def test_an_undeclared_policy_shares_tables_and_a_renamed_default_keeps_its_name(self):
+        self.create("named")
+        self.assertEqual(self.post("/write", "t w=1 0", db="named/typo")[0], 400)
+        self.write("t w=1 0", db="named", rp="typo")
+        self.assertIn("separate_policies", self.warning)
+        log = pathlib.Path(self.cluster.log(self.follower))
+        self.cluster.wait("the account's line", lambda: "shared_policy" in log.read_text())
+        self.assertEqual(self.rows("named", "CREATE RETENTION POLICY month ON named DURATION INF "
+                                            "DEFAULT; SELECT w FROM autogen.t"), [[0, 1]])
+
+    def test_rights_follow_a_link_and_only_an_owner_of_both_makes_one(self):
+        self.create("held")
+        self.add_user("ann", "ALL ON DATABASE held")
+        self.add_user("bob", "SELECT ON held.e")
+        self.cluster.psql("CREATE DATABASE held_old; GRANT ALL ON DATABASE held_old TO bob")
+        self.check_apart("held", user="bob")
+        self.assertEqual(self.post("/write", "e w=1", "bob", db="held", rp="daily")[0], 403)
+        self.rows("held", "CREATE RETENTION POLICY new ON held DURATION 1d", user="ann")
+        self.write("n w=1", user="ann", db="held", rp="new")
+        self.assertEqual(self.cluster.psql("SELECT w FROM held_new.n"), "1")
+        adopt = "CREATE RETENTION POLICY old ON held DURATION INF"
+        link = "ALTER DATABASE held_old SET policy_of = 'held/old'"
+        for user in ("ann", "bob"):
+            self.assertEqual(self.post("/query", user=user, q=adopt)[0], 403)
+            self.assertEqual(self.cluster.http_sql(link, login=(user, PASSWORD))[0], 403)
+        self.assertIn("an existing database", self.post("/query", q=adopt)[1])
+        self.write("o w=1", user="ann", db="held_old")
+        self.cluster.psql("ALTER DATABASE held_old RESET policy_of")
+        self.assertEqual(self.post("/write", "o w=1", "ann", db="held_old")[0], 403)
+
+    def test_links_survive_an_export_and_a_dump_in_either_order(self):
+        self.create("moved")
+        names = ("moved_daily", "moved")
+        dumps = [subprocess.check_output(["pg_dump", "--create", self.cluster.dsn(0, name)],
+                                         text=True) for name in names]
+        notes = [self.cluster.run("export", name, f"{self.cluster.folder}/{name}").stderr
+                 for name in names]
+        self.assertIn('"moved_daily"', notes[1])
+        self.rows("", "DROP DATABASE moved")
+        self.cluster.psql("".join(dumps))
+        self.check_apart("moved")
+        self.rows("", "DROP DATABASE moved")
+        for name in reversed(names):
+            self.cluster.run("import", f"{self.cluster.folder}/{name}")
+        self.check_apart("moved")
+
+    def test_links_and_their_rights_survive_a_restart_and_a_backup(self):
+        self.create("kept")
+        self.add_user("cat", "SELECT ON DATABASE kept")
+        backup = f"{self.cluster.folder}/backup"
+        self.cluster.run("backup", backup)
+        self.cluster.stop(self.follower, signal.SIGTERM)
+        self.cluster.start(self.follower)
+        self.cluster.wait("a healthy cluster", self.cluster.healthy)
+        self.check_apart("kept", user="cat")
+        restored = SqlCluster(PROGRAMS, password=PASSWORD)
+        subprocess.run([f"{PROGRAMS}/tidemarkd", "restore", backup, restored.data(0)], check=True,
+                       capture_output=True)
+        self.cluster = self.enterContext(restored)
+        self.follower = 0
+        self.check_apart("kept", user="cat")
+
+    def test_one_request_lists_the_policies_of_many_databases(self):
+        self.rows("", "CREATE DATABASE many")
+        self.assertEqual(len(self.rows("many", "SHOW RETENTION POLICIES;" * 101)), 1)
+
+
+class WithoutQueries(unittest.TestCase):
+    def test_databases_are_managed_although_sql_is_off(self):
+        with SqlCluster(PROGRAMS, flags=["--listen-sql=off"]) as node:
+            for text, status in (("CREATE+DATABASE+d", 200), ("SHOW+DATABASES", 200),
+                                 ("SHOW+DATABASES%3BSHOW+SERIES", 403)):
+                with contextlib.closing(node.http_post(f"/query?db=d&q={text}", "")) as connection:
+                    self.assertEqual(connection.getresponse().status, status, text)
+
+
+if __name__ == "__main__":
+    unittest.main()
