@@ -5,11 +5,11 @@ influx_copy.py PROGRAMS Small  values, names, logins, TLS, refusals, statements,
 influx_copy.py PROGRAMS Large  10 million values, with a killed copy
 """
 
+import contextlib
 import json
 import os
 import pathlib
 import random
-import shutil
 import signal
 import struct
 import subprocess
@@ -17,11 +17,13 @@ import sys
 import tempfile
 import time
 import unittest
+import urllib.parse
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
 import influxd  # noqa: E402
 import nodes  # noqa: E402
+from sql_nodes import SqlCluster  # noqa: E402
 
 PROGRAMS = os.path.abspath(sys.argv.pop(1))
 SECOND = 10**9
@@ -35,11 +37,8 @@ FIELDS = [f"f{i}" for i in range(5)] + [f"n{i}" for i in range(5)]
 class WithServers(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.folder = pathlib.Path(tempfile.mkdtemp(prefix="tidemark-influx-copy-"))
-        cls.addClassCleanup(shutil.rmtree, cls.folder)
-        cls.node = nodes.Cluster(PROGRAMS, cls.folder, count=1, tls=True, password="of the node")
-        cls.addClassCleanup(cls.node.end)
-        cls.node.start_all()
+        cls.node = cls.enterClassContext(SqlCluster(PROGRAMS, tls=True, password="of the node"))
+        cls.folder = pathlib.Path(cls.node.folder)
         certs = [cls.folder / "certs" / name for name in ("node.crt", "node.key", "ca.crt")]
         cls.peer = cls.enterClassContext(influxd.Influxd(
             login=("ann", PASSWORD), tls=certs, settings={"http": {"max-row-limit": 100000}}))
@@ -81,6 +80,15 @@ class WithServers(unittest.TestCase):
     def sql(self, database, statement):
         done = self.node.run("sql", "--database", database, "--format=csv", "-e", statement)
         return done.stdout.splitlines()[1:]
+
+    def post(self, path, body="", **parameters):
+        target = f"{path}?{urllib.parse.urlencode(parameters)}"
+        with contextlib.closing(self.node.http_post(target, body)) as connection:
+            return connection.getresponse().read().decode()
+
+    def run_script(self, output):
+        (self.cwd / "script.sql").write_text("".join(d["script"] for d in output["databases"]))
+        self.node.run("sql", str(self.cwd / "script.sql"))
 
     def check_killed_copy(self, hosts, times, *flags):
         """Each host has ten values at each time."""
@@ -236,8 +244,8 @@ class Small(WithServers):
         self.assertEqual(list(scripts), ["plant", "plant_year"])
         self.assertIn("'d?e' is NOT replaced", scripts["plant"])
         self.assertIn("'chain' is NOT replaced: it reads the results", scripts["plant"])
-        for database, script in scripts.items():
-            (self.cwd / "script.sql").write_text(script)
+        (self.cwd / "script.sql").write_text("".join(scripts.values()))
+        for database in ("plant_year", "plant"):
             self.node.run("sql", "--database", database, str(self.cwd / "script.sql"))
         self.assertEqual(self.sql("plant", "SELECT h, mean, top, mean_1 FROM hourly ORDER BY h"),
                          ["a,1.5,2,1.5", ",5,5,5"])
@@ -248,6 +256,40 @@ class Small(WithServers):
         self.assertEqual(self.rows("plant_year", "old"), [{"time": hour, "v": 4}])
         self.assertIn("plant_year,364d", self.node.run("db", "list", "--retention").stdout)
         self.assertIn("would both go", self.copy("plant", "--map=plant/year=plant", code=1)[1])
+
+    def test_the_steps_of_the_manual_keep_the_policies_apart(self):
+        now = time.time_ns()
+        self.fill("farm", "air v=1 1\nold v=1 1")
+        self.peer.query("CREATE RETENTION POLICY week ON farm DURATION 7d REPLICATION 1 DEFAULT")
+        self.peer.query("CREATE RETENTION POLICY empty ON farm DURATION 52w REPLICATION 1")
+        self.peer.write("farm", f"air v=2 {now - 1}")
+        self.copy("farm", "--policies", "--prepare")
+        self.assertEqual(self.sql("farm", "SHOW TABLES"), [])
+        for policy, value in (("autogen", 10), ("", 20), ("empty", 40)):
+            self.assertEqual(self.post("/write", f"air v={value} {now}", db="farm", rp=policy), "")
+        self.run_script(self.copy("farm", "--policies", f"--until={now}")[0])
+        for policy, total in (("autogen", 11), ("week", 22), ("empty", 40)):
+            self.assertIn(f",{total}]]",
+                          self.post("/query", db="farm", q=f"SELECT sum(v) FROM {policy}.air"))
+        self.assertIn("7d", "".join(self.sql("farm", "SHOW CREATE TABLE air")))
+        self.assertNotIn("7d", "".join(self.sql("farm_autogen", "SHOW CREATE TABLE air")))
+
+    def test_a_collector_may_create_the_database_and_its_columns_first(self):
+        self.peer.query("CREATE DATABASE home WITH DURATION INF NAME ever")
+        self.peer.write("home", f'm n=1.5,s="on",t=1,u="on" 0\nm n=2i,s=true,t="x",u=true {WEEK}')
+        self.node.write_lines("home", 'm n=3i,s=false,t=7')
+        self.run_script(self.copy("home", f"--until={START}")[0])
+        self.node.write_lines("home", "m n=4i,u=false")
+        self.assertEqual(self.rows("home", "m")[:2], [
+            {"time": 0, "n": 1.5, "s_string": "on", "t": 1, "u_string": "on"},
+            {"time": WEEK, "n": 2, "s": True, "t_string": "x", "u": True}])
+        self.assertIn(",1.5]]", self.post("/query", db="home", q="SELECT min(n) FROM ever.m"))
+
+    def test_a_column_is_not_widened_if_that_would_round_it(self):
+        self.fill("large", f"m n=1.5 0\nm n=2i {WEEK}")
+        self.node.write_lines("large", f"m n={2**53 + 1}i")
+        self.assertIn("TYPE float8", self.copy("large", code=1)[1])
+        self.assertEqual(self.sql("large", "SELECT n FROM m"), [str(2**53 + 1)])
 
     def test_a_reader_copies_all_that_it_may_read(self):
         self.fill("shared", "m v=1 1")

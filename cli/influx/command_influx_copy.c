@@ -102,6 +102,7 @@ static enum err_code read_arguments(struct command *c, struct cli *cli, struct e
 static enum err_code make_plan(struct command *c, struct err *e)
 {
     struct cli *cli = c->run.cli;
+    c->plan.links_policies = flag_switch(cli->flags, "policies");
     enum err_code code = copy_plan_survey(&c->plan, &c->run.source, cli_argument(cli, 1), e);
     for (size_t i = 2; code == ERR_OK && cli_argument(cli, i) != NULL; i++) {
         code = copy_plan_survey(&c->plan, &c->run.source, cli_argument(cli, i), e);
@@ -152,6 +153,22 @@ static enum err_code copy_policy(struct copy_run *run, const struct copy_policy 
     return ERR_OK;
 }
 
+/* The default policies come first, because the others are linked to them. */
+static enum err_code prepare_targets(struct command *c, struct err *e)
+{
+    for (size_t round = 0; round < 2; round++) {
+        for (size_t i = 0; i < c->plan.policy_count; i++) {
+            struct copy_policy *policy = &c->plan.policies[i];
+            if (policy->is_default == (round == 0) && copy_policy_has_target(policy) &&
+                (create_target(c->run.cli, policy, e) != ERR_OK ||
+                 copy_target_prepare(&c->run, &c->plan, policy, e) != ERR_OK)) {
+                return e->code;
+            }
+        }
+    }
+    return ERR_OK;
+}
+
 static enum err_code prepare(struct command *c, struct err *e)
 {
     struct copy_run *run = &c->run;
@@ -159,9 +176,9 @@ static enum err_code prepare(struct command *c, struct err *e)
     enum err_code code = copy_state_load(&run->state, e);
     for (size_t i = 0; code == ERR_OK && i < c->plan.policy_count; i++) {
         run->report.size += c->plan.policies[i].table_count * COPY_TABLE_SHARE;
-        if (copy_policy_has_target(&c->plan.policies[i])) {
-            code = create_target(cli, &c->plan.policies[i], e);
-        }
+    }
+    if (code == ERR_OK) {
+        code = prepare_targets(c, e);
     }
     if (code == ERR_OK) {
         code = import_rejects_open(&run->report.rejects, flag_text(cli->flags, "rejects"),
@@ -287,7 +304,7 @@ static size_t print_results(struct command *c)
     (void)text_sink_flush(&cli->out); /* cli_done() reports a failure */
     if (cli->format != FORMAT_JSON) {
         struct buf text = {0};
-        buf_printf(&text, "\nRun these statements with 'tidemark sql --database NAME':\n\n");
+        buf_printf(&text, "\n-- Run these statements with 'tidemark sql FILE':\n\n");
         put_scripts(&c->plan, &text);
         (void)fwrite(text.data, 1, text.size, cli->err);
         buf_deinit(&text);
@@ -344,6 +361,11 @@ static enum cli_exit run_command(struct command *c, struct cli *cli)
     enum err_code code = make_plan(c, &e);
     if (code == ERR_OK && only_plans) {
         print_plan(cli, &c->plan);
+    } else if (code == ERR_OK && flag_switch(cli->flags, "prepare")) {
+        code = prepare_targets(c, &e);
+        if (code == ERR_OK) {
+            cli_note(cli, "the databases are ready for the collectors; no rows were copied");
+        }
     } else if (code == ERR_OK) {
         code = copy_and_compare(c, &e);
     }
@@ -406,6 +428,12 @@ static const struct flag_definition flags[] = {
     {.name = "plan",
      .type = FLAG_SWITCH,
      .help = "copy nothing; print where the data would go, and the replacing statements"},
+    {.name = "policies",
+     .type = FLAG_SWITCH,
+     .help = "link the databases of the retention policies, so that clients can keep naming them"},
+    {.name = "prepare",
+     .type = FLAG_SWITCH,
+     .help = "copy no rows; create the databases, and link them with --policies"},
     {.name = "state",
      .type = FLAG_FILE,
      .value_name = "FILE",
@@ -435,7 +463,7 @@ static const struct cli_command commands[] = {
      .arguments = "URL [DB...]",
      .arguments_min = 1,
      .arguments_max = 1 + LIMIT_DATABASES_MAX,
-     .summary = "copy the databases of a running InfluxDB 1",
+     .summary = "copy the databases of a running InfluxDB",
      .details =
          "  Reads through InfluxDB's HTTP API and changes nothing there. Without DB, it copies\n"
          "  all databases except _internal. After an interruption, run the same command again.\n"

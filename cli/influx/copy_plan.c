@@ -2,23 +2,37 @@
 #include "cli/influx/copy_plan.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/mem.h"
 #include "base/text/duration.h"
 #include "base/text/json_reader.h"
+#include "base/text/quote.h"
 #include "cli/flag_set.h"
 
-enum { LIST_WIDTH_MAX = 5, LIST_SIZE_MAX = 1024 * LIMIT_MIB };
+enum { LIST_WIDTH_MAX = 3, LIST_SIZE_MAX = 1024 * LIMIT_MIB };
 
 /* The response to a SHOW statement. Each row is the name of its series and then 'width' values,
  * each with a zero after it. */
 struct list {
     struct copy_plan *plan;
     size_t width;
+    const char *const *columns; /* the names of those values; NULL: they are the first ones */
     struct buf texts;
     size_t at;
     const char *row[1 + LIST_WIDTH_MAX];
 };
+
+static void note_unreadable(struct buf *names, struct bytes name)
+{
+    for (size_t at = 0; at + name.size < names->size; at++) {
+        if (memcmp(names->data + at, name.data, name.size) == 0) {
+            return; /* an earlier list had it too */
+        }
+    }
+    buf_put_bytes(names, name);
+    buf_put_u8(names, '\n');
+}
 
 static void add_row(struct list *l, const struct bytes *cells)
 {
@@ -29,8 +43,7 @@ static void add_row(struct list *l, const struct bytes *cells)
         struct bytes value =
             copy_response_text(cells[i], &text, &is_mangled) ? buf_bytes(&text) : cells[i];
         if (is_mangled || (value.size > 0 && memchr(value.data, 0, value.size) != NULL)) {
-            buf_put_bytes(&l->plan->unreadable, cells[i]);
-            buf_put_u8(&l->plan->unreadable, '\n');
+            note_unreadable(&l->plan->unreadable, cells[i]);
             l->texts.size = size_before;
             break;
         }
@@ -40,12 +53,39 @@ static void add_row(struct list *l, const struct bytes *cells)
     buf_deinit(&text);
 }
 
+static bool find_cell(struct bytes columns, struct bytes row, const char *name, struct bytes *out)
+{
+    struct json_members names = {.text = columns};
+    struct json_members cells = {.text = row};
+    while (row.data[0] == '[' && json_reader_next(&names) && json_reader_next(&cells)) {
+        if (names.value.data[0] == '"' && json_reader_is(names.value, name)) {
+            *out = cells.value;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool pick_cells(const struct list *l, struct bytes columns, struct bytes row,
+                       struct bytes *cells)
+{
+    if (l->columns == NULL) {
+        return copy_response_cells(row, cells, l->width);
+    }
+    for (size_t i = 0; i < l->width; i++) {
+        if (!find_cell(columns, row, l->columns[i], &cells[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static enum err_code take_list(void *context, const struct copy_series *series, struct err *e)
 {
     struct list *l = context;
     for (struct json_members m = {.text = series->values}; json_reader_next(&m);) {
         struct bytes cells[1 + LIST_WIDTH_MAX] = {series->name};
-        if (!copy_response_cells(m.value, cells + 1, l->width) ||
+        if (!pick_cells(l, series->columns, m.value, cells + 1) ||
             l->texts.size + l->plan->unreadable.size > LIST_SIZE_MAX) {
             return copy_response_malformed(e);
         }
@@ -90,6 +130,13 @@ void copy_plan_put_from(struct copy_source *source, const struct copy_policy *po
                range.last);
 }
 
+void copy_policy_put_relation(const struct copy_policy *policy, const char *name, struct buf *out)
+{
+    quote_put(out, bytes_str(policy->target), '"', '"');
+    buf_printf(out, ".public.");
+    quote_put(out, bytes_str(name), '"', '"');
+}
+
 static enum err_code show_keys(struct copy_source *s, const char *kind,
                                const struct copy_policy *policy, const char *name, struct list *out,
                                struct err *e)
@@ -97,6 +144,33 @@ static enum err_code show_keys(struct copy_source *s, const char *kind,
     buf_printf(&s->statement, "SHOW %s KEYS", kind);
     put_measurement(s, policy, name);
     return copy_source_run(s, policy->database, take_list, out, e);
+}
+
+/* Writers are taken to send the type of a field's newest value. */
+static enum err_code find_current_type(struct copy_source *s, const struct copy_policy *policy,
+                                       const struct copy_table *t, struct copy_field *f,
+                                       struct err *e)
+{
+    int64_t newest = INT64_MIN;
+    for (unsigned type = 0; copy_field_is_mixed(f) && f->types >> type != 0; type++) {
+        if ((f->types & 1U << type) == 0) {
+            continue;
+        }
+        int64_t time = INT64_MIN;
+        buf_printf(&s->statement, "SELECT ");
+        copy_source_put_name(s, f->name);
+        buf_printf(&s->statement, "::%s", copy_type_name((enum line_type)type));
+        copy_plan_put_from(s, policy, t, (struct copy_range){COPY_TIME_MIN, COPY_TIME_MAX});
+        buf_printf(&s->statement, " ORDER BY time DESC LIMIT 1");
+        if (copy_source_run(s, policy->database, copy_source_take_time, &time, e) != ERR_OK) {
+            return e->code;
+        }
+        if (time > newest) {
+            newest = time;
+            f->current = 1U << type;
+        }
+    }
+    return ERR_OK;
 }
 
 static enum err_code survey_table(struct copy_plan *p, struct copy_policy *policy,
@@ -118,6 +192,9 @@ static enum err_code survey_table(struct copy_plan *p, struct copy_policy *polic
     while (code == ERR_OK && next_row(&tags)) {
         copy_table_add_tag(&t, tags.row[1]);
     }
+    for (size_t i = 0; code == ERR_OK && i < t.field_count; i++) {
+        code = find_current_type(s, policy, &t, &t.fields[i], e);
+    }
     if (code == ERR_OK && t.field_count > 0) {
         copy_table_choose_columns(&t);
         policy->tables =
@@ -131,13 +208,71 @@ static enum err_code survey_table(struct copy_plan *p, struct copy_policy *polic
     return code == ERR_OK ? ERR_OK : err_wrap(e, "measurement '%.100s'", name);
 }
 
+/* The last text of each row is the name of a measurement. A server that refuses the first statement
+ * is old, or has an index that cannot tell policies apart. */
+static enum err_code list_measurements(struct copy_source *s, const struct copy_policy *policy,
+                                       struct list *out, struct err *e)
+{
+    out->width = 1;
+    buf_printf(&s->statement, "SHOW MEASUREMENTS ON ");
+    copy_source_put_name(s, policy->database);
+    buf_put_u8(&s->statement, '.');
+    copy_source_put_name(s, policy->name);
+    enum err_code code = copy_source_run(s, policy->database, take_list, out, e);
+    if (code != ERR_INVALID) {
+        return code;
+    }
+    out->width = 0;
+    buf_reset(&out->texts);
+    buf_printf(&s->statement, "SHOW FIELD KEYS FROM ");
+    copy_source_put_name(s, policy->name);
+    buf_printf(&s->statement, "./.*/");
+    return copy_source_run(s, policy->database, take_list, out, e);
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* 'common' has the measurements of the database. In InfluxDB 2, those are only the default policy's. */
+static enum err_code survey_policy(struct copy_plan *p, struct copy_policy *policy,
+                                   struct copy_source *s, struct list *common, struct err *e)
+{
+    struct list own = {.plan = p};
+    enum err_code code = policy->is_default ? ERR_OK : list_measurements(s, policy, &own, e);
+    const char **names = NULL;
+    size_t count = 0;
+    size_t capacity = 0;
+    struct list *lists[] = {common, &own};
+    for (size_t i = 0; i < 2; i++) {
+        for (lists[i]->at = 0; next_row(lists[i]);) {
+            names = (const char **)mem_grow((void *)names, &capacity, count + 1, sizeof *names);
+            names[count++] = lists[i]->row[lists[i]->width];
+        }
+    }
+    if (count > 1) {
+        qsort((void *)names, count, sizeof *names, compare_names);
+    }
+    for (size_t i = 0; code == ERR_OK && i < count; i++) {
+        if (i == 0 || strcmp(names[i - 1], names[i]) != 0) {
+            code = survey_table(p, policy, s, names[i], e);
+        }
+    }
+    mem_free((void *)names);
+    buf_deinit(&own.texts);
+    return code == ERR_OK ? ERR_OK : err_wrap(e, "retention policy '%.100s'", policy->name);
+}
+
 static enum err_code survey_database(struct copy_plan *p, struct copy_source *s,
                                      const char *database, struct err *e)
 {
-    struct list policies = {.plan = p, .width = 5}; /* name, duration, two others, default */
+    static const char *const columns[] = {"name", "duration", "default"}; /* 1.12 moved the last */
+    struct list policies = {.plan = p, .width = 3, .columns = columns};
     struct list names = {.plan = p, .width = 1};
     enum err_code code = show(s, "RETENTION POLICIES", database, &policies, e);
     if (code == ERR_OK) {
+        p->lacks_retentions = s->is_version_2;
         code = show(s, "MEASUREMENTS", database, &names, e);
     }
     while (code == ERR_OK && next_row(&policies)) {
@@ -146,14 +281,15 @@ static enum err_code survey_database(struct copy_plan *p, struct copy_source *s,
         struct copy_policy *policy = &p->policies[p->policy_count++];
         *policy = (struct copy_policy){.database = mem_strdup(database),
                                        .name = mem_strdup(policies.row[1]),
-                                       .is_default = strcmp(policies.row[5], "true") == 0};
+                                       .is_default = strcmp(policies.row[3], "true") == 0};
         struct duration_rules rules = {.ms_max = FLAG_DURATION_MS_MAX};
-        if (!duration_parse(policies.row[2], rules, &policy->retention_ms)) {
-            code = copy_response_malformed(e);
-        }
-        for (names.at = 0; code == ERR_OK && next_row(&names);) {
-            code = survey_table(p, policy, s, names.row[1], e);
-        }
+        policy->is_linked = p->links_policies && !policy->is_default;
+        code = duration_parse(policies.row[2], rules, &policy->retention_ms)
+                   ? survey_policy(p, policy, s, &names, e)
+                   : copy_response_malformed(e);
+    }
+    if (code == ERR_OK && policies.texts.size == 0 && s->is_version_2) {
+        code = err_set(e, ERR_NOT_FOUND, "InfluxDB maps no bucket that this user can read to it");
     }
     buf_deinit(&policies.texts);
     buf_deinit(&names.texts);
@@ -186,6 +322,16 @@ const struct copy_policy *copy_plan_find(const struct copy_plan *p, const char *
         if (strcmp(policy->database, database) == 0 &&
             (name == NULL || strcmp(policy->name, name) == 0)) {
             return policy;
+        }
+    }
+    return NULL;
+}
+
+const struct copy_policy *copy_plan_find_default(const struct copy_plan *p, const char *database)
+{
+    for (size_t i = 0; i < p->policy_count; i++) {
+        if (p->policies[i].is_default && strcmp(p->policies[i].database, database) == 0) {
+            return &p->policies[i];
         }
     }
     return NULL;
@@ -229,7 +375,8 @@ static char *choose_target(const struct copy_policy *policy, struct line_mapping
 static enum err_code check_apart(const struct copy_policy *a, const struct copy_policy *b,
                                  struct err *e)
 {
-    if (a->table_count == 0 || b->table_count == 0 || strcmp(a->target, b->target) != 0) {
+    bool may_collide = (a->table_count > 0 && b->table_count > 0) || a->is_linked || b->is_linked;
+    if (!may_collide || strcmp(a->target, b->target) != 0) {
         return ERR_OK;
     }
     return err_set(e, ERR_INVALID,
@@ -246,6 +393,13 @@ enum err_code copy_plan_finish(struct copy_plan *p, struct copy_source *source,
     }
     list_queries(p, source);
     for (size_t i = 0; i < p->policy_count; i++) {
+        if (p->policies[i].is_linked &&
+            copy_plan_find_default(p, p->policies[i].database) == NULL) {
+            return err_set(e, ERR_INVALID,
+                           "--policies needs a default retention policy, which '%.100s' lacks: "
+                           "choose one in InfluxDB",
+                           p->policies[i].database);
+        }
         p->policies[i].target = choose_target(&p->policies[i], mappings, mapping_count);
         for (size_t j = 0; j < i; j++) {
             if (check_apart(&p->policies[j], &p->policies[i], e) != ERR_OK) {

@@ -16,6 +16,7 @@ struct copy_policy {
     char *target;
     uint64_t retention_ms; /* 0: for ever */
     bool is_default;
+    bool is_linked;            /* its target is linked to that of the default policy */
     struct copy_table *tables; /* those with fields in this policy */
     size_t table_count, table_capacity;
 };
@@ -26,6 +27,8 @@ struct copy_query {
 
 /* Starts as zeros, and owns all that it points to. */
 struct copy_plan {
+    bool links_policies;   /* set by the caller */
+    bool lacks_retentions; /* InfluxDB 2 reports each as infinite */
     struct copy_policy *policies;
     size_t policy_count, policy_capacity;
     struct copy_query *queries; /* continuous ones */
@@ -47,15 +50,20 @@ MUST_CHECK enum err_code copy_plan_finish(struct copy_plan *p, struct copy_sourc
                                           struct line_mapping *mappings, size_t mapping_count,
                                           struct err *e);
 
-/* A policy without data gets no database, unless it is the default one. */
+/* A policy without data gets no database, unless it is the default one or is linked. */
 static inline bool copy_policy_has_target(const struct copy_policy *policy)
 {
-    return policy->table_count > 0 || policy->is_default;
+    return policy->table_count > 0 || policy->is_default || policy->is_linked;
 }
+
+/* Appends SQL's full name of a table or view in the policy's target. */
+void copy_policy_put_relation(const struct copy_policy *policy, const char *name, struct buf *out);
 
 /* 'name' NULL: any policy of the database. NULL: there is none. */
 const struct copy_policy *copy_plan_find(const struct copy_plan *p, const char *database,
                                          const char *name);
+/* NULL: the database has no default policy. */
+const struct copy_policy *copy_plan_find_default(const struct copy_plan *p, const char *database);
 /* Appends " FROM policy.measurement WHERE" and the range to the source's statement. */
 void copy_plan_put_from(struct copy_source *source, const struct copy_policy *policy,
                         const struct copy_table *table, struct copy_range range);

@@ -71,12 +71,14 @@ static enum err_code fail_with(struct bytes error, struct err *e)
 
 static enum err_code read_series(struct copy_response *r, struct bytes object, struct err *e)
 {
-    struct copy_series s = {bytes_str("\"\""), bytes_str("{}"), bytes_str("[]")};
+    struct copy_series s = {bytes_str("\"\""), bytes_str("{}"), bytes_str("[]"), bytes_str("[]")};
     for (struct json_members m = {.text = object}; json_reader_next(&m);) {
         if (json_reader_is(m.key, "name")) {
             s.name = m.value;
         } else if (json_reader_is(m.key, "tags")) {
             s.tags = m.value;
+        } else if (json_reader_is(m.key, "columns") && m.value.data[0] == '[') {
+            s.columns = m.value;
         } else if (json_reader_is(m.key, "values")) {
             s.values = m.value;
         } else if (json_reader_is(m.key, "partial") && m.value.data[0] == 't') {
@@ -128,7 +130,8 @@ static enum err_code read_chunk(struct copy_response *r, struct err *e)
         if (json_reader_is(m.key, "results")) {
             return read_each(r, m.value, read_result, e);
         }
-        if (json_reader_is(m.key, "error")) {
+        if (json_reader_is(m.key, "error") ||
+            json_reader_is(m.key, "message")) { /* InfluxDB 2 sends the latter */
             return fail_with(m.value, e);
         }
     }

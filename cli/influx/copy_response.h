@@ -17,9 +17,10 @@ enum { COPY_CHUNK_SIZE_MAX = 256 * LIMIT_MIB };
 
 /* Valid JSON of the right kind, for json_reader.h. It lasts only for the call that gets it. */
 struct copy_series {
-    struct bytes name;   /* a string */
-    struct bytes tags;   /* an object */
-    struct bytes values; /* an array */
+    struct bytes name;    /* a string */
+    struct bytes tags;    /* an object */
+    struct bytes values;  /* an array */
+    struct bytes columns; /* an array */
 };
 
 typedef enum err_code copy_series_take(void *context, const struct copy_series *series,

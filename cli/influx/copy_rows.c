@@ -8,7 +8,6 @@
 #include "base/text/utc_text.h"
 #include "cli/import/import_text.h"
 #include "cli/influx/copy_lines.h"
-#include "csv/value_text.h"
 #include "io/io_posix.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
@@ -78,7 +77,9 @@ static enum err_code check_rejects(const struct import_rejects *r, struct err *e
     return r->count <= r->count_max
                ? ERR_OK
                : err_set(e, ERR_INVALID,
-                         "stopped after %" PRIu64 " rejected rows; to go on without such rows, "
+                         "stopped after %" PRIu64
+                         " rejected rows; if a column's type is the reason, change it, as with "
+                         "ALTER TABLE ... ALTER ... TYPE float8; to go on without such rows, "
                          "raise --max-rejects, and list them with --rejects FILE",
                          r->count);
 }
@@ -157,15 +158,6 @@ static void put_select(struct copying *c, struct copy_range range)
     copy_plan_put_from(s, c->policy, c->table, range);
 }
 
-static enum err_code take_time(void *context, const struct copy_series *series, struct err *e)
-{
-    struct json_members m = {.text = series->values};
-    struct bytes cell;
-    bool is_good = !json_reader_next(&m) ||
-                   (copy_response_cells(m.value, &cell, 1) && value_text_int64(cell, context));
-    return is_good ? ERR_OK : copy_response_malformed(e);
-}
-
 /* Moves *next forward to the time of a row, or past the range. */
 static enum err_code skip_gap(struct copying *c, int64_t *next, struct err *e)
 {
@@ -173,7 +165,8 @@ static enum err_code skip_gap(struct copying *c, int64_t *next, struct err *e)
     int64_t found = run->range.last + 1;
     put_select(c, (struct copy_range){*next, run->range.last});
     buf_printf(&run->source.statement, " LIMIT 1");
-    enum err_code code = copy_source_run(&run->source, c->policy->database, take_time, &found, e);
+    enum err_code code =
+        copy_source_run(&run->source, c->policy->database, copy_source_take_time, &found, e);
     if (code == ERR_OK && found < *next) {
         return copy_response_malformed(e);
     }

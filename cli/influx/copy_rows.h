@@ -26,6 +26,11 @@ struct copy_run {
 
 enum { COPY_TABLE_SHARE = 1000 };
 
+/* Before the policy's rows are copied. Links its target if the plan says so. Fits the fields that have
+ * several types to the columns that collectors have created, and may widen such a column. */
+MUST_CHECK enum err_code copy_target_prepare(struct copy_run *run, const struct copy_plan *plan,
+                                             struct copy_policy *policy, struct err *e);
+
 /* The table's key in the state. */
 uint64_t copy_rows_key(const struct copy_run *run, const struct copy_policy *policy,
                        const struct copy_table *table);

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/mem.h"
 #include "base/text/duration.h"
 #include "base/text/quote.h"
 #include "cli/influx/copy_view.h"
@@ -63,12 +64,77 @@ static void put_query(const struct copy_plan *plan, const struct copy_policy *po
     buf_deinit(&views);
 }
 
-static void put_retention(struct buf *out, const char *kind, const char *name,
-                          const char *retention)
+static void put_alter_database(const struct copy_policy *policy, const char *clause,
+                               struct buf *out)
 {
-    buf_printf(out, "ALTER %s ", kind);
-    quote_put(out, bytes_str(name), '"', '"');
-    buf_printf(out, " SET RETENTIONS = %s;\n", retention);
+    buf_printf(out, "ALTER DATABASE ");
+    quote_put(out, bytes_str(policy->target), '"', '"');
+    buf_printf(out, " %s", clause);
+}
+
+/* A table does not exist if it has no rows in the range of the copy. */
+static void put_retentions(const struct copy_policy *policy, const char *retention, struct buf *out)
+{
+    put_comment(out, "For the retention policy. Older rows then expire:");
+    put_alter_database(policy, "SET RETENTIONS = ", out);
+    buf_printf(out, "%s;\n", retention);
+    for (size_t i = 0; i < policy->table_count; i++) {
+        buf_printf(out, "ALTER TABLE IF EXISTS ");
+        copy_policy_put_relation(policy, policy->tables[i].name, out);
+        buf_printf(out, " SET RETENTIONS = %s;\n", retention);
+    }
+}
+
+/* A collector may have created the database, whose policy is then "autogen". */
+void copy_script_put_names(const struct copy_plan *plan, const struct copy_policy *policy,
+                           struct buf *out)
+{
+    if (policy->is_default && strcmp(policy->name, "autogen") != 0) {
+        put_alter_database(policy, "POLICY ", out);
+        quote_put(out, bytes_str(policy->name), '"', '"');
+        buf_printf(out, ";\n");
+        const struct copy_policy *other = copy_plan_find(plan, policy->database, "autogen");
+        if (other != NULL && other->table_count > 0) { /* that name must not find these rows */
+            put_alter_database(policy, "RESET former_policies;\n", out);
+        }
+    }
+    if (policy->is_default && plan->links_policies) {
+        put_alter_database(policy, "SET separate_policies = on;\n", out);
+    }
+    if (policy->is_linked) {
+        char *link = mem_format("%s/%s", copy_plan_find_default(plan, policy->database)->target,
+                                policy->name);
+        put_alter_database(policy, "SET policy_of = ", out);
+        quote_put(out, bytes_str(link), '\'', '\'');
+        buf_printf(out, ";\n");
+        mem_free(link);
+    }
+}
+
+static void put_heading(const struct copy_plan *plan, const struct copy_policy *policy,
+                        const char *retention, struct buf *out)
+{
+    if (plan->lacks_retentions && policy->retention_ms == 0) {
+        put_comment(out,
+                    "The retention of the policy '%s' of '%s' is NOT set, because InfluxDB 2 does "
+                    "not report it. Set that of its bucket with InfluxQL's ALTER RETENTION POLICY.",
+                    policy->name, policy->database);
+    } else {
+        put_comment(out, "The retention policy '%s' of '%s' keeps rows for %s.", policy->name,
+                    policy->database, policy->retention_ms > 0 ? retention : "ever");
+    }
+    if (copy_policy_has_target(policy)) {
+        put_comment(out, "It becomes the database '%s'.", policy->target);
+    } else {
+        put_comment(out, "It has no rows, and gets no database.");
+    }
+    if (!policy->is_default && !policy->is_linked) {
+        put_comment(out,
+                    "Without --policies it is NOT linked: writes that name it go to the default "
+                    "policy's tables, and expire with them. Copy with --policies, or give its "
+                    "collectors and dashboards the database '%s'.",
+                    policy->target);
+    }
 }
 
 void copy_script_put(const struct copy_plan *plan, const struct copy_policy *policy,
@@ -76,14 +142,8 @@ void copy_script_put(const struct copy_plan *plan, const struct copy_policy *pol
 {
     char retention[DURATION_TEXT_SIZE];
     (void)duration_print(policy->retention_ms, retention);
-    bool has_target = copy_policy_has_target(policy);
-    put_comment(out, "The retention policy '%s' of '%s' keeps rows for %s.", policy->name,
-                policy->database, policy->retention_ms > 0 ? retention : "ever");
-    if (has_target) {
-        put_comment(out, "It becomes the database '%s'.", policy->target);
-    } else {
-        put_comment(out, "It has no rows, and gets no database.");
-    }
+    put_heading(plan, policy, retention, out);
+    copy_script_put_names(plan, policy, out);
     for (size_t i = 0; i < policy->table_count; i++) {
         put_renamed(&policy->tables[i], out);
     }
@@ -93,11 +153,7 @@ void copy_script_put(const struct copy_plan *plan, const struct copy_policy *pol
     for (size_t i = 0; i < plan->query_count; i++) {
         put_query(plan, policy, &plan->queries[i], out);
     }
-    if (has_target && policy->retention_ms > 0) {
-        put_comment(out, "For the retention policy. Older rows then expire:");
-        put_retention(out, "DATABASE", policy->target, retention);
-        for (size_t i = 0; i < policy->table_count; i++) {
-            put_retention(out, "TABLE", policy->tables[i].name, retention);
-        }
+    if (copy_policy_has_target(policy) && policy->retention_ms > 0) {
+        put_retentions(policy, retention, out);
     }
 }

@@ -6,9 +6,12 @@
 
 #include "cli/influx/copy_plan.h"
 
-/* Appends the part for the policy's target database, in which the statements must run. The views
+/* Appends the part for the policy's target database. It can run in any database, and twice. The views
  * come before the retention, so that they get the buckets of all rows. */
 void copy_script_put(const struct copy_plan *plan, const struct copy_policy *policy,
                      struct buf *out);
+/* Appends only the statements by which InfluxDB's clients find the policy under its name. */
+void copy_script_put_names(const struct copy_plan *plan, const struct copy_policy *policy,
+                           struct buf *out);
 
 #endif

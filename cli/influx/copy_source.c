@@ -2,6 +2,8 @@
 #include "cli/influx/copy_source.h"
 
 #include "base/mem.h"
+#include "base/text/json_reader.h"
+#include "csv/value_text.h"
 #include "io/io_posix.h"
 #include "s3/s3_signer.h"
 
@@ -28,6 +30,15 @@ void copy_source_put_name(struct copy_source *s, const char *name)
         buf_put_u8(&s->statement, *p == '\n' ? 'n' : (uint8_t)*p);
     }
     buf_put_u8(&s->statement, '"');
+}
+
+enum err_code copy_source_take_time(void *context, const struct copy_series *series, struct err *e)
+{
+    struct json_members m = {.text = series->values};
+    struct bytes cell;
+    bool is_good = !json_reader_next(&m) ||
+                   (copy_response_cells(m.value, &cell, 1) && value_text_int64(cell, context));
+    return is_good ? ERR_OK : copy_response_malformed(e);
 }
 
 static bool take_piece(void *taker, struct bytes piece)
@@ -88,6 +99,9 @@ enum err_code copy_source_run(struct copy_source *s, const char *database, copy_
         *e = x.failure;
         code = e->code;
     } else if (code == ERR_OK) {
+        const char *version = s3_http_header(s->http, "x-influxdb-version");
+        version += strspn(version, "v");
+        s->is_version_2 = version[0] >= '2' && version[0] <= '9';
         code = status == 200 ? copy_response_end(&x.response, e)
                              : refuse(&x, status, buf_bytes(&refusal), e);
     }

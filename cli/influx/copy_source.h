@@ -15,12 +15,15 @@ struct copy_source {
 
     struct buf statement; /* the caller writes the next one here */
     struct s3_http *http;
+    bool is_version_2; /* or later, as the last response has said */
 };
 
 void copy_source_deinit(struct copy_source *s);
 
 /* Appends a quoted name to the statement. */
 void copy_source_put_name(struct copy_source *s, const char *name);
+/* Takes the time of a response's first row into an int64_t, which stays as it is without a row. */
+copy_series_take copy_source_take_time;
 /* Sends the statement, and empties it. Times come in nanoseconds. ERR_PERMISSION: InfluxDB refuses
  * the login, or the user lacks a right. Other errors are those of s3_http.h and copy_response.h. */
 MUST_CHECK enum err_code copy_source_run(struct copy_source *s, const char *database,

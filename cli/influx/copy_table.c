@@ -106,16 +106,20 @@ static void add_columns(struct copy_table *t, const struct copy_field *f)
 {
     unsigned wanted = f->types | ((f->types & INTEGERS) == INTEGERS ? 1U << LINE_FLOAT : 0);
     size_t first = t->column_count;
+    /* The bit of the type that keeps the name. 0: the first one does, which is a number if any is. */
+    unsigned named = f->current & f->types & (1U << LINE_STRING | 1U << LINE_BOOL);
     for (size_t i = 0; i < TYPE_COUNT; i++) {
         unsigned bit = 1U << types[i];
         if ((wanted & bit) == 0) {
             continue;
         }
+        bool is_primary = named != 0 ? bit == named : t->column_count == first;
         struct copy_column c = {
             .field = f->name,
-            .name = choose_name(t, f, t->column_count == first ? NULL : copy_type_name(types[i])),
+            .name = choose_name(t, f, is_primary ? NULL : copy_type_name(types[i])),
             .type = types[i],
             .is_remainder = (bit & INTEGERS) != 0 && (wanted & 1U << LINE_FLOAT) != 0,
+            .is_primary = is_primary,
             .floats = first};
         t->columns = mem_grow(t->columns, &t->column_capacity, t->column_count + 1, sizeof c);
         t->columns[t->column_count++] = c;
@@ -124,6 +128,9 @@ static void add_columns(struct copy_table *t, const struct copy_field *f)
 
 void copy_table_choose_columns(struct copy_table *t)
 {
+    while (t->column_count > 0) {
+        mem_free(t->columns[--t->column_count].name);
+    }
     for (size_t i = 0; i < t->field_count; i++) {
         add_columns(t, &t->fields[i]);
     }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One measurement of one retention policy, and the columns that its fields become.
  *
- * A field can have another type in each shard, and a column has one type. The type that InfluxDB
- * shows across shards keeps the field's name. The others get columns such as "value_string".
+ * A field can have another type in each shard, and a column has one type. The type that writers send
+ * now keeps the field's name. The others get columns such as "value_string".
  * Numbers of several types share one column of floats. An integer that no float equals is also
  * stored exactly, in "value_integer" or "value_unsigned". */
 #ifndef TIDEMARK_CLI_INFLUX_COPY_TABLE_H
@@ -21,7 +21,8 @@ struct copy_range {
 
 struct copy_field {
     char *name;
-    unsigned types; /* a bit for each enum line_type */
+    unsigned types;   /* a bit for each enum line_type */
+    unsigned current; /* the bit of the type that writers send now; 0: it is not known */
 };
 
 struct copy_column {
@@ -29,9 +30,15 @@ struct copy_column {
     char *name;
     enum line_type type;
     bool is_remainder; /* it has only the integers that the column 'floats' rounds */
+    bool is_primary;   /* it stands for the field in queries */
     size_t floats;
     uint64_t source_count, target_count; /* of values, once they are compared */
 };
+
+static inline bool copy_field_is_mixed(const struct copy_field *f)
+{
+    return (f->types & (f->types - 1)) != 0;
+}
 
 /* Owns all that it points to. */
 struct copy_table {
@@ -48,7 +55,7 @@ void copy_table_deinit(struct copy_table *t);
 void copy_table_add_tag(struct copy_table *t, const char *name);
 /* 'type' is InfluxDB's word. A field may come again with another. False: the type is unknown. */
 bool copy_table_add_field(struct copy_table *t, const char *name, const char *type);
-/* Once, after all tags and fields. */
+/* After all tags and fields, and again if a current type has changed. */
 void copy_table_choose_columns(struct copy_table *t);
 
 bool copy_table_has_tag(const struct copy_table *t, const char *name);

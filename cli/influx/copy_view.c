@@ -8,6 +8,7 @@
 #include "base/text/duration.h"
 #include "base/text/quote.h"
 #include "cli/flag_set.h"
+#include "proto/influx/influx_lexer.h"
 
 enum { NAME_SIZE = LIMIT_SCHEMA_NAME_SIZE_MAX + 1, DAY_MS = 24 * 3600 * 1000 };
 
@@ -17,7 +18,7 @@ struct place {
 };
 
 struct reader {
-    const char *at;
+    struct bytes rest;
     const struct copy_table *table; /* NULL: the query is read only for its places */
     struct place into, from;
     uint64_t width_ms;
@@ -29,43 +30,39 @@ struct reader {
 
 /* --- words --- */
 
-static bool is_word_part(char c)
+/* A keyword or a symbol. */
+static bool take(struct reader *r, const char *token)
 {
-    return ascii_is_alnum(c) || c == '_';
+    return ascii_is_alnum(token[0]) ? influx_take_word(&r->rest, token)
+                                    : influx_take_symbol(&r->rest, token);
 }
 
-static bool take(struct reader *r, const char *word)
+/* Takes both tokens or none. */
+static bool take_pair(struct reader *r, const char *first, const char *second)
 {
-    size_t size = strlen(word);
-    r->at += strspn(r->at, " ");
-    if (!ascii_starts_with(bytes_str(r->at), word) ||
-        (is_word_part(word[size - 1]) && is_word_part(r->at[size]))) {
-        return false;
+    struct bytes before = r->rest;
+    if (take(r, first) && take(r, second)) {
+        return true;
     }
-    r->at += size;
-    return true;
+    r->rest = before;
+    return false;
 }
 
-/* A name if 'quote' is the double quote, which it may lack. Otherwise a string. */
-static bool take_text(struct reader *r, char quote, char dst[NAME_SIZE])
+static bool take_name(struct reader *r, char dst[NAME_SIZE])
 {
-    const char *p = r->at + strspn(r->at, " ");
-    bool is_quoted = *p == quote;
-    size_t size = 0;
-    for (p += is_quoted ? 1 : 0; is_quoted ? *p != quote : is_word_part(*p); p++) {
-        bool is_escape = *p == '\\';
-        p += is_escape ? 1 : 0;
-        if (*p == '\0' || size + 1 == NAME_SIZE) {
-            return false;
-        }
-        dst[size++] = (char)(is_escape && *p == 'n' ? '\n' : *p);
-    }
-    dst[size] = '\0';
-    if (!is_quoted && (size == 0 || quote != '"')) {
-        return false;
-    }
-    r->at = p + (is_quoted ? 1 : 0);
-    return true;
+    return influx_take_text(&r->rest, '"', dst, NAME_SIZE);
+}
+
+static bool take_string(struct reader *r, char dst[NAME_SIZE])
+{
+    return influx_take_text(&r->rest, '\'', dst, NAME_SIZE);
+}
+
+/* What follows the first 'words' in a query. Empty: it has none. */
+static struct bytes text_after(const char *query, const char *words)
+{
+    const char *found = strstr(query, words);
+    return bytes_str(found != NULL ? found + strlen(words) : "");
 }
 
 static void put_name(struct buf *out, const char *before, const char *name)
@@ -93,7 +90,7 @@ static void put_calls(struct reader *r, const char *function, const char *field,
     bool takes_all = is_selector || strcmp(function, "count") == 0;
     for (size_t i = 0; r->table != NULL && i < r->table->column_count; i++) {
         const struct copy_column *c = &r->table->columns[i];
-        if (c->floats != i || (field[0] != '\0' && strcmp(field, c->field) != 0) ||
+        if (!c->is_primary || (field[0] != '\0' && strcmp(field, c->field) != 0) ||
             (!takes_all && (c->type == LINE_STRING || c->type == LINE_BOOL))) {
             continue;
         }
@@ -121,10 +118,9 @@ static bool take_call(struct reader *r)
     char function[NAME_SIZE];
     char field[NAME_SIZE] = "";
     char alias[NAME_SIZE] = "";
-    if (!take_text(r, '"', function) ||
-        !flag_is_choice("count|sum|mean|min|max|first|last", function) || !take(r, "(") ||
-        !(take(r, "*") || take_text(r, '"', field)) || !take(r, ")") ||
-        (take(r, "AS") && !take_text(r, '"', alias))) {
+    if (!take_name(r, function) || !flag_is_choice("count|sum|mean|min|max|first|last", function) ||
+        !take(r, "(") || !(take(r, "*") || take_name(r, field)) || !take(r, ")") ||
+        (take(r, "AS") && !take_name(r, alias))) {
         return false;
     }
     put_calls(r, function, field, alias[0] != '\0' ? alias : function);
@@ -134,8 +130,8 @@ static bool take_call(struct reader *r)
 static bool take_place(struct reader *r, const char *all, struct place *p)
 {
     p->name[0] = '\0';
-    return take_text(r, '"', p->database) && take(r, ".") && take_text(r, '"', p->policy) &&
-           take(r, ".") && (take(r, all) || take_text(r, '"', p->name));
+    return take_name(r, p->database) && take(r, ".") && take_name(r, p->policy) && take(r, ".") &&
+           (take(r, all) || take_name(r, p->name));
 }
 
 /* InfluxDB takes a missing tag for an empty one. */
@@ -143,11 +139,11 @@ static bool take_comparison(struct reader *r)
 {
     char tag[NAME_SIZE];
     char value[NAME_SIZE];
-    if (!take_text(r, '"', tag) || (r->table != NULL && !copy_table_has_tag(r->table, tag))) {
+    if (!take_name(r, tag) || (r->table != NULL && !copy_table_has_tag(r->table, tag))) {
         return false;
     }
     bool is_equal = take(r, "=");
-    if (!(is_equal || take(r, "!=")) || !take_text(r, '\'', value)) {
+    if (!(is_equal || take(r, "!=")) || !take_string(r, value)) {
         return false;
     }
     put_name(&r->condition, "", tag);
@@ -182,11 +178,11 @@ static bool take_condition(struct reader *r)
 static bool take_group(struct reader *r)
 {
     char name[NAME_SIZE] = "";
-    if (take(r, "time(")) {
+    if (take_pair(r, "time", "(")) {
         struct duration_rules rules = {.ms_max = FLAG_DURATION_MS_MAX};
-        return take_text(r, '"', name) && duration_parse(name, rules, &r->width_ms) && take(r, ")");
+        return take_name(r, name) && duration_parse(name, rules, &r->width_ms) && take(r, ")");
     }
-    if (!take(r, "*") && !take_text(r, '"', name)) {
+    if (!take(r, "*") && !take_name(r, name)) {
         return false;
     }
     for (size_t i = 0; r->table != NULL && i < r->table->tag_count; i++) {
@@ -209,8 +205,7 @@ static bool take_list(struct reader *r, bool (*take_item)(struct reader *r))
 /* Returns what a view cannot do, or NULL. */
 static const char *read_query(struct reader *r, const char *query)
 {
-    const char *begin = strstr(query, " BEGIN SELECT ");
-    r->at = begin == NULL ? "" : begin + strlen(" BEGIN SELECT ");
+    r->rest = text_after(query, " BEGIN SELECT ");
     if (!take_list(r, take_call) || !take(r, "INTO")) {
         return "only count, sum, mean, min, max, first and last of a field are translated, so "
                "write its view by hand";
@@ -222,14 +217,14 @@ static const char *read_query(struct reader *r, const char *query)
     if (take(r, "WHERE") && !take_condition(r)) {
         return "its condition does more than compare tags with strings";
     }
-    if (!take(r, "GROUP BY") || !take_list(r, take_group) || r->width_ms == 0) {
+    if (!take_pair(r, "GROUP", "BY") || !take_list(r, take_group) || r->width_ms == 0) {
         return "it groups by more than tags and a time without an offset, so write its view by "
                "hand";
     }
-    if (!take(r, "fill(none)") && take(r, "fill(")) {
+    if (take_pair(r, "fill", "(") && !take_pair(r, "none", ")")) {
         return "a view has no empty buckets, so use time_bucket_gapfill() when you read it";
     }
-    if (take(r, "TZ(") && !(take_text(r, '\'', r->zone) && take(r, ")"))) {
+    if (take_pair(r, "TZ", "(") && !(take_string(r, r->zone) && take(r, ")"))) {
         return "its time zone is unknown";
     }
     return take(r, "END") ? NULL : "it has a clause that a view lacks";
@@ -255,21 +250,40 @@ static bool has_table(const struct copy_policy *policy, const char *name)
     return false;
 }
 
+static bool is_same_policy(const struct place *a, const struct place *b)
+{
+    return strcmp(a->database, b->database) == 0 && strcmp(a->policy, b->policy) == 0;
+}
+
 /* Such a measurement gets no more rows after the move, so a view of it would stand still. */
 static size_t count_filling_queries(const struct copy_plan *plan, const struct place *place,
                                     const char *name)
 {
     size_t count = 0;
     for (size_t i = 0; i < plan->query_count; i++) {
-        struct reader r = {.at = strstr(plan->queries[i].text, " INTO ")};
-        if (r.at != NULL && take(&r, "INTO") && take_place(&r, ":MEASUREMENT", &r.into) &&
-            strcmp(r.into.database, place->database) == 0 &&
-            strcmp(r.into.policy, place->policy) == 0 &&
+        struct reader r = {.rest = text_after(plan->queries[i].text, " INTO ")};
+        if (take_place(&r, ":MEASUREMENT", &r.into) && is_same_policy(&r.into, place) &&
             (r.into.name[0] == '\0' || strcmp(r.into.name, name) == 0)) {
             count++;
         }
     }
     return count;
+}
+
+/* Whether a query into another policy would give its view the same name in the same database. */
+static bool has_namesake(const struct copy_plan *plan, const struct reader *r, const char *wanted,
+                         bool has_suffix)
+{
+    bool found = false;
+    for (size_t i = 0; i < plan->query_count && !found; i++) {
+        struct reader other = {.table = NULL};
+        found = read_query(&other, plan->queries[i].text) == NULL &&
+                is_same_policy(&other.from, &r->from) && !is_same_policy(&other.into, &r->into) &&
+                (other.into.name[0] == '\0' ? has_suffix : strcmp(other.into.name, wanted) == 0) &&
+                (!has_suffix || other.width_ms == r->width_ms);
+        deinit_reader(&other);
+    }
+    return found;
 }
 
 /* The name of the query's target, unless a table has it or other queries have that target too. */
@@ -278,26 +292,28 @@ static char *name_view(const struct copy_plan *plan, const struct reader *r,
 {
     char text[NAME_SIZE];
     const char *wanted = r->into.name[0] != '\0' ? r->into.name : r->table->name;
-    struct reader head = {.at = query};
+    struct reader head = {.rest = text_after(query, "CREATE CONTINUOUS QUERY ")};
     size_t of_all = count_filling_queries(plan, &r->into, ""); /* those with :MEASUREMENT */
     size_t of_name = count_filling_queries(plan, &r->into, wanted) - of_all;
-    if ((r->into.name[0] != '\0' ? of_name : of_all) > 1 &&
-        take(&head, "CREATE CONTINUOUS QUERY") && take_text(&head, '"', text)) {
+    bool is_shared = (r->into.name[0] != '\0' ? of_name : of_all) > 1 ||
+                     has_namesake(plan, r, wanted, has_table(from, wanted));
+    if (is_shared && take_name(&head, text)) {
         return mem_format("%s_%s", wanted, text);
     }
     return has_table(from, wanted) ? mem_format("%s_%s", wanted, duration_print(r->width_ms, text))
                                    : mem_strdup(wanted);
 }
 
-static void put_view(const struct reader *r, const char *name, const struct copy_policy *into,
-                     struct buf *out)
+static void put_view(const struct reader *r, const char *name, const struct copy_policy *from,
+                     const struct copy_policy *into, struct buf *out)
 {
     char text[DURATION_TEXT_SIZE];
     if (r->omits_strings) {
         buf_printf(out,
                    "-- A view cannot keep the first or last string, so this one lacks them.\n");
     }
-    put_name(out, "CREATE MATERIALIZED VIEW ", name);
+    buf_printf(out, "CREATE MATERIALIZED VIEW IF NOT EXISTS ");
+    copy_policy_put_relation(from, name, out);
     if (into != NULL && into->retention_ms > 0) {
         buf_printf(out, " RETENTIONS %s", duration_print(into->retention_ms, text));
     }
@@ -313,7 +329,8 @@ static void put_view(const struct reader *r, const char *name, const struct copy
     buf_printf(out, ") AS \"time\"");
     buf_put_bytes(out, buf_bytes(&r->tags));
     buf_put_bytes(out, buf_bytes(&r->calls));
-    put_name(out, "\n  FROM ", r->table->name);
+    buf_printf(out, "\n  FROM ");
+    copy_policy_put_relation(from, r->table->name, out);
     buf_put_bytes(out, buf_bytes(&r->condition));
     buf_printf(out, " GROUP BY 1");
     buf_put_bytes(out, buf_bytes(&r->tags));
@@ -344,7 +361,7 @@ enum err_code copy_view_put(const struct copy_plan *plan, const char *query, str
                                 "gets no more rows.\n");
             }
             char *name = name_view(plan, &r, from, query);
-            put_view(&r, name, into, out);
+            put_view(&r, name, from, into, out);
             mem_free(name);
             *database = from->target;
         }

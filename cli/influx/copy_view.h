@@ -11,7 +11,7 @@
 
 #include "cli/influx/copy_plan.h"
 
-/* Appends the statements, and sets *database to where they must run. ERR_UNSUPPORTED says what no
+/* Appends the statements, and sets *database to where the views will be. ERR_UNSUPPORTED says what no
  * view can do, and then nothing is appended. */
 MUST_CHECK enum err_code copy_view_put(const struct copy_plan *plan, const char *query,
                                        struct buf *out, const char **database, struct err *e);

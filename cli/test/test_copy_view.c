@@ -21,8 +21,9 @@ static void expect_view(const char *select, enum err_code code, const char *want
 
 TEST(copy_view, names_and_strings_stay_text)
 {
-    expect_view("max(v) AS \"a\\\"b\" INTO d.p.x FROM d.p.m WHERE h = 'it\\'s' GROUP BY time(1h)",
-                ERR_OK, "max(\"v\") AS \"a\"\"b\"\n  FROM \"m\" WHERE \"h\" = 'it''s' GROUP BY 1;");
+    expect_view(
+        "max(v) AS \"a\\\"b\" INTO d.p.x FROM d.p.m WHERE h = 'it\\'s' GROUP BY time(1h)", ERR_OK,
+        "max(\"v\") AS \"a\"\"b\"\n  FROM \"d\".public.\"m\" WHERE \"h\" = 'it''s' GROUP BY 1;");
 }
 
 TEST(copy_view, what_a_view_would_compute_differently_is_refused)
@@ -57,7 +58,13 @@ TEST(copy_view, queries_with_one_target_get_views_of_their_own)
     struct err e = {0};
     EXPECT_OK(copy_view_put(&with_queries, second, &out, &database, &e));
     buf_put_u8(&out, 0);
-    EXPECT_CONTAINS((const char *)out.data, "CREATE MATERIALIZED VIEW \"x_c2\" AS");
+    EXPECT_CONTAINS((const char *)out.data,
+                    "CREATE MATERIALIZED VIEW IF NOT EXISTS \"d\".public.\"x_c2\" AS");
+    buf_reset(&out);
+    strstr(first, "d.p.x")[2] = 'q'; /* the views of all target policies are in one database */
+    EXPECT_OK(copy_view_put(&with_queries, second, &out, &database, &e));
+    buf_put_u8(&out, 0);
+    EXPECT_CONTAINS((const char *)out.data, "x_c2");
     buf_deinit(&out);
     copy_plan_deinit(&plan);
 }
