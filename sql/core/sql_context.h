@@ -125,6 +125,7 @@ struct sql_settings {
     uint64_t random_seed;          /* of random(); should differ between statements */
     bool push_down_off;            /* read while binding: scans return all rows, in no order */
     bool rewrites_off;             /* the same: joins and subqueries run as they are written */
+    bool ties_by_value;            /* first() and last() follow that rule of struct tsdb_query */
     size_t memory_limit;           /* 0: SQL_LIMIT_STATEMENT_MEMORY */
     struct sql_memory_pool *pool;  /* may be NULL */
     size_t work_memory;            /* above which an operator spills; 0: SQL_LIMIT_WORK_MEMORY */
@@ -133,6 +134,12 @@ struct sql_settings {
     const struct sql_helpers *helpers; /* may be NULL */
     enum sql_date_order date_order;
     enum sql_interval_style interval_style;
+    /* What the place of pg_temp in search_path means. Zeros: the path does not list it. */
+    struct sql_temporary_place {
+        bool follows_public;
+        bool follows_system;
+        bool takes_new_tables;
+    } temporary_place;
 
     void *session; /* for the callbacks, each of which may be NULL */
     /* Called at least once a batch. Returns the message of error 57014 to stop, else NULL. */

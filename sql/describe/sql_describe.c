@@ -12,7 +12,8 @@
 
 struct sql_print_style sql_describe_style(const struct sql_context *c, bool pretty)
 {
-    return (struct sql_print_style){pretty, sql_path_has_public(sql_search_path(c))};
+    return (struct sql_print_style){.pretty = pretty,
+                                    .hides_schema = sql_path_has_public(sql_search_path(c))};
 }
 
 /* --- relations --- */

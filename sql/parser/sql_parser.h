@@ -12,6 +12,7 @@
 #include "sql/parser/sql_lexer.h"
 
 struct sql_asof_word;
+struct sql_table_use;
 
 /* The clause of SELECT INTO. */
 struct sql_into {
@@ -32,6 +33,10 @@ struct sql_parser {
     struct sql_into *into;            /* NULL: no SELECT may have that clause */
     const char *warning;              /* for the client, when this statement runs; may be NULL */
     bool has_asof_alias; /* in this statement, one was taken so where an ASOF join could be meant */
+    /* For with_order.h: */
+    struct sql_table_use *table_uses; /* the last one */
+    bool records_table_uses;
+    bool keeps_with_order; /* set by the reader of a stored query */
 };
 
 /* Borrows 'text'. Fails if it is too long or not UTF-8. */

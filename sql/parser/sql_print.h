@@ -11,6 +11,9 @@
 struct sql_print_style {
     bool pretty;       /* leaves out the parentheses that precedence makes needless */
     bool hides_schema; /* prints public.name as name */
+    /* Whether a name without a schema finds a temporary relation. NULL: no name needs its schema. */
+    bool (*finds_temporary)(const struct sql_context *c, const char *name);
+    const struct sql_context *context;
 };
 
 void sql_print_node(const struct sql_node *node, struct sql_print_style style, struct buf *out);

@@ -15,7 +15,9 @@ static char *normal_form(struct sql_fixture *f, const char *text, bool pretty)
     struct buf out = {0};
     sql_parser_init(&p, &a, bytes_str(text));
     if (sql_normal_query_of(&a, p, "d", (struct sql_list){0}, &query)) {
-        sql_reprint_select(&a, query.text, (struct sql_print_style){pretty, pretty}, &out);
+        sql_reprint_select(&a, query.text,
+                           (struct sql_print_style){.pretty = pretty, .hides_schema = pretty},
+                           &out);
     }
     buf_printf(&out, "%s%s%c", sql_failed(&c) ? "ERROR " : "", c.error.state, 0);
     char *result = mem_strdup((const char *)out.data);

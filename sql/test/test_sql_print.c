@@ -48,7 +48,7 @@ TEST(sql_print, special_syntax_is_printed_so_that_it_parses_again)
 
 TEST(sql_print, a_schema_stays_where_the_name_would_mean_something_else)
 {
-    expect_text(sql_reprint_select, (struct sql_print_style){true, true},
+    expect_text(sql_reprint_select, (struct sql_print_style){.pretty = true, .hides_schema = true},
                 "WITH a AS (VALUES ('public.s'::regclass)) "
                 "SELECT 1 FROM public.a x, public.b, public.pg_am, pg_catalog.pg_proc",
                 " WITH a AS (\n         VALUES ('s'::regclass)\n        )\n SELECT 1\n"

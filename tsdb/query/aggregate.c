@@ -285,15 +285,24 @@ static void add_values(const struct aggregate *a, struct aggregate_state *s, con
     s->count += n;
 }
 
-/* The first or last value of a series, if it is before or after the one that is there. Of two
- * of one time that of the older series stays. The rows of a series come in their order. */
+/* Whether 'v' replaces a value of the same time. Unless the values decide, that of the older series
+ * stays. The rows of a series come in their order. */
+static bool wins_tie(const struct aggregate *a, struct end_value v, const struct end_value *own)
+{
+    if (!a->ties_by_value) {
+        return v.series_id == own->series_id ? a->function == AGGREGATE_LAST
+                                             : v.series_id < own->series_id;
+    }
+    double distance = above(a->type, own->word, v.word);
+    return a->type == VALUE_BOOL && a->function == AGGREGATE_FIRST ? distance < 0 : distance > 0;
+}
+
+/* Takes the first or last value of a series, if it is before or after the one that is there. */
 static void take_end(const struct aggregate *a, struct aggregate_state *s, struct end_value v)
 {
     const struct end_value *own = &s->end;
     bool nearer = a->function == AGGREGATE_FIRST ? v.time < own->time : v.time > own->time;
-    bool wins_tie = v.series_id == own->series_id ? a->function == AGGREGATE_LAST
-                                                  : v.series_id < own->series_id;
-    if (s->count == 0 || nearer || (v.time == own->time && wins_tie)) {
+    if (s->count == 0 || nearer || (v.time == own->time && wins_tie(a, v, own))) {
         s->end = v;
     }
 }
@@ -313,13 +322,26 @@ static size_t find_end(const uint8_t *nulls, size_t from, size_t to, bool first)
 static void add_end(const struct aggregate *a, struct aggregate_state *s, const struct rows *rows,
                     const uint64_t *words, const uint8_t *nulls, const size_t range[2])
 {
-    size_t at =
-        find_end(a->with_nulls ? NULL : nulls, range[0], range[1], a->function == AGGREGATE_FIRST);
-    if (at < range[1]) {
-        take_end(a, s,
-                 (struct end_value){words[at], rows->times[at], rows->series_id,
-                                    nulls != NULL && nulls[at] != 0});
-        s->count++;
+    bool first = a->function == AGGREGATE_FIRST;
+    size_t at = find_end(a->with_nulls ? NULL : nulls, range[0], range[1], first);
+    if (at == range[1]) {
+        return;
+    }
+    struct end_value v = {words[at], rows->times[at], rows->series_id,
+                          nulls != NULL && nulls[at] != 0};
+    take_end(a, s, v);
+    s->count++;
+    /* A series of a hypertable may have further rows of that time. */
+    size_t far_end = first ? range[1] - 1 : range[0];
+    while (a->ties_by_value && at != far_end) {
+        at = first ? at + 1 : at - 1;
+        if (rows->times[at] != v.time) {
+            break;
+        }
+        if (nulls == NULL || nulls[at] == 0) {
+            v.word = words[at];
+            take_end(a, s, v);
+        }
     }
 }
 

@@ -26,8 +26,9 @@ struct aggregate {
     enum value_type type;        /* of the column */
     enum value_type type_result; /* of the result */
     const char *name;            /* "avg(x)"; in the arena */
-    bool partial;                /* this and the next: as in the query; set by the caller */
+    bool partial;                /* this and the next two: as in the query; set by the caller */
     bool with_nulls;
+    bool ties_by_value;
 };
 
 /* An integer of 128 bits, in two's complement. */

@@ -275,7 +275,8 @@ enum err_code buckets_add_block(struct buckets *b, size_t group, const struct bl
     CHECK(h->time_last <= last);
     *taken = true;
     for (size_t i = 0; i < b->aggregate_count && *taken; i++) {
-        *taken = aggregate_knows_block(&a[i], block_find_column(h, columns, a[i].column_id));
+        *taken = !(a[i].ties_by_value && h->has_equal_times) &&
+                 aggregate_knows_block(&a[i], block_find_column(h, columns, a[i].column_id));
     }
     if (!*taken) {
         return ERR_OK;

@@ -161,6 +161,9 @@ struct tsdb_query {
     /* The batches have the states of the aggregates in place of their results, and only for
      * groups with rows. Floating-point values follow PostgreSQL's rules (aggregate.h). */
     bool partial;
+    /* Of rows with one time, FIRST and LAST take the greatest value, as in InfluxDB. FIRST of booleans
+     * takes the least. It does not apply with 'with_nulls'. */
+    bool ties_by_value;
     uint64_t rows_expected; /* the caller will probably stop after so many rows; 0: unknown */
     /* Rows may have one handle for equal strings. The size of a batch counts such a string once. */
     bool shares_strings;

@@ -161,7 +161,7 @@ static enum err_code add_predicate(struct scan_request *r, const struct query_co
 }
 
 static enum err_code add_aggregate(struct scan_request *r, const struct query_aggregate *wanted,
-                                   struct err *e)
+                                   bool ties_by_value, struct err *e)
 {
     struct aggregate *a = &r->aggregates[r->aggregate_count];
     enum err_code code = aggregate_init(a, r->table, wanted, &r->arena, e);
@@ -169,6 +169,8 @@ static enum err_code add_aggregate(struct scan_request *r, const struct query_ag
         a->column = a->position == 0 ? 0 : read_too(r, a->position);
         a->partial = r->partial;
         a->with_nulls = r->partial && wanted->with_nulls;
+        a->ties_by_value = ties_by_value && !a->with_nulls &&
+                           (a->function == AGGREGATE_FIRST || a->function == AGGREGATE_LAST);
         r->aggregate_count++;
     }
     return code;
@@ -251,7 +253,7 @@ static enum err_code add_groups(struct scan_request *r, const struct tsdb_query 
         code = add_predicate(r, &q->column_filters[i], e);
     }
     for (size_t i = 0; i < q->aggregate_count && code == ERR_OK; i++) {
-        code = add_aggregate(r, &q->aggregates[i], e);
+        code = add_aggregate(r, &q->aggregates[i], q->ties_by_value, e);
     }
     for (size_t i = 0; i < q->group_by_count && code == ERR_OK; i++) {
         code = add_group_tag(r, q->group_by[i], e);

@@ -68,6 +68,7 @@ bool sql_request_partials(struct sql_operator *op, struct tsdb_query *query)
                 .name);
     }
     query->partial = true;
+    query->ties_by_value = op->run->context->settings->ties_by_value;
     query->aggregates = sql_partials_of(&op->arena, scan);
     query->aggregate_count = scan->aggregates.count;
     query->group_by = tags;
