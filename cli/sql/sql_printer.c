@@ -50,6 +50,7 @@ bool sql_printer_begin(struct sql_printer *p, struct bytes row_description)
     }
     if (cursor_done(&in) && count > 0) {
         p->writer = record_open(p->out, &p->style, (const char *const *)p->names, count);
+        record_keep_lines(p->writer);
     }
     if (p->writer != NULL && p->escape_formulas) {
         record_escape_formulas(p->writer);

@@ -61,6 +61,21 @@ TEST(record_writer, a_table_shows_no_control_characters)
                "a?[31m?      1  ?\n");
 }
 
+TEST(record_writer, the_lines_of_a_value_stay_in_its_column)
+{
+    struct text_sink out;
+    struct record_writer *w = begin(&out, FORMAT_TABLE, RECORD_LIST);
+    record_keep_lines(w);
+    put(w, "a\r\nlonger", 1, "x\ry\n\x1b[2J\n\xc2\x9bH\n");
+    put(w, "b", 2, "z");
+    expect_out(&out, w,
+               "name    count  note\n"
+               "a           1  x?y\n"
+               "longer         ?[2J\n"
+               "               ?H\n"
+               "b           2  z\n");
+}
+
 TEST(record_writer, colors_only_where_asked)
 {
     struct text_sink out;

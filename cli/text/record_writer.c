@@ -27,6 +27,7 @@ struct record_writer {
     struct json_writer json;
     bool mark;
     bool escapes_formulas;
+    bool keeps_lines;
     struct buf text; /* table: of the cells; csv: of an escaped formula */
     /* Table: */
     bool sampled; /* widths are known and the header is written */
@@ -61,6 +62,13 @@ void record_escape_formulas(struct record_writer *w)
     w->escapes_formulas = true;
 }
 
+void record_keep_lines(struct record_writer *w)
+{
+    CHECK(w->count == 0);
+    CHECK(w->column == 0);
+    w->keeps_lines = true;
+}
+
 /* --- table --- */
 
 static void put_blanks(struct text_sink *out, size_t count)
@@ -74,7 +82,10 @@ static void put_clean(struct text_sink *out, struct bytes text)
 {
     for (size_t i = 0; i < text.size; i++) {
         uint8_t c = text.data[i];
-        if (c < 0x20 || c == 0x7f) {
+        /* Some terminals obey U+0080 to U+009F, such as U+009B for ESC [. */
+        bool is_c1 = c == 0xc2 && i + 1 < text.size && (text.data[i + 1] & 0xe0) == 0x80;
+        i += is_c1 ? 1 : 0;
+        if (c < 0x20 || c == 0x7f || is_c1) {
             c = '?';
         }
         text_sink_char(out, (char)c);
@@ -119,6 +130,34 @@ static struct bytes cell_text(const struct record_writer *w, const struct cell *
     return cell->size == 0 ? (struct bytes){0} : bytes_of(w->text.data + cell->at, cell->size);
 }
 
+/* Removes the first line from a cell, and returns it without its LF or CR LF. */
+static struct bytes take_line(const struct record_writer *w, struct cell *cell)
+{
+    struct bytes line = cell_text(w, cell);
+    const uint8_t *end =
+        w->keeps_lines && line.size > 0 ? memchr(line.data, '\n', line.size) : NULL;
+    size_t taken = line.size;
+    if (end != NULL) {
+        taken = (size_t)(end - line.data) + 1;
+        line.size = taken - (taken > 1 && end[-1] == '\r' ? 2 : 1);
+    }
+    cell->at += taken;
+    cell->size -= taken;
+    return line;
+}
+
+/* Writes one record, and empties its cells. */
+static void put_record(const struct record_writer *w, struct cell *cells)
+{
+    for (bool has_more = true; has_more;) {
+        has_more = false;
+        for (size_t c = 0; c < w->column_count; c++) {
+            put_cell(w, c, take_line(w, &cells[c]), cells[c].marked ? "\x1b[31m" : NULL);
+            has_more |= cells[c].size > 0;
+        }
+    }
+}
+
 static void measure(struct record_writer *w)
 {
     size_t column = 0;
@@ -127,8 +166,12 @@ static void measure(struct record_writer *w)
         w->numbers[c] = w->cell_count >= w->column_count;
     }
     for (size_t i = 0; i < w->cell_count; i++) {
-        size_t width = utf8_count(cell_text(w, &w->cells[i]));
-        w->widths[column] = width > w->widths[column] ? width : w->widths[column];
+        for (struct cell rest = w->cells[i]; rest.size > 0;) {
+            size_t width = utf8_count(take_line(w, &rest));
+            if (width > w->widths[column]) {
+                w->widths[column] = width;
+            }
+        }
         w->numbers[column] = w->numbers[column] && (w->cells[i].number || w->cells[i].size == 0);
         column = column + 1 < w->column_count ? column + 1 : 0;
     }
@@ -145,10 +188,8 @@ static void put_held(struct record_writer *w)
         }
         w->sampled = true;
     }
-    size_t column = 0;
-    for (size_t i = 0; i < w->cell_count; i++) {
-        put_cell(w, column, cell_text(w, &w->cells[i]), w->cells[i].marked ? "\x1b[31m" : NULL);
-        column = column + 1 < w->column_count ? column + 1 : 0;
+    for (size_t i = 0; i < w->cell_count; i += w->column_count) {
+        put_record(w, &w->cells[i]);
     }
     w->cell_count = 0;
     buf_reset(&w->text);

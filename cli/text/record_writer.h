@@ -47,6 +47,9 @@ void record_close(struct record_writer *w);
  * then gets an apostrophe in front. Numbers and the other formats do not change. */
 void record_escape_formulas(struct record_writer *w);
 
+/* Before the first value. In a table, a value with line ends then takes several lines of its column. */
+void record_keep_lines(struct record_writer *w);
+
 /* The next value of the current record. */
 void record_text(struct record_writer *w, struct bytes text);
 void record_str(struct record_writer *w, const char *text);
