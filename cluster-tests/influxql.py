@@ -139,6 +139,67 @@ class Tables(WithNode):
         self.assertEqual(self.rows("SELECT sum(u), spread(u), min(u) FROM large"),
                          [[0, 2**64 - 1, 2**64 - 3, 1]])
 
+    def test_a_table_and_a_subquery_agree_on_extreme_values(self):
+        top = 2**63 - 1
+        self.node.write_lines("d", f"extreme,k=u u={2**64 - 1}u 0\nextreme,k=u u={2**64 - 1}u 1\n"
+                                   "extreme,k=plain f=1,n=1i 0")
+        groups = {"nan": ("f", "'NaN'", 1, 3, "'NaN'"), "only": ("f", "'NaN'"),
+                  "inf": ("f", "'inf'", 1, "'-inf'"), "huge": ("f", 1e308, 1e308),
+                  "far": ("f", -1e308, 1e308), "high": ("n", top, top), "low": ("n", -top, -top),
+                  "wide": ("n", top, -top - 1), "back": ("n", top, top, -top)}
+        self.sql("".join(f"INSERT INTO extreme (time, k, {x}) "
+                         f"VALUES (to_timestamp({t}), '{k}', {v});"
+                         for k, (x, *values) in groups.items() for t, v in enumerate(values)))
+        calls = [f"{name}(X)" for name in "count sum mean spread min max first last median mode "
+                 "stddev distinct integral difference cumulative_sum".split()]
+        calls += ["percentile(X, 90)", "top(X, 2)", "bottom(X, 2)", "sample(X, 9)",
+                  "count(distinct(X))", "min(X), max(X), sum(X), count(X)"]
+        for k, (x, *_) in {**groups, "u": "u"}.items():
+            texts = [f"SELECT {call.replace('X', x)} FROM {{0}} WHERE k = '{k}' {more}"
+                     for call in calls
+                     for more in ("", "AND time >= 0 AND time < 6s GROUP BY time(2s)")
+                     if not (more and call.startswith(("diff", "cum")))]
+            answers = (self.results(";".join(texts).format(source))
+                       for source in ("extreme", f"(SELECT {x} FROM extreme GROUP BY k)"))
+            for text, of_table, of_subquery in zip(texts, *answers, strict=True):
+                self.assertNotIn("error", of_table, text)
+                self.assertEqual(of_table, of_subquery, text)
+        for k, columns, wanted in (
+                ("nan", "max(f), mean(f), first(f), last(f), count(f)", [3, 2, 1, 3, 4]),
+                ("huge", "sum(f), max(f)", [None, 1e308]), ("far", "median(f)", [0]),
+                ("high", "sum(n) / 2", [2.0**63]), ("back", "sum(n)", [top]),
+                ("wide", "spread(n), mean(n), median(n)", [2.0**64, -0.5, -0.5]),
+                ("u", "sum(u)", [2.0**65])):
+            (_, *row), = self.rows(f"SELECT * FROM (SELECT {columns} FROM extreme WHERE k = '{k}')")
+            row = [float(v) if isinstance(v, int) and v > top else v for v in row]
+            self.assertCountEqual(row, wanted, columns)
+
+    def test_first_and_last_take_the_largest_value_of_one_time(self):
+        for name, key, option in (("tied", ", PRIMARY KEY (time, nic)", ""),
+                                  ("tied_states", ", PRIMARY KEY (time, nic)",
+                                   "WITH (computed_by = 'sql')"),
+                                  ("tied_hyper", "", None)):
+            self.sql(f"CREATE TABLE {name} (time timestamptz NOT NULL, nic text, v int8{key});"
+                     + f"SELECT create_hypertable('{name}', 'time');" * (not key)
+                     + f"INSERT INTO {name} SELECT to_timestamp(t), {'v' if key else 0}, v + t "
+                     "FROM generate_series(0, 1799) t, unnest('{-5,7,2}'::int[]) v")
+            query = f"SELECT first(v), last(v) FROM {name} WHERE time < 1h {{}} GROUP BY time(1h)"
+            for _ in ("in memory", "in parts"):
+                for condition in ("", "AND v + 0 > -9"):
+                    self.assertEqual(self.rows(query.format(condition)), [[0, 7, 1806]], name)
+                self.node.run("checkpoint")
+            self.assertIn("Partial aggregates", str(self.rows("EXPLAIN " + query.format(""))))
+            if option is None:
+                continue
+            self.sql(f"CREATE MATERIALIZED VIEW {name}_1h {option} AS SELECT time_bucket('1h', "
+                     f"time), first(v), last(v) FROM {name} GROUP BY 1;"
+                     f"REFRESH MATERIALIZED VIEW {name}_1h")
+            self.assertRegex(str(self.rows("EXPLAIN ANALYZE " + query.format(""))), "3 stored")
+            self.assertEqual(self.rows(query.format("")), [[0, 7, 1806]])
+            self.assertEqual(self.rows(f"SELECT sum(last) FROM {name}_1h"),
+                             [[0, int(self.sql(f"SELECT last FROM {name}_1h"))]])
+        self.assertEqual(self.sql("SELECT first(v), last(v) FROM tied"), "-5|1794")
+
     def test_hourly_buckets_come_from_a_materialized_view(self):
         self.node.write_lines("d", "\n".join(f"load,host=h{i % 2} v={i} {i * 30}"
                                              for i in range(480)))
@@ -281,6 +342,16 @@ class Comparison(WithPeer):
 
     def test_generated_queries(self):
         self.compare_generated(SEED, 300)
+
+    def test_selectors_among_rows_of_one_time(self):
+        self.load("ties", "\n".join(f'm,h={h} f={v},n={-v}i,s="{v}",up={v > 5},down={v < 9} {t}'
+                                    for h, v in zip("abc", (1, 9, 5)) for t in (0, 60)),
+                  precision="s")
+        texts = [f"SELECT {call} FROM m WHERE time >= 0 AND time < 2m {more} GROUP BY time(1m)"
+                 for call in ("first(*)", "last(*)", "first(down), last(up)", "first(f), last(n)",
+                              "bottom(f, h, 3)", "bottom(n, 2)", "top(f, 3)")
+                 for more in ("", "AND f + 0 > 0")]
+        self.assertEqual(self.compare(texts, db="ties"), len(texts))
 
     def test_dashboards(self):
         texts = panels.EDITOR + panels.TELEGRAF + panels.HOME_ASSISTANT

@@ -2,6 +2,7 @@
 /* The general aggregates: counts, sums, averages, extremes, first and last, and concatenations. */
 #include <math.h>
 
+#include "sql/functions/concatenations.h"
 #include "sql/functions/sql_numeric_sum.h"
 #include "sql/functions/sql_space.h"
 #include "sql/functions/sql_state_format.h"
@@ -308,6 +309,14 @@ static union sql_value extreme_real(int sign, union sql_value best, const union 
     return best;
 }
 
+/* Equal values may print differently, as 2.0 and 2.00 do. PostgreSQL keeps the later of two equal
+ * numerics or intervals. */
+static bool beats(enum sql_type type, int sign, union sql_value later, union sql_value best)
+{
+    int order = sql_compare(type, later, best);
+    return order == sign || (order == 0 && (type == SQL_NUMERIC || type == SQL_INTERVAL));
+}
+
 static bool extreme_many(struct sql_call *call, void *state, const union sql_value *values,
                          size_t count)
 {
@@ -321,7 +330,7 @@ static bool extreme_many(struct sql_call *call, void *state, const union sql_val
     }
     for (size_t i = 0; storage > SQL_AS_REAL && i < count; i++) {
         bool repeated = i > 0 && values[i].integer == values[i - 1].integer;
-        if (!repeated && sql_compare(type, values[i], best) == sign) {
+        if (!repeated && beats(type, sign, values[i], best)) {
             best = values[i];
         }
     }
@@ -354,7 +363,7 @@ static bool extreme_rows(struct sql_call *call, struct sql_states states,
             c->value = extreme_integer(sign, c->value, values + i, 1);
         } else if (c->present && storage == SQL_AS_NUMERIC &&
                    sql_numeric_is_short(values[i].numeric)) {
-            if (sql_numeric_compare(values[i].numeric, c->value.numeric) == sign) {
+            if (sql_numeric_compare(values[i].numeric, c->value.numeric) != -sign) {
                 c->value = values[i];
             }
         } else if (storage <= SQL_AS_REAL) {
@@ -373,11 +382,23 @@ static bool extreme_merge(struct sql_call *call, void *state, const void *later)
     return !other->present || extreme_many(call, state, &other->value, 1);
 }
 
+/* Whether a value replaces the chosen one, whose key is equal. */
+static bool wins_tie(const struct sql_call *call, const struct choice *c, struct sql_datum datum)
+{
+    if (!call->context->settings->ties_by_value || datum.null || c->null) {
+        return false;
+    }
+    int sign = call->types[0] == SQL_BOOL ? call->function->variant : 1;
+    return sql_compare(call->types[0], datum.value, c->value) == sign;
+}
+
 static void choose_by_key(struct sql_call *call, struct choice_by_key *k, union sql_value key,
                           struct sql_datum datum)
 {
     struct choice *c = &k->choice;
-    if (c->present && sql_compare(call->types[1], key, k->key) != call->function->variant) {
+    int sign = call->function->variant;
+    int order = c->present ? sql_compare(call->types[1], key, k->key) : sign;
+    if (order != sign && !(order == 0 && wins_tie(call, c, datum))) {
         return;
     }
     c->present = true;
@@ -436,52 +457,6 @@ static bool bits_merge(struct sql_call *call, void *state, const void *later)
 {
     const struct choice *other = later;
     return !other->present || add_bits(call, state, other->value.integer);
-}
-
-static bool collect(struct sql_call *call, struct sql_space *s, struct bytes more)
-{
-    return sql_check_size(call->context, s->size + more.size) && sql_space_append(call, s, more);
-}
-
-static bool string_step(struct sql_call *call, void *state)
-{
-    struct sql_space *c = state;
-    if (call->nulls[0] != 0) {
-        return true;
-    }
-    return (c->data == NULL || call->nulls[1] != 0 || collect(call, c, *call->args[1].text)) &&
-           collect(call, c, *call->args[0].text);
-}
-
-static bool string_finish(struct sql_call *call, void *state)
-{
-    const struct sql_space *c = state;
-    call->result = sql_text_ref(call->arena, bytes_of(c->data, c->size));
-    call->result_null = c->data == NULL;
-    return true;
-}
-
-static bool array_step(struct sql_call *call, void *state)
-{
-    struct sql_datum item = {.null = call->nulls[0] != 0};
-    if (!item.null) {
-        item.value = sql_copy(call->arena, call->types[0], call->args[0]);
-    }
-    return collect(call, state, bytes_of(&item, sizeof item));
-}
-
-static bool array_finish(struct sql_call *call, void *state)
-{
-    const struct sql_space *c = state;
-    const struct sql_datum *items = (const void *)c->data;
-    struct sql_array *array = sql_array_new(call->arena, call->types[0], c->size / sizeof *items);
-    for (size_t i = 0; i < array->count; i++) {
-        array->values[i] = items[i].value;
-        array->nulls[i] = items[i].null;
-    }
-    call->result.array = array;
-    call->result_null = array->count == 0;
-    return true;
 }
 
 /* --- stored states --- */
@@ -717,10 +692,6 @@ static const struct sql_aggregate bits = {.state_size = sizeof(struct choice),
                                           .finish = choice_finish,
                                           .merge = bits_merge,
                                           .codec = &choice_codec};
-static const struct sql_aggregate strings = {
-    .state_size = sizeof(struct sql_space), .step = string_step, .finish = string_finish};
-static const struct sql_aggregate arrays = {
-    .state_size = sizeof(struct sql_space), .step = array_step, .finish = array_finish};
 
 #define SUM(type, sum_type, average_type, methods)                                                 \
     {"sum", sum_type, {type}, .aggregate = &(methods)},                                            \
@@ -778,17 +749,17 @@ static const struct sql_function functions[] = {
      SQL_TEXT,
      {SQL_TEXT, SQL_TEXT},
      .flags = SQL_CALLED_ON_NULL,
-     .aggregate = &strings},
+     .aggregate = &sql_string_concatenation},
     {"string_agg",
      SQL_BYTEA,
      {SQL_BYTEA, SQL_BYTEA},
      .flags = SQL_CALLED_ON_NULL,
-     .aggregate = &strings},
+     .aggregate = &sql_string_concatenation},
     {"array_agg",
      SQL_ANYARRAY,
      {SQL_ANYELEMENT},
      .flags = SQL_CALLED_ON_NULL,
-     .aggregate = &arrays},
+     .aggregate = &sql_array_concatenation},
 };
 
 const struct sql_function_set sql_basic_aggregates = {functions, SQL_COUNT(functions)};

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Computes the calls of a SELECT. A call is a chain of transformations over a leaf, which is an
- * aggregate, a selector or a field. The leaves that SQL can aggregate share a query. */
+ * aggregate, a selector or a field. The leaves that SQL can aggregate share a query.
+ * SQL has other rules for NaN and overflow, so a leaf that meets either is computed again from rows. */
 #include "sql/influxql/influxql_select.h"
 #include "sql/influxql/influxql_stream.h"
 
@@ -81,15 +82,40 @@ static void take_aggregates(void *batch, int64_t time, const struct influxql_val
     struct sql_arena *a = b->select->run->arena;
     b->row_count++;
     for (uint32_t i = 0; i < b->leaves.count; i++) {
-        const struct leaf *leaf = b->leaves.items[i];
+        struct leaf *leaf = b->leaves.items[i];
         if (plan->bucket.width == 0 && !influxql_plan_selects_points(plan)) {
             time = influxql_bucket_of(plan, leaf->range, 0).first;
         }
         if (values[i].type == INFLUXQL_NULL) {
             b->has_nulls = true;
+        } else if (influxql_is_nan(values[i])) {
+            leaf->is_for_sql = false;
         } else {
             influxql_stream_add(a, leaf->stream, b->tags,
                                 (struct influxql_point){time, influxql_keep(a, values[i]), NULL});
+        }
+    }
+}
+
+static void forget_points(const struct leaf *leaf)
+{
+    leaf->stream->points.count = 0;
+    leaf->stream->series.count = 0;
+}
+
+static void run_batch(struct batch *b, const struct influxql_read *read)
+{
+    const struct influxql_select *s = b->select;
+    struct sql_context *c = s->run->context;
+    for (uint32_t i = 0; i < b->leaves.count; i++) {
+        forget_points(b->leaves.items[i]);
+    }
+    influxql_table_aggregate(s->run, influxql_source_table(s), s->plan, read,
+                             (struct influxql_sink){b, take_series, take_aggregates});
+    if (sqlstate_is(c->error.state, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE)) {
+        c->error = (struct sql_error){0};
+        for (uint32_t i = 0; i < b->leaves.count; i++) {
+            ((struct leaf *)b->leaves.items[i])->is_for_sql = false;
         }
     }
 }
@@ -110,16 +136,11 @@ static void aggregate_in_sql(const struct influxql_select *s, struct leaf *leave
             sql_list_add(a, &read.values, leaf->expr);
         }
     }
-    const struct influxql_sink sink = {&b, take_series, take_aggregates};
-    influxql_table_aggregate(s->run, influxql_source_table(s), s->plan, &read, sink);
+    run_batch(&b, &read);
     if (read.limit > 0 && b.row_count == read.limit && b.has_nulls) {
         /* Buckets without a field have taken the place of some with it. */
-        for (uint32_t i = 0; i < b.leaves.count; i++) {
-            struct influxql_stream *stream = ((struct leaf *)b.leaves.items[i])->stream;
-            stream->points.count = stream->series.count = 0;
-        }
         read.limit = 0;
-        influxql_table_aggregate(s->run, influxql_source_table(s), s->plan, &read, sink);
+        run_batch(&b, &read);
     }
 }
 
@@ -192,10 +213,12 @@ struct influxql_stream *influxql_compute_calls(const struct influxql_select *s, 
         streams[i].points.context = s->run->context;
     }
     for (uint32_t i = 0; i < calls.count && sql_continue(s->run->context); i++) {
-        if (!leaves[i].is_for_sql) {
-            reduce_rows(s, &leaves[i]);
-        } else if (!leaves[i].is_done) {
+        if (leaves[i].is_for_sql && !leaves[i].is_done) {
             aggregate_in_sql(s, &leaves[i], calls.count - i);
+        }
+        if (!leaves[i].is_for_sql) {
+            forget_points(&leaves[i]);
+            reduce_rows(s, &leaves[i]);
         }
         finish_chain(s, calls.items[i], &leaves[i]);
     }

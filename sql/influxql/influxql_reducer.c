@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Aggregates and selectors over rows, for the calls and sources that SQL does not aggregate.
+ * Its rules for NaN and overflow hold for tables too, whose rows come here if SQL meets either.
  *
  * The reducer holds the points of the current bucket. When they are many, it drops those that
  * cannot be part of the result. */
@@ -12,6 +13,13 @@
 
 enum { HELD_MIN = 4096 }; /* points before the first are dropped */
 
+/* A sum, whose integers are exact. */
+struct total {
+    sql_wide integers;
+    double floats;
+    bool has_floats;
+};
+
 struct reducer {
     struct influxql_run *run;
     struct influxql_reduction of;
@@ -22,7 +30,7 @@ struct reducer {
     struct sql_arena held_arena; /* their texts and other values */
     uint64_t compact_at;         /* the next seen_count at which points are dropped */
     uint64_t seen_count;         /* in this bucket */
-    struct influxql_value sum;
+    struct total total;
     struct random random;
 };
 
@@ -82,15 +90,38 @@ static int by_falling_time(const void *a, const void *b)
     return order != 0 ? order : by_falling_value(a, b);
 }
 
+static int by_time_and_rising_value(const void *a, const void *b)
+{
+    int order = compare_times(a, b);
+    return order != 0 ? order : by_value(a, b);
+}
+
+static int by_falling_time_and_rising_value(const void *a, const void *b)
+{
+    return by_time(b, a);
+}
+
 typedef int point_order(const void *a, const void *b);
 
 /* The order in which a selector takes its points. */
-static point_order *order_of(enum influxql_function_id id)
+static point_order *order_of(const struct influxql_expr *call)
 {
+    enum influxql_function_id id = call->function->id;
+    if (id == INFLUXQL_FIRST && call->type == INFLUXQL_BOOLEAN) {
+        return by_time_and_rising_value;
+    }
     if (id == INFLUXQL_FIRST || id == INFLUXQL_LAST) {
         return id == INFLUXQL_FIRST ? by_time : by_falling_time;
     }
     return id == INFLUXQL_MAX || id == INFLUXQL_TOP ? by_falling_value : by_value;
+}
+
+static point_order *order_of_result(enum influxql_function_id id, bool descends)
+{
+    if (id == INFLUXQL_BOTTOM) {
+        return descends ? by_falling_time_and_rising_value : by_time_and_rising_value;
+    }
+    return descends ? by_falling_time : by_time;
 }
 
 static void sort_held(struct reducer *r, point_order *order)
@@ -125,7 +156,7 @@ static int by_call_tags(const void *a, const void *b)
     const struct tagged *x = a;
     const struct tagged *y = b;
     int order = compare_call_tags(x, y);
-    return order != 0 ? order : order_of(x->call->function->id)(&x->point, &y->point);
+    return order != 0 ? order : order_of(x->call)(&x->point, &y->point);
 }
 
 static void keep_best_of_each_tag(struct reducer *r)
@@ -171,7 +202,7 @@ static void keep_candidates(struct reducer *r)
         if (r->call->args.count > 2) {
             keep_best_of_each_tag(r);
         }
-        sort_held(r, order_of(id));
+        sort_held(r, order_of(r->call));
         held->count = held->count < count_of(r->call) ? held->count : count_of(r->call);
     } else if (id == INFLUXQL_SPREAD && held->count > 2) {
         sort_held(r, by_value);
@@ -199,12 +230,37 @@ static void emit(struct reducer *r, struct influxql_point p)
     influxql_stream_add(r->run->arena, r->of.out, r->tags, keep_point(r, r->run->arena, p));
 }
 
+/* 'sign' is 1 or -1. */
+static void add_to_total(struct total *t, struct influxql_value v, int sign)
+{
+    if (v.type == INFLUXQL_FLOAT) {
+        t->floats += sign * v.real;
+        t->has_floats = true;
+    } else {
+        t->integers += sign * influxql_wide(v);
+    }
+}
+
+/* A total that the type cannot hold becomes a float. */
+static struct influxql_value value_of_total(struct total t, enum influxql_type type)
+{
+    const struct influxql_value integer = {type, .natural = (uint64_t)t.integers};
+    bool fits = (type == INFLUXQL_INTEGER || type == INFLUXQL_UNSIGNED) && !t.has_floats &&
+                influxql_wide(integer) == t.integers;
+    return fits ? integer : influxql_float(t.floats + (double)t.integers);
+}
+
 static double median_of(struct reducer *r)
 {
     sort_held(r, by_value);
     struct influxql_value low = r->held.items[(r->held.count - 1) / 2].value;
     struct influxql_value high = r->held.items[r->held.count / 2].value;
-    return influxql_real(low) + (influxql_real(influxql_operate(INFLUXQL_SUBTRACT, high, low)) / 2);
+    if (low.type != INFLUXQL_FLOAT && high.type != INFLUXQL_FLOAT) {
+        return (double)(influxql_wide(low) + influxql_wide(high)) / 2;
+    }
+    double x = influxql_real(low);
+    double y = influxql_real(high);
+    return isfinite(y - x) ? x + ((y - x) / 2) : (x / 2) + (y / 2);
 }
 
 /* Of values that are equally frequent, the least. Between booleans, true. */
@@ -246,15 +302,17 @@ static struct influxql_value aggregate(struct reducer *r)
         return influxql_integer((int64_t)(r->call != r->of.call ? r->held.count : r->seen_count));
     }
     if (id == INFLUXQL_SUM) {
-        return r->sum;
+        return value_of_total(r->total, r->call->type);
     }
     if (id == INFLUXQL_MEAN) {
-        return influxql_float(influxql_real(r->sum) / (double)r->seen_count);
+        return influxql_float(value_of_total(r->total, INFLUXQL_FLOAT).real /
+                              (double)r->seen_count);
     }
     if (id == INFLUXQL_SPREAD) {
         sort_held(r, by_value);
-        return influxql_operate(INFLUXQL_SUBTRACT, r->held.items[r->held.count - 1].value,
-                                r->held.items[0].value);
+        add_to_total(&r->total, r->held.items[r->held.count - 1].value, 1);
+        add_to_total(&r->total, r->held.items[0].value, -1);
+        return value_of_total(r->total, r->call->type);
     }
     if (id == INFLUXQL_MODE) {
         return mode_of(r);
@@ -288,7 +346,7 @@ static void finish_bucket(struct reducer *r)
         keep_percentile(r);
     }
     if (influxql_is_selector(f) || f->id == INFLUXQL_DISTINCT) {
-        sort_held(r, plan->descends ? by_falling_time : by_time);
+        sort_held(r, order_of_result(f->id, plan->descends));
         for (struct influxql_point *p = r->held.items; p < r->held.items + r->held.count; p++) {
             p->time = keeps_times ? p->time : r->bucket.first;
             emit(r, *p);
@@ -309,7 +367,7 @@ static void hold(struct reducer *r, struct influxql_point p)
     enum influxql_function_id id = r->call->function->id;
     size_t place = r->held.count;
     if (id >= INFLUXQL_MIN && id <= INFLUXQL_LAST && place > 0) {
-        if (order_of(id)(&p, &r->held.items[0]) >= 0) {
+        if (order_of(r->call)(&p, &r->held.items[0]) >= 0) {
             return;
         }
         place = 0;
@@ -334,7 +392,9 @@ static void take_row(void *reducer, int64_t time, const struct influxql_value *v
 {
     struct reducer *r = reducer;
     const struct influxql_point p = {time, values[0], values + 1};
-    if (p.value.type == INFLUXQL_NULL) {
+    /* count() includes NaN, because storage counts points without reading their values. */
+    bool counts = r->call != NULL && r->call->function->id == INFLUXQL_COUNT;
+    if (p.value.type == INFLUXQL_NULL || (!counts && influxql_is_nan(p.value))) {
         return;
     }
     if (r->call == NULL) {
@@ -346,12 +406,12 @@ static void take_row(void *reducer, int64_t time, const struct influxql_value *v
     }
     if (r->seen_count++ == 0) {
         r->bucket = influxql_bucket_of(r->of.plan, r->of.range, time);
-        r->sum = r->call->function->id == INFLUXQL_MEAN ? influxql_float(0) : influxql_integer(0);
+        r->total = (struct total){0};
     }
-    if (r->call->function->id <= INFLUXQL_MEAN) {
-        r->sum = influxql_operate(INFLUXQL_ADD, r->sum, p.value);
-    } else {
+    if (r->call->function->id > INFLUXQL_MEAN) {
         hold(r, p);
+    } else if (!counts) {
+        add_to_total(&r->total, p.value, 1);
     }
 }
 

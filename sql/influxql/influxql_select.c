@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/influxql/influxql_select.h"
 
-#include <math.h>
-
 #include "sql/core/sql_guard.h"
 #include "sql/influxql/influxql_stream.h"
 
@@ -80,8 +78,12 @@ static void project_row(void *projection, int64_t time, const struct influxql_va
         return;
     }
     for (uint32_t i = 0; i < columns.count; i++) {
-        struct influxql_value v = influxql_evaluate(columns.items[i], slots);
-        v.type = v.type == INFLUXQL_FLOAT && isnan(v.real) ? INFLUXQL_NULL : v.type;
+        const struct influxql_expr *column = columns.items[i];
+        struct influxql_value v = influxql_evaluate(column, slots);
+        /* A stored NaN reaches an outer query as it would from the table. */
+        if (influxql_is_nan(v) && column->kind != INFLUXQL_NAME) {
+            v.type = INFLUXQL_NULL;
+        }
         p->columns[i] = v;
     }
     p->sink.row(p->sink.self, time, p->columns);

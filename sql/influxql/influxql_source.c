@@ -134,7 +134,11 @@ static void adapt_row(void *adapter, int64_t time, const struct influxql_value *
         size_t place = a->places[i];
         a->values[i] = (struct influxql_value){INFLUXQL_NULL, .integer = 0};
         if (place < column_count) {
-            a->values[i] = influxql_cast(values[place], name->type);
+            /* A column of integers may hold a float, which stands for a sum that is too large. */
+            const struct influxql_expr *column = a->inner->plan->columns.items[place];
+            bool stays = column->type == name->type && influxql_is_number(name->type) &&
+                         values[place].type == INFLUXQL_FLOAT;
+            a->values[i] = stays ? values[place] : influxql_cast(values[place], name->type);
         } else if (place != SIZE_MAX && a->inner_tags[place - column_count].size > 0) {
             const struct influxql_value tag = {INFLUXQL_STRING,
                                                .text = &a->inner_tags[place - column_count]};

@@ -114,7 +114,8 @@ static struct influxql_value interpolate(const struct step *s, size_t next, int6
     }
     double slope = rise / span(a->time / width, b->time / width);
     double value = (slope * span(a->time / width, time / width)) + influxql_real(a->value);
-    return influxql_cast(influxql_float(value), a->value.type);
+    return b->value.type == INFLUXQL_FLOAT ? influxql_float(value)
+                                           : influxql_cast(influxql_float(value), a->value.type);
 }
 
 /* For an empty bucket before the point 'next'. */

@@ -373,6 +373,10 @@ static const char *aggregate_sql(struct sql_arena *a, const struct influxql_colu
     if (f->id == INFLUXQL_SUM && column->type == INFLUXQL_INTEGER) {
         return sql_printf(a, "sum(%s)::int8", name);
     }
+    if (f->id == INFLUXQL_SPREAD && column->sql_type == SQL_FLOAT4) {
+        return sql_printf(a, "(%s - %s)", converted(a, column, sql_printf(a, "max(%s)", name)),
+                          converted(a, column, sql_printf(a, "min(%s)", name)));
+    }
     if (f->id == INFLUXQL_SPREAD) {
         const char *wide = column->type == INFLUXQL_INTEGER ? "::int8" : "";
         return converted(a, column, sql_printf(a, "(max(%s)%s - min(%s))", name, wide, name));
@@ -399,6 +403,33 @@ static const char *bucket_sql(struct sql_arena *a, const struct influxql_measure
         buf_printf(&text, ", '%s'::timestamptz(9))", utc_text_print(utc, 9, origin));
     }
     return sql_keep_buf(a, &text);
+}
+
+struct replaced_settings {
+    struct sql_context *context;
+    const struct sql_settings *original;
+};
+
+static void restore_settings(void *replaced)
+{
+    const struct replaced_settings *r = replaced;
+    r->context->settings = r->original;
+}
+
+/* On a table, first() and last() break ties as the reducer does. On a view, such calls belong to the
+ * view's own query, and keep the rule of SQL. */
+static void run_aggregates(struct query *q, struct buf *text)
+{
+    struct sql_context *c = q->run->context;
+    struct replaced_settings replaced = {c, c->settings};
+    struct sql_undo undo = {restore_settings, &replaced, NULL};
+    struct sql_settings settings = *c->settings;
+    settings.ties_by_value = table_traits(q->measurement->table)->is_stored_by_time;
+    sql_undo_push(&undo);
+    c->settings = &settings;
+    run_query(q, text);
+    sql_undo_pop(&undo);
+    restore_settings(&replaced);
 }
 
 void influxql_table_aggregate(struct influxql_run *run, const struct influxql_measurement *m,
@@ -434,7 +465,7 @@ void influxql_table_aggregate(struct influxql_run *run, const struct influxql_me
     if (read->limit > 0 && read->limit <= INT64_MAX && q.key_count == 0) {
         buf_printf(&text, " LIMIT %" PRIu64, read->limit);
     }
-    run_query(&q, &text);
+    run_aggregates(&q, &text);
 }
 
 /* --- series --- */

@@ -120,7 +120,7 @@ struct influxql_value influxql_cast(struct influxql_value v, enum influxql_type 
     return fabs(v.real) < 0x1p63 ? (struct influxql_value){type, .integer = (int64_t)v.real} : null;
 }
 
-static sql_wide wide_of(struct influxql_value v)
+sql_wide influxql_wide(struct influxql_value v)
 {
     return v.type == INFLUXQL_UNSIGNED ? (sql_wide)v.natural : (sql_wide)v.integer;
 }
@@ -133,7 +133,7 @@ int influxql_compare(struct influxql_value a, struct influxql_value b)
     if (a.type == INFLUXQL_FLOAT || b.type == INFLUXQL_FLOAT) {
         return sql_compare_reals(influxql_real(a), influxql_real(b));
     }
-    return (wide_of(a) > wide_of(b)) - (wide_of(a) < wide_of(b));
+    return (influxql_wide(a) > influxql_wide(b)) - (influxql_wide(a) < influxql_wide(b));
 }
 
 struct influxql_value influxql_keep(struct sql_arena *a, struct influxql_value v)
@@ -170,7 +170,7 @@ enum influxql_type influxql_operation_type(enum influxql_operator op, enum influ
     return op == INFLUXQL_DIVIDE ? INFLUXQL_FLOAT : INFLUXQL_INTEGER;
 }
 
-static bool is_nan(struct influxql_value v)
+bool influxql_is_nan(struct influxql_value v)
 {
     return v.type == INFLUXQL_FLOAT && isnan(v.real);
 }
@@ -182,7 +182,7 @@ static bool compare(enum influxql_operator op, struct influxql_value a, struct i
     if (!are_numbers && (a.type != b.type || a.type == INFLUXQL_NULL || op > INFLUXQL_UNEQUAL)) {
         return false;
     }
-    if (is_nan(a) || is_nan(b)) {
+    if (influxql_is_nan(a) || influxql_is_nan(b)) {
         return op == INFLUXQL_UNEQUAL;
     }
     int order = influxql_compare(a, b);
@@ -212,8 +212,8 @@ static uint64_t operate_on_words(enum influxql_operator op, struct influxql_valu
         return op == INFLUXQL_ADD ? a.natural + b.natural : a.natural - b.natural;
     }
     if (op == INFLUXQL_DIVIDE || op == INFLUXQL_MODULO) {
-        sql_wide x = wide_of(a);
-        sql_wide y = wide_of(b);
+        sql_wide x = influxql_wide(a);
+        sql_wide y = influxql_wide(b);
         return y == 0 ? 0 : (uint64_t)(op == INFLUXQL_DIVIDE ? x / y : x % y);
     }
     if (op == INFLUXQL_BIT_OR || op == INFLUXQL_BIT_XOR) {
@@ -268,7 +268,7 @@ static struct influxql_value call_math(const struct influxql_expr *e,
     if (f->result == INFLUXQL_FLOAT || x.type == INFLUXQL_FLOAT) {
         return influxql_float(f->of_one(influxql_real(x)));
     }
-    if (f->of_one == fabs && wide_of(x) < 0) {
+    if (f->of_one == fabs && influxql_wide(x) < 0) {
         x.natural = 0 - x.natural;
     }
     return x;

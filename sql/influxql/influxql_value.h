@@ -7,6 +7,7 @@
 #define TIDEMARK_SQL_INFLUXQL_INFLUXQL_VALUE_H
 
 #include "sql/influxql/influxql_ast.h"
+#include "sql/types/sql_numeric.h"
 
 enum influxql_function_id {
     INFLUXQL_COUNT, /* up to LAST, SQL can compute them */
@@ -75,6 +76,8 @@ static inline struct influxql_value influxql_integer(int64_t integer)
 
 struct influxql_value influxql_string(struct sql_arena *a, const char *text); /* borrows it */
 double influxql_real(struct influxql_value number);
+sql_wide influxql_wide(struct influxql_value v); /* of a signed or unsigned integer */
+bool influxql_is_nan(struct influxql_value v);
 /* Numbers convert to each other. Any other change of the type gives null. */
 struct influxql_value influxql_cast(struct influxql_value v, enum influxql_type type);
 /* Of two numbers, or two values of one type. */
