@@ -97,3 +97,11 @@ TEST(sql_timeline, rows_may_lie_between_merged_states_but_not_inside_one)
         state_fixture_close(&f);
     }
 }
+
+TEST(sql_timeline, a_counter_has_one_row_of_each_time)
+{
+    EXPECT_SQL("SELECT idelta_left(c), idelta_right(c), irate_right(c), num_elements(c), "
+               "num_changes(c), num_resets(c) FROM (SELECT counter_agg(to_timestamp(t), v) c FROM "
+               "(VALUES (0, 10), (0, 10), (5, 99), (5, 15), (10, 35), (10, 35)) r(t, v)) s",
+               "5|20|4|3|2|0");
+}

@@ -21,15 +21,24 @@ static void add_change(struct sql_stretch *s, double before, double after)
     s->changes += after != before ? 1 : 0;
 }
 
+/* Of the points of one time only the first counts, which has the lowest value. */
 static struct sql_stretch summarize(const struct sql_point *points, size_t count)
 {
     struct sql_stretch s = {.first = points[0],
-                            .second = points[count > 1 ? 1 : 0],
-                            .last_but_one = points[count > 1 ? count - 2 : 0],
-                            .last = points[count - 1],
-                            .count = (int64_t)count};
+                            .second = points[0],
+                            .last_but_one = points[0],
+                            .last = points[0],
+                            .count = 1};
     for (size_t i = 1; i < count; i++) {
-        add_change(&s, points[i - 1].value, points[i].value);
+        if (points[i].time == s.last.time) {
+            continue;
+        }
+        add_change(&s, s.last.value, points[i].value);
+        if (s.count++ == 1) {
+            s.second = points[i];
+        }
+        s.last_but_one = s.last;
+        s.last = points[i];
     }
     return s;
 }
