@@ -236,23 +236,34 @@ static struct sql_expr *quantify(struct sql_binder *b, const struct sql_node *no
     return e;
 }
 
-/* The order of PostgreSQL, which shows if there are effects. Two or more items without columns
- * come first, as one array. The left side is then evaluated anew for each of the other items. */
-static struct sql_expr *match_in_turn(struct sql_binder *b, const struct sql_node *node,
-                                      struct sql_expr *left, struct sql_list items)
+/* --- IN with a list --- */
+
+static enum sql_type type_of_items(enum sql_type left, struct sql_list items,
+                                   enum sql_type (*combine)(enum sql_type, enum sql_type))
 {
-    struct sql_list fixed = {0};
-    struct sql_list varying = {0};
+    enum sql_type type = left;
+    for (uint32_t i = 0; i < items.count && type != SQL_NONE; i++) {
+        type = combine(type, sql_expr_at(items, i)->type);
+    }
+    return type == SQL_UNKNOWN || type == SQL_VARCHAR ? SQL_TEXT : type;
+}
+
+static struct sql_expr *match_array(struct sql_binder *b, const struct sql_node *node,
+                                    struct sql_expr *left, struct sql_list items)
+{
+    enum sql_type type = type_of_items(left->type, items, sql_common_type);
     for (uint32_t i = 0; i < items.count; i++) {
-        struct sql_expr *item = items.items[i];
-        sql_list_add(b->arena, (item->traits & SQL_HAS_COLUMN) != 0 ? &varying : &fixed, item);
+        items.items[i] = sql_coerce(b, items.items[i], type, SQL_CAST_IMPLICIT);
     }
-    struct sql_list tests = {0};
-    if (fixed.count > 1) {
-        struct sql_expr *array = sql_resolve(b, "array of", fixed, NULL, node->position);
-        sql_list_add(b->arena, &tests, quantify(b, node, left, array));
-        items = varying;
-    }
+    return quantify(b, node, left, sql_resolve(b, "array of", items, NULL, node->position));
+}
+
+/* 'first' is a test that precedes those of the items, or NULL. */
+static struct sql_expr *match_each(struct sql_binder *b, const struct sql_node *node,
+                                   struct sql_expr *left, struct sql_list items,
+                                   struct sql_expr *first)
+{
+    struct sql_list tests = sql_list_of(b->program, first, NULL);
     for (uint32_t i = 0; i < items.count; i++) {
         sql_list_add(b->arena, &tests,
                      sql_bind_operator(b, "=", left, items.items[i], node->position));
@@ -261,32 +272,67 @@ static struct sql_expr *match_in_turn(struct sql_binder *b, const struct sql_nod
                             : sql_expr_new(b->program, SQL_EXPR_OR, SQL_BOOL, tests);
 }
 
+static bool is_integer(enum sql_type type)
+{
+    return type >= SQL_INT2 && type <= SQL_INT8;
+}
+
+/* Whether one array of all items gives the same result as = for each. */
+static bool compare_alike(enum sql_type left, struct sql_list items)
+{
+    enum sql_type type = type_of_items(left, items, sql_common_type);
+    bool alike = true;
+    for (uint32_t i = 0; i < items.count; i++) {
+        alike &= sql_operand_type(left, sql_expr_at(items, i)->type) == type;
+    }
+    return alike || is_integer(type) || type == SQL_NUMERIC;
+}
+
+/* An operand without a type takes that of the whole list where a single comparison could give it too
+ * narrow a type: as a parameter on the left, and beside an integer. */
+static void type_unknowns(struct sql_binder *b, struct sql_list args, enum sql_type widest)
+{
+    const struct sql_expr *left = args.items[0];
+    bool types_left = left->kind == SQL_EXPR_PARAMETER;
+    for (uint32_t i = 1; i < args.count; i++) {
+        types_left |= is_integer(sql_expr_at(args, i)->type);
+    }
+    for (uint32_t i = 0; i < args.count; i++) {
+        if (sql_expr_at(args, i)->type == SQL_UNKNOWN &&
+            (i == 0 ? types_left : is_integer(left->type))) {
+            args.items[i] = sql_coerce(b, args.items[i], widest, SQL_CAST_IMPLICIT);
+        }
+    }
+}
+
+/* As in PostgreSQL, two or more items without columns come first, as one array. The left side is then
+ * evaluated anew for each other item, and compared as by =. If neither types nor effects can show
+ * the difference, all items form one array. */
 static struct sql_expr *bind_in(struct sql_binder *b, const struct sql_node *node,
                                 struct sql_list args)
 {
     struct sql_expr *left = args.items[0];
     struct sql_list items = {args.items + 1, args.count - 1, args.count - 1};
-    enum sql_type type = left->type;
-    for (uint32_t i = 0; i < items.count && type != SQL_NONE; i++) {
-        type = sql_common_type(type, sql_expr_at(items, i)->type);
+    enum sql_type widest = type_of_items(left->type, items, sql_widest_type);
+    if (widest == SQL_NONE || sql_type_storage(widest) == SQL_AS_ARRAY || items.count == 1) {
+        return match_each(b, node, left, items, NULL);
     }
-    if (type == SQL_NONE || sql_type_storage(type) == SQL_AS_ARRAY || items.count == 1) {
-        for (uint32_t i = 0; i < items.count; i++) {
-            items.items[i] = sql_bind_operator(b, "=", left, items.items[i], node->position);
-        }
-        return items.count == 1 ? items.items[0]
-                                : sql_expr_new(b->program, SQL_EXPR_OR, SQL_BOOL, items);
+    if (!(any_acts(args) && b->notes == NULL) && compare_alike(left->type, items)) {
+        return match_array(b, node, left, items);
     }
+    type_unknowns(b, args, widest);
+    left = args.items[0];
+    struct sql_list fixed = {0};
+    struct sql_list varying = {0};
     for (uint32_t i = 0; i < items.count; i++) {
-        items.items[i] = sql_coerce(b, items.items[i],
-                                    type == SQL_UNKNOWN || type == SQL_VARCHAR ? SQL_TEXT : type,
-                                    SQL_CAST_IMPLICIT);
+        struct sql_expr *item = items.items[i];
+        sql_list_add(b->arena, (item->traits & SQL_HAS_COLUMN) != 0 ? &varying : &fixed, item);
     }
-    if (any_acts(args) && b->notes == NULL) {
-        return match_in_turn(b, node, left, items);
-    }
-    return quantify(b, node, left, sql_resolve(b, "array of", items, NULL, node->position));
+    return fixed.count > 1 ? match_each(b, node, left, varying, match_array(b, node, left, fixed))
+                           : match_each(b, node, left, items, NULL);
 }
+
+/* --- subqueries --- */
 
 /* Converts the column of the subquery and not its array, so that the planner can join on it. */
 static void widen_column(struct sql_binder *b, struct sql_subquery *subquery,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The forms of a query in which PostgreSQL calls a function with effects later than the text
- * suggests, or never. planner/effects.h describes the rest. */
+ * suggests, less often, or never. planner/effects.h describes the rest. */
 #include "sql/binder/binder.h"
 
 static bool is_null_constant(const struct sql_expr *e)
@@ -110,4 +110,113 @@ struct sql_late_list sql_postpone_values(struct sql_binder *b, struct sql_plan *
         sql_list_add(b->arena, &late.values, e);
     }
     return late;
+}
+
+/* --- the inputs of aggregates --- */
+
+/* Builds projections below an aggregation. Each also has a copy of every column of its input. */
+struct sharing {
+    struct sql_binder *binder;
+    struct sql_plan *aggregation;
+    struct sql_plan *projection; /* the one that is being built, or NULL */
+};
+
+static void note_volatile(void *found, struct sql_expr **at)
+{
+    *(bool *)found |= ((*at)->traits & SQL_HAS_VOLATILE) != 0;
+}
+
+/* Returns the column that replaces a volatile value. It is computed only where 'filter' holds. */
+static struct sql_expr *share(struct sharing *s, struct sql_expr *value, struct sql_expr *filter)
+{
+    struct sql_binder *b = s->binder;
+    if ((value->traits & SQL_HAS_VOLATILE) == 0) {
+        return value;
+    }
+    if (filter != NULL) {
+        struct sql_list args = sql_list_of(b->program, filter, value);
+        sql_list_add(b->arena, &args, sql_bind_null(b, value->type));
+        value = sql_expr_new(b->program, SQL_EXPR_CASE, value->type, args);
+    }
+    if (s->projection == NULL) {
+        s->projection = sql_plan_new(b->program, SQL_PLAN_PROJECT, s->aggregation->left, NULL);
+    }
+    sql_list_add(b->arena, &s->projection->values, value);
+    return sql_plan_define(b->program, s->projection, "input", value->type);
+}
+
+static void finish_projection(struct sharing *s)
+{
+    struct sql_program *p = s->binder->program;
+    struct sql_plan *plan = s->projection;
+    if (plan == NULL) {
+        return;
+    }
+    struct renaming r = {.program = p};
+    sql_list_extend(p->arena, &r.from, plan->defined);
+    for (uint32_t i = 0; i < plan->left->columns.count; i++) {
+        struct sql_expr *column = plan->left->columns.items[i];
+        sql_list_add(p->arena, &r.from, column);
+        sql_list_add(p->arena, &plan->values, column);
+        sql_plan_define(p, plan, sql_info(p, column)->name, column->type)->modifier =
+            column->modifier;
+    }
+    r.to = plan->defined;
+    sql_plan_visit(s->aggregation, rename_columns, &r);
+    s->aggregation->left = plan;
+    s->projection = NULL;
+}
+
+static void share_call(struct sharing *s, struct sql_plan_call *call)
+{
+    if (call->filter != NULL && (call->filter->traits & SQL_HAS_VOLATILE) != 0) {
+        call->filter = share(s, call->filter, NULL);
+        finish_projection(s); /* the arguments need the filter as a column */
+    }
+    struct sql_list written = call->call->args;
+    struct sql_list args = {0};
+    for (uint32_t i = 0; i < written.count; i++) {
+        sql_list_add(s->binder->arena, &args, share(s, written.items[i], call->filter));
+    }
+    for (uint32_t i = 0; i < call->order.count; i++) {
+        struct sql_sort_key *key = call->order.items[i];
+        size_t index = sql_expr_find(written, key->value);
+        bool is_shared = index != SIZE_MAX && args.items[index] != written.items[index];
+        key->value = is_shared ? args.items[index] : share(s, key->value, call->filter);
+    }
+    call->call = sql_expr_with(s->binder->program, call->call, args);
+}
+
+static bool repeats_volatile_input(const struct sql_plan *aggregation, struct sql_plan_call *call)
+{
+    bool repeats = false;
+    if (aggregation->sets.count > 1) {
+        sql_call_visit(call, note_volatile, &repeats);
+    }
+    for (uint32_t i = 0; i < call->order.count; i++) {
+        struct sql_sort_key *key = call->order.items[i];
+        if (sql_expr_find(call->call->args, key->value) != SIZE_MAX) {
+            note_volatile(&repeats, &key->value);
+        }
+    }
+    return repeats;
+}
+
+void sql_share_volatile_inputs(struct sql_binder *b, struct sql_plan *aggregation)
+{
+    bool is_needed = false;
+    for (uint32_t i = 0; i < aggregation->calls.count; i++) {
+        is_needed |= repeats_volatile_input(aggregation, aggregation->calls.items[i]);
+    }
+    if (!is_needed || sql_failed(b->context)) {
+        return;
+    }
+    struct sharing s = {.binder = b, .aggregation = aggregation};
+    for (uint32_t i = 0; i < aggregation->values.count; i++) { /* their calls come first */
+        aggregation->values.items[i] = share(&s, aggregation->values.items[i], NULL);
+    }
+    for (uint32_t i = 0; i < aggregation->calls.count; i++) {
+        share_call(&s, aggregation->calls.items[i]);
+    }
+    finish_projection(&s);
 }

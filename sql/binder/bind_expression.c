@@ -57,6 +57,19 @@ static struct sql_expr *bind_logic(struct sql_binder *b, struct sql_scope *scope
     return sql_expr_new(b->program, kinds[which], SQL_BOOL, args);
 }
 
+/* Converts the operand of CASE and the values of its WHEN clauses to the type in which = compares. */
+static void unify_compared(struct sql_binder *b, struct sql_list compared)
+{
+    enum sql_type type = sql_expr_at(compared, 0)->type;
+    for (uint32_t i = 1; i < compared.count && type != SQL_NONE; i++) {
+        type = sql_operand_type(type, sql_expr_at(compared, i)->type);
+    }
+    if (type != SQL_NONE) {
+        compared.items[0] = sql_coerce(b, compared.items[0], type, SQL_CAST_IMPLICIT);
+    }
+    sql_unify(b, compared, "CASE/WHEN");
+}
+
 static struct sql_expr *bind_case(struct sql_binder *b, struct sql_scope *scope,
                                   const struct sql_node *node)
 {
@@ -76,7 +89,7 @@ static struct sql_expr *bind_case(struct sql_binder *b, struct sql_scope *scope,
         sql_list_add(b->arena, &compared, parts.items[i]);
     }
     if (keeps_operand) {
-        sql_unify(b, compared, "CASE/WHEN");
+        unify_compared(b, compared);
         sql_list_add(b->arena, &args, compared.items[0]);
     }
     for (uint32_t i = 1; i < results.count; i++) {

@@ -285,9 +285,6 @@ static struct sql_list bind_using(struct sql_binder *b, const struct sql_from *f
             break;
         }
         struct sql_list pair = sql_list_of(b->program, x->value, y->value);
-        if (sql_merged_type(x->value->type, y->value->type) == SQL_BPCHAR) {
-            pair.items[1] = sql_coerce(b, y->value, SQL_BPCHAR, SQL_CAST_IMPLICIT);
-        }
         enum sql_type type = sql_unify(b, pair, "JOIN/USING");
         const char *comparison = from->asof && i + 1 == using.count ? ">=" : "=";
         sql_list_add(b->arena, &join->conditions,

@@ -55,9 +55,12 @@ static int64_t argument_cost(struct candidate *c, enum sql_type from, enum sql_t
     }
     if (to == SQL_ANYELEMENT || to == SQL_ANYARRAY) {
         enum sql_type element = to == SQL_ANYARRAY ? sql_type_element(from) : from;
-        c->element = element == SQL_NONE || c->element == SQL_NONE
-                         ? SQL_NONE
-                         : sql_common_type(c->element, element);
+        if (element == SQL_NONE || c->element == SQL_NONE) {
+            return NO_MATCH;
+        }
+        /* A stored view spells out no cast of an array, so it relies on the type of such a result. */
+        c->element = c->function->result == SQL_ANYARRAY ? sql_widest_type(c->element, element)
+                                                         : sql_common_type(c->element, element);
         if (c->element == SQL_NONE) {
             return NO_MATCH;
         }

@@ -145,7 +145,7 @@ struct sql_result sql_combine(struct sql_binder *b, const struct sql_select *sel
     for (uint32_t i = 0; i < left.columns.count; i++) {
         const struct sql_expr *x = left.columns.items[i];
         const struct sql_expr *y = right.columns.items[i];
-        types[i] = sql_merged_type(x->type, y->type);
+        types[i] = sql_common_type(x->type, y->type);
         if (types[i] == SQL_UNKNOWN) {
             types[i] = SQL_TEXT;
         }

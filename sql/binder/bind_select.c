@@ -372,7 +372,10 @@ static struct sql_plan *plan_grouping(struct sql_binder *b, struct sql_scope *sc
     for (uint32_t i = 0; i < block->sets.count; i++) {
         sql_call_visit(block->sets.items[i], sql_regroup, &grouping);
     }
-    return sql_plan_gap_fill(b, block, grouping, plan_filter(b, grouping.plan, having));
+    struct sql_plan *plan =
+        sql_plan_gap_fill(b, block, grouping, plan_filter(b, grouping.plan, having));
+    sql_share_volatile_inputs(b, grouping.plan);
+    return plan;
 }
 
 static struct sql_plan *plan_locking(struct sql_binder *b, const struct sql_block *block,

@@ -145,6 +145,12 @@ struct sql_expr *sql_settle(struct sql_binder *b, struct sql_expr *e)
     return sql_coerce(b, e, inferred ? b->parameters[e->id] : SQL_TEXT, SQL_CAST_IMPLICIT);
 }
 
+/* Each of these types converts implicitly to the others, so none wins over an earlier one. */
+static bool is_plain_string(enum sql_type type)
+{
+    return type == SQL_TEXT || type == SQL_VARCHAR || type == SQL_BPCHAR;
+}
+
 enum sql_type sql_common_type(enum sql_type a, enum sql_type b)
 {
     if (a == b || b == SQL_UNKNOWN) {
@@ -157,7 +163,7 @@ enum sql_type sql_common_type(enum sql_type a, enum sql_type b)
         return SQL_NONE;
     }
     if (sql_type_category(a) == 'S') {
-        return a == SQL_VARCHAR && b == SQL_TEXT ? a : SQL_TEXT;
+        return is_plain_string(a) && is_plain_string(b) ? a : SQL_TEXT;
     }
     if (sql_cast_level(b, a) == SQL_CAST_IMPLICIT) {
         return a;
@@ -165,15 +171,16 @@ enum sql_type sql_common_type(enum sql_type a, enum sql_type b)
     return sql_cast_level(a, b) == SQL_CAST_IMPLICIT ? b : SQL_NONE;
 }
 
-enum sql_type sql_merged_type(enum sql_type left, enum sql_type right)
+enum sql_type sql_widest_type(enum sql_type a, enum sql_type b)
 {
-    bool stays = left == SQL_BPCHAR && (right == SQL_TEXT || right == SQL_VARCHAR);
-    return stays ? left : sql_common_type(left, right);
+    bool mixes_padding =
+        is_plain_string(a) && is_plain_string(b) && (a == SQL_BPCHAR) != (b == SQL_BPCHAR);
+    return mixes_padding ? SQL_TEXT : sql_common_type(a, b);
 }
 
 enum sql_type sql_operand_type(enum sql_type a, enum sql_type b)
 {
-    enum sql_type type = sql_common_type(a, b);
+    enum sql_type type = sql_widest_type(a, b);
     if ((a == SQL_BPCHAR && b == SQL_VARCHAR) || (a == SQL_VARCHAR && b == SQL_BPCHAR)) {
         return SQL_BPCHAR;
     }

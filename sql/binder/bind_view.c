@@ -5,6 +5,7 @@
  * found in the database of its relation, whoever reads it. */
 #include "sql/binder/binder.h"
 #include "sql/catalog/sql_class.h"
+#include "sql/catalog/sql_temporary_names.h"
 #include "sql/planner/push_down.h"
 
 static bool depends_on(const struct table *view, const struct table *t)
@@ -19,7 +20,10 @@ static bool depends_on(const struct table *view, const struct table *t)
 
 bool sql_find_at_home(struct sql_binder *b, struct sql_table_name name, struct sql_relation *out)
 {
-    *out = sql_relation_in(b->context, b->home->database, name);
+    /* A default of a temporary table names a permanent sequence with its schema. */
+    bool is_outside = table_is_temporary(b->home) && name.schema != NULL;
+    *out = sql_relation_in(b->context,
+                           is_outside ? b->context->settings->database : b->home->database, name);
     bool is_foreign =
         out->stored != NULL && table_is_view(b->home) && !depends_on(b->home, out->stored);
     return ((out->stored != NULL || out->virtual != NULL) && !is_foreign) ||
@@ -108,6 +112,7 @@ struct sql_result sql_bind_view(struct sql_binder *b, const struct table *view, 
     struct sql_parser p;
     struct sql_result result = {0};
     sql_parser_init(&p, b->arena, bytes_str(view->declared.query));
+    p.keeps_with_order = true;
     const struct sql_select *select = sql_parse_select(&p);
     sql_list_add(b->arena, &b->program->tables, (void *)(uintptr_t)view);
     if (!sql_failed(b->context) && may_nest(b, select)) {

@@ -132,8 +132,8 @@ struct sql_expr *sql_require(struct sql_binder *b, struct sql_expr *e, enum sql_
 struct sql_expr *sql_settle(struct sql_binder *b, struct sql_expr *e);
 /* The type that both convert to; SQL_NONE if there is none. */
 enum sql_type sql_common_type(enum sql_type a, enum sql_type b);
-/* The same for a column of a set operation or of USING, where char(n) on the left stays. */
-enum sql_type sql_merged_type(enum sql_type left, enum sql_type right);
+/* The same where trailing blanks must count: char(n) with another string gives text. */
+enum sql_type sql_widest_type(enum sql_type a, enum sql_type b);
 /* The same for operands, where real with another number gives double precision. */
 enum sql_type sql_operand_type(enum sql_type a, enum sql_type b);
 /* Converts the expressions to their common type, in place, and returns it. */
@@ -315,6 +315,9 @@ struct sql_late_list {
     struct sql_list values;  /* over 'early' and the results of the set-returning calls */
 };
 
+/* Moves the volatile inputs of an aggregation below it, if it would compute one twice: for several
+ * grouping sets, or as an argument and a sort key. */
+void sql_share_volatile_inputs(struct sql_binder *b, struct sql_plan *aggregation);
 /* 'is_key' is by value. The calls in 'sets' get arguments over the early columns. */
 struct sql_late_list sql_postpone_values(struct sql_binder *b, struct sql_plan *input,
                                          struct sql_list values, const bool *is_key,

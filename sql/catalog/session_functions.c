@@ -9,7 +9,7 @@
 #include "sql/parser/sql_lexer.h"
 #include "sql/types/sql_encoding.h"
 
-enum fact { VERSION, USER, DATABASE, SCHEMA, ENCODING, EMPTY };
+enum fact { VERSION, USER, DATABASE, ENCODING, EMPTY };
 
 static bool fact(struct sql_call *call)
 {
@@ -17,7 +17,7 @@ static bool fact(struct sql_call *call)
     const char *const facts[] = {[VERSION] = ("PostgreSQL 15.0 (Tidemark " TIDEMARK_VERSION ")"),
                                  [USER] = s->user,
                                  [DATABASE] = s->database,
-                                 [SCHEMA] = "public",
+
                                  [ENCODING] = "UTF8",
                                  [EMPTY] = ""};
     return sql_return_text(call, bytes_str(facts[call->function->variant]));
@@ -36,22 +36,43 @@ const char *sql_search_path(const struct sql_context *c)
     return path != NULL ? path : "public";
 }
 
-/* Commas and blanks end a name, except between quotes. */
-bool sql_path_has_public(const char *path)
+/* Where a path first names a schema, from 1, or SIZE_MAX. Commas and blanks end a name, except
+ * between quotes. */
+static size_t place_in_path(const char *path, const char *schema)
 {
-    while (*path != 0) {
+    for (const char *at = path; *at != 0;) {
         size_t size = 0;
         for (bool is_quoted = false;
-             path[size] != 0 && (is_quoted || strchr(", \t\n", path[size]) == NULL); size++) {
-            is_quoted ^= path[size] == '"';
+             at[size] != 0 && (is_quoted || strchr(", \t\n", at[size]) == NULL); size++) {
+            is_quoted ^= at[size] == '"';
         }
-        struct bytes name = bytes_of(path, size);
-        if (ascii_is_word(name, "public") || bytes_equal(name, bytes_str("\"public\""))) {
-            return true;
+        bool has_quotes = size > 2 && at[0] == '"' && at[size - 1] == '"';
+        if (has_quotes ? bytes_equal(bytes_of(at + 1, size - 2), bytes_str(schema))
+                       : ascii_is_word(bytes_of(at, size), schema)) {
+            return (size_t)(at - path) + 1;
         }
-        path += size > 0 ? size : 1;
+        at += size > 0 ? size : 1;
     }
-    return false;
+    return SIZE_MAX;
+}
+
+bool sql_path_has_public(const char *path)
+{
+    return place_in_path(path, "public") != SIZE_MAX;
+}
+
+/* A path that lacks pg_catalog has it at its start, and one that lacks public has that at its end. */
+struct sql_temporary_place sql_path_temporary_place(const char *path)
+{
+    size_t own = place_in_path(path, SQL_TEMPORARY_SCHEMA);
+    if (own == SIZE_MAX) {
+        return (struct sql_temporary_place){0};
+    }
+    size_t of_public = place_in_path(path, "public");
+    size_t of_system = place_in_path(path, "pg_catalog");
+    return (struct sql_temporary_place){.follows_public = of_public < own,
+                                        .follows_system = of_system < own || of_system == SIZE_MAX,
+                                        .takes_new_tables = own < of_public && own < of_system};
 }
 
 bool sql_path_is_empty(const char *path)
@@ -71,15 +92,45 @@ bool sql_is_pg_dump(const struct sql_context *c)
     return name != NULL && strcmp(name, "pg_dump") == 0;
 }
 
-/* pg_dump makes the result the search_path of its script. */
+static bool current_schema(struct sql_call *call)
+{
+    bool is_temporary = call->context->settings->temporary_place.takes_new_tables;
+    return sql_return_text(call, bytes_str(is_temporary ? SQL_TEMPORARY_SCHEMA : "public"));
+}
+
+/* The argument asks also for the schemas that are searched although the path lacks them. pg_dump makes
+ * the result the search_path of its script. */
 static bool current_schemas(struct sql_call *call)
 {
-    static const char *const names[] = {"pg_catalog", "public"};
-    size_t first = call->args[0].integer != 0 ? 0 : 1;
-    size_t end = sql_is_dump_session(call->context) ? 1 : 2;
-    struct sql_array *array = sql_array_new(call->arena, SQL_NAME, end - first);
-    for (size_t i = first; i < end; i++) {
-        array->values[i - first] = sql_text_ref(call->arena, bytes_str(names[i]));
+    enum { TEMPORARY, SYSTEM, PUBLIC, COUNT };
+    static const char *const names[COUNT] = {SQL_TEMPORARY_SCHEMA, "pg_catalog", "public"};
+    const struct sql_context *c = call->context;
+    const bool exists[COUNT] = {sql_has_temporary(c) ||
+                                    c->settings->temporary_place.takes_new_tables,
+                                true, !sql_is_dump_session(c)};
+    const char *shown[COUNT] = {0};
+    size_t places[COUNT] = {0};
+    size_t count = 0;
+    for (size_t i = 0; i < COUNT; i++) {
+        size_t place = place_in_path(sql_search_path(c), names[i]);
+        bool is_implicit = place == SIZE_MAX && i != PUBLIC;
+        if (!exists[i] || (is_implicit && call->args[0].integer == 0)) {
+            continue;
+        }
+        if (is_implicit) {
+            place = 0;
+        }
+        size_t at = count++;
+        for (; at > 0 && places[at - 1] > place; at--) {
+            shown[at] = shown[at - 1];
+            places[at] = places[at - 1];
+        }
+        shown[at] = names[i];
+        places[at] = place;
+    }
+    struct sql_array *array = sql_array_new(call->arena, SQL_NAME, count);
+    for (size_t i = 0; i < count; i++) {
+        array->values[i] = sql_text_ref(call->arena, bytes_str(shown[i]));
     }
     call->result.array = array;
     return true;
@@ -205,7 +256,7 @@ static const struct sql_function functions[] = {
     {"user", SQL_NAME, {SQL_NONE}, fact, .variant = USER},
     {"current_database", SQL_NAME, {SQL_NONE}, fact, .variant = DATABASE},
     {"current_catalog", SQL_NAME, {SQL_NONE}, fact, .variant = DATABASE},
-    {"current_schema", SQL_NAME, {SQL_NONE}, fact, .variant = SCHEMA},
+    {"current_schema", SQL_NAME, {SQL_NONE}, .call = current_schema},
     {"current_schemas",
      SQL_ARRAY_OF(SQL_NAME),
      {SQL_BOOL},

@@ -67,6 +67,7 @@ bool sql_object_lookup(struct sql_arena *a, enum sql_type type, struct bytes nam
 const char *sql_search_path(const struct sql_context *c);
 /* Whether the value of a search_path names the schema public. */
 bool sql_path_has_public(const char *path);
+struct sql_temporary_place sql_path_temporary_place(const char *path);
 bool sql_path_is_empty(const char *path);
 /* Whether search_path is empty, as pg_dump and its scripts set it. */
 bool sql_is_dump_session(const struct sql_context *c);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/catalog/sql_temporary_names.h"
 
+#include "sql/catalog/sql_virtual.h"
 #include "tsdb/catalog/references.h"
 
 bool sql_has_temporary(const struct sql_context *c)
@@ -8,19 +9,30 @@ bool sql_has_temporary(const struct sql_context *c)
     return c->catalog != NULL && temporary_catalog_is_in(c->catalog);
 }
 
-static bool is_temporary_name(const struct sql_context *c, const char *name)
+static bool has_name(const struct sql_context *c, const char *database, const char *name)
 {
     struct table *t = NULL;
     const struct table *indexed = NULL;
-    return sql_has_temporary(c) &&
-           (catalog_find(c->catalog, bytes_str(TEMPORARY_DATABASE), bytes_str(name), &t, NULL) ==
-                ERR_OK ||
-            references_find_index(c->catalog, TEMPORARY_DATABASE, name, &indexed) != NULL);
+    return catalog_find(c->catalog, bytes_str(database), bytes_str(name), &t, NULL) == ERR_OK ||
+           references_find_index(c->catalog, database, name, &indexed) != NULL;
+}
+
+static bool is_temporary_name(const struct sql_context *c, const char *name)
+{
+    return sql_has_temporary(c) && has_name(c, TEMPORARY_DATABASE, name);
+}
+
+bool sql_finds_temporary(const struct sql_context *c, const char *name)
+{
+    struct sql_temporary_place place = c->settings->temporary_place;
+    return is_temporary_name(c, name) &&
+           !(place.follows_public && has_name(c, c->settings->database, name)) &&
+           !(place.follows_system && sql_virtual_find("pg_catalog", name) != NULL);
 }
 
 struct sql_table_name sql_prefer_temporary(const struct sql_context *c, struct sql_table_name name)
 {
-    if (name.schema == NULL && is_temporary_name(c, name.name)) {
+    if (name.schema == NULL && sql_finds_temporary(c, name.name)) {
         name.schema = SQL_TEMPORARY_SCHEMA;
     }
     return name;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How SQL names the session's temporary relations. Their private database shows as the schema
- * pg_temp, which comes first in every search for a name. */
+ * pg_temp, which comes first in a search for a name unless search_path gives it another place. */
 #ifndef TIDEMARK_SQL_CATALOG_SQL_TEMPORARY_NAMES_H
 #define TIDEMARK_SQL_CATALOG_SQL_TEMPORARY_NAMES_H
 
@@ -24,7 +24,9 @@ static inline bool sql_is_temporary_schema(const char *schema)
 
 /* Whether the context's catalog has a temporary relation. */
 bool sql_has_temporary(const struct sql_context *c);
-/* Adds the schema pg_temp to a name without one, if a temporary relation or index has that name. */
+/* Whether that name without a schema means a temporary relation or index. */
+bool sql_finds_temporary(const struct sql_context *c, const char *name);
+/* Adds the schema pg_temp to a name without one that means a temporary relation or index. */
 struct sql_table_name sql_prefer_temporary(const struct sql_context *c, struct sql_table_name name);
 /* The database that a name in pg_temp means. As with any name of two parts, pg_temp may also be a
  * database of the user. That has all names that no temporary relation or index has. */

@@ -13,7 +13,9 @@
 struct sql_print_style sql_describe_style(const struct sql_context *c, bool pretty)
 {
     return (struct sql_print_style){.pretty = pretty,
-                                    .hides_schema = sql_path_has_public(sql_search_path(c))};
+                                    .hides_schema = sql_path_has_public(sql_search_path(c)),
+                                    .finds_temporary = sql_finds_temporary,
+                                    .context = c};
 }
 
 /* --- relations --- */

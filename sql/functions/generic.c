@@ -154,6 +154,7 @@ static const struct sql_function functions[] = {
     {"greatest", SQL_ANYELEMENT, {SQL_ANYELEMENT}, extreme, ANY_COUNT, .variant = 1},
     {"least", SQL_ANYELEMENT, {SQL_ANYELEMENT}, extreme, ANY_COUNT, .variant = -1},
     NULL_IF(SQL_ANYELEMENT, SQL_ANYELEMENT),
+    NULL_IF(SQL_BPCHAR, SQL_BPCHAR),
     NULL_IF(SQL_TEXT, SQL_TEXT),
     NULL_IF(SQL_NAME, SQL_TEXT),
     NULL_IF(SQL_FLOAT8, SQL_FLOAT8),

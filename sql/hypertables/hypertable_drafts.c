@@ -87,7 +87,7 @@ static bool names_source(struct table_draft *d, const char *name, bool takes_uui
                 type == SQL_VARCHAR || type == SQL_BPCHAR || (type == SQL_UUID && takes_uuid);
     if (fits && declared->default_text != NULL) {
         sql_expression_store(a, d->table, SQL_USE_DEFAULT,
-                             sql_fragment_of(a, declared->default_text), type, &e);
+                             sql_fragment_of_default(a, declared, d->table->database), type, &e);
     }
     return fits && declared->sequence_id == 0 && !e.is_volatile;
 }

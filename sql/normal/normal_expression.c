@@ -50,7 +50,7 @@ const char *sql_normal_depend(struct sql_normalizer *n, const struct table *t, c
 {
     if (table_is_temporary(t) && !database_is_temporary(n->database)) {
         (void)sql_refuse_temporary(context_of(n), t, "be read by a view");
-    } else if (strcmp(t->database, n->database) != 0) {
+    } else if (strcmp(t->database, n->database) != 0 && !database_is_temporary(n->database)) {
         sql_fail_at(context_of(n), position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                     "a view in database \"%s\" cannot read %s.%s", n->database, t->database,
                     t->name);
@@ -156,7 +156,7 @@ static const char *relation_text(struct sql_normalizer *n, const struct sql_node
     }
     struct buf text = {0};
     if (r.stored != NULL) {
-        buf_printf(&text, "public.");
+        buf_printf(&text, "%s.", sql_schema_of(r.stored));
         sql_quote_name(bytes_str(sql_normal_depend(n, r.stored, NULL, node->position)), &text);
     } else if (r.virtual != NULL) {
         buf_printf(&text, "%s.%s", sql_virtual_schema(r.virtual), r.virtual->name);

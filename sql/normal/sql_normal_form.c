@@ -35,6 +35,7 @@ static struct sql_parser parser_of(struct sql_arena *a, const char *text)
 {
     struct sql_parser p;
     sql_parser_init(&p, a, bytes_str(text));
+    p.keeps_with_order = true;
     return p;
 }
 

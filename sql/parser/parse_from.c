@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The FROM clause: tables, subqueries, functions and joins. */
 #include "sql/parser/grammar.h"
+#include "sql/parser/with_order.h"
 
 static struct sql_from *parse_joins(struct sql_parser *p);
 
@@ -65,7 +66,7 @@ static struct sql_from *parse_table_or_function(struct sql_parser *p)
                    sql_at(p, "current_date") || sql_at(p, "current_timestamp") ||
                    sql_at(p, "cast (") || sql_at(p, "rows from");
     if (!keyword) {
-        from->table = sql_parse_table_name(p);
+        from->table = sql_parse_read_table(p);
     }
     if (keyword || sql_at(p, "(")) {
         *p = start;

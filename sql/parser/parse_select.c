@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Queries: WITH, SELECT, VALUES, set operations, ORDER BY and LIMIT. */
 #include "sql/parser/grammar.h"
+#include "sql/parser/with_order.h"
 
 static struct sql_select *select_new(struct sql_parser *p, enum sql_select_kind kind)
 {
@@ -185,7 +186,7 @@ static struct sql_select *parse_operand(struct sql_parser *p)
         all->value = sql_node_new(p, SQL_NODE_STAR, s->position, NULL, NULL, NULL);
         sql_list_add(p->arena, &s->targets, all);
         s->from = sql_new(p->arena, 1, sizeof *s->from);
-        s->from->table = sql_parse_table_name(p);
+        s->from->table = sql_parse_read_table(p);
     } else if (sql_accept(p, "select")) {
         parse_plain(p, s);
     } else if (sql_at_change(p)) {
@@ -360,11 +361,22 @@ struct sql_with_clause sql_parse_with(struct sql_parser *p, sql_with_body_parser
         return with;
     }
     with.recursive = sql_accept(p, "recursive");
+    uint32_t position = p->token.position;
+    bool was_recording = p->records_table_uses;
+    p->records_table_uses |= with.recursive;
     do {
         struct sql_with *item = parse_with_item(p, parse_body);
+        if (!with.recursive) {
+            sql_claim_table_uses(p, with.items, item->position);
+        }
         sql_list_add(p->arena, &with.items, item);
         sql_deepen(p, &with.depth, item->select != NULL ? item->select->depth : 0);
     } while (sql_accept(p, ","));
+    p->records_table_uses = was_recording;
+    if (with.recursive) {
+        sql_order_with(p, with.items);
+        sql_claim_table_uses(p, with.items, position);
+    }
     sql_leave(p);
     return with;
 }
@@ -374,8 +386,10 @@ struct sql_select *sql_parse_select_with(struct sql_parser *p, struct sql_with_c
     if (!sql_enter(p)) {
         return select_new(p, SQL_SELECT_PLAIN);
     }
+    uint32_t position = p->token.position;
     struct sql_select *s = sql_parse_select_after(p, parse_operand(p));
     if (with.items.count > 0) {
+        sql_claim_table_uses(p, with.items, position);
         if (s->with.count > 0) {
             s = nest(p, s);
         }

@@ -45,13 +45,14 @@ static bool is_name_of_with(const struct sql_print_scope *scope, const char *nam
     return false;
 }
 
-/* Without its schema, a table would lose against a query of WITH, or against a system table. */
+/* Without its schema, a table would lose against a query of WITH, a system table or a temporary one. */
 static void emit_table(struct sql_printer p, struct sql_table_name name)
 {
     bool hides =
         p.style.hides_schema && name.database == NULL && name.schema != NULL &&
         strcmp(name.schema, strncmp(name.name, "pg_", 3) == 0 ? "pg_catalog" : "public") == 0 &&
-        !is_name_of_with(p.scope, name.name);
+        !is_name_of_with(p.scope, name.name) &&
+        (p.style.finds_temporary == NULL || !p.style.finds_temporary(p.style.context, name.name));
     const char *qualifiers[] = {name.database, hides ? NULL : name.schema};
     for (size_t i = 0; i < SQL_COUNT(qualifiers); i++) {
         if (qualifiers[i] != NULL) {
@@ -352,6 +353,7 @@ void sql_reprint_select(struct sql_arena *a, const char *text, struct sql_print_
 {
     struct sql_parser p;
     sql_parser_init(&p, a, bytes_str(text));
+    p.keeps_with_order = true;
     const struct sql_select *select = sql_parse_select(&p);
     if (!sql_failed(a->context)) {
         sql_print_select(select, style, out);

@@ -387,15 +387,34 @@ static void emit_case(struct sql_printer p, const struct sql_node *node)
     sql_emit_line(p, p.indent, "END");
 }
 
+/* The text of a regclass, without its schema if the name alone finds the same relation. */
+static const char *shortest_name(struct sql_print_style style, const char *text)
+{
+    bool is_temporary = strncmp(text, "pg_temp.", strlen("pg_temp.")) == 0;
+    if (!is_temporary && strncmp(text, "public.", strlen("public.")) != 0) {
+        return text;
+    }
+    const char *quoted = strchr(text, '.') + 1;
+    char name[SQL_LIMIT_NAME_SIZE + 1] = {0};
+    const char *at = quoted + (*quoted == '"' ? 1 : 0);
+    for (size_t size = 0; size < SQL_LIMIT_NAME_SIZE && *at != 0 && strcmp(at, "\"") != 0; size++) {
+        name[size] = *at;
+        at += *at == '"' ? 2 : 1;
+    }
+    return style.finds_temporary == NULL ||
+                   style.finds_temporary(style.context, name) == is_temporary
+               ? quoted
+               : text;
+}
+
 static void emit_cast(struct sql_printer p, const struct sql_node *node)
 {
-    static const char schema[] = "public.";
     const struct sql_node *value = argument(node, 0);
     bool is_literal = value->kind == SQL_NODE_STRING || value->kind == SQL_NODE_NULL ||
                       (value->kind == SQL_NODE_ARRAY && value->args.count == 0);
     if (value->kind == SQL_NODE_STRING && node->type->type == SQL_REGCLASS &&
-        p.style.hides_schema && strncmp(value->text, schema, strlen(schema)) == 0) {
-        sql_print_string(value->text + strlen(schema), p.out);
+        p.style.hides_schema) {
+        sql_print_string(shortest_name(p.style, value->text), p.out);
     } else {
         emit_enclosed(p, value, p.style.pretty ? binds_weakly(value, node) : !is_literal);
     }

@@ -217,7 +217,7 @@ static void run_create(struct sql_execution *x)
 {
     const struct create_rollup *v = x->tree;
     struct sql_context *c = x->context;
-    const char *database = sql_database_of_name(c, v->name);
+    const char *database = sql_database_by_path(x, v->name, false);
     struct sql_normal_query query;
     struct rollup_wish wish;
     struct table_draft d;

@@ -46,7 +46,11 @@ void sql_session_apply_variables(struct sql_session *s)
     bool times_differ = sql_session_follow_time_settings(s);
     bool push_down_off = !is_on(s, "push_down");
     bool rewrites_off = !is_on(s, "query_rewrites");
-    if (times_differ || push_down_off != s->settings.push_down_off ||
+    struct sql_temporary_place place =
+        sql_path_temporary_place(sql_variables_get(v, "search_path"));
+    bool names_differ = memcmp(&place, &s->settings.temporary_place, sizeof place) != 0;
+    s->settings.temporary_place = place;
+    if (times_differ || names_differ || push_down_off != s->settings.push_down_off ||
         rewrites_off != s->settings.rewrites_off || strcmp(database, s->database) != 0) {
         s->epoch++;
     }

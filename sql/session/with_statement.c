@@ -2,6 +2,7 @@
 #include "sql/session/with_statement.h"
 
 #include "sql/access/rights_table.h"
+#include "sql/parser/with_order.h"
 #include "sql/session/session_state.h"
 
 enum { INLINED_DEPTH_MAX = SQL_LIMIT_DEPTH / 4 };
@@ -298,8 +299,10 @@ static void parse_item(struct sql_parser *p, struct sql_with *item)
         return;
     }
     struct sql_parsed *change = sql_take(p->arena, sizeof *change);
+    uint32_t position = p->token.position;
     *change = parse_change(p);
     if (own.items.count > 0) {
+        sql_claim_table_uses(p, own.items, position);
         *change = make_with(p, own, *change);
     }
     item->change = change;

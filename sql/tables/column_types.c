@@ -109,7 +109,8 @@ static bool check_default(struct table_draft *d, struct table_field field, enum 
     struct sql_stored_expression e;
     if (field.declared->identity == IDENTITY_NONE && field.declared->default_text != NULL &&
         sql_expression_store(a, d->table, SQL_USE_DEFAULT,
-                             sql_fragment_of(a, field.declared->default_text), type, &e) &&
+                             sql_fragment_of_default(a, field.declared, d->table->database), type,
+                             &e) &&
         sql_cast_level(e.type, type) > SQL_CAST_ASSIGNMENT) {
         sql_fail(c, SQLSTATE_DATATYPE_MISMATCH,
                  "default for column \"%s\" cannot be cast automatically to type %s", field.name,

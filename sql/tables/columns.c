@@ -136,7 +136,7 @@ static void add_serial(struct table_draft *d, struct stored_index index)
         struct declared_field *declared = table_edit_declared(d->table, index);
         declared->sequence_id = table_relation_id(sequence);
         declared->default_text = declarations_keep_text(
-            d->table, next_value_text(a, sql_sequence_text(a, sequence->name)));
+            d->table, next_value_text(a, sql_sequence_text(a, d->table, sequence)));
         warn_of_series(d, table_field(d->table, index));
     }
 }

@@ -226,7 +226,7 @@ static void create(struct sql_execution *x, const struct create_table *tree, con
     if (t.has_kind) {
         keys_are_ordinary = t.kind != TABLE_REPLACING;
     }
-    expand_like_clauses(x, &t);
+    expand_like_clauses(x, &t, database);
     const struct constraint_clause *key = primary_key_clause(x->context, &t);
     if (sql_failed(x->context)) {
         return;
@@ -266,11 +266,15 @@ void sql_create_table_in(struct sql_execution *x, const void *tree, const char *
 }
 
 /* NULL after an error. */
-static const char *choose_database(struct sql_context *c, const struct create_table *t)
+static const char *choose_database(struct sql_execution *x, const struct create_table *t)
 {
+    struct sql_context *c = x->context;
+    bool is_by_time = has_time_series_clause(t) || t->hypertable.is_given ||
+                      t->hypertable.makes_one || t->has_primary_tags ||
+                      (t->has_kind && t->kind != TABLE_ORDINARY);
     const char *database = t->is_temporary && t->name.schema == NULL
                                ? TEMPORARY_DATABASE
-                               : sql_database_of_name(c, t->name);
+                               : sql_database_by_path(x, t->name, !is_by_time);
     bool is_temporary = database != NULL && database_is_temporary(database);
     if (t->is_temporary && !is_temporary) {
         sql_fail_at(c, t->name.position, SQLSTATE_INVALID_TABLE_DEFINITION,
@@ -279,9 +283,7 @@ static const char *choose_database(struct sql_context *c, const struct create_ta
     } else if (t->has_on_commit && !is_temporary) {
         sql_fail(c, SQLSTATE_INVALID_TABLE_DEFINITION,
                  "ON COMMIT can only be used on temporary tables");
-    } else if (is_temporary &&
-               (has_time_series_clause(t) || t->hypertable.is_given || t->hypertable.makes_one ||
-                t->has_primary_tags || (t->has_kind && t->kind != TABLE_ORDINARY))) {
+    } else if (is_temporary && is_by_time) {
         sql_fail_at(c, t->name.position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                     "temporary table \"%s\" cannot be stored by time", t->name.name);
         sql_hint(c, "Leave out the tags, the retention and the options of time-series tables.");
@@ -292,7 +294,7 @@ static const char *choose_database(struct sql_context *c, const struct create_ta
 static void run_create_table(struct sql_execution *x)
 {
     const struct create_table *t = x->tree;
-    create(x, t, choose_database(x->context, t), true);
+    create(x, t, choose_database(x, t), true);
 }
 
 static void run_select_into(struct sql_execution *x)
@@ -300,7 +302,7 @@ static void run_select_into(struct sql_execution *x)
     const struct sql_into *into = x->tree;
     const struct create_table t = {
         .name = into->name, .is_temporary = into->is_temporary, .query = into->select};
-    create(x, &t, choose_database(x->context, &t), true);
+    create(x, &t, choose_database(x, &t), true);
 }
 
 static void *parse_temporary(struct sql_parser *p)

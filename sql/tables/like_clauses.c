@@ -8,6 +8,7 @@ struct likeness {
     const struct table *source;
     unsigned options;
     struct create_table *target;
+    const char *database; /* of the target */
 };
 
 static const char *comment_of(const struct likeness *l, const char *comment)
@@ -41,7 +42,7 @@ static void copy_column(const struct likeness *l, struct declared_index index)
     }
     column->comment = comment_of(l, declared->comment);
     if ((l->options & LIKE_DEFAULTS) != 0) {
-        column->initial = sql_fragment_of(l->x->arena, declared->default_text);
+        column->initial = sql_fragment_of_default(l->x->arena, declared, l->database);
     }
     if ((l->options & LIKE_IDENTITY) != 0 && declared->identity != IDENTITY_NONE) {
         column->identity = declared->identity;
@@ -81,7 +82,8 @@ static void copy_constraint(const struct likeness *l, const struct constraint *k
     }
 }
 
-static void expand(struct sql_execution *x, const struct like_clause *like, struct create_table *t)
+static void expand(struct sql_execution *x, const struct like_clause *like, struct create_table *t,
+                   const char *database)
 {
     unsigned rights = x->context->target_rights;
     x->context->target_rights = ACCESS_SELECT;
@@ -91,7 +93,7 @@ static void expand(struct sql_execution *x, const struct like_clause *like, stru
         (!sql_named_is_view(source) && !sql_named_is(x->context, source, SQL_RELATION_TABLE))) {
         return;
     }
-    const struct likeness l = {x, source.table, like->options, t};
+    const struct likeness l = {x, source.table, like->options, t, database};
     for (size_t i = 0; i < table_declared_count(l.source) && sql_continue(x->context); i++) {
         copy_column(&l, (struct declared_index){i});
     }
@@ -107,7 +109,7 @@ static void expand(struct sql_execution *x, const struct like_clause *like, stru
     }
 }
 
-void expand_like_clauses(struct sql_execution *x, struct create_table *t)
+void expand_like_clauses(struct sql_execution *x, struct create_table *t, const char *database)
 {
     const struct create_table written = *t;
     if (t->likes.count == 0) {
@@ -120,7 +122,7 @@ void expand_like_clauses(struct sql_execution *x, struct create_table *t)
         for (; like < written.likes.count &&
                ((const struct like_clause *)written.likes.items[like])->place == i;
              like++) {
-            expand(x, written.likes.items[like], t);
+            expand(x, written.likes.items[like], t, database);
         }
         if (i < written.columns.count) {
             add_column_clause(x->arena, t, written.columns.items[i]);

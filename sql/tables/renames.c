@@ -27,7 +27,7 @@ static void rename_in_defaults(struct sql_execution *x, const struct table *t,
             return;
         }
         const char *text = sql_default_with_sequence(
-            x->arena, f->default_text, sql_sequence_text(x->arena, sequence->table->name));
+            x->arena, f->default_text, sql_sequence_text(x->arena, t, sequence->table));
         table_edit_declared(d.table, i)->default_text = declarations_keep_text(d.table, text);
     }
     if (d.table != NULL) {

@@ -237,7 +237,7 @@ static void *parse_create(struct sql_parser *p)
 static void run_create(struct sql_execution *x)
 {
     const struct sequence_statement *s = x->tree;
-    const char *database = sql_database_of_name(x->context, s->name);
+    const char *database = sql_database_by_path(x, s->name, true);
     struct table_draft d;
     if (sql_name_prepare(x, database, s->name.name, s->tolerant) &&
         begin_sequence(&d, x, database, s->name.name)) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/tables/sql_expression_text.h"
 
+#include <inttypes.h>
+
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_temporary_names.h"
 #include "sql/core/sql_guard.h"
@@ -120,15 +122,36 @@ const char *sql_default_with_sequence(struct sql_arena *a, const char *text, con
     return print(&w);
 }
 
-const char *sql_sequence_text(struct sql_arena *a, const char *name)
+static const char *name_text(struct sql_arena *a, const char *name, bool in_public)
 {
-    struct sql_class k;
-    bool is_hidden = sql_class_of_name(a->context, (struct sql_table_name){.name = name}, &k) &&
-                     k.virtual != NULL;
     struct buf text = {0};
-    buf_printf(&text, "%s", is_hidden ? "public." : "");
+    buf_printf(&text, "%s", in_public ? "public." : "");
     sql_quote_name(bytes_str(name), &text);
     return sql_keep_buf(a, &text);
+}
+
+const char *sql_sequence_text(struct sql_arena *a, const struct table *t,
+                              const struct table *sequence)
+{
+    bool may_be_hidden =
+        table_is_temporary(t) || sql_virtual_find("pg_catalog", sequence->name) != NULL;
+    return name_text(a, sequence->name, may_be_hidden && !table_is_temporary(sequence));
+}
+
+struct sql_fragment sql_fragment_of_default(struct sql_arena *a, const struct declared_field *field,
+                                            const char *database)
+{
+    const struct table *sequence = field->default_text != NULL && field->sequence_id != 0
+                                       ? catalog_relation(a->context->catalog, field->sequence_id)
+                                       : NULL;
+    if (sequence == NULL) {
+        return sql_fragment_of(a, field->default_text);
+    }
+    bool is_foreign = !table_is_temporary(sequence) && !database_is_temporary(database) &&
+                      strcmp(sequence->database, database) != 0;
+    const char *name = is_foreign ? name_text(a, sequence->name, true)
+                                  : sql_printf(a, "%" PRId64, (int64_t)sql_relation_oid(sequence));
+    return sql_fragment_of(a, sql_default_with_sequence(a, field->default_text, name));
 }
 
 /* --- storing --- */
@@ -224,7 +247,7 @@ static const char *store_relation(struct storing *s, const struct sql_expr *valu
         return "";
     }
     s->out->sequence_id = table_relation_id(t);
-    return sql_sequence_text(&s->arena, t->name);
+    return sql_sequence_text(&s->arena, s->table, t);
 }
 
 static void store_literal(struct storing *s, const struct leaf *leaf)

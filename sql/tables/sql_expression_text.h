@@ -28,6 +28,10 @@ struct sql_fragment {
 struct sql_fragment sql_parse_fragment(struct sql_parser *p);
 /* Of a stored text, which it borrows. NULL gives none. */
 struct sql_fragment sql_fragment_of(struct sql_arena *a, const char *text);
+/* Of a stored default, for a table of that database. No temporary sequence can hide its own. A permanent
+ * table of another database gets that database's sequence of the same name. */
+struct sql_fragment sql_fragment_of_default(struct sql_arena *a, const struct declared_field *field,
+                                            const char *database);
 /* Whether it is missing, NULL, or a cast of NULL. */
 bool sql_fragment_is_null(struct sql_fragment f);
 
@@ -59,7 +63,8 @@ const char *sql_fragment_rename(struct sql_arena *a, struct sql_fragment f, cons
                                 const char *to);
 /* A stored default that names its sequence by another text. */
 const char *sql_default_with_sequence(struct sql_arena *a, const char *text, const char *sequence);
-/* That text for a sequence of that name. */
-const char *sql_sequence_text(struct sql_arena *a, const char *name);
+/* That text for a sequence in a default of 't'. */
+const char *sql_sequence_text(struct sql_arena *a, const struct table *t,
+                              const struct table *sequence);
 
 #endif

@@ -148,6 +148,22 @@ const char *sql_database_of_name(struct sql_context *c, struct sql_table_name na
     return database;
 }
 
+const char *sql_database_by_path(struct sql_execution *x, struct sql_table_name name,
+                                 bool can_be_temporary)
+{
+    if (name.schema == NULL && x->context->settings->temporary_place.takes_new_tables) {
+        if (can_be_temporary) {
+            return TEMPORARY_DATABASE;
+        }
+        sql_session_notice(
+            x->session, "WARNING", SQLSTATE_WARNING,
+            "\"%s\" is permanent although search_path begins with pg_temp, because views and "
+            "time-series tables cannot be temporary. Drop it when you no longer need it.",
+            name.name);
+    }
+    return sql_database_of_name(x->context, name);
+}
+
 void sql_name_report_taken(struct sql_execution *x, const char *name, bool if_not_exists)
 {
     if (!if_not_exists) {

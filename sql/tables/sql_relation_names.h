@@ -41,6 +41,10 @@ const char *sql_authority_of(const struct sql_context *c, const struct table *t)
 
 /* The database in which a name puts a new relation. It need not exist. NULL after an error. */
 const char *sql_database_of_name(struct sql_context *c, struct sql_table_name name);
+/* The same for a CREATE statement, which follows search_path. If that asks for a temporary relation
+ * and there can be none, the relation is permanent and the client gets a warning. */
+const char *sql_database_by_path(struct sql_execution *x, struct sql_table_name name,
+                                 bool can_be_temporary);
 /* Reads the newest catalog, and checks the right to create in that database. False also without an
  * error, after the notice that the name is taken. */
 bool sql_name_prepare(struct sql_execution *x, const char *database, const char *name,

@@ -156,7 +156,7 @@ bool alter_plain_table(struct sql_execution *x, struct sql_named *named, struct 
 /* --- the parts of statements --- */
 
 /* like_clauses.c: replaces the LIKE clauses of a copy of a tree by what they stand for. */
-void expand_like_clauses(struct sql_execution *x, struct create_table *t);
+void expand_like_clauses(struct sql_execution *x, struct create_table *t, const char *database);
 /* create_time_series.c: changes 't', which is a copy of a tree. 'explains' sends a notice. */
 void create_time_series(struct sql_execution *x, struct create_table *t, const char *database,
                         bool explains);

@@ -228,7 +228,7 @@ static const struct table *prepare(struct sql_execution *x, const struct create_
 static void run_create(struct sql_execution *x)
 {
     const struct create_view *v = x->tree;
-    const char *database = sql_database_of_name(x->context, v->name);
+    const char *database = sql_database_by_path(x, v->name, false);
     const struct table *old = prepare(x, v, database);
     struct sql_normal_query query;
     if (sql_failed(x->context) ||

@@ -432,3 +432,17 @@ TEST(effects, many_rows_need_few_draws)
     }
     session_fixture_close(&f);
 }
+
+TEST(effects, an_aggregate_computes_its_inputs_once_for_each_row)
+{
+    static const struct answer answers[] = {
+        {"SELECT sum(nextval('s')) FROM generate_series(1, 2) n GROUP BY ROLLUP (n) ORDER BY n",
+         "1\n2\n3", 2},
+        {"SELECT sum(nextval('s')) FILTER (WHERE v > 1) FROM h GROUP BY CUBE (host)", "3\n3", 2},
+        {"SELECT min(nextval('s')), sum(nextval('s')) FILTER (WHERE nextval('s') > 2) FROM h GROUP "
+         "BY CUBE (host)",
+         "1|13\n1|13", 8},
+        {"SELECT array_agg(nextval('s') ORDER BY nextval('s') DESC) FROM h", "{3,2,1}", 3},
+    };
+    expect_answers(answers, SQL_COUNT(answers));
+}

@@ -151,3 +151,19 @@ TEST(indexes, an_index_can_have_the_name_of_a_foreign_key_or_a_check_from_versio
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
+
+TEST(indexes, find_padded_keys_in_a_list_of_varchars)
+{
+    static const char *const cases[][2] = {
+        {"SELECT count(*) FROM stations WHERE code IN ('AMS  '::varchar, 'BER '::varchar)", "2"},
+        {"EXECUTE keep('AMS  ', 'BER  ')", "DELETE 1"},
+    };
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open_at(&f, 4);
+    PREPARE(c, "CREATE TABLE stations (code char(5) PRIMARY KEY); INSERT INTO stations VALUES "
+               "('AMS'), ('BER'), ('OSL')");
+    PREPARE(c,
+            "PREPARE keep (varchar, varchar) AS DELETE FROM stations WHERE code NOT IN ($1, $2)");
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}

@@ -63,3 +63,79 @@ TEST(sql_temporary_names, are_refused_in_permanent_objects)
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
+
+TEST(sql_temporary_names, are_found_at_their_place_in_the_search_path)
+{
+    static const char *const cases[][2] = {
+        {"EXECUTE q; TABLE pg_am; SELECT current_schemas(true), current_schemas(false)",
+         "2\n4\n{pg_temp,pg_catalog,public}|{public}"},
+        {"BEGIN; SET LOCAL search_path = public, pg_temp; EXECUTE q; ROLLBACK; EXECUTE q",
+         "BEGIN\nSET\n1\nROLLBACK\n2"},
+        {"SET search_path = public, pg_temp; EXECUTE q; TABLE own", "SET\n1\n3"},
+        {"SELECT n FROM pg_am", "ERROR 42703"},
+        {"SELECT 'public.s'::regclass, 'pg_temp.s'::regclass, current_schemas(true), "
+         "current_schema",
+         "s|pg_temp.s|{pg_catalog,public,pg_temp}|public"},
+        {"DELETE FROM s; TABLE pg_temp.s", "DELETE 1\n2"},
+        {"DROP TABLE s; EXECUTE q", "DROP TABLE\n2"},
+        {"SET search_path = pg_temp, pg_catalog, public; TABLE pg_am", "SET\n4"},
+    };
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open_at(&f, 4);
+    PREPARE(c, "SELECT 1 n INTO s");
+    PREPARE(c, "SELECT 2 n INTO TEMP s; SELECT 3 n INTO TEMP own; SELECT 4 n INTO TEMP pg_am; "
+               "PREPARE q AS TABLE s");
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}
+
+TEST(sql_temporary_names, are_given_to_new_tables_if_the_search_path_begins_with_their_schema)
+{
+    static const char *const cases[][2] = {
+        {"SELECT current_schema, current_schemas(false)", "pg_temp|{pg_temp,public}"},
+        {"CREATE TABLE a (n int); SELECT 1 INTO b; CREATE SEQUENCE c",
+         "CREATE TABLE\nSELECT 1\nCREATE SEQUENCE"},
+        {"CREATE TABLE public.d (n int)", "CREATE TABLE"},
+        {"CREATE VIEW e AS SELECT 1", "WARNING 01000\nCREATE VIEW"},
+        {"SELECT string_agg(relpersistence::text, '' ORDER BY relname) FROM pg_class WHERE relname "
+         "~ '^[a-e]$'",
+         "tttpp"},
+    };
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open_at(&f, 4);
+    PREPARE(c, "SET search_path = pg_temp, public");
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}
+
+TEST(sql_temporary_names, hide_nothing_from_stored_definitions)
+{
+    static const char *const cases[][2] = {
+        {"TABLE a; TABLE b", "101\n102"},
+        {"SELECT pg_get_viewdef('v') LIKE '%public.%'", "t"},
+        {"SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'a'::regclass",
+         "nextval('public.\"O_id_seq\"'::regclass)"},
+        {"SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'b'::regclass",
+         "nextval('public.\"O_id_seq\"'::regclass)"},
+        {"SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = '\"O\"'::regclass",
+         "nextval('\"O_id_seq\"'::regclass)"},
+        {"SET search_path = public, pg_temp; SELECT pg_get_viewdef('v') LIKE '%public.%'",
+         "SET\nf"},
+        {"SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'a'::regclass",
+         "nextval('\"O_id_seq\"'::regclass)"},
+        {"SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = "
+         "'pg_temp.\"O\"'::regclass",
+         "nextval('pg_temp.\"O_id_seq\"'::regclass)"},
+    };
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open_at(&f, 4);
+    PREPARE(c, "CREATE TABLE \"O\" (id serial); CREATE VIEW v AS TABLE \"O\"");
+    PREPARE(c, "SELECT setval('\"O_id_seq\"', 100)");
+    PREPARE(c, "CREATE TEMP TABLE \"O\" (id serial)");
+    PREPARE(c, "CREATE TEMP TABLE a (LIKE public.\"O\" INCLUDING ALL)");
+    PREPARE(c, "CREATE TABLE b (LIKE public.\"O\" INCLUDING ALL)");
+    PREPARE(c, "ALTER TABLE b ALTER id TYPE bigint");
+    PREPARE(c, "INSERT INTO a DEFAULT VALUES; INSERT INTO b DEFAULT VALUES");
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}

@@ -243,6 +243,7 @@ bool import_run_statement(struct importer *im, const struct import_statement *s)
     struct sql_settings settings = *outer.context->settings;
     struct sql_context c;
     settings.database = im->database;
+    settings.temporary_place.takes_new_tables = false;
     sql_context_init(&c, &settings, NULL);
     c.target_rights = ACCESS_DEFINE;
     struct sql_arena arena = {.context = &c};
