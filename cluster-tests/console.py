@@ -73,6 +73,17 @@ class Journey:
         page.find("#messages", "Cancelled")
         self.await_sleepers(0)
 
+    def test_the_writes_page_shows_the_lost_records_of_another_node(self):
+        lines = '<b>kiln v=1 7\n<b>kiln v=2 7\n<b>kiln v="hot" 8\nnonsense'
+        other = self.nodes.http_post("/write?db=lossy", lines, (self.node + 1) % self.nodes.count)
+        self.addCleanup(other.close)
+        self.assertEqual(other.getresponse().status, 400)
+        self.addCleanup(self.sql, "DROP DATABASE lossy CASCADE")
+        go_to("Writes")
+        page.find("#account tr", "lossy.<b>kiln\tlost\treplaced\t1 record")
+        page.find("#account tr", "precision=s")
+        shoot("writes")
+
     def test_the_activity_page_cancels_the_statement_of_another_client(self):
         # The page lists the costliest statements, and those of earlier tests could fill it.
         for node in range(self.nodes.count):

@@ -18,6 +18,7 @@
 #include "tsdb/future_rows.h"
 #include "tsdb/last_backup.h"
 #include "tsdb/leases.h"
+#include "tsdb/loss_account.h"
 #include "tsdb/range_delete.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_hooks.h"
@@ -138,7 +139,9 @@ static enum err_code apply_write(struct command_run *r, struct err *e)
     row_insert_make_series(db, w, r->result->index);
     int64_t cutoff = rollup_admit_insert(db, w, r->result->index);
     row_insert_store_from(db, w, r->result->index, 0, w->row_count, cutoff);
-    write_losses_count(&r->result->losses, w, rollup_expiry_time_us(db, w->table), cutoff);
+    int64_t floor =
+        write_losses_count(&r->result->losses, w, rollup_expiry_time_us(db, w->table), cutoff);
+    loss_account_examine(db, w, floor, &r->result->losses);
     future_rows_count(db, w, &r->result->losses);
     rollup_count_frozen(db, w, cutoff, &r->result->losses);
     rollup_count_followed_rows(db, w, cutoff, &r->result->losses);

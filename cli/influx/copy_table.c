@@ -2,6 +2,7 @@
 #include "cli/influx/copy_table.h"
 
 #include "base/mem.h"
+#include "proto/ingest/point_name.h"
 
 /* In the order in which InfluxDB prefers them. */
 static const enum line_type types[] = {LINE_FLOAT, LINE_INTEGER, LINE_UNSIGNED, LINE_STRING,
@@ -95,7 +96,7 @@ static char *choose_name(const struct copy_table *t, const struct copy_field *f,
 {
     char *name = type == NULL ? mem_strdup(f->name) : mem_format("%s_%s", f->name, type);
     while (is_taken(t, f, name)) {
-        char *longer = mem_format("%s_field", name);
+        char *longer = mem_format("%s%s", name, point_name_suffix(POINT_FIELD));
         mem_free(name);
         name = longer;
     }

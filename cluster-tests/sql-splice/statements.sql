@@ -184,6 +184,7 @@ SELECT conname, pg_get_constraintdef(oid), conkey FROM pg_constraint
 SELECT * FROM information_schema.key_column_usage WHERE table_name = 'logs'
 SELECT * FROM pg_stat_activity a, pg_stat_wal w, pg_stat_archiver r
 SELECT node, sum(calls) FROM pg_stat_cluster_statements WHERE query LIKE '%node%' GROUP BY 1
+SELECT relname, reason, sum(total), max(last_seen) FROM tidemark_write_account WHERE outcome = 'lost' GROUP BY 1, 2
 SELECT node, state, pg_cancel_backend(-1) FROM pg_stat_cluster_activity WHERE query LIKE '%node%'
 SELECT kind, relname, pg_size_pretty(bytes + cold_bytes) FROM pg_stat_disk ORDER BY bytes DESC
 SET LOCAL log_min_duration_statement = '2s'; SHOW log_min_duration_statement

@@ -236,6 +236,22 @@ groups:
           summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of a limit on series"
           description: SHOW CARDINALITY names the tables and tags. See docs/series.md.
 
+      - alert: TidemarkRecordsLost
+        expr: increase(tidemark_write_account_total{outcome="lost"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not stored some records ({{ $labels.reason }})"
+          description: tidemark_write_account names the table and the cure. See docs/lost-records.md.
+
+      # One mistyped INSERT is no alarm.
+      - alert: TidemarkWritesRefused
+        expr: increase(tidemark_write_account_total{outcome="failed"}[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing whole writes ({{ $labels.reason }})"
+          description: tidemark_write_account names the table and the cure. See docs/lost-records.md.
+
       - alert: TidemarkExpiryDelayed
         expr: tidemark_view_expiry_delay_seconds > 3600
         for: 5m

@@ -314,6 +314,21 @@ tests:
           - {labels: '{alertname="TidemarkBackupOld", instance="old"}', value: 1}
           - {labels: '{alertname="TidemarkBackupOld", instance="none"}', value: 1}
 
+  # Lost records, the duplicates of a pair, and requests that fail once or all the time.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_write_account_total{instance="bad", outcome="lost"}', values: 0x10 3x10}
+      - {series: 'tidemark_write_account_total{instance="bad", outcome="failed"}', values: 0+1x20}
+      - {series: 'tidemark_write_account_total{instance="good", outcome="lost"}', values: 3x20}
+      - {series: 'tidemark_write_account_total{instance="good", outcome="duplicate"}', values: 0+9x20}
+      - {series: 'tidemark_write_account_total{instance="good", outcome="failed"}', values: 0x17 1x3}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="TidemarkRecordsLost", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkWritesRefused", instance="bad"}', value: 1}
+
   # Nearly all file descriptors in use.
   - interval: 1m
     input_series:

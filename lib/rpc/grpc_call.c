@@ -249,8 +249,27 @@ static void push_answer(struct grpc_call *call)
     CHECK(nghttp2_submit_response(session, call->stream_id, fields, ALWAYS, &provider) == 0);
 }
 
+void grpc_call_set_reported(struct grpc_call *call)
+{
+    call->pass.reported = true;
+}
+
+void call_report_refusal(struct grpc_call *call, bool is_denied)
+{
+    if (call->server != NULL && call->method != NULL) {
+        guard_report(call->server->options.guard, &call->pass,
+                     &(struct guard_refusal){
+                         .path = call->method->path, .grpc = call, .is_denied = is_denied});
+    }
+}
+
 static void end_with(struct grpc_call *call, enum grpc_status status, const char *message)
 {
+    bool is_denied = status == GRPC_UNAUTHENTICATED || status == GRPC_PERMISSION_DENIED;
+    if (is_denied || status == GRPC_INVALID_ARGUMENT || status == GRPC_NOT_FOUND ||
+        status == GRPC_OUT_OF_RANGE || status == GRPC_UNIMPLEMENTED) {
+        call_report_refusal(call, is_denied);
+    }
     call_set_state(call, CALL_ENDED);
     call->status = status;
     if (message != NULL) {

@@ -194,6 +194,7 @@ static bool refuse_framing(struct grpc_call *call, enum grpc_inbox_result result
     case GRPC_INBOX_MESSAGE:
         return false;
     case GRPC_INBOX_TOO_LARGE:
+        call_report_refusal(call, false);
         call_cancel(call, GRPC_RESOURCE_EXHAUSTED, "the request message is too large");
         return true;
     case GRPC_INBOX_COMPRESSED:

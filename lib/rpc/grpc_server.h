@@ -146,6 +146,7 @@ uint64_t grpc_call_deadline_ms(const struct grpc_call *call); /* or GRPC_NO_DEAD
 const char *grpc_call_peer(const struct grpc_call *call);     /* "127.0.0.1:51000" */
 const char *grpc_call_path(const struct grpc_call *call);
 const struct guard_pass *grpc_call_pass(const struct grpc_call *call);
+void grpc_call_set_reported(struct grpc_call *call); /* see struct guard_pass */
 /* Value of the first metadata entry of that lower-case name, NULL if none. Valid
  * until the call is finished. */
 const char *grpc_call_metadata(const struct grpc_call *call, const char *name);

@@ -170,6 +170,8 @@ void call_consume(struct grpc_call *call);
 void call_refuse(struct grpc_call *call, enum grpc_status status, const char *message);
 /* A request that is not gRPC gets an HTTP status and nothing else. */
 void call_refuse_http(struct grpc_call *call, const char *http_status);
+/* Tells the guard that the call fails for good. */
+void call_report_refusal(struct grpc_call *call, bool is_denied);
 /* Ends it from our side; tells the handler, if it has one. */
 void call_cancel(struct grpc_call *call, enum grpc_status status, const char *message);
 /* Its time has come: the deadline, the end of our patience with the request or with who

@@ -193,6 +193,11 @@ const struct guard_pass *http_request_pass(const struct http_request *r)
     return &r->pass;
 }
 
+void http_request_set_reported(struct http_request *r)
+{
+    r->pass.reported = true;
+}
+
 const char *http_request_header(const struct http_request *r, const char *name)
 {
     return http_pairs_find(&r->head.headers, name);

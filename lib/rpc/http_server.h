@@ -121,6 +121,7 @@ const char *http_request_path(const struct http_request *r);
  * for a zero. Otherwise the caller frees it. */
 char *http_request_segment(const struct http_request *r, size_t n);
 const struct guard_pass *http_request_pass(const struct http_request *r);
+void http_request_set_reported(struct http_request *r); /* see struct guard_pass */
 /* The first header of that lower-case name, NULL if none. */
 const char *http_request_header(const struct http_request *r, const char *name);
 /* The first parameter of the query, unescaped; "" for one without a value; NULL if none. */

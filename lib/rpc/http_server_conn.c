@@ -84,8 +84,23 @@ void http_conn_send_piece(struct http_conn *c, const struct http_answer *a)
     net_conn_mark(&c->net.conn);
 }
 
+static void report_refusal(const struct http_conn *c, enum http_status status)
+{
+    struct http_request *r = c->request;
+    bool is_denied = status == HTTP_UNAUTHORIZED || status == HTTP_FORBIDDEN;
+    bool is_invalid = status == HTTP_BAD_REQUEST || status == HTTP_NOT_FOUND ||
+                      status == HTTP_CONTENT_TOO_LARGE || status == HTTP_UNSUPPORTED_MEDIA_TYPE;
+    if ((is_denied || is_invalid) && r != NULL && r->route != NULL) {
+        guard_report(
+            c->server->options.guard, &r->pass,
+            &(struct guard_refusal){
+                .path = r->route->path, .rule = r->route->rule, .http = r, .is_denied = is_denied});
+    }
+}
+
 void http_conn_answer(struct http_conn *c, const struct http_answer *a)
 {
+    report_refusal(c, a->status);
     c->request = NULL;
     if (!c->streams) {
         put_head(c, a);

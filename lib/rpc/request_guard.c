@@ -30,3 +30,12 @@ bool guard_is_stranger(const struct request_guard *guard, uint64_t login)
 {
     return guard != NULL && login == 0 && guard->demands_login(guard->context);
 }
+
+void guard_report(const struct request_guard *guard, struct guard_pass *pass,
+                  const struct guard_refusal *r)
+{
+    if (guard != NULL && guard->refused != NULL && !pass->reported) {
+        pass->reported = true;
+        guard->refused(guard->context, r);
+    }
+}

@@ -47,6 +47,7 @@ struct guard_pass {
     bool unchecked;   /* it has credentials, which were ignored because there were no users */
     bool stale;       /* it asks for a stale read */
     bool batch;       /* its client drops data after any 4xx, so a temporary refusal must be 503 */
+    bool reported;    /* its handler reports a refusal itself, so refused() is not called */
     char database[GUARD_NAME_SIZE], table[GUARD_NAME_SIZE]; /* that it names */
 };
 
@@ -63,6 +64,18 @@ struct guard_request {
     struct guard_pass *pass;
 };
 
+struct grpc_call;
+struct http_request;
+
+/* A request for a known route or method, which has failed in a way that no repeat can mend. */
+struct guard_refusal {
+    const char *path;                /* of the route or method */
+    const void *rule;                /* of the HTTP route */
+    const struct http_request *http; /* one of the two is set */
+    const struct grpc_call *grpc;
+    bool is_denied; /* for its login or its rights */
+};
+
 /* With a refusal, the callbacks put the message for the client into why->text. */
 struct request_guard {
     enum guard_verdict (*admit)(void *context, const struct guard_request *r, struct err *why);
@@ -73,11 +86,17 @@ struct request_guard {
     enum guard_verdict (*review)(void *context, const struct guard_pass *pass, struct err *why);
     bool (*demands_login)(void *context);
     void *context;
+    /* Whoever has refused it: the server, the guard or the handler. May be NULL. */
+    void (*refused)(void *context, const struct guard_refusal *r);
 };
 
 /* 'verdict' must be a refusal. */
 enum grpc_status guard_grpc_status(enum guard_verdict verdict);
 enum http_status guard_http_status(enum guard_verdict verdict);
+
+/* Calls refused(), once for a request. 'guard' may be NULL. */
+void guard_report(const struct request_guard *guard, struct guard_pass *pass,
+                  const struct guard_refusal *r);
 
 /* Whether a connection with this login number still owes a login. 'guard' may be NULL. */
 bool guard_is_stranger(const struct request_guard *guard, uint64_t login);

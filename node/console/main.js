@@ -11,10 +11,11 @@ import * as query from './query_page.js';
 import { clearStorage } from './storage.js';
 import * as tables from './tables_page.js';
 import * as upload from './upload_page.js';
+import * as writes from './writes_page.js';
 import { chooseZone, currentZone, zoneNames } from './zone.js';
 
 // A page has show(signal, state, isResumed), and perhaps changeZone(). The signal aborts when the user leaves the page.
-const PAGES = new Map(Object.entries({ query, metrics, upload, cluster, tables, activity }));
+const PAGES = new Map(Object.entries({ query, metrics, upload, cluster, tables, writes, activity }));
 
 let visit = null; // the AbortController of the page on display; null: none is
 let hasEntered = performance.getEntriesByType('navigation').some(entry => entry.type === 'reload');

@@ -31,12 +31,14 @@
 #include "node/ingest/ingest.h"
 
 #include "node/member/commit/member_propose.h"
+#include "node/service/service_account.h"
 #include "proto/line_protocol.h"
 #include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/lines/line_outage.h"
 #include "tsdb/lines/line_pieces.h"
 #include "tsdb/lines/line_source.h"
+#include "tsdb/loss_account.h"
 #include "tsdb/metrics/metric_points.h"
 #include "tsdb/store/parsed_write.h"
 #include "tsdb/transaction/cold_overlap.h"
@@ -82,6 +84,7 @@ struct ingest {
     struct write_losses losses;       /* of the batches that have ended */
     struct write_losses batch_losses; /* of this one, since it was last read */
     struct write_tally tally;         /* of the batches that have ended */
+    struct write_tally batch_tally;   /* of batch_losses */
     bool fails_for_expired;           /* HTTP answers 400 if rows have expired */
     unsigned rounds;
     bool is_prepared;
@@ -109,6 +112,7 @@ static void release(struct call *c)
     c->service->line_requests--;
     service_account(c->service, bytes_str(in->database), &in->tally);
     write_tally_deinit(&in->tally);
+    write_tally_deinit(&in->batch_tally);
     line_batch_close(in->batch);
     catalog_unref(in->catalog);
     access_unref(in->access);
@@ -122,13 +126,39 @@ static void release(struct call *c)
     mem_free(in);
 }
 
+/* The table of all records. Empty: there may be several. */
+static struct bytes table_of(const struct ingest_request *r)
+{
+    return r->source != NULL && r->source->following == NULL ? r->source->table : r->table;
+}
+
 static void fail(struct ingest *in, const struct err *e)
 {
+    if (!call_is_open(&in->call) || !service_account_failure(&in->call, in->options.database,
+                                                             table_of(&in->request), e->code)) {
+        write_tally_deinit(&in->tally); /* the writer will send the records again */
+    }
     in->request.protocol->fail(&in->call, e);
+}
+
+/* Removes the names of tables and views that the writer may not see from its report. */
+static void hide_names(struct ingest *in)
+{
+    struct actor actor = in->call.actor;
+    if ((in->refusals.count == 0 && !write_losses_any(&in->losses)) ||
+        access_is_admin(in->access, actor)) {
+        return;
+    }
+    loss_account_hide_names(&in->losses, in->catalog, in->access, actor);
+    const struct table *shown = loss_account_shown_table(in->catalog, in->access, actor);
+    for (size_t i = 0; i < in->refusals.count; i++) {
+        series_limits_hide_table(in->refusals.items[i].reason, shown);
+    }
 }
 
 static void answer(struct ingest *in)
 {
+    hide_names(in);
     const struct ingest_report report = {
         .request = &in->request,
         .record_count = in->options.before.lines,
@@ -192,6 +222,7 @@ static void done_records(void *owner)
     in->options.before.lines += r->record_count;
     in->options.before.refused += r->refused_count;
     write_losses_add(&in->losses, &r->batch.losses);
+    loss_account_tally(&r->batch.losses, in->catalog, table_of(&in->request), &in->tally);
     answer(in);
 }
 
@@ -215,6 +246,7 @@ static void insert_records(struct job *job)
                             .catalog = in->catalog,
                             .series_limits = &in->options.series_limits,
                             .future = in->options.future,
+                            .overlap = in->options.overlap,
                             .is_repeated = in->request.is_repeated,
                             .refusals = &in->refusals,
                             .doubts = in->request.doubts,
@@ -223,6 +255,7 @@ static void insert_records(struct job *job)
                             .done = done_records,
                             .owner = in,
                         });
+    in->records->table = table_of(&in->request);
     c->job_out = true;
     sql_task_enqueue(&in->records->task, &c->service->ingest_tasks, c->service->sql);
 }
@@ -305,6 +338,7 @@ static void end_batch(struct ingest *in)
     in->options.before = *line_batch_counts(in->batch);
     write_losses_add(&in->losses, &in->batch_losses);
     write_tally_merge(&in->tally, line_batch_tally(in->batch));
+    write_tally_merge(&in->tally, &in->batch_tally);
     in->refusals_before = in->refusals.count;
     if (in->refusals.count > 0) {
         in->refusals.items[0].is_type_conflict = in->options.before.type_conflict;
@@ -369,6 +403,7 @@ static void done_write(struct member_request *r, const struct member_reply *repl
     part->out = false;
     in->parts_out--;
     write_losses_add(&in->batch_losses, &reply->result.losses);
+    loss_account_tally(&reply->result.losses, in->catalog, (struct bytes){0}, &in->batch_tally);
     if (reply->code != ERR_OK && (in->err.code == ERR_OK || is_outdated(in->err.code))) {
         (void)err_set(&in->err, reply->code, "%s", reply->text);
         in->lacks_cold_rows = reply->code == ERR_UNAVAILABLE && reply->result.cold;
@@ -505,8 +540,9 @@ static void work_read(struct job *job)
         in->is_prepared = true;
         in->options.source = in->request.source;
     }
-    if (in->access != NULL && in->request.protocol->check_rights(
-                                  in->access, in->call.actor, &in->request, &in->err) != ERR_OK) {
+    if (in->options.before.size == 0 &&
+        in->request.protocol->check_rights(in->access, in->call.actor, &in->request, &in->err) !=
+            ERR_OK) {
         return;
     }
     if (in->request.is_gated) {
@@ -614,21 +650,26 @@ static void read_text(struct ingest *in)
         return;
     }
     in->state = READING;
-    write_name_copy(in->database, in->options.database);
     in->options.create = tsdb_setting_value(db, SETTING_KEY_LINES_AUTO_CREATE) != 0;
     in->fails_for_expired = tsdb_setting_value(db, SETTING_KEY_LINES_PARTIAL_WRITE_ON_EXPIRED) != 0;
     in->options.doubts = in->request.doubts;
     in->options.series_limits = tsdb_series_limits(db);
     in->options.future = future_rule_now(db, io_wall_us(in->call.service->io));
+    in->options.overlap =
+        (struct overlap_rule){(enum dedup_rule)tsdb_setting_value(db, SETTING_KEY_DEDUP_RULE),
+                              (uint64_t)io_wall_us(in->call.service->io) / 1000};
     catalog_unref(in->catalog);
     in->catalog = tsdb_catalog(db);
     access_unref(in->access);
-    in->access = in->options.before.size == 0 ? tsdb_access(db) : NULL;
+    in->access = tsdb_access(db);
     in->change_next = 0;
     in->write_next = 0;
     in->batch_losses = (struct write_losses){0};
+    write_tally_deinit(&in->batch_tally);
     in->parse_writes = member_may_propose(in->call.member);
-    if (route(in) && in->request.protocol->check_rights != NULL) {
+    bool is_routed = route(in);
+    write_name_copy(in->database, in->options.database);
+    if (is_routed && in->request.protocol->check_rights != NULL) {
         submit_reading(in);
     } else {
         call_defer(&in->call, in->caught_up ? insert_records : catch_up);
@@ -693,5 +734,6 @@ void ingest_start(struct service *s, const struct ingest_request *request)
     } else {
         call_begin(&in->call, s, request->grpc, release);
     }
+    service_account_take_over(&in->call);
     read_text(in);
 }

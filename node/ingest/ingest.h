@@ -67,11 +67,12 @@ struct ingest_request {
     struct http_request *http;
     struct bytes text;
     struct bytes database;
-    struct policy_link
-        addressed;    /* the database and policy that line protocol names; may be empty */
-    int64_t unit_ns;  /* of the times of the records; 0: they are no points (sql_records.h) */
-    int64_t now_ns;   /* for records without a time */
-    bool is_repeated; /* an earlier attempt may have taken effect; see ingest_records.h */
+    /* The database and policy that line protocol names. It may be empty. */
+    struct policy_link addressed;
+    struct bytes table; /* if all records are for one, and no source names it; else empty */
+    int64_t unit_ns;    /* of the times of the records; 0: they are no points (sql_records.h) */
+    int64_t now_ns;     /* for records without a time */
+    bool is_repeated;   /* an earlier attempt may have taken effect; see ingest_records.h */
     const struct line_source *source; /* for plain tables; NULL: the text is line protocol */
     void *state;                      /* the protocol's */
     size_t group_count;               /* these two as in ingest_refusals.h */

@@ -94,6 +94,7 @@ void ingest_upload_answer(struct call *c, const struct ingest_report *report, st
     json_begin_object(&j);
     json_put_uint(&j, "stored", report->record_count - report->refused_count);
     json_put_uint(&j, "refused", report->refused_count);
+    json_put_uint(&j, "replaced", write_tally_replaced(report->tally));
     json_key(&j, "refusals");
     json_begin_array(&j);
     for (size_t i = 0; i < report->refusal_count; i++) {
@@ -217,6 +218,7 @@ void ingest_csv_post(struct http_request *http, struct bytes body, void *service
                                              .http = http,
                                              .text = body,
                                              .database = bytes_str(u->request.database),
+                                             .table = bytes_str(u->request.table),
                                              .now_ns = io_wall_us(s->io) * 1000,
                                              .state = u});
 }

@@ -110,6 +110,8 @@ void ingest_put_losses(struct call *c, const struct ingest_report *report)
     put_count(c, "X-Tidemark-Dropped-Tag-Values", lost[WRITE_LOSS_TAG_VALUES].count);
     put_count(c, "X-Tidemark-Replaced-Rows", write_tally_replaced(report->tally));
     put_count(c, "X-Tidemark-Frozen-Rows", lost[WRITE_LOSS_FROZEN_ROWS].count);
+    put_count(c, "X-Tidemark-Rows-In-1970",
+              write_tally_total(report->tally, WRITE_REASON_TIME_IN_1970));
     put_count(c, "X-Tidemark-Future-Rows", lost[WRITE_LOSS_FUTURE_ROWS].count);
 }
 

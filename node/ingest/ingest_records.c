@@ -6,14 +6,24 @@
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/declared_default.h"
 #include "tsdb/catalog/table_field.h"
+#include "tsdb/loss_account.h"
 
 enum { BATCH_SIZE = 4 * LIMIT_MIB, BATCH_SIZE_MAX = 4 * BATCH_SIZE }; /* of the parsed records */
+
+static void count_refused(struct ingest_records *r, struct bytes table, enum write_reason reason,
+                          uint64_t count)
+{
+    r->refused_count += count;
+    if (r->options.tally != NULL) {
+        write_tally_add(r->options.tally, table, reason, count, (struct bytes){0});
+    }
+}
 
 static void refuse_record(void *self, const struct sql_record *record, const char *reason,
                           bool is_type_conflict)
 {
     struct ingest_records *r = self;
-    r->refused_count++;
+    count_refused(r, record->table, loss_account_reason_of_refusal(reason, is_type_conflict), 1);
     ingest_refusals_add(r->options.refusals, record->position, reason, is_type_conflict);
 }
 
@@ -21,7 +31,7 @@ void ingest_records_refuse(struct ingest_records *r, uint64_t position, uint64_t
                            const char *reason)
 {
     r->record_count += count;
-    r->refused_count += count;
+    count_refused(r, r->table, WRITE_REASON_REFUSED, count);
     ingest_refusals_add(r->options.refusals, position, reason, false);
 }
 
@@ -182,6 +192,7 @@ void ingest_records_init(struct ingest_records *r, const struct ingest_records_o
                                            .now_ns = options->now_ns,
                                            .series_limits = options->series_limits,
                                            .future = options->future,
+                                           .overlap = options->overlap,
                                            .doubts = options->doubts,
                                            .tally = options->tally,
                                            .refuse = refuse_record,

@@ -25,6 +25,7 @@ struct ingest_records_options {
     const struct series_limits *series_limits;
     const struct catalog *catalog; /* has all that was acknowledged before the request */
     struct future_rule future;
+    struct overlap_rule overlap;
     /* An earlier attempt may have stored the records. The request then fails with ERR_STATE at
      * the first one that would not replace its own row. */
     bool is_repeated;
@@ -40,6 +41,8 @@ struct ingest_records_options {
 struct ingest_records {
     struct sql_task task; /* first */
     struct ingest_records_options options;
+
+    struct bytes table; /* that ingest_records_refuse() counts for; parse() may change it */
 
     /* For done(). */
     struct err err;

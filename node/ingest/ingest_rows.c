@@ -72,6 +72,7 @@ void ingest_rows_serve(struct grpc_call *grpc, struct bytes message, void *servi
                                            .grpc = grpc,
                                            .text = message,
                                            .database = rows.database,
+                                           .table = rows.table,
                                            .is_repeated = rows.is_repeated};
     text_rows_deinit(&rows);
     if (code == ERR_OK) {

@@ -78,6 +78,7 @@ static bool parse_line(struct ingest_records *r, struct parsed_line *p, struct l
     struct bytes table = unescape(p, LINE_MEASUREMENT, line_take_measurement(&tags));
     if (parse_tags(p, tags, &e) != ERR_OK || parse_fields(p, reader, &e) != ERR_OK) {
         size_t count = line_batch_count_refused(reader, &e);
+        r->table = table;
         ingest_records_refuse(r, reader->number, count, e.text);
         return true;
     }

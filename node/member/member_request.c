@@ -5,6 +5,9 @@
 #include <stdio.h>
 
 #include "node/member/member_internal.h"
+#include "tsdb/access/access.h"
+#include "tsdb/loss_account.h"
+#include "tsdb/series/series_limits.h"
 
 /* --- lists --- */
 
@@ -61,12 +64,35 @@ struct member_request *request_list_find(const struct request_list *list, uint64
 
 /* --- replies --- */
 
+/* A refusal for a limit on series names the largest table, which the requester may not know. */
+static void reply_without_table(struct member_request *r, struct member_reply reply)
+{
+    char text[ERR_TEXT_SIZE];
+    (void)snprintf(text, sizeof text, "%s", reply.text);
+    struct tsdb *db = member_tsdb(r->member);
+    struct access *a = db != NULL ? tsdb_access(db) : NULL;
+    struct catalog *c = db != NULL ? tsdb_catalog(db) : NULL;
+    if (db == NULL || !access_is_admin(a, r->actor)) {
+        const struct table *shown = db != NULL ? loss_account_shown_table(c, a, r->actor) : NULL;
+        series_limits_hide_table(text, shown);
+        series_limits_hide_table(reply.result.text, shown);
+    }
+    access_unref(a);
+    catalog_unref(c);
+    reply.text = text;
+    r->done(r, &reply);
+}
+
 void member_reply_with(struct member_request *r, const struct member_reply *reply)
 {
     CHECK(r->phase == REQUEST_IDLE);
     buf_deinit(&r->held);
     r->cold_refusals = 0;
-    r->done(r, reply);
+    if (reply->code == ERR_FULL && series_limits_is_refusal(reply->text)) {
+        reply_without_table(r, *reply);
+    } else {
+        r->done(r, reply);
+    }
 }
 
 void member_reply_error(struct member_request *r, enum err_code code, const char *format, ...)

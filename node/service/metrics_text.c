@@ -61,6 +61,19 @@ void metrics_text_uint(struct buf *out, const char *name, struct metrics_label l
     buf_printf(out, "%" PRIu64 "\n", v);
 }
 
+void metrics_text_labelled(struct buf *out, const char *name, const struct metrics_label *labels,
+                           size_t count, uint64_t v)
+{
+    CHECK(count > 0);
+    buf_printf(out, "%s", name);
+    for (size_t i = 0; i < count; i++) {
+        buf_printf(out, "%c%s=\"", i == 0 ? '{' : ',', labels[i].name);
+        put_value(out, labels[i].value);
+        buf_put_u8(out, '"');
+    }
+    buf_printf(out, "} %" PRIu64 "\n", v);
+}
+
 void metrics_text_us(struct buf *out, const char *name, struct metrics_label label, uint64_t us)
 {
     put_name(out, name, "", label, "");

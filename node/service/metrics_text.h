@@ -31,6 +31,9 @@ struct metrics_times {
 void metrics_text_family(struct buf *out, const char *name, enum metrics_type type,
                          const char *help);
 void metrics_text_uint(struct buf *out, const char *name, struct metrics_label label, uint64_t v);
+/* The same with one or more labels. */
+void metrics_text_labelled(struct buf *out, const char *name, const struct metrics_label *labels,
+                           size_t count, uint64_t v);
 /* In seconds. */
 void metrics_text_us(struct buf *out, const char *name, struct metrics_label label, uint64_t us);
 /* All samples of a histogram, in seconds. */

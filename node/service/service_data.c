@@ -2,10 +2,13 @@
 /* tidemark.v1.Data: OpenSession, and the requests that change rows (Write, Delete and
  * SetTags). The bytes of those requests go into the log unchanged. */
 #include "node/member/member_settings.h"
+#include "node/service/service_account.h"
 #include "node/service/service_internal.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire_message.h"
+#include "tsdb/loss_account.h"
+#include "tsdb/series/series_limits.h"
 
 static unsigned durability_of(const struct member *m)
 {
@@ -55,8 +58,52 @@ static void done_change(struct member_request *r, const struct member_reply *rep
     wire_put_uint(&answer, PB_DELETE_RESPONSE_CHANGES_OLD_BUCKETS,
                   lost[WRITE_LOSS_FOLLOWED].count > 0 ? 1 : 0);
     wire_put_uint(&answer, PB_WRITE_RESPONSE_FUTURE_ROWS, lost[WRITE_LOSS_FUTURE_ROWS].count);
+    wire_put_uint(&answer, PB_WRITE_RESPONSE_REPLACED_ROWS, lost[WRITE_LOSS_REPLACED_ROWS].count);
     call_reply(c, buf_bytes(&answer));
     buf_deinit(&answer);
+}
+
+/* A call of Write. The member takes its message, so it keeps the names for the write account. */
+struct write_call {
+    struct call call; /* first */
+    char database[WRITE_NAME_SIZE];
+    char table[WRITE_NAME_SIZE];
+};
+
+static void done_write(struct member_request *r, const struct member_reply *reply)
+{
+    struct write_call *w = (struct write_call *)r;
+    struct tsdb *db = member_tsdb(w->call.member);
+    if (reply->code == ERR_OK && db != NULL && write_losses_any(&reply->result.losses)) {
+        struct catalog *catalog = tsdb_catalog(db);
+        struct write_tally tally = {0};
+        loss_account_tally(&reply->result.losses, catalog, bytes_str(w->table), &tally);
+        service_account(w->call.service, bytes_str(w->database), &tally);
+        write_tally_deinit(&tally);
+        catalog_unref(catalog);
+    } else if (reply->code != ERR_OK && !reply->result.session_unknown && call_is_open(&w->call)) {
+        (void)service_account_failure(&w->call, bytes_str(w->database), bytes_str(w->table),
+                                      series_limits_is_refusal(reply->text) ? ERR_RANGE
+                                                                            : reply->code);
+    }
+    done_change(r, reply);
+}
+
+static void release_write(struct call *c)
+{
+    mem_free(c);
+}
+
+static struct call *begin_write(struct service *s, struct grpc_call *grpc,
+                                struct command_object object)
+{
+    struct write_call *w = mem_zalloc(sizeof *w);
+    write_name_copy(w->database, object.database);
+    write_name_copy(w->table, object.table);
+    call_begin(&w->call, s, grpc, release_write);
+    call_prepare(&w->call, done_write);
+    service_account_take_over(&w->call);
+    return &w->call;
 }
 
 /* The id of a request for a change, without looking at the rest. */
@@ -85,7 +132,8 @@ static void change_rows(struct grpc_call *grpc, struct bytes message, struct ser
         grpc_call_finish(grpc, GRPC_INVALID_ARGUMENT, "not a valid message");
         return;
     }
-    struct call *c = call_begin_plain(s, grpc, done_change);
+    struct call *c = command.kind == COMMAND_WRITE ? begin_write(s, grpc, command_object(&command))
+                                                   : call_begin_plain(s, grpc, done_change);
     struct buf owner;
     command.body = grpc_call_keep(grpc, &owner);
     member_propose_taking(s->member, &command, &owner, &c->request);

@@ -10,6 +10,7 @@
 #include "node/member/tier/member_tier.h"
 #include "node/service/metrics_text.h"
 #include "node/service/readiness.h"
+#include "node/service/service_account.h"
 #include "node/service/service_internal.h"
 #include "node/sql/sql_server.h"
 #include "rpc/tls_context.h"
@@ -685,6 +686,7 @@ static void on_figures(struct figures *f)
         service_slots_metrics(s, &text);
         service_series_metrics(s, &text);
         service_intake_metrics(s, &text);
+        service_account_metrics(s, http_request_pass(scrape->request)->actor, &text);
         service_rollup_metrics(s, &text);
     }
     http_request_answer(scrape->request, HTTP_OK, METRICS_TEXT_TYPE, buf_bytes(&text));

@@ -53,6 +53,7 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
         .is_always_parallel = options->sql_always_parallel,
         .cluster_status = cluster_status,
         .owner = s,
+        .account = s->account,
         .throttle = s->access.throttle,
         .gate = &s->access.gate,
     });

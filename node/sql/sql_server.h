@@ -26,6 +26,7 @@ struct sql_task;
 struct sql_usages;
 struct tls_context;
 struct uv_loop_s;
+struct write_account;
 
 struct sql_server_options {
     struct uv_loop_s *loop;
@@ -34,6 +35,7 @@ struct sql_server_options {
     struct tls_context *tls;             /* borrowed; NULL: no TLS */
     const char *external_dir;            /* borrowed; NULL: EXPORT and IMPORT may use no files */
     const struct object_stores *buckets; /* borrowed; NULL: they may use no buckets */
+    struct write_account *account;       /* borrowed; may be NULL */
     size_t connections_max;
     /* Connections are numbered from here on. A random value keeps the nodes' numbers apart. */
     uint32_t process_id_base;

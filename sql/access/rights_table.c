@@ -218,6 +218,7 @@ static const struct sql_rule views[] = {
     {"pg_stat_cluster_activity", SELF_OR_ADMIN},
     {"pg_stat_cluster_statements", SELF_OR_ADMIN},
     {"pg_stat_disk", LOGIN},
+    {"tidemark_write_account", LOGIN},
 };
 
 static const struct sql_rule *find(const struct sql_rule *rules, size_t count, const char *name)

@@ -9,6 +9,7 @@
 #include "proto/cluster_version.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/changes/keys/key_checks.h"
+#include "sql/session/sql_account.h"
 #include "tsdb/transaction/conflicts.h"
 #include "tsdb/transaction/single_command.h"
 #include "tsdb/transaction/transaction_apply.h"
@@ -56,6 +57,10 @@ static enum err_code propose(struct sql_transaction *t, enum command_kind kind, 
 
 void sql_transaction_warn_of_losses(struct sql_transaction *t)
 {
+    if (!write_losses_any(&t->losses)) {
+        return;
+    }
+    sql_account_losses(t->session, &t->losses);
     for (size_t kind = 0; kind < WRITE_LOSS_WARNED_COUNT; kind++) {
         if (t->losses.of[kind].count == 0) {
             continue;

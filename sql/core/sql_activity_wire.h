@@ -18,7 +18,8 @@ enum sql_activity_action {
     SQL_ACTIVITY_LIST,
     SQL_ACTIVITY_CANCEL,
     SQL_ACTIVITY_TERMINATE,
-    SQL_ACTIVITY_STATEMENTS
+    SQL_ACTIVITY_STATEMENTS,
+    SQL_ACTIVITY_WRITE_ACCOUNT, /* the node answers it with write_account_encode() */
 };
 
 struct sql_activity_request {

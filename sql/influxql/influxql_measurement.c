@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/text/quote.h"
+#include "proto/ingest/point_name.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/core/sql_guard.h"
@@ -136,12 +137,10 @@ static enum influxql_type field_type(enum sql_type type)
 /* Undoes the suffix with which line protocol avoids a name that is taken. */
 static const char *written_name(struct sql_arena *a, const struct table *t, struct table_field f)
 {
-    const char *suffix = f.is_tag ? "_tag" : "_field";
-    size_t size = strlen(f.name);
-    if (size <= strlen(suffix) || strcmp(f.name + size - strlen(suffix), suffix) != 0) {
+    struct bytes stem = point_name_stem(f.is_tag ? POINT_TAG : POINT_FIELD, bytes_str(f.name));
+    if (stem.size == 0) {
         return f.name;
     }
-    struct bytes stem = bytes_of(f.name, size - strlen(suffix));
     size_t place = f.is_tag ? table_find_column(t, stem, 0) : table_find_tag(t, stem, 0);
     return place != SIZE_MAX && !(f.is_tag && place == 0) ? sql_string(a, stem) : f.name;
 }

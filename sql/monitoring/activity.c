@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The tables and functions that show and interrupt the connections of this node and its peers. */
+/* The tables and functions that show and interrupt the connections of this node and its peers, and
+ * the other tables that ask all nodes: those of statements and of the write account. */
 #include "sql/catalog/sql_catalog.h"
 #include "sql/catalog/sql_role.h"
 #include "sql/core/sql_activity_wire.h"
 #include "sql/core/sql_statement_stats.h"
 #include "sql/functions/sql_function.h"
+#include "sql/session/sql_account.h"
 #include "sql/session/sql_figures.h"
 #include "sql/session/sql_statement_kind.h"
+#include "sql/types/sql_time.h"
 
 /* The connections that the user may see and interrupt. */
 static struct sql_list read_records(struct sql_arena *a)
@@ -124,7 +127,7 @@ static void fill_sys_activity(struct sql_row *r)
 struct peer_responses {
     const char *own_name; /* NULL: no node serves the statement */
     struct cursor rest;
-    bool has_statements; /* in place of connections */
+    enum sql_activity_action action;
 };
 
 static void release_buffer(void *buffer)
@@ -155,7 +158,7 @@ static struct peer_responses ask_peers(struct sql_arena *a, struct sql_activity_
     struct peer_responses all = {.rest =
                                      cursor_of(bytes_of(sql_string(a, buf_bytes(out)), out->size))};
     buf_deinit(out);
-    all.has_statements = request.action == SQL_ACTIVITY_STATEMENTS;
+    all.action = request.action;
     all.own_name = sql_string(a, cursor_blob(&all.rest));
     return all;
 }
@@ -165,6 +168,16 @@ struct peer_response {
     const char *failure; /* "": none */
     struct sql_list records;
 };
+
+static void *next_record(struct sql_arena *a, enum sql_activity_action action, struct cursor *in)
+{
+    if (action == SQL_ACTIVITY_WRITE_ACCOUNT) {
+        struct write_entry *entry = sql_new(a, 1, sizeof *entry);
+        return write_account_decode_next(in, entry) ? entry : NULL;
+    }
+    return action == SQL_ACTIVITY_STATEMENTS ? (void *)sql_activity_statement_next(in, a)
+                                             : (void *)sql_activity_record_next(in, a);
+}
 
 static bool next_response(struct sql_arena *a, struct peer_responses *all,
                           struct peer_response *out)
@@ -177,8 +190,7 @@ static bool next_response(struct sql_arena *a, struct peer_responses *all,
     out->failure = sql_string(a, cursor_blob(in));
     struct cursor records = cursor_of(cursor_blob(in));
     void *record;
-    while ((record = all->has_statements ? (void *)sql_activity_statement_next(&records, a)
-                                         : (void *)sql_activity_record_next(&records, a)) != NULL) {
+    while ((record = next_record(a, all->action, &records)) != NULL) {
         sql_list_add(a, &out->records, record);
     }
     if (records.bad) {
@@ -246,6 +258,47 @@ static void fill_cluster_statements(struct sql_row *r)
     for (struct peer_response p; next_response(r->arena, &all, &p);) {
         warn_of_failure(r->context, &p, "the result lacks the statements of");
         add_statements(r, p.node, p.records);
+    }
+}
+
+static void add_account_entry(struct sql_row *r, const char *node, const struct write_entry *entry)
+{
+    if (!sql_account_may_see(r->context->settings->session, entry)) {
+        return;
+    }
+    const struct write_reason_info *info = write_reason_info(entry->sum.reason);
+    sql_row_text(r, "node", node);
+    sql_row_text(r, "datname", entry->database[0] != 0 ? entry->database : NULL);
+    sql_row_text(r, "relname", entry->sum.table[0] != 0 ? entry->sum.table : NULL);
+    sql_row_text(r, "attname", entry->sum.column[0] != 0 ? entry->sum.column : NULL);
+    sql_row_text(r, "outcome", write_outcome_name(info->outcome));
+    sql_row_text(r, "reason", info->name);
+    sql_row_integer(r, "total", (int64_t)entry->sum.count);
+    sql_row_integer(r, "first_seen", sql_time_make(r->context, (sql_wide)entry->first_us * 1000));
+    sql_row_integer(r, "last_seen", sql_time_make(r->context, (sql_wide)entry->last_us * 1000));
+    sql_row_text(r, "cure", info->cure);
+    sql_row_add(r);
+}
+
+static void fill_write_account(struct sql_row *r)
+{
+    const struct sql_backend *backend = r->context->settings->backend;
+    if (backend == NULL || backend->account == NULL) {
+        return;
+    }
+    struct peer_responses all =
+        ask_peers(r->arena, (struct sql_activity_request){.action = SQL_ACTIVITY_WRITE_ACCOUNT});
+    size_t count = 0;
+    struct write_entry *own = write_account_list(backend->account, &count);
+    sql_defer(r->context, mem_free, own);
+    for (size_t i = 0; i < count; i++) {
+        add_account_entry(r, all.own_name, &own[i]);
+    }
+    for (struct peer_response p; next_response(r->arena, &all, &p);) {
+        warn_of_failure(r->context, &p, "the result lacks the write account of");
+        for (uint32_t i = 0; i < p.records.count; i++) {
+            add_account_entry(r, p.node, p.records.items[i]);
+        }
     }
 }
 
@@ -333,6 +386,10 @@ static const struct sql_virtual_table tables[] = {
      "node:text usename:name datname:name query:text calls:int8 total_time:float8 "
      "mean_time:float8 max_time:float8 rows:int8",
      fill_cluster_statements},
+    {"tidemark_write_account", 12493, 'v',
+     "node:text datname:name relname:name attname:name outcome:text reason:text total:int8 "
+     "first_seen:timestamptz last_seen:timestamptz cure:text",
+     fill_write_account},
     {"pg_stat_ssl", 12249, 'v',
      "pid:int4 ssl:bool=f version:text cipher:text bits:int4 client_dn:text "
      "client_serial:numeric issuer_dn:text",

@@ -2,6 +2,7 @@
 /* Finds the column or tag for each key of a record. The keys of nested objects are joined with "_". */
 #include "base/check.h"
 #include "base/hash.h"
+#include "proto/ingest/point_name.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/records/json_parts.h"
 #include "sql/records/record_parts.h"
@@ -104,7 +105,7 @@ struct json_column *json_columns_suffixed(struct json_columns *c, struct bytes n
 {
     buf_reset(&c->scratch);
     buf_put_bytes(&c->scratch, name);
-    buf_put_bytes(&c->scratch, bytes_str("_field"));
+    buf_put_bytes(&c->scratch, bytes_str(point_name_suffix(POINT_FIELD)));
     return json_columns_find(c, buf_bytes(&c->scratch), e);
 }
 

@@ -15,6 +15,13 @@ struct record_entry {
     bool is_refused;
     uint32_t tag_count;         /* of its values for tags that are no part of the key */
     uint32_t dropped_tag_count; /* of those that differ from an earlier one of the row */
+    uint64_t table_id;
+    bool differs_in_value; /* from an earlier record of the row */
+    bool differs_in_tag;   /* that value is a tag outside the key */
+
+    /* Of the row, once it is written. */
+    bool is_expired; /* only set for a row of several records */
+    bool is_in_1970; /* only set in an ordinary table */
 
     /* Of the row, while it is sifted. */
     struct sql_list keys;
@@ -27,8 +34,9 @@ struct record_rows {
     struct sql_records *records;
     struct record_entry *items;
     size_t count;
-    bool joins; /* the statement first links the entries to rows */
-    bool sifts; /* the statement only refuses rows, and stores none */
+    struct write_tally *attempt; /* the counts of the running statement, until it has committed */
+    bool joins;                  /* the statement first links the entries to rows */
+    bool sifts;                  /* the statement only refuses rows, and stores none */
 };
 
 /* --- record_refusals.c --- */
@@ -44,6 +52,15 @@ void sql_record_blame(struct sql_records *records, const struct catalog *catalog
                       const char *database, struct record_entry *row,
                       const struct sql_error *error);
 bool sql_record_row_is_refused(const struct record_entry *row);
+
+/* --- record_account.c --- */
+
+bool sql_record_values_equal(const struct sql_record_value *a, const struct sql_record_value *b);
+/* Counts the lost and doubtful records of a row that is written. */
+void sql_record_account_row(const struct record_rows *rows, const struct record_entry *row);
+/* Counts the rows that replace a row of an earlier write of the statement. */
+void sql_record_account_table(const struct sql_execution *x, const struct record_rows *rows,
+                              const struct table *table);
 
 /* --- record_values.c --- */
 

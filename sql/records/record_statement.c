@@ -12,6 +12,7 @@ enum { ROWS_BETWEEN_INTERRUPTIONS = 256 };
 
 struct named_table {
     struct bytes name;
+    const struct table *table;
     struct record_table *rows;
     struct record_joins *joins; /* NULL: each record is a row */
 };
@@ -63,8 +64,8 @@ static struct named_table *open_table(struct inserting *in, struct bytes name)
         return NULL;
     }
     named = sql_new(in->x->arena, 1, sizeof *named);
-    *named = (struct named_table){name, sql_record_table_open(in->x, in->records, table, in->sieve),
-                                  NULL};
+    *named = (struct named_table){
+        name, table, sql_record_table_open(in->x, in->records, table, in->sieve), NULL};
     if (in->joins && table_traits(table)->replaces_duplicates) {
         named->joins = sql_record_joins_open(in->x, table, named->rows);
     }
@@ -108,6 +109,21 @@ static void bind_records(struct sql_binding *b)
     b->needs_view = ((const struct record_rows *)b->tree)->sifts;
 }
 
+static void count_rows(const struct inserting *in, const struct record_rows *rows)
+{
+    write_tally_deinit(rows->attempt); /* the statement may run again after a conflict */
+    for (const struct record_entry *row = rows->items; row < rows->items + rows->count; row++) {
+        if (!row->is_joined && !sql_record_row_is_refused(row)) {
+            in->x->row_count++;
+            sql_record_account_row(rows, row);
+        }
+    }
+    for (uint32_t i = 0; i < in->tables.count; i++) {
+        const struct named_table *t = in->tables.items[i];
+        sql_record_account_table(in->x, rows, t->table);
+    }
+}
+
 static void run_records(struct sql_execution *x)
 {
     const struct record_rows *rows = x->tree;
@@ -139,9 +155,8 @@ static void run_records(struct sql_execution *x)
         sql_record_sieve_finish(in.sieve, rows);
     }
     index_map_deinit(&in.by_name);
-    for (size_t i = 0; i < rows->count && !rows->sifts; i++) {
-        x->row_count +=
-            rows->items[i].is_joined || sql_record_row_is_refused(&rows->items[i]) ? 0 : 1;
+    if (!rows->sifts && !sql_failed(x->context)) {
+        count_rows(&in, rows);
     }
 }
 

@@ -11,6 +11,7 @@
 #include "sql/records/record_parts.h"
 #include "tsdb/catalog/declared_default.h"
 #include "tsdb/lines/line_table.h"
+#include "tsdb/loss_account.h"
 
 struct cell {
     struct record_entry *entry;           /* that fills it; NULL: none */
@@ -26,6 +27,7 @@ struct record_table {
     struct sql_records *records;
     const struct table *table;
     struct record_sieve *sieve;
+    int64_t floor;      /* earlier rows have expired */
     struct cell *cells; /* by stored index */
     struct cell *time;  /* that the time of a point fills; may be NULL */
     size_t *filled;     /* the places of the cells that have an entry */
@@ -43,13 +45,15 @@ struct record_table *sql_record_table_open(struct sql_execution *x, struct sql_r
 {
     size_t count = table_field_count(table);
     struct record_table *t = sql_new(x->arena, 1, sizeof *t);
-    *t = (struct record_table){.x = x,
-                               .records = records,
-                               .table = table,
-                               .sieve = sieve,
-                               .cells = sql_new(x->arena, count, sizeof *t->cells),
-                               .filled = sql_new(x->arena, count, sizeof *t->filled),
-                               .arena.context = x->context};
+    *t = (struct record_table){
+        .x = x,
+        .records = records,
+        .table = table,
+        .sieve = sieve,
+        .floor = row_overlap_floor(x->context->catalog, table, records->overlap.now_ms),
+        .cells = sql_new(x->arena, count, sizeof *t->cells),
+        .filled = sql_new(x->arena, count, sizeof *t->filled),
+        .arena.context = x->context};
     for (struct stored_index i = {0}; i.in_storage < count; i.in_storage++) {
         struct table_field field = table_field(table, i);
         struct cell *cell = &t->cells[i.in_storage];
@@ -71,24 +75,34 @@ static bool find_field(const struct table *t, struct bytes name, struct stored_i
     return table_find_field(t, name, index) && !table_field_is_hidden(t, *index);
 }
 
-/* A table that lines have created stores a field with the name of a tag or of the time as NAME_field,
- * and a tag with the name of a column as NAME_tag (tsdb/lines/line_fields.h). */
-static void prefer_suffixed(const struct table *t, const struct sql_record_value *v,
-                            struct stored_index *index)
+static enum point_part holder_at(const struct table *t, struct stored_index index)
 {
-    bool is_tag = v->type == SQL_RECORD_TAG;
-    bool is_tags_name = index->in_storage >= t->column_count;
-    if (v->type < SQL_RECORD_TAG || table_has_row_ids(t) ||
-        (is_tag == is_tags_name && index->in_storage != 0)) {
-        return;
+    if (index.in_storage == 0) {
+        return POINT_TIME;
     }
-    char name[LIMIT_SCHEMA_NAME_SIZE_MAX + sizeof "_field"];
-    (void)snprintf(name, sizeof name, "%s%s", table_field(t, *index).name,
-                   is_tag ? "_tag" : "_field");
-    struct stored_index suffixed;
-    if (find_field(t, bytes_str(name), &suffixed)) {
-        *index = suffixed;
+    return index.in_storage < t->column_count ? POINT_FIELD : POINT_TAG;
+}
+
+static enum point_part holder_of(const void *table, struct bytes name)
+{
+    struct stored_index index;
+    return find_field(table, name, &index) ? holder_at(table, index) : POINT_NOTHING;
+}
+
+/* The column or tag that takes a value. An ordinary table has no tags, and so needs no suffixes. */
+static bool find_target(const struct table *t, const struct sql_record_value *v,
+                        struct stored_index *index)
+{
+    enum point_part part = v->type == SQL_RECORD_TAG ? POINT_TAG : POINT_FIELD;
+    bool is_found = find_field(t, v->name, index);
+    if (is_found && v->type >= SQL_RECORD_TAG && !table_has_row_ids(t) &&
+        holder_at(t, *index) != part) {
+        const struct point_table names = {.holder_of = holder_of, .self = t, .is_closed = true};
+        struct buf scratch = {0};
+        is_found = find_field(t, point_name_resolve(&names, part, v->name, &scratch), index);
+        buf_deinit(&scratch);
     }
+    return is_found;
 }
 
 static void fill(struct record_table *t, struct cell *cell, struct record_entry *entry,
@@ -113,29 +127,29 @@ static bool repeats_field(const struct sql_record_value *a, const struct sql_rec
     return a->type > SQL_RECORD_TAG && b->type > SQL_RECORD_TAG && bytes_equal(a->name, b->name);
 }
 
-static bool is_same_value(const struct sql_record_value *a, const struct sql_record_value *b)
-{
-    return a->type == b->type && a->word == b->word && bytes_equal(a->text, b->text);
-}
-
 static bool place_value(struct record_table *t, struct record_entry *entry,
                         const struct sql_record_value *v)
 {
     struct sql_context *c = t->x->context;
     struct stored_index index;
-    if (!find_field(t->table, v->name, &index)) {
+    if (!find_target(t->table, v, &index)) {
         return sql_fail(c, SQLSTATE_UNDEFINED_COLUMN,
                         "no column \"%.*s\" in table \"%.100s\": add it with ALTER TABLE",
                         line_table_shown(v->name), (const char *)v->name.data, t->table->name);
     }
-    prefer_suffixed(t->table, v, &index);
     struct cell *cell = &t->cells[index.in_storage];
     if (cell->entry == entry && !repeats_field(cell->value, v)) {
         return fail_twice(t, cell);
     }
     entry->tag_count += cell->is_of_series ? 1 : 0;
-    if (cell->is_of_series && cell->entry != NULL && cell->entry != entry) {
-        entry->dropped_tag_count += is_same_value(cell->value, v) ? 0 : 1;
+    bool is_filled = cell->entry != NULL && cell->entry != entry;
+    if (is_filled && !table_field(t->table, index).is_key && cell->value != NULL &&
+        !sql_record_values_equal(cell->value, v)) {
+        entry->differs_in_value = true;
+        entry->differs_in_tag |= cell->is_of_series || v->type == SQL_RECORD_TAG;
+        entry->dropped_tag_count += cell->is_of_series ? 1 : 0;
+    }
+    if (is_filled && cell->is_of_series) {
         return true; /* a series keeps its first tags */
     }
     fill(t, cell, entry, v);
@@ -169,6 +183,8 @@ static struct record_entry *lay_out(struct record_table *t, struct record_entry 
     for (struct record_entry *entry = row; entry != NULL; entry = entry->next) {
         const struct sql_record *r = entry->record;
         entry->tag_count = entry->dropped_tag_count = 0;
+        entry->differs_in_value = entry->differs_in_tag = false;
+        entry->table_id = t->table->id;
         for (size_t i = 0; !entry->is_refused && i < r->value_count; i++) {
             if (!place_value(t, entry, &r->values[i])) {
                 return entry;
@@ -328,11 +344,24 @@ static void refuse_cell(const struct record_table *t, struct record_entry *row,
     sql_record_refuse(t->records, cell->entry, &error);
 }
 
+/* Storage judges the time of each row of a time-series table. It knows neither how many records a
+ * row has, nor which column of an ordinary table is the time. */
+static void judge_time(const struct record_table *t, struct record_entry *row)
+{
+    row->is_expired = row->next != NULL && t->cells[0].entry != NULL &&
+                      sql_row_writer_last_time(t->writer) < t->floor;
+    row->is_in_1970 = !table_traits(t->table)->is_stored_by_time && t->time != NULL &&
+                      t->time->entry == row && t->time->value == NULL && row->record->has_time &&
+                      t->table->columns[t->time - t->cells].type == VALUE_TIMESTAMP &&
+                      (uint64_t)row->record->time < loss_account_end_of_1970(t->records->unit_ns);
+}
+
 static bool end_row(struct record_table *t, struct record_entry *row)
 {
     if (t->sieve != NULL) {
         sql_list_add(t->x->arena, &t->rows, row);
     }
+    judge_time(t, row);
     return sql_row_writer_end_row(t->writer);
 }
 

@@ -9,7 +9,8 @@
  *   boolean            boolean, json
  *
  * For the types of plain tables these are the rules of tsdb/lines/line_value.h, so a default or a
- * check does not change which lines a table takes. A number for a timestamp, also as a tag, counts the
+ * check does not change which lines a table takes. The exception is a text with a zero byte,
+ * which only a plain table takes. A number for a timestamp, also as a tag, counts the
  * units of the table's precision. */
 #include <math.h>
 

@@ -27,6 +27,10 @@ static bool run(struct sql_session *s, const struct record_rows *rows, struct sq
     if (!rows->sifts && (ok || sqlstate_is(error->state, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN))) {
         rows->records->may_have_stored = true;
     }
+    if (ok && rows->records->tally != NULL) {
+        write_tally_merge(rows->records->tally, rows->attempt);
+    }
+    write_tally_deinit(rows->attempt);
     return ok;
 }
 
@@ -127,19 +131,13 @@ static void correct_tag_losses(const struct record_rows *rows, uint64_t count_be
     uint64_t count_max = count_before;
     for (const struct record_entry *k = rows->items; k < rows->items + rows->count; k++) {
         count_max += k->is_refused ? 0 : k->tag_count;
-        loss->count += k->is_refused ? 0 : k->dropped_tag_count;
+        if (!k->is_refused && k->dropped_tag_count > 0) {
+            write_losses_add(&rows->records->losses,
+                             &(struct write_losses){.of[WRITE_LOSS_TAG_VALUES] = {
+                                                        k->dropped_tag_count, k->table_id, 0}});
+        }
     }
     loss->count = loss->count < count_max ? loss->count : count_max;
-}
-
-static void count_doubts(const struct record_rows *rows)
-{
-    for (const struct record_entry *k = rows->items; k < rows->items + rows->count; k++) {
-        struct write_doubts doubts = k->record->doubts;
-        doubts.reasons |= rows->records->doubts;
-        write_tally_add_doubts(rows->records->tally, k->record->table, doubts,
-                               k->is_refused ? 0 : 1);
-    }
 }
 
 enum err_code sql_records_store(struct sql_session *s, struct sql_records *records, struct err *e)
@@ -150,6 +148,7 @@ enum err_code sql_records_store(struct sql_session *s, struct sql_records *recor
     const struct record_rows rows = {.records = records,
                                      .items = mem_array(records->count, sizeof *rows.items),
                                      .count = records->count,
+                                     .attempt = &(struct write_tally){0},
                                      .joins = records->unit_ns != 0};
     for (size_t i = 0; i < rows.count; i++) {
         rows.items[i] = (struct record_entry){.record = &records->items[i]};
@@ -158,9 +157,6 @@ enum err_code sql_records_store(struct sql_session *s, struct sql_records *recor
     struct sql_error error;
     bool ok = store(s, rows, &error);
     correct_tag_losses(&rows, lost_tag_count);
-    if (ok && records->tally != NULL) {
-        count_doubts(&rows);
-    }
     mem_free(rows.items);
     return ok ? ERR_OK : err_set(e, sql_records_code_of(error.state), "%s", error.message);
 }

@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "tsdb/account/write_tally.h"
 #include "tsdb/future_rows.h"
+#include "tsdb/store/row_overlap.h"
 #include "tsdb/write_losses.h"
 
 struct series_limits;
@@ -21,7 +22,7 @@ enum sql_record_type {
     SQL_RECORD_NULL,
     SQL_RECORD_TEXT, /* the text form of a value of the column's type, as in COPY */
     /* The rest are the tags and fields of line protocol. record_values.c says which column takes
-     * which, and record_tables.c when their names get a suffix. */
+     * which, and proto/ingest/point_name.h when their names get a suffix. */
     SQL_RECORD_TAG,
     SQL_RECORD_STRING,
     SQL_RECORD_INTEGER,
@@ -59,6 +60,7 @@ struct sql_records {
     /* Records whose series would exceed them are refused. NULL: they fail the batch instead. */
     const struct series_limits *series_limits;
     struct future_rule future;
+    struct overlap_rule overlap;
     uint32_t doubts; /* of write_reason_bit(): every stored record is counted under these */
     struct write_tally *tally; /* gets the lost and doubtful records; may be NULL */
     /* Called at most once for a record, in no order. */

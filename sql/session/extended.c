@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/session/session_state.h"
+#include "sql/session/sql_account.h"
 #include "sql/session/sql_single_statement.h"
 #include "sql/types/sql_binary.h"
 #include "sql/types/sql_encoding.h"
@@ -329,8 +330,11 @@ bool sql_session_sync(struct sql_session *s)
     const struct sql_parsed commit = {.text = bytes_str("COMMIT")};
     struct sql_request r;
     sql_request_begin(&r, s);
+    const struct sql_parsed *lone = NULL; /* the request keeps its script */
     if (s->transaction_writes && sql_session_status(s) == 'I') {
-        sql_request_name(&r, NULL, &commit);
+        const struct sql_prepared *p = s->lone.prepared;
+        lone = p != NULL ? p->parsed : NULL;
+        sql_request_name(&r, p != NULL ? p->script : NULL, &commit);
     }
     bool owes_tag = s->lone.prepared != NULL && !s->lone.tag_is_sent;
     if (sql_request_commit(&r)) {
@@ -338,6 +342,8 @@ bool sql_session_sync(struct sql_session *s)
         if (owes_tag) {
             s->client.complete(s->client.self, s->lone.tag);
         }
+    } else {
+        sql_account_failure(s, lone, &r.context.error);
     }
     return sql_request_end(&r);
 }

@@ -10,6 +10,7 @@
 #include "sql/core/sql_check.h"
 #include "sql/session/database_settings.h"
 #include "sql/session/session_state.h"
+#include "sql/session/sql_account.h"
 #include "sql/session/sql_single_statement.h"
 #include "sql/types/sql_encoding.h"
 #include "tsdb/access/access_limits.h"
@@ -257,6 +258,7 @@ bool sql_request_end(struct sql_request *r)
     bool ok = !sql_failed(&r->context);
     sql_transaction_warn_of_losses(s->transaction);
     if (!ok) {
+        sql_account_failure(s, r->parsed, &r->context.error);
         sql_session_release_lone(s);
         sql_slot_advances_clear(&s->slot_advances);
         log_internal_error(s, &r->context.error);

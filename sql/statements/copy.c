@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "csv/value_text.h"
+#include "sql/session/sql_account.h"
 #include "sql/statements/copy_statement.h"
 
 enum option {
@@ -389,3 +390,9 @@ static const struct sql_statement_kind kinds[] = {
     {"copy", "COPY", SQL_STATEMENT_COUNTS, parse_copy, bind_copy, run_copy},
 };
 const struct sql_statement_set sql_copy_statements = {kinds, SQL_COUNT(kinds)};
+
+const struct sql_table_name *sql_copy_target(const struct sql_parsed *parsed)
+{
+    const struct copy *copy = parsed->tree;
+    return parsed->kind == kinds && copy->in ? &copy->table : NULL;
+}

@@ -8,6 +8,7 @@
 #include "base/text/ascii.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/core/sql_strings.h"
+#include "sql/session/sql_account.h"
 #include "sql/session/sql_session.h"
 #include "sql/session/sql_transaction.h"
 #include "sql/statements/copy_statement.h"
@@ -157,8 +158,11 @@ static bool skip_row(struct copy_in *in)
 /* Also after an error, if batches without the skipped rows are stored. */
 static void tell_of_skipped_rows(const struct copy_in *in)
 {
-    if (in->skipped_count > 0 && in->plan->tolerance.verbosity != COPY_TELLS_NOTHING &&
-        (!sql_failed(in->x->context) || in->rows_committed > 0)) {
+    if (in->skipped_count == 0 || (sql_failed(in->x->context) && in->rows_committed == 0)) {
+        return;
+    }
+    sql_account_skipped_rows(in->x->session, in->plan->targets.table, in->skipped_count);
+    if (in->plan->tolerance.verbosity != COPY_TELLS_NOTHING) {
         sql_session_notice(
             in->x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
             "%" PRIu64 " %s skipped due to data type incompatibility; the first is at %s",

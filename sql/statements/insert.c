@@ -7,6 +7,7 @@
  * of that kind itself. If one of the two clauses does, each row is written by itself. */
 #include "sql/changes/batches/change_batches.h"
 #include "sql/changes/sql_row_writer.h"
+#include "sql/session/sql_account.h"
 #include "sql/session/sql_statement_kind.h"
 #include "sql/statements/sql_literal_rows.h"
 
@@ -261,3 +262,9 @@ static const struct sql_statement_kind kinds[] = {
      run_insert},
 };
 const struct sql_statement_set sql_insert_statements = {kinds, SQL_COUNT(kinds)};
+
+const struct sql_table_name *sql_insert_target(const struct sql_parsed *parsed)
+{
+    const struct insert *insert = parsed->tree;
+    return parsed->kind == kinds ? &insert->table : NULL;
+}

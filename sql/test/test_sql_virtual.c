@@ -24,7 +24,7 @@ TEST(sql_virtual, every_table_can_be_read_and_only_the_empty_ones_have_no_rows)
             strstr("pg_settings pg_stat_activity sys_stat_activity pg_stat_ssl pg_stat_undo "
                    "pg_replication_slots pg_locks pg_attrdef pg_rewrite pg_sequences "
                    "pg_stat_all_indexes pg_stat_user_indexes check_constraints "
-                   "pg_stat_cluster_activity pg_stat_cluster_statements "
+                   "pg_stat_cluster_activity pg_stat_cluster_statements tidemark_write_account "
                    "referential_constraints view_table_usage view_column_usage pg_db_role_setting",
                    v->name) != NULL;
         EXPECT_STR(rows[0] == 0 ? v->name : "", is_empty ? v->name : "");

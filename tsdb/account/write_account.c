@@ -173,3 +173,41 @@ struct write_entry *write_account_list(struct write_account *a, size_t *count)
     (void)pthread_mutex_unlock(&a->mutex);
     return entries;
 }
+
+/* --- between nodes --- */
+
+void write_account_encode(struct write_account *a, struct buf *out)
+{
+    size_t count = 0;
+    struct write_entry *entries = write_account_list(a, &count);
+    for (const struct write_entry *entry = entries; entry < entries + count; entry++) {
+        buf_put_str(out, write_reason_info(entry->sum.reason)->name);
+        buf_put_str(out, entry->database);
+        buf_put_str(out, entry->sum.table);
+        buf_put_str(out, entry->sum.column);
+        buf_put_varint(out, entry->sum.count);
+        buf_put_u64(out, (uint64_t)entry->first_us);
+        buf_put_u64(out, (uint64_t)entry->last_us);
+    }
+    mem_free(entries);
+}
+
+bool write_account_decode_next(struct cursor *in, struct write_entry *out)
+{
+    while (in->size > 0 && !in->bad) {
+        struct bytes reason = cursor_blob(in);
+        write_name_copy(out->database, cursor_blob(in));
+        write_name_copy(out->sum.table, cursor_blob(in));
+        write_name_copy(out->sum.column, cursor_blob(in));
+        out->sum.count = cursor_varint(in) & INT64_MAX;
+        out->first_us = (int64_t)cursor_u64(in);
+        out->last_us = (int64_t)cursor_u64(in);
+        for (size_t i = 0; i < WRITE_REASON_COUNT && !in->bad; i++) {
+            out->sum.reason = (enum write_reason)i;
+            if (bytes_equal(reason, bytes_str(write_reason_info(out->sum.reason)->name))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}

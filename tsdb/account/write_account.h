@@ -41,4 +41,11 @@ void write_account_add(struct write_account *a, struct bytes database,
 /* Returns a copy of the entries, which the caller frees. It must check the reader's rights. */
 struct write_entry *write_account_list(struct write_account *a, size_t *count);
 
+/* For another node. An entry is:
+ *
+ *   reason, database, table, column: strs | count: varint | first, last: u64 */
+void write_account_encode(struct write_account *a, struct buf *out);
+/* Skips the reasons of later releases. False: there is no further entry, or in->bad is set. */
+bool write_account_decode_next(struct cursor *in, struct write_entry *out);
+
 #endif

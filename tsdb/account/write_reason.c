@@ -18,7 +18,8 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
     [WRITE_REASON_SERIES_LIMIT] =
         {"series_limit", WRITE_OUTCOME_LOST,
          "The records would add series beyond a limit. Find the tag with too many values with SHOW "
-         "CARDINALITY, or raise the cluster setting ts.series.max."},
+         "CARDINALITY, or raise the cluster setting ts.series.max_count or "
+         "ts.series.max_per_table."},
 
     [WRITE_REASON_EXPIRED] = {"expired", WRITE_OUTCOME_LOST,
                               "The records are older than the table's retention. Check the "
@@ -82,7 +83,8 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
 
     [WRITE_REASON_FROZEN_BUCKET] =
         {"frozen_bucket", WRITE_OUTCOME_DOUBTFUL,
-         "The table has the rows, but this view does not count them, because their buckets are "
+         "The table has the rows, but a materialized view does not count them, because their "
+         "buckets are "
          "frozen. Write all rows of that time, and then run REFRESH MATERIALIZED VIEW with "
          "RECOMPUTE FROZEN."},
 

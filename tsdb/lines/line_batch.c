@@ -7,9 +7,11 @@
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/schema_rules.h"
+#include "tsdb/lines/line_account.h"
 #include "tsdb/lines/line_fields.h"
 #include "tsdb/lines/line_series.h"
 #include "tsdb/lines/line_value.h"
+#include "tsdb/loss_account.h"
 #include "tsdb/store/extent.h"
 #include "tsdb/store/parsed_write.h"
 
@@ -39,7 +41,8 @@ struct line_batch {
     size_t size;        /* of rows and writes, about */
     const uint8_t *end; /* in the text: lines from there on are for the next batch */
     struct line_counts counts;
-    struct write_tally tally;
+    struct line_account account;
+    const struct line_table *table; /* of the line that is being read; NULL: it has none */
     struct command_list changes;
     struct command_list writes;
     struct line_span *spans;
@@ -72,7 +75,7 @@ void line_batch_close(struct line_batch *b)
     free_commands(&b->writes);
     line_tables_deinit(&b->tables);
     line_fields_deinit(&b->fields);
-    write_tally_deinit(&b->tally);
+    write_tally_deinit(&b->account.tally);
     mem_free(b->carried);
     mem_free(b->spans);
     mem_free(b->changes.items);
@@ -87,7 +90,7 @@ const struct line_counts *line_batch_counts(const struct line_batch *b)
 
 const struct write_tally *line_batch_tally(const struct line_batch *b)
 {
-    return &b->tally;
+    return &b->account.tally;
 }
 
 const struct line_command *line_batch_changes(const struct line_batch *b, size_t *count)
@@ -154,7 +157,7 @@ void line_batch_append(struct line_batch *b, struct line_batch *next)
         l->items[l->count++] = next->writes.items[i];
     }
     next->writes.count = 0;
-    write_tally_merge(&b->tally, &next->tally);
+    write_tally_merge(&b->account.tally, &next->account.tally);
     b->counts.lines += next->counts.lines;
     b->counts.size = next->counts.size;
     b->counts.uses_clock |= next->counts.uses_clock;
@@ -214,6 +217,8 @@ static enum err_code store_row(struct line_batch *b, const struct line_series *s
     bool goes_on = row_draft_goes_on(d, s->draft, time);
     size_t size = row_draft_size_with(d, s->draft, b->fields.width, b->fields.text_size);
     enum err_code code = ERR_OK;
+    enum write_reason loss =
+        goes_on ? line_account_judge_join(&b->account, s, &b->fields) : WRITE_REASON_COUNT;
     b->carried_count = 0;
     if (goes_on && d->row_count == 1) { /* nothing else is in the request: it grows */
         code = check_row_size(size, e);
@@ -226,6 +231,7 @@ static enum err_code store_row(struct line_batch *b, const struct line_series *s
     if (code != ERR_OK) {
         return code;
     }
+    line_account_take(&b->account, s, time, goes_on, loss);
     size_t row = row_draft_row(d, s->draft, time);
     for (size_t i = 0; i < b->carried_count; i++) {
         row_draft_put(d, b->carried[i].column, row, b->carried[i].word, b->carried[i].text);
@@ -237,7 +243,6 @@ static enum err_code store_row(struct line_batch *b, const struct line_series *s
         }
     }
     line_limits_keep(&b->tables.limits);
-    t->line_count++;
     return ERR_OK;
 }
 
@@ -297,6 +302,7 @@ static enum err_code read_line(struct line_batch *b, struct line_reader *r, stru
     if (new) {
         s = &made;
     }
+    b->table = s->table;
     if (code == ERR_OK) {
         code = line_fields_read(&b->fields, &b->tables, s->table, r, e);
     }
@@ -429,6 +435,11 @@ static void refuse_lines(struct line_batch *b, uint64_t number, size_t count, co
     if (b->options.refused != NULL) {
         b->options.refused(b->options.context, number, e->text);
     }
+    /* The start of a malformed line may be any text, so the account names only tables that exist. */
+    bool exists = b->table != NULL && b->table->draft.table != NULL;
+    write_tally_add(&b->account.tally, exists ? b->table->draft.name : (struct bytes){0},
+                    loss_account_reason_of_refusal(e->text, b->fields.type_conflict), count,
+                    b->fields.type_conflict ? b->fields.conflict_column : (struct bytes){0});
     b->counts.lines += count;
     b->counts.refused += count;
     if (b->counts.refused == count) {
@@ -487,6 +498,7 @@ static void take_points(struct line_batch *b, struct line_table *t)
     struct line_point point = {0};
     struct err why;
     for (;;) {
+        b->fields.type_conflict = false;
         enum line_step step = source->next(source->self, &point, &why);
         if (step == LINE_DONE) {
             return;
@@ -501,7 +513,7 @@ static void take_points(struct line_batch *b, struct line_table *t)
         }
         if (code == ERR_OK) {
             b->counts.lines++;
-            write_tally_add_doubts(&b->tally, source->table, point.doubts, 1);
+            write_tally_add_doubts(&b->account.tally, source->table, point.doubts, 1);
         } else {
             refuse_lines(b, point.number, 1, &why);
         }
@@ -550,6 +562,8 @@ static enum err_code read_source(struct line_batch *b, size_t start, size_t end,
     const struct line_source *source = b->source;
     struct line_table *t = NULL;
     struct err why = {0};
+    b->table = NULL;
+    b->fields.type_conflict = false;
     if (b->tables.cluster_version < source->cluster_version) {
         refuse_for_version(b, start);
         return ERR_OK;
@@ -566,6 +580,7 @@ static enum err_code read_source(struct line_batch *b, size_t start, size_t end,
     if (code != ERR_OK) {
         return err_set(e, code, "%s", why.text);
     }
+    b->table = t;
     source->start(source->self, t->draft.table, start);
     if (t->draft.table == NULL && source->define != NULL) {
         put_defined_table(b);
@@ -600,14 +615,13 @@ static void end_tables(struct line_batch *b)
 {
     for (size_t i = 0; i < b->tables.count; i++) {
         struct line_table *t = b->tables.items[i];
-        write_tally_add_doubts(&b->tally, t->draft.name,
-                               (struct write_doubts){.reasons = b->options.doubts}, t->line_count);
         if (t->draft.row_total > 0) {
             put_changes(b, &t->draft);
         }
         if (t->draft.row_count > 0) {
             put_write(b, t);
         }
+        line_account_end_table(&b->account, t, b->writes.items, b->writes.count);
     }
     line_series_clear(&b->series);
     line_tables_end(&b->tables);
@@ -618,7 +632,8 @@ enum err_code line_batch_read(struct line_batch *b, const struct catalog *catalo
 {
     free_commands(&b->changes);
     free_commands(&b->writes);
-    write_tally_deinit(&b->tally);
+    write_tally_deinit(&b->account.tally);
+    b->account = (struct line_account){.catalog = catalog, .options = &b->options};
     b->size = 0;
     b->span_count = 0;
     b->options = *options;

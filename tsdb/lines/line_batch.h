@@ -34,6 +34,7 @@
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/future_rows.h"
 #include "tsdb/series/series_limits.h"
+#include "tsdb/store/row_overlap.h"
 
 /* What a batch holds when it leaves the lines that follow to the next one. */
 enum { LINE_BATCH_SIZE = 16 * LIMIT_MIB };
@@ -70,6 +71,7 @@ struct line_options {
     size_t size_max; /* of a write request, about; 0: as large as one log entry */
     struct series_limits series_limits; /* zeros: the defaults */
     struct future_rule future;
+    struct overlap_rule overlap;
     uint32_t doubts; /* of write_reason_bit(): every stored line is counted under these */
     /* Of the batches that read the text in front of this one: it goes on, and counts on, there. */
     struct line_counts before;

@@ -51,10 +51,11 @@ static bool is_new(const struct draft_column *c)
 static struct line_column *avoid_taken_names(const struct reading *in, struct line_column *k)
 {
     struct line_table *t = in->table;
-    while (is_new(k->column) && (bytes_equal(k->column->name, t->draft.time_name) ||
-                                 line_table_has_tag(t, k->column->name))) {
+    size_t size = line_table_resolve(in->set, t, POINT_FIELD, k->column->name).size;
+    while (k->column->name.size < size) {
         if (k->renamed == NULL) {
-            struct bytes written = line_tables_suffixed(in->set, k->written, "_field");
+            struct bytes written =
+                line_tables_suffixed(in->set, k->written, point_name_suffix(POINT_FIELD));
             k->renamed = line_table_column(in->set, t, written);
         }
         k = k->renamed;
@@ -97,6 +98,7 @@ static enum err_code convert(const struct reading *in, const struct draft_column
         (void)cluster_version_refuse(e, ERR_RANGE, CLUSTER_VERSION_2, "a value above 2^63-1");
     }
     in->fields->type_conflict = !line_value_matches(c->type, f);
+    in->fields->conflict_column = c->name;
     return err_wrap(e, "field \"%.*s\"", line_table_shown(c->name), (const char *)c->name.data);
 }
 

@@ -26,8 +26,9 @@ struct line_fields {
     size_t width;     /* bytes that the cells add to each row of the write request */
     size_t text_size; /* of all cells */
     size_t not_null_count;
-    size_t fresh_count; /* cells whose column is new to the table and its rows */
-    bool type_conflict; /* the line was refused because a column has another type */
+    size_t fresh_count;           /* cells whose column is new to the table and its rows */
+    bool type_conflict;           /* the line was refused because a column has another type */
+    struct bytes conflict_column; /* the name of that column */
 };
 
 void line_fields_deinit(struct line_fields *fields);

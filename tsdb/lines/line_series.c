@@ -80,8 +80,8 @@ static enum err_code read_tag(struct line_tables *set, struct line_table *t,
     struct bytes name = line_tables_unescape(set, LINE_TAG, written.name);
     struct bytes value = line_tables_unescape(set, LINE_TAG, written.value);
     size_t place = row_draft_find_tag(&t->draft, name, i);
-    while (place == SIZE_MAX && line_table_has_column(t, name)) {
-        name = line_tables_suffixed(set, name, "_tag");
+    if (place == SIZE_MAX) {
+        name = arena_copy(&set->arena, line_table_resolve(set, t, POINT_TAG, name));
         place = row_draft_find_tag(&t->draft, name, i);
     }
     if (place == SIZE_MAX) {
@@ -348,6 +348,16 @@ const struct line_series *line_series_find(struct line_series_map *m, struct byt
     return index_map_find(&m->items, m->hash, is_series, &written);
 }
 
+static bool has_tag_outside_key(const struct row_draft *d, const struct line_tag_list *tags)
+{
+    for (size_t i = 0; i < tags->end; i++) {
+        if (!d->tags[i].primary && tags->values[i].data != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The series of the tags that were read, which another spelling may have made already. */
 static enum err_code find_by_key(struct line_series_map *m, struct line_tables *set,
                                  struct line_series *out, struct err *e)
@@ -356,14 +366,17 @@ static enum err_code find_by_key(struct line_series_map *m, struct line_tables *
     key_table(m, set, t);
     struct bytes key = key_tags(set, &t->draft, &m->tags);
     const struct line_series *same = find_key(m, key);
+    bool has_more = has_tag_outside_key(&t->draft, &m->tags);
     if (same != NULL) {
         *out = *same;
+        out->given = has_more ? make_draft(set, &m->tags, m->tags.end) : NULL;
         return ERR_OK;
     }
     enum err_code code = line_limits_take_series(&set->limits, &t->draft, m->tags.stored, e);
     if (code == ERR_OK) {
         out->written = arena_copy(&set->arena, key);
         out->draft = make_draft(set, &m->tags, m->tags.end);
+        out->given = has_more ? out->draft : NULL;
     }
     return code;
 }

@@ -21,8 +21,9 @@
 struct line_series {
     struct bytes written; /* or its key; empty: not kept yet, and it has no key */
     struct line_table *table;
-    struct draft_series *draft; /* one for all ways to write its tags */
-    struct line_series *older;  /* in line_table.unkeyed */
+    struct draft_series *draft;       /* one for all ways to write its tags */
+    const struct draft_series *given; /* the tags of this text; NULL: all are in the key */
+    struct line_series *older;        /* in line_table.unkeyed */
 };
 
 /* The tags of the series that is being read, by their place in the draft. */

@@ -183,17 +183,28 @@ struct line_column *line_table_column(struct line_tables *set, struct line_table
     return k;
 }
 
-bool line_table_has_column(const struct line_table *t, struct bytes name)
+static enum point_part holder_of(const void *table, struct bytes name)
 {
+    const struct line_table *t = table;
     const struct row_draft *d = &t->draft;
+    if (bytes_equal(d->time_name, name)) {
+        return POINT_TIME;
+    }
     const struct line_column *k = index_map_find(&t->columns, hash64(name), is_column_named, &name);
-    return (k != NULL && k->column->used) || bytes_equal(d->time_name, name) ||
-           (d->table != NULL && table_find_column(d->table, name, 0) != SIZE_MAX);
+    if (k != NULL && k->column->used) {
+        return POINT_FIELD;
+    }
+    if (row_draft_find_tag(d, name, 0) != SIZE_MAX ||
+        (d->table != NULL && table_find_tag(d->table, name, 0) != SIZE_MAX)) {
+        return POINT_TAG;
+    }
+    return d->table != NULL && table_find_column(d->table, name, 0) != SIZE_MAX ? POINT_FIELD
+                                                                                : POINT_NOTHING;
 }
 
-bool line_table_has_tag(const struct line_table *t, struct bytes name)
+struct bytes line_table_resolve(struct line_tables *set, const struct line_table *t,
+                                enum point_part part, struct bytes name)
 {
-    const struct row_draft *d = &t->draft;
-    return row_draft_find_tag(d, name, 0) != SIZE_MAX ||
-           (d->table != NULL && table_find_tag(d->table, name, 0) != SIZE_MAX);
+    return point_name_resolve(&(struct point_table){.holder_of = holder_of, .self = t}, part, name,
+                              &set->scratch);
 }

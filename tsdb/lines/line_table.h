@@ -9,6 +9,7 @@
 #ifndef TIDEMARK_TSDB_LINES_LINE_TABLE_H
 #define TIDEMARK_TSDB_LINES_LINE_TABLE_H
 
+#include "proto/ingest/point_name.h"
 #include "proto/line_protocol.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/core/index_map.h"
@@ -44,7 +45,12 @@ struct line_table {
     size_t usual_misses;   /* lines since the last one that had these fields */
     int64_t unit_ns;       /* of the table's times */
     size_t not_null_count; /* columns that each row must have, besides the time */
-    uint64_t line_count;   /* that are not refused */
+
+    /* For line_account.c. */
+    uint64_t line_count;    /* that are not refused */
+    bool has_falling_times; /* some row is not later than the one before it in its series */
+    bool has_floor;
+    int64_t floor; /* earlier rows have expired */
 
     /* For line_series.c. */
     bool keyed;                  /* its series are in the map by key, too */
@@ -86,9 +92,10 @@ struct bytes line_tables_suffixed(struct line_tables *set, struct bytes name, co
 /* The entry of a field name, created on first use. It adds no column to the table. */
 struct line_column *line_table_column(struct line_tables *set, struct line_table *t,
                                       struct bytes written);
-/* Whether the table or its rows so far use the name. The timestamp counts as a column. */
-bool line_table_has_column(const struct line_table *t, struct bytes name);
-bool line_table_has_tag(const struct line_table *t, struct bytes name);
+/* The name under which the table and its rows so far store a tag or field (proto/ingest/point_name.h).
+ * A name with a suffix is in the set's scratch buffer. */
+struct bytes line_table_resolve(struct line_tables *set, const struct line_table *t,
+                                enum point_part part, struct bytes name);
 
 /* The precision for "%.*s" that prints a name in a message. */
 int line_table_shown(struct bytes name);

@@ -58,6 +58,7 @@ struct draft_value {
 struct draft_series {
     struct draft_value *values; /* by rising place; the other tags are null */
     size_t count;
+    const struct draft_series *row_given; /* line_series.given of its last row */
 
     /* The draft's own. */
     uint64_t request;

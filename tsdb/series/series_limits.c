@@ -14,6 +14,10 @@ enum {
     CULPRIT_SIZE = 4 * NAME_SIZE_SHOWN + 64,
 };
 
+#define REFUSAL_START "cannot add series: "
+#define ADVICE_START ": delete rows or "
+#define OF_OWN_TABLE " for each table"
+
 struct series_limits series_limits_of(const struct catalog *c, const struct settings *settings)
 {
     if (catalog_cluster_version(c) < CLUSTER_VERSION_2) {
@@ -93,8 +97,39 @@ static enum err_code refuse(const struct table *t, const char *limit, const char
                        NAME_SIZE_SHOWN, t->database, NAME_SIZE_SHOWN, t->name,
                        series_set_count(t->series), NAME_SIZE_SHOWN, tag->name, values);
     }
-    return err_set(e, ERR_FULL, "cannot add series: %s%s: delete rows or %s", limit, culprit,
-                   advice);
+    return err_set(e, ERR_FULL, REFUSAL_START "%s%s" ADVICE_START "%s", limit, culprit, advice);
+}
+
+bool series_limits_is_refusal(const char *text)
+{
+    return strstr(text, REFUSAL_START) != NULL;
+}
+
+static bool names_table(const char *culprit, const struct table *t)
+{
+    char start[CULPRIT_SIZE];
+    (void)snprintf(start, sizeof start, "; %.*s.%.*s has ", NAME_SIZE_SHOWN, t->database,
+                   NAME_SIZE_SHOWN, t->name);
+    return strncmp(culprit, start, strlen(start)) == 0;
+}
+
+void series_limits_hide_table(char *text, const struct table *shown)
+{
+    char *start = strstr(text, REFUSAL_START);
+    char *culprit = start == NULL ? NULL : strchr(start, ';');
+    if (culprit == NULL || (shown != NULL && names_table(culprit, shown))) {
+        return;
+    }
+    const char *own = strstr(start, OF_OWN_TABLE);
+    if (own != NULL && own < culprit) {
+        return;
+    }
+    const char *advice = ""; /* a long text has lost it */
+    for (const char *p = strstr(culprit, ADVICE_START); p != NULL;
+         p = strstr(p + 1, ADVICE_START)) {
+        advice = p;
+    }
+    memmove(culprit, advice, strlen(advice) + 1);
 }
 
 /* These are the texts of release 0.1.0. */
@@ -139,7 +174,6 @@ enum err_code series_limits_check_table(const struct series_limits *l, const str
         return ERR_OK;
     }
     char limit[NAME_SIZE_SHOWN * 2];
-    (void)snprintf(limit, sizeof limit, "the limit is %" PRIu64 " for each table",
-                   l->table_count_max);
+    (void)snprintf(limit, sizeof limit, "the limit is %" PRIu64 OF_OWN_TABLE, l->table_count_max);
     return refuse(t, limit, "raise ts.series.max_per_table", e);
 }

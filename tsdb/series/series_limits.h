@@ -39,6 +39,12 @@ MUST_CHECK enum err_code series_limits_check_table(const struct series_limits *l
                                                    const struct table *t, uint64_t more,
                                                    struct err *e);
 
+/* A refusal of the limits of all tables names the largest table. Checkpoints store that text, and a
+ * leader of any release may send it, so these two work on the text itself. */
+bool series_limits_is_refusal(const char *text);
+/* Removes the table from such a refusal, unless it is 'shown', which may be NULL. Other texts stay. */
+void series_limits_hide_table(char *text, const struct table *shown);
+
 /* The primary tag with the most values, and their number. NULL: the table has none. */
 const struct tag *series_widest_tag(const struct table *t, uint64_t *value_count);
 

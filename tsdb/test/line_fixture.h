@@ -80,7 +80,7 @@ static void put_tags(struct buf *out, const struct table *t, struct bytes tags)
 }
 
 /* All rows that would be written: "TABLE TAG=VALUE... TIME COLUMN=VALUE...;" */
-static const char *rows(struct lines *l)
+static inline const char *rows(struct lines *l)
 {
     struct write_batch w = {0};
     size_t count = 0;
@@ -104,7 +104,7 @@ static const char *rows(struct lines *l)
     return (const char *)l->text.data;
 }
 
-static const char *changes(struct lines *l)
+static inline const char *changes(struct lines *l)
 {
     size_t count = 0;
     const struct line_command *all = line_batch_changes(l->batch, &count);

@@ -36,9 +36,9 @@ TEST(line_series, the_tags_of_a_refused_line_are_taken_back)
     struct line_series s;
     line_tables_begin(&set, c, bytes_str("plant"), true, 100);
     EXPECT_ERR(line_series_read(&map, &set, bytes_str("m,a=1,a=2"), &s, &err), ERR_INVALID);
-    EXPECT(line_table_has_tag(s.table, bytes_str("a")));
+    EXPECT(row_draft_find_tag(&s.table->draft, bytes_str("a"), 0) != SIZE_MAX);
     line_series_forget(&map, &s);
-    EXPECT(!line_table_has_tag(s.table, bytes_str("a")));
+    EXPECT(row_draft_find_tag(&s.table->draft, bytes_str("a"), 0) == SIZE_MAX);
     line_tables_deinit(&set);
     catalog_unref(c);
 }

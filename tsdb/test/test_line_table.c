@@ -17,9 +17,12 @@ TEST(line_table, a_table_knows_the_names_of_its_definition)
     REQUIRE_OK(line_tables_find(&set, bytes_str("strict"), &t, &err));
     REQUIRE_OK(line_tables_find(&set, bytes_str("strict"), &again, &err));
     EXPECT(t == again);
-    EXPECT(line_table_has_column(t, bytes_str("at")));
-    EXPECT(line_table_has_tag(t, bytes_str("note")));
-    EXPECT(!line_table_has_tag(t, bytes_str("must")));
+    EXPECT(
+        bytes_equal(line_table_resolve(&set, t, POINT_TAG, bytes_str("at")), bytes_str("at_tag")));
+    EXPECT(bytes_equal(line_table_resolve(&set, t, POINT_FIELD, bytes_str("note")),
+                       bytes_str("note_field")));
+    EXPECT(bytes_equal(line_table_resolve(&set, t, POINT_FIELD, bytes_str("must")),
+                       bytes_str("must")));
     EXPECT_INT(line_table_column(&set, t, bytes_str("i16"))->column->type, VALUE_INT16);
     EXPECT_ERR(line_tables_find(&set, bytes_str("other"), &t, &err), ERR_NOT_FOUND);
     line_tables_deinit(&set);
@@ -36,7 +39,7 @@ TEST(line_table, a_field_name_is_no_column_before_a_row_uses_it)
     struct line_column *k = line_table_column(&set, t, bytes_str("a\\ b"));
     EXPECT(bytes_equal(k->column->name, bytes_str("a b")));
     EXPECT(k == line_table_column(&set, t, bytes_str("a\\ b")));
-    EXPECT(!line_table_has_column(t, bytes_str("a b")));
+    EXPECT(bytes_equal(line_table_resolve(&set, t, POINT_TAG, bytes_str("a b")), bytes_str("a b")));
     line_tables_deinit(&set);
     catalog_unref(c);
 }

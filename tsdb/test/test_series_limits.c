@@ -32,3 +32,22 @@ TEST(series_limits, version_1_keeps_its_limits)
     EXPECT_UINT(series_limits_of(v->catalog, v->settings).count_max, 20000000);
     fixture_close(&f);
 }
+
+TEST(series_limits, a_refusal_can_lose_the_name_of_another_table)
+{
+    static const char *const cases[][2] = {
+        {"cannot add series: the limit is 2; d.a: delete rows or b for each table has 2, and its "
+         "tag c has 2 values: delete rows or add memory",
+         "cannot add series: the limit is 2: delete rows or add memory"},
+        {"cannot add series: the limit is 2; d.m has 2, and i",
+         "cannot add series: the limit is 2"},
+        {"cannot add series: the limit is 2 for each table; d.m has 2",
+         "cannot add series: the limit is 2 for each table; d.m has 2"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char text[ERR_TEXT_SIZE];
+        (void)snprintf(text, sizeof text, "%s", cases[i][0]);
+        series_limits_hide_table(text, NULL);
+        EXPECT_STR(text, cases[i][1]);
+    }
+}

@@ -23,6 +23,8 @@ TEST(write_losses, rows_below_the_floor_count_as_expired)
     struct fixture f = fixture_open(false);
     EXPECT_OK(retain(&f, 1000));
     EXPECT_OK(put(&f, "a 1 true", "5 1 1 true x"));
+    f.results.items[0].losses.of[WRITE_LOSS_ROWS_IN_1970].count =
+        0; /* as all rows of the fixture are */
     EXPECT(!write_losses_any(&f.results.items[0].losses));
     expire(&f, 1010);
     EXPECT_OK(put(&f, "a 1 true", "8 1 1 true x\n9 1 1 true x\n10 1 1 true x"));
@@ -63,4 +65,27 @@ TEST(write_losses, a_sum_keeps_the_first_example_and_survives_its_encoding)
     read = write_losses_decode(bytes_of(encoded.data, encoded.size - 1));
     EXPECT(!write_losses_any(&read));
     buf_deinit(&encoded);
+}
+
+TEST(write_losses, the_tables_of_a_loss_stay_apart_until_the_shares_run_out)
+{
+    const enum write_loss_kind kinds[] = {WRITE_LOSS_EXPIRED_ROWS, WRITE_LOSS_REPLACED_ROWS};
+    for (size_t k = 0; k < 2; k++) {
+        struct write_losses sum = {0};
+        for (uint64_t table = 1; table <= 11; table++) {
+            struct write_losses one = {0};
+            one.of[kinds[k]] = (struct write_loss){.count = table, .table_id = table};
+            write_losses_add(&sum, &one);
+        }
+        struct buf encoded = {0};
+        write_losses_encode(&sum, &encoded);
+        sum = write_losses_decode(buf_bytes(&encoded));
+        buf_deinit(&encoded);
+        struct write_loss parts[WRITE_LOSS_TABLES_MAX];
+        REQUIRE(write_losses_by_table(&sum, kinds[k], parts) == 10);
+        for (size_t i = 0; i < 9; i++) {
+            EXPECT(parts[i].table_id == i + 1 && parts[i].count == i + 1);
+        }
+        EXPECT(parts[9].table_id == 0 && parts[9].count == 21);
+    }
 }

@@ -6,6 +6,7 @@
 #include "tsdb/changes/change_log.h"
 #include "tsdb/definitions.h"
 #include "tsdb/future_rows.h"
+#include "tsdb/loss_account.h"
 #include "tsdb/loss_recovery.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_hooks.h"
@@ -148,7 +149,9 @@ static void apply_write(struct progress *p, const struct step *step)
     int64_t cutoff = store_rows(p, w);
     count_values(p, w);
     if (!p->walk.basis.copies) {
-        write_losses_count(p->losses, w, rollup_expiry_time_us(p->db, w->table), cutoff);
+        int64_t floor =
+            write_losses_count(p->losses, w, rollup_expiry_time_us(p->db, w->table), cutoff);
+        loss_account_examine(p->db, w, floor, p->losses);
         future_rows_count(p->db, w, p->losses);
         rollup_count_frozen(p->db, w, cutoff, p->losses);
         rollup_count_followed_rows(p->db, w, cutoff, p->losses);

@@ -412,7 +412,7 @@ void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__Fo
     (void)get_result(bytes_of(a->result.data, a->result.len), &reply.result);
     reply.result.code = reply.code;
     reply.result.losses = write_losses_decode(bytes_of(a->losses.data, a->losses.len));
-    r->done(r, &reply);
+    member_reply_with(r, &reply);
 }
 
 /* --- status of others --- */

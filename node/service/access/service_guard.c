@@ -4,6 +4,7 @@
 #include "node/access/known_hosts.h"
 #include "node/access/request_rights.h"
 #include "node/member/member_current.h"
+#include "node/service/service_account.h"
 #include "node/service/service_internal.h"
 #include "tsdb/access/access_limits.h"
 
@@ -162,5 +163,5 @@ static bool demands_login(void *context)
 
 struct request_guard service_guard_of(struct service *s)
 {
-    return (struct request_guard){admit, permit, review, demands_login, s};
+    return (struct request_guard){admit, permit, review, demands_login, s, service_account_refusal};
 }
