@@ -149,7 +149,7 @@ static void add_tag(struct sql_execution *x, const struct table *t, const struct
     bool narrows = may_change && table_field(t, index).is_tag && has_tags_of_index(&d);
     struct sql_list tags = narrows ? (struct sql_list){0} : hypertable_tags(x->arena, t);
     sql_names_add(x->arena, &tags, call->column);
-    if (may_change && draft_set_tags(&d, tags)) {
+    if (may_change && draft_suggest_tags(&d, tags)) {
         table_draft_put(&d);
     } else if (!may_change && !sql_failed(x->context) && !is_dimension(t, call->column)) {
         sql_notify(x, "add_dimension() has no effect on \"%.63s\": %s", t->name,

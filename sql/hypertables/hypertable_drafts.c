@@ -234,6 +234,28 @@ bool draft_set_tags(struct table_draft *d, struct sql_list tags)
     return changes;
 }
 
+bool draft_suggest_tags(struct table_draft *d, struct sql_list tags)
+{
+    struct sql_context *c = d->x->context;
+    const struct table *t = d->table;
+    tags = usable_tags(d, t->columns[0].name, tags);
+    for (struct stored_index i = {0}; i.in_storage < table_field_count(t) && !sql_failed(c);
+         i.in_storage++) {
+        struct table_field field = table_field(t, i);
+        if (field.is_tag != sql_names_have(tags, field.name) &&
+            sql_dependent_rollup(c->catalog, t, field.name) != NULL) {
+            sql_notify(
+                d->x,
+                "the primary tags of \"%.63s\" stay as they are, because a materialized view "
+                "reads \"%.63s\" as a %s. To change the other tags, %s timescaledb.segmentby",
+                t->name, field.name, field.is_tag ? "tag" : "column",
+                field.is_tag ? "list it in" : "leave it out of");
+            return false;
+        }
+    }
+    return draft_set_tags(d, tags);
+}
+
 void draft_follow_index(struct table_draft *d, const struct constraint *k)
 {
     if (!table_traits(d->table)->tags_are_columns || d->table->tag_count > 0 ||

@@ -167,7 +167,7 @@ void alter_hypertable_options(struct sql_execution *x, const struct table *t,
     if (options->has_unit) {
         draft_set_time_unit(&d, options->unit_ns);
     }
-    if ((sets_tags && draft_set_tags(&d, options->tags)) || options->has_unit) {
+    if ((sets_tags && draft_suggest_tags(&d, options->tags)) || options->has_unit) {
         table_draft_put(&d);
     }
 }

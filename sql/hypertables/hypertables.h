@@ -15,6 +15,9 @@
 void draft_make_hypertable(struct table_draft *d, const char *time, const struct sql_list *tags);
 /* Leaves out the fields that cannot be tags, with a notice. False: the tags stay as they are. */
 bool draft_set_tags(struct table_draft *d, struct sql_list tags);
+/* The same for a setting that only tunes the storage. The tags also stay, with a notice, if a field
+ * that a materialized view reads would change its role. */
+bool draft_suggest_tags(struct table_draft *d, struct sql_list tags);
 /* For a new key or index. An empty hypertable without tags takes them from it. */
 void draft_follow_index(struct table_draft *d, const struct constraint *k);
 struct sql_list hypertable_tags(struct sql_arena *a, const struct table *t); /* names */

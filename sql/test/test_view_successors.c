@@ -78,9 +78,27 @@ TEST(view_successors, r13_series_that_lose_their_tag_share_their_frozen_buckets)
         lead(&f.node);
         EXPECT_RUN(c, "SELECT sum(n) FROM days UNION ALL SELECT sum(n) FROM months", "2208\n2208");
     }
-    EXPECT_RUN(c, "ALTER TABLE r SET (tsdb.segmentby = 'z')", "ERROR 2BP01");
-    EXPECT_RUN(c, "ALTER TABLE r SET (tsdb.segmentby = 'k, v')", "ERROR 2BP01");
+    EXPECT_RUN(c, "ALTER TABLE r SET (tsdb.segmentby = 'z')", "NOTICE 00000\nALTER TABLE");
+    EXPECT_RUN(c, "ALTER TABLE r SET (tsdb.segmentby = 'k, v')", "NOTICE 00000\nALTER TABLE");
+    EXPECT_RUN(c,
+               "SELECT attname FROM timescaledb_information.compression_settings "
+               "WHERE segmentby_column_index > 0 ORDER BY 1",
+               "k\nz");
     mem_free(before);
+    session_fixture_close(&f);
+}
+
+TEST(view_successors, r13_a_conversion_cannot_make_a_tag_of_a_view_a_column)
+{
+    struct session_fixture f;
+    struct session_client *c =
+        views_fixture_open(&f, 4, REPLACING_TABLE,
+                           "ALTER TABLE r ADD TAG site text; CREATE MATERIALIZED VIEW sites AS "
+                           "SELECT time_bucket('1 day', ts), site, sum(v) FROM r GROUP BY 1, 2");
+    EXPECT_CONTAINS(
+        session_run(c, "SELECT create_hypertable('r', 'ts', 'k', 2, migrate_data => true)"),
+        "ERROR 2BP01");
+    EXPECT_CONTAINS(c->message, "cannot change how \"site\" is stored");
     session_fixture_close(&f);
 }
 
