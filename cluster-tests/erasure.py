@@ -280,6 +280,26 @@ class Cluster(Case):
         self.sql("SET CLUSTER SETTING ts.wal.wal_level = 2")  # the local WAL gets rows too
         self.check_every_kind_of_value()
 
+    def test_a_row_that_a_view_cannot_compute_keeps_no_deleted_value(self):
+        self.start(3)
+        values = beside, later, other = secret(), secret(), secret()
+        self.sql(f"""CREATE TABLE t {REPLACING};
+            CREATE MATERIALIZED VIEW hours AS SELECT time_bucket('1 hour', ts) b, who, max(note),
+                sum(10 / n) FROM t GROUP BY 1, 2;
+            CREATE MATERIALIZED VIEW days AS
+                SELECT time_bucket('1 day', b), max(max), sum(sum) FROM hours GROUP BY 1;
+            INSERT INTO t (ts, who, note, n) VALUES ('2020-01-01Z', 'faulty', '{beside}', 1),
+                ('2020-02-01Z', 'faulty', '{later}', 1), ('2020-03-01Z', 'faulty', 'stays', 2),
+                ('2020-02-01Z', '{other}', '{other}', 1)""",
+                 "REFRESH MATERIALIZED VIEW hours", "REFRESH MATERIALIZED VIEW days", "CHECKPOINT",
+                 "INSERT INTO t (ts, who, n) VALUES ('2020-01-01 00:01Z', 'faulty', 0)",
+                 "DELETE FROM t WHERE n = 1")
+        self.assert_stored(values, "part-")
+        self.assertEqual(self.erase("t"), "")
+        self.assert_gone(values)
+        self.assertEqual(self.sql("UPDATE t SET n = 5 WHERE n = 0",
+                                  "SELECT max(max), sum(sum) FROM days"), "stays|7")
+
     def test_members_that_are_down_are_listed_and_erase_later_but_a_majority_is_needed(self):
         self.start(self.COUNT)
         value = self.deleted_value()

@@ -41,7 +41,7 @@ enum err_code rollup_change_read(struct bytes body, struct rollup_change *out, s
         wire_to_count(PB_ROLLUP_CHANGE_KEYS, &item_count),
         wire_to_count(PB_ROLLUP_CHANGE_RECORDS, &item_count),
     };
-    if (!WIRE_READ_STRICT(body, fields) || action < ROLLUP_AWAIT || action > ROLLUP_KEEP) {
+    if (!WIRE_READ_STRICT(body, fields) || action < ROLLUP_AWAIT || action > ROLLUP_DISCARD) {
         return err_set(e, ERR_INVALID, "the change of a materialized view is malformed");
     }
     out->action = (enum rollup_action)action;

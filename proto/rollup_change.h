@@ -20,6 +20,9 @@ enum rollup_action {
     /* Cluster version 4. The same as far as they are stored, even if they are dirty. As a
      * step it names the view's table as its authority, and needs the right to delete from that. */
     ROLLUP_KEEP,
+    /* Cluster version 5. The series of the keys lose what is stored of their dirty buckets. Those
+     * stay dirty, so no read changes. */
+    ROLLUP_DISCARD,
 };
 
 struct rollup_change {

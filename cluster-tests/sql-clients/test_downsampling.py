@@ -148,6 +148,30 @@ class AfterExpiry(WithViews):
 
 
 class BeforeExpiry(WithViews):
+    def test_a_row_that_a_view_cannot_compute_stops_no_export_and_no_dump(self):
+        self.query("""CREATE TABLE t (ts timestamptz NOT NULL, v text) TAGS (k text NOT NULL)
+                PRIMARY TAGS (k);
+            CREATE MATERIALIZED VIEW m AS
+                SELECT time_bucket('1 hour', ts), k, max(v::int) FROM t GROUP BY 1, 2;
+            INSERT INTO t VALUES ('2020-01-01', 'n/a', 'faulty'), ('2020-02-01', '1', 'good')""")
+        imported = f"d{next(self.numbers)}"
+        export = self.cluster.run("export", self.database, f"{self.folder}/export")
+        self.cluster.run("import", f"{self.folder}/export", "--database", imported)
+        dump = self.run_program("pg_dump", "--verbose", self.dsn)
+        for copy in imported, self.restore_script(dump.stdout):
+            self.assertEqual(self.cluster.psql(
+                "UPDATE t SET v = '2' WHERE v = 'n/a'; SELECT sum(max) FROM m", self.node, copy),
+                "3")
+        for done in dump, export:
+            self.assertRegex(done.stderr, 'buckets of "m".*k=faulty')
+        parquet = "export", "--format", "parquet", self.database
+        self.assertIn('"m" gets no Parquet file',
+                      self.cluster.run(*parquet, f"{self.folder}/without").stderr)
+        self.query("INSERT INTO t VALUES ('2019-01-01', '1', 'faulty')")
+        self.query("SELECT drop_chunks('t', timestamptz '2019-01-01 01:00')")
+        with self.assertRaisesRegex(Failure, 'cannot write materialized view "m"'):
+            self.cluster.run(*parquet, f"{self.folder}/frozen")
+
     def test_a_dump_keeps_the_buckets_whose_rows_have_expired_by_its_restore(self):
         self.query("ALTER TABLE cpu SET RETENTIONS 33d")
         script = self.run_program("pg_dump", self.dsn).stdout

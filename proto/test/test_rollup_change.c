@@ -107,11 +107,21 @@ TEST(rollup_change, the_empty_key_of_a_series_without_tags_is_a_key)
     buf_deinit(&body);
 }
 
+TEST(rollup_change, a_discard_has_the_number_of_its_schema)
+{
+    struct buf body = make_body(ROLLUP_AWAIT);
+    struct rollup_change change;
+    wire_put_uint(&body, PB_ROLLUP_CHANGE_ACTION, 7);
+    EXPECT_OK(rollup_change_read(buf_bytes(&body), &change, NULL));
+    EXPECT_UINT(change.action, ROLLUP_DISCARD);
+    buf_deinit(&body);
+}
+
 TEST(rollup_change, an_action_that_is_missing_or_unknown_is_refused)
 {
     EXPECT_UINT(read_body((struct bytes){0}), ERR_INVALID);
     struct buf body = make_body(ROLLUP_AWAIT);
-    wire_put_uint(&body, PB_ROLLUP_CHANGE_ACTION, ROLLUP_KEEP + 1);
+    wire_put_uint(&body, PB_ROLLUP_CHANGE_ACTION, ROLLUP_DISCARD + 1);
     EXPECT_UINT(read_body(buf_bytes(&body)), ERR_INVALID);
     buf_deinit(&body);
 }

@@ -122,8 +122,7 @@ static bool sum_reals(struct sql_call *call, struct sum *s, const union sql_valu
             return true;
         }
     }
-    return sql_fail(call->context, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
-                    "value out of range: overflow");
+    return sql_state_allow_overflow(call);
 }
 
 static bool sum_intervals(struct sql_call *call, struct sum *s, const union sql_value *values,

@@ -89,6 +89,15 @@ static const struct sql_state_call *original_of(const struct sql_call *call)
     return &((const struct derived *)call->function)->original;
 }
 
+enum { MODIFIER_OF_STEP = -2 }; /* marks the calls of unwrap(); no type has this modifier */
+
+bool sql_state_allow_overflow(struct sql_call *call)
+{
+    return call->modifier == MODIFIER_OF_STEP ||
+           sql_fail(call->context, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
+                    "value out of range: overflow");
+}
+
 /* The call that the methods of the original aggregate expect. */
 static struct sql_call unwrap(const struct sql_call *call)
 {
@@ -98,6 +107,7 @@ static struct sql_call unwrap(const struct sql_call *call)
     inner.count = original->count;
     inner.types = original->types;
     inner.result_type = original->result;
+    inner.modifier = MODIFIER_OF_STEP;
     return inner;
 }
 

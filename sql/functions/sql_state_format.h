@@ -91,6 +91,9 @@ struct sql_state_codec {
 struct cursor sql_state_body(struct bytes encoded, enum sql_state_format format);
 /* Fails the statement, unless it has failed. Returns false. */
 bool sql_state_fail_malformed(struct sql_call *call);
+/* For a sum of floats that has overflowed. A plain aggregate fails with 22003, and gets false. A step
+ * of sql_state_function() goes on with the infinity or NaN, because its state must be storable. */
+bool sql_state_allow_overflow(struct sql_call *call);
 /* Fails for finished values that no rows can have. */
 void sql_state_fail_parts(struct sql_call *call);
 

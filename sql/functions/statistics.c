@@ -22,12 +22,6 @@ struct moments {
     double squares; /* of the deviations from the mean */
 };
 
-static bool fail_overflow(struct sql_call *call)
-{
-    return sql_fail(call->context, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
-                    "value out of range: overflow");
-}
-
 /* Returns count * (x - mean), with both after the update. */
 static inline double add_moment(struct sql_call *call, struct moments *m, double x)
 {
@@ -43,7 +37,7 @@ static inline double add_moment(struct sql_call *call, struct moments *m, double
     }
     if (isinf(m->sum) || isinf(m->squares) || isnan(x)) {
         if (isfinite(x) && !isinf(sum_before)) {
-            fail_overflow(call);
+            sql_state_allow_overflow(call);
         }
         m->squares = NAN;
     }
@@ -77,7 +71,8 @@ static bool real_merge(struct sql_call *call, void *state, const void *later)
     const struct moments m[] = {*(struct moments *)state, *(const struct moments *)later};
     struct moments merged = merge_moments(m);
     *(struct moments *)state = merged;
-    return is_finite(merged) || !is_finite(m[0]) || !is_finite(m[1]) || fail_overflow(call);
+    return is_finite(merged) || !is_finite(m[0]) || !is_finite(m[1]) ||
+           sql_state_allow_overflow(call);
 }
 
 static bool real_many(struct sql_call *call, void *state, const union sql_value *values,
@@ -281,7 +276,7 @@ static bool add_pair(struct sql_call *call, struct pairs *p, double y, double x)
     if (isnan(p->x.squares) || isnan(p->y.squares)) {
         p->products = NAN;
     }
-    return (!isinf(p->products) || fail_overflow(call)) && !sql_failed(call->context);
+    return (!isinf(p->products) || sql_state_allow_overflow(call)) && !sql_failed(call->context);
 }
 
 static bool pair_step(struct sql_call *call, void *state)
@@ -306,7 +301,7 @@ static bool pair_merge(struct sql_call *call, void *state, const void *later)
 {
     bool were_finite = are_finite(state) && are_finite(later);
     *(struct pairs *)state = merge_pairs(state, later);
-    return are_finite(state) || !were_finite || fail_overflow(call);
+    return are_finite(state) || !were_finite || sql_state_allow_overflow(call);
 }
 
 static bool pair_rows(struct sql_call *call, struct sql_states states,

@@ -337,6 +337,29 @@ static struct sql_list keep_needed(const struct pruner *r, struct sql_list colum
     return kept;
 }
 
+/* A materialized view computes only the aggregates that are read, so that one which fails for a
+ * bucket leaves the others readable. */
+static void prune_view_calls(const struct pruner *r, struct sql_plan *aggregation)
+{
+    const struct sql_plan *scan = aggregation;
+    while (scan->left != NULL) {
+        scan = scan->left;
+    }
+    if (scan->kind != SQL_PLAN_SCAN || scan->scan.rollup.view == NULL ||
+        aggregation->values.count == 0 || aggregation->sets.count > 0 ||
+        (sql_plan_traits(aggregation) & (SQL_HAS_EFFECT | SQL_HAS_VOLATILE)) != 0) {
+        return;
+    }
+    struct sql_list kept = {0};
+    for (uint32_t i = 0; i < aggregation->calls.count; i++) {
+        struct sql_plan_call *call = aggregation->calls.items[i];
+        if (r->needed[sql_expr_at(call->results, 0)->id]) {
+            sql_list_add(r->program->arena, &kept, call);
+        }
+    }
+    aggregation->calls = kept;
+}
+
 /* Works from the root down, so that a node's readers have marked their columns before its turn. */
 static void prune(struct pruner *r, struct sql_plan *plan)
 {
@@ -350,6 +373,9 @@ static void prune(struct pruner *r, struct sql_plan *plan)
         plan->values = keep_needed(r, plan->defined, plan->values);
         plan->right_values = keep_needed(r, plan->defined, plan->right_values);
         plan->defined = plan->columns;
+    }
+    if (plan->kind == SQL_PLAN_AGGREGATE) {
+        prune_view_calls(r, plan);
     }
     sql_plan_visit(plan, mark, r);
     /* The right side of a lateral join reads only slots, so the order of the sides is free. */

@@ -11,6 +11,7 @@
 #include "tsdb/rollup/rollup_state.h"
 
 struct bucket_export {
+    const struct table *view;
     struct rollup_engine *engine;
     struct rollup_export *records;
 };
@@ -83,11 +84,25 @@ static bool begin_export(struct sql_call *call)
     int64_t frozen = table_is_rollup(source) ? first_exported(call->arena, source) : INT64_MIN;
     end_export(call->site);
     struct bucket_export *x = mem_alloc(sizeof *x);
+    x->view = view;
     x->engine = sql_view_engine_open(call->context->settings->io);
     x->records = rollup_export_open(call->context->view, view, first, frozen, x->engine);
     call->site->cache = x;
     call->site->release = close_export;
     return true;
+}
+
+static void warn_of_omissions(const struct sql_context *c, const struct bucket_export *x)
+{
+    const char *reason = NULL;
+    uint64_t count = rollup_export_omitted(x->records, &reason);
+    if (count > 0) {
+        sql_session_notice(c->settings->session, "WARNING", SQLSTATE_WARNING,
+                           "the export leaves out %" PRIu64
+                           " of the buckets of \"%.63s\", which cannot be "
+                           "computed from their rows: %s",
+                           count, x->view->name, reason);
+    }
 }
 
 static bool export_buckets(struct sql_call *call)
@@ -108,6 +123,7 @@ static bool export_buckets(struct sql_call *call)
         }
         bool has_record = record.size > 0 && sql_return_text(call, record);
         if (done) {
+            warn_of_omissions(call->context, call->site->cache);
             end_export(call->site);
         }
         if (has_record) {

@@ -78,12 +78,24 @@ static void warn_of_small_buckets(struct sql_execution *x, const struct table *v
     b->unpin(b->self, snapshot);
 }
 
+/* A dump ends with a REFRESH of each view, and must restore even if a bucket cannot be computed. */
+static void spare_restore(struct sql_execution *x)
+{
+    const struct sql_error error = x->context->error;
+    if (sqlstate_is(error.state, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) &&
+        sql_is_dump_session(x->context)) {
+        x->context->error = (struct sql_error){0};
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "%s", error.message);
+    }
+}
+
 /* In a transaction it does nothing. The view may not be committed yet, and reads are exact anyway. */
 static void await_refresh(struct sql_execution *x, const struct table *view)
 {
     if (sql_transaction_status(x->transaction) == 'I' &&
         sql_transaction_size(x->transaction) == 0) {
         (void)sql_await_buckets(x, view, INT64_MAX);
+        spare_restore(x);
         warn_of_small_buckets(x, view);
     }
 }

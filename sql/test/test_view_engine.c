@@ -3,6 +3,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "proto/rollup_change.h"
+#include "sql/test/access_fixture.h"
 #include "sql/test/views_fixture.h"
 
 #define TICKS                                                                                      \
@@ -292,6 +294,127 @@ TEST(view_engine, a_row_that_fails_keeps_only_its_series_dirty_and_refresh_names
     PREPARE(c, "DELETE FROM t WHERE size = -1");
     lead(&f.node);
     EXPECT_RUN(c, "SELECT dirty_buckets FROM pg_stat_materialized_views", "0");
+    session_fixture_close(&f);
+}
+
+TEST(view_engine, refresh_names_a_series_only_to_a_reader_of_the_table)
+{
+    struct access_fixture f;
+    access_fixture_open_at(&f, 4);
+    PREPARE(&f.root,
+            "CREATE MATERIALIZED VIEW q AS SELECT " HOUR ", sum(1 / (v - 20)) FROM t GROUP BY 1");
+    PREPARE(&f.root, "GRANT ALL ON q TO ann");
+    lead(&f.node);
+    EXPECT_RUN(&f.root, "REFRESH MATERIALIZED VIEW q", "ERROR 55000");
+    EXPECT_CONTAINS(f.root.message, "d.q: series (k=b): division by zero");
+    EXPECT_RUN(&f.ann, "REFRESH MATERIALIZED VIEW q", "ERROR 55000");
+    EXPECT_CONTAINS(f.ann.message, "d.q: division by zero");
+    access_fixture_close(&f);
+}
+
+#define QUOTIENTS "SELECT " HOUR " b, k, sum(100 / (size + 1)), max(bid) FROM t GROUP BY 1, 2"
+#define ZERO_DIVISORS                                                                              \
+    "INSERT INTO t (ts, size, k) VALUES ('2023-12-30 00:00:01Z', -1, 's0'), "                      \
+    "('2023-12-31 05:00:01Z', -1, 's0')"
+
+TEST(view_engine, an_export_leaves_out_only_the_failing_buckets_that_are_not_frozen)
+{
+    struct session_fixture f;
+    struct session_client *c = open_ticks(&f);
+    PREPARE(c, "CREATE MATERIALIZED VIEW v AS " QUOTIENTS "; CREATE TABLE was AS TABLE v");
+    lead(&f.node);
+    PREPARE(c, "SELECT drop_chunks('t', timestamptz '2023-12-29Z')");
+    PREPARE(c, ZERO_DIVISORS "; CREATE MATERIALIZED VIEW copied AS " QUOTIENTS);
+    PREPARE(c, "CREATE TABLE records AS SELECT export_buckets('v')");
+    EXPECT_CONTAINS(c->message, "leaves out 2 of the buckets of \"v\"");
+    EXPECT_CONTAINS(c->message, "series (k=s0): division by zero, in the bucket 2023-12-30 00:00");
+    expect_same(c, "SELECT b, k, max FROM v", "SELECT b, k, max FROM was");
+    PREPARE(c, "INSERT INTO copied (\"stored buckets\") TABLE records");
+    PREPARE(c, "DELETE FROM t WHERE size = -1");
+    expect_same(c, "TABLE copied", "TABLE was");
+
+    PREPARE(c, "INSERT INTO t (ts, size, k) VALUES ('2023-12-28Z', -1, 's1')");
+    PREPARE(c, "BEGIN; REFRESH MATERIALIZED VIEW v RECOMPUTE FROZEN FROM '2023-12-28Z' TO "
+               "'2023-12-29Z'; COMMIT");
+    EXPECT_RUN(c, "SELECT count(*) FROM export_buckets('v')", "ERROR 22023");
+    EXPECT_CONTAINS(c->message, "materialized view d.v: series (k=s1)");
+    session_fixture_close(&f);
+}
+
+/* One step of an erasure's walk over the view v. Returns whether the walk has ended. */
+static bool discard_stuck(struct session_fixture *f, enum err_code expected)
+{
+    struct tsdb_view *v = tsdb_view_pin(f->node.store.db);
+    struct rollup_engine *engine = sql_view_engine_open(NULL);
+    struct rollup_walk walk = {stored_table(f, "v")->id, v->index, 0};
+    struct buf body = {0};
+    struct err e;
+    EXPECT_OK(rollup_refresh_find_stuck(v, engine, &walk, &body, &e));
+    sql_view_engine_close(engine);
+    tsdb_view_unpin(v);
+    EXPECT(body.size > 0);
+    rollup_change_put(
+        &body, &(struct rollup_change){bytes_str("d"), bytes_str("v"), .action = ROLLUP_DISCARD});
+    EXPECT_UINT(apply_body(&f->node.store, COMMAND_ROLLUP, buf_bytes(&body)), expected);
+    buf_deinit(&body);
+    return walk.series_id == UINT64_MAX;
+}
+
+TEST(view_engine, r18_discarded_buckets_stay_dirty_and_frozen_ones_stay)
+{
+    for (uint32_t version = 4; version <= 5; version++) {
+        struct session_fixture f;
+        struct session_client *c = tables_fixture_open_at(&f, version);
+        PREPARE(c, TICKS);
+        PREPARE(c, "CREATE MATERIALIZED VIEW v AS " QUOTIENTS "; CREATE TABLE was AS TABLE v");
+        lead(&f.node);
+        PREPARE(c, "SELECT drop_chunks('t', timestamptz '2023-12-29Z')");
+        PREPARE(c, ZERO_DIVISORS "; UPDATE t SET price = 1 WHERE ts >= '2023-12-30Z'");
+        EXPECT(!discard_stuck(&f, version == 5 ? ERR_OK : ERR_INVALID)); /* s1 awaits its refresh */
+        lead(&f.node);
+        EXPECT(discard_stuck(&f, version == 5 ? ERR_OK : ERR_INVALID));
+        if (version == 4) {
+            EXPECT_RUN(c, "VACUUM (ERASE) t", "ERROR 55000");
+            EXPECT_CONTAINS(c->message, "materialized view d.v: series (k=s0)");
+        }
+        PREPARE(c, "DELETE FROM t WHERE size = -1");
+        expect_same(c, "TABLE v", "TABLE was");
+        lead(&f.node);
+        expect_same(c, "TABLE v", "TABLE was");
+        session_fixture_close(&f);
+    }
+}
+
+TEST(view_engine, a_sum_that_overflows_holds_up_no_expiry_and_no_other_column)
+{
+    static const char *const cases[][2] = {
+        {"SELECT max FROM words WHERE k = 'x'", "1e+308"},
+        {"SELECT max FROM days WHERE k = 'x'", "1e+308"},
+        {"SELECT count(*) FROM words WHERE k = 'x'", "1"},
+        {"SELECT sum FROM words WHERE k = 'x'", "ERROR 22003"},
+        {"SELECT max, sum, avg, stddev, corr, num_vals(p) FROM states WHERE k = 'x'",
+         "1e+308|Infinity|Infinity|NaN|NaN|2"},
+        {"SELECT count(*) > 0 FROM export_buckets('states')", "t"},
+        {"SELECT sum(x) FROM (VALUES (1e308::float8), (1e308)) v (x)", "ERROR 22003"},
+    };
+    struct session_fixture f;
+    struct session_client *c = open_ticks(&f);
+    PREPARE(c, "INSERT INTO t (ts, bid, k) VALUES ('2023-12-28Z', 1e308, 'x'), ('2023-12-28 "
+               "00:01Z', 1e308, 'x')");
+    PREPARE(c, "CREATE MATERIALIZED VIEW words AS SELECT " HOUR
+               " b, k, max(bid), sum(bid) FROM t GROUP BY 1, 2");
+    PREPARE(c, "CREATE MATERIALIZED VIEW days AS SELECT time_bucket('1 day', b), k, max(max), "
+               "sum(sum) FROM words GROUP BY 1, 2");
+    PREPARE(
+        c,
+        "CREATE MATERIALIZED VIEW states AS SELECT " HOUR " b, k, max(bid), sum(bid), avg(bid), "
+        "stddev(bid), corr(bid, bid), percentile_agg(bid) p, stats_agg(bid), counter_agg(ts, bid), "
+        "time_weight('Linear', ts, bid), candlestick_agg(ts, bid, bid) FROM t GROUP BY 1, 2");
+    EXPECT_CASES(c, cases);
+    PREPARE(c, "ALTER TABLE t SET RETENTIONS 2d");
+    lead_and_expire(&f.node);
+    EXPECT_RUN(c, "SELECT count(*) FROM t WHERE ts < '2023-12-30Z'", "0");
+    EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
 

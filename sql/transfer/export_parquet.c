@@ -12,6 +12,8 @@
 #include "sql/parser/sql_lexer.h"
 #include "sql/session/sql_session.h"
 #include "tsdb/query/scan.h"
+#include "tsdb/rollup/rollup_state.h"
+#include "tsdb/view.h"
 
 enum {
     GROUP_ROWS_MAX = 128 * 1024,
@@ -432,7 +434,52 @@ uint64_t export_parquet_query(struct exporter *e, const struct sql_query *query)
     return put_query(e, query, NULL, "");
 }
 
-/* Its old buckets may be all that is left of expired rows. */
+/* Moves an error that the values of a row have caused out of the context. False: there is none. */
+static bool take_data_error(struct sql_context *c, struct sql_error *out)
+{
+    if (!sqlstate_is(c->error.state, SQLSTATE_CLASS_DATA_EXCEPTION)) {
+        return false;
+    }
+    *out = c->error;
+    c->error = (struct sql_error){0};
+    return true;
+}
+
+static bool has_frozen_buckets(const struct tsdb_view *v, const struct table *view)
+{
+    const struct rollups *all = v->version->rollups;
+    bool has = false;
+    for (size_t i = 0; i < rollups_count(all); i++) {
+        const struct rollup_state *s = all->items[i];
+        has |=
+            s->frozen > INT64_MIN &&
+            (s->id == view->id || rollups_is_stacked_on(all, rollups_find(all, view->id), s->id));
+    }
+    return has;
+}
+
+/* Reads the view once, because a file that is begun cannot be taken back. */
+static bool is_computable(struct sql_execution *x, const struct sql_query *query,
+                          const struct table *view)
+{
+    struct sql_cursor *cursor = sql_cursor_open(x->context, query, x->view, x->parameters);
+    struct sql_batch batch;
+    while (!sql_failed(x->context) && sql_cursor_next(cursor, &batch)) {
+    }
+    sql_cursor_close(cursor);
+    struct sql_error error;
+    if (!take_data_error(x->context, &error)) {
+        return !sql_failed(x->context);
+    }
+    sql_session_notice(
+        x->session, "WARNING", SQLSTATE_WARNING,
+        "materialized view \"%.63s\" gets no Parquet file, because its query fails for "
+        "the rows of its table: %s",
+        view->name, error.message);
+    return false;
+}
+
+/* Its old buckets may be all that is left of expired rows, and then it is never left out. */
 uint64_t export_parquet_view(struct exporter *e, const struct table *view, const char *dir)
 {
     struct sql_arena *a = e->x->arena;
@@ -446,5 +493,19 @@ uint64_t export_parquet_view(struct exporter *e, const struct table *view, const
     buf_deinit(&text);
     const struct sql_query *query =
         sql_parse(a, kept, &statements) ? sql_bind(a, statements.items[0], NULL) : NULL;
-    return query != NULL ? put_query(e, query, view, dir) : 0;
+    if (query == NULL ||
+        (!has_frozen_buckets(e->x->view, view) && !is_computable(e->x, query, view))) {
+        return 0;
+    }
+    uint64_t row_count = put_query(e, query, view, dir);
+    struct sql_error error;
+    if (take_data_error(a->context, &error)) {
+        sql_fail(a->context, error.state, "cannot write materialized view \"%.63s\" as Parquet: %s",
+                 view->name, error.message);
+        sql_hint(a->context, "%s",
+                 error.hint[0] != '\0'
+                     ? error.hint
+                     : "Correct its rows, or export as CSV, which keeps all frozen buckets.");
+    }
+    return row_count;
 }

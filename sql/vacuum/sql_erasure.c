@@ -108,7 +108,7 @@ struct sql_erasure *sql_erasure_begin(struct sql_execution *x, const uint64_t *i
         const struct table *t = catalog_table_of_id(catalog, ids[i]);
         er->table_count += t != NULL ? 1 : 0;
         if (t != NULL && table_is_rollup(t)) {
-            (void)sql_await_buckets(x, t, INT64_MAX);
+            sql_remove_stale_buckets(x, t);
         }
     }
     catalog_unref(catalog);

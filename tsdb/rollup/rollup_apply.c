@@ -160,6 +160,10 @@ static enum err_code read_request(const struct catalog *catalog, struct bytes bo
         catalog_cluster_version(catalog) < CLUSTER_VERSION_4) {
         code = cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_4, "keeping buckets");
     }
+    if (code == ERR_OK && r->change.action == ROLLUP_DISCARD &&
+        catalog_cluster_version(catalog) < CLUSTER_VERSION_5) {
+        code = cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_5, "discarding buckets");
+    }
     if (code == ERR_OK) {
         code = catalog_find(catalog, r->change.database, r->change.view, &r->view, e);
     }
@@ -256,6 +260,26 @@ static void remove_frozen(const struct request *r, struct store_change *c, struc
                          rollup_mark_of_all(c->db, c->index, range.first, range.last));
 }
 
+static void discard_dirty(const struct request *r, struct store_change *c,
+                          const struct rollups *all)
+{
+    struct dirty_times dirty;
+    dirty_times_init(&dirty, &rollups_find(all, r->view->id)->marks);
+    struct cursor in = cursor_of(r->body);
+    for (struct bytes key; rollup_change_next_key(&in, &key);) {
+        const struct series *s = series_set_find(r->source->series, series_key_hash(key), key);
+        const struct series *twin = s != NULL ? rollup_twin(r->view->store, s->id) : NULL;
+        if (twin == NULL) {
+            continue;
+        }
+        const struct time_ranges *ranges = dirty_times_of(&dirty, s->id);
+        for (size_t i = 0; i < ranges->count; i++) {
+            store_change_remove(c, twin, ranges->items[i]);
+        }
+    }
+    dirty_times_deinit(&dirty);
+}
+
 /* A stacked view may have counted what the dirty buckets lack, so it must read them again. */
 static void keep(const struct request *r, const struct store_change *c, struct rollups **all)
 {
@@ -342,6 +366,8 @@ enum rollup_action rollup_apply_change(struct tsdb *db, struct bytes body, uint6
         remove_frozen(&r, &c, &v.rollups);
     } else if (r.change.action == ROLLUP_LOAD) {
         load(&r, &c, &v.rollups);
+    } else if (r.change.action == ROLLUP_DISCARD) {
+        discard_dirty(&r, &c, v.rollups);
     }
     if (r.change.action == ROLLUP_AWAIT || r.change.action == ROLLUP_RECOMPUTE) {
         rollups_edit(&v.rollups, r.view->id)->awaited_index = index;

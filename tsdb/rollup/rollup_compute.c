@@ -3,6 +3,8 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/utf8.h"
+#include "tsdb/core/value.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup.h"
 #include "tsdb/rollup/rollup_plan.h"
@@ -118,6 +120,34 @@ static enum err_code run_window(struct rollup_compute *c, const struct series *c
     return code;
 }
 
+/* Puts the primary tags before the text of an error. Long ones are cut, so that the reason fits. */
+static enum err_code name_series(const struct rollup_compute *c, const struct series *s,
+                                 struct err *e)
+{
+    enum { SHOWN_SIZE_MAX = 160 };
+    const struct table *t = catalog_table_of_id(c->task.tsdb_view->version->catalog,
+                                                c->task.view->declared.rollup.source_id);
+    struct buf text = {0};
+    for (size_t i = 0; i < t->tag_count && !c->engine->hides_series; i++) {
+        struct bytes value;
+        if (tags_find(s->key, t->tags[i].id, &value)) {
+            buf_printf(&text, "%s%s=", text.size > 0 ? ", " : "", t->tags[i].name);
+            (void)value_print_tag(t->tags[i].type, value, &text);
+        }
+    }
+    struct bytes shown =
+        bytes_of(text.data, text.size < SHOWN_SIZE_MAX ? text.size : SHOWN_SIZE_MAX);
+    while (!utf8_is_valid(shown)) {
+        shown.size--;
+    }
+    if (shown.size > 0) {
+        (void)err_wrap(e, "series (%.*s%s)", (int)shown.size, (const char *)shown.data,
+                       shown.size < text.size ? "..." : "");
+    }
+    buf_deinit(&text);
+    return ERR_INVALID;
+}
+
 /* Smaller windows give the buckets before one that fails, so that their rows can expire. */
 static enum err_code run_engine(struct rollup_compute *c, const struct series *const *series,
                                 size_t series_count, int64_t from, int64_t *reached, struct err *e)
@@ -138,7 +168,8 @@ enum err_code rollup_compute_run(struct rollup_compute *c, const struct series *
 {
     if (c->engine != NULL) {
         *reached = until;
-        return run_engine(c, &s, 1, from, reached, e);
+        enum err_code code = run_engine(c, &s, 1, from, reached, e);
+        return code == ERR_INVALID ? name_series(c, s, e) : code;
     }
     uint64_t work_end = rollup_reader_work(c->reader) + SERIES_READER_STEP;
     struct buckets *b = &c->buckets;

@@ -24,6 +24,7 @@ struct rollup_engine {
     /* Gives the buckets that have rows, by ascending start. They are valid until the next task. ERR_INVALID: an expression fails for these rows. */
     enum err_code (*run)(struct rollup_engine *engine, const struct rollup_task *task,
                          const struct rollup_bucket **buckets, size_t *count, struct err *e);
+    bool hides_series; /* errors name no tags, because their reader may not read the table */
 };
 
 /* Reads through the materialized view 'through_id': the view itself for its content, or its parent
@@ -34,7 +35,8 @@ void rollup_compute_close(struct rollup_compute *c); /* NULL is fine */
 
 /* Computes the whole buckets from 'from' on. It stops before 'until' when it has many or has read
  * much, but not before it has one. *reached: the last time that it has covered. ERR_CORRUPT,
- * ERR_IO: a block cannot be read. ERR_INVALID: a bucket of a state view has no value, or is too large. */
+ * ERR_IO: a block cannot be read. ERR_INVALID: a bucket of a state view has no value, or is too large.
+ * That bucket is the first with rows, *reached is its last time, and the text names the series. */
 MUST_CHECK enum err_code rollup_compute_run(struct rollup_compute *c, const struct series *s,
                                             int64_t from, int64_t until, int64_t *reached,
                                             struct err *e);

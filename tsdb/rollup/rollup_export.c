@@ -21,6 +21,8 @@ struct rollup_export {
     int64_t reached;             /* by them */
     size_t given;
     bool has_told_frozen; /* a record has carried that boundary */
+    uint64_t omitted_count;
+    struct err omission; /* why the first bucket was left out */
     struct buf record;
     struct rollup_tag_source tags[LIMIT_TAGS_MAX];
 };
@@ -136,6 +138,30 @@ static void begin_record(struct rollup_export *x)
     x->has_told_frozen = true;
 }
 
+static enum err_code compute_from(struct rollup_export *x, int64_t from, struct err *e)
+{
+    struct err failure;
+    enum err_code code =
+        rollup_compute_run(x->compute, x->series, from, INT64_MAX, &x->reached, &failure);
+    if (code == ERR_OK) {
+        return ERR_OK;
+    }
+    if (code != ERR_INVALID || x->reached < x->frozen) {
+        *e = failure;
+        return err_wrap(e, "materialized view %s.%s", x->view->database, x->view->name);
+    }
+    if (x->omitted_count++ == 0) {
+        x->omission = failure;
+    }
+    return ERR_OK;
+}
+
+uint64_t rollup_export_omitted(const struct rollup_export *x, const char **reason)
+{
+    *reason = x->omission.text;
+    return x->omitted_count;
+}
+
 /* A view without any bucket gets a record too. A load that did not learn its frozen boundary would
  * compute the deleted and expired buckets again from the rows. */
 enum err_code rollup_export_next(struct rollup_export *x, struct bytes *record, bool *done,
@@ -158,8 +184,7 @@ enum err_code rollup_export_next(struct rollup_export *x, struct bytes *record, 
             x->series = series_set_at(x->source->series, x->position++);
         }
         x->given = 0;
-        code = rollup_compute_run(x->compute, x->series, series_ends ? x->first : x->reached + 1,
-                                  INT64_MAX, &x->reached, e);
+        code = compute_from(x, series_ends ? x->first : x->reached + 1, e);
     }
     if (x->given < rollup_compute_count(x->compute)) {
         begin_record(x);

@@ -23,9 +23,12 @@ struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct
 void rollup_export_close(struct rollup_export *x); /* NULL is fine */
 
 /* The next record, which is valid until the next call. It is empty at the end, and while the search
- * goes on. ERR_CORRUPT, ERR_IO: a block cannot be read. */
+ * goes on. ERR_CORRUPT, ERR_IO: a block cannot be read. ERR_INVALID: a frozen bucket has no value. */
 MUST_CHECK enum err_code rollup_export_next(struct rollup_export *x, struct bytes *record,
                                             bool *done, struct err *e);
+/* How many buckets were left out so far, because they are not frozen and cannot be computed. An
+ * import has their rows. *reason is the error of the first, and is borrowed from the export. */
+uint64_t rollup_export_omitted(const struct rollup_export *x, const char **reason);
 
 /* --- the parts of a record, in their order --- */
 

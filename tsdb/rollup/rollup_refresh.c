@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/rollup_change.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_words.h"
@@ -292,6 +293,41 @@ enum err_code rollup_refresh_make(const struct tsdb_view *v, struct rollup_engin
         pass->series_id = slice.series_last + (slice.time_last == INT64_MAX ? 1 : 0);
     }
     return code;
+}
+
+enum err_code rollup_refresh_find_stuck(const struct tsdb_view *v, struct rollup_engine *engine,
+                                        struct rollup_walk *walk, struct buf *body, struct err *e)
+{
+    const struct rollup_state *state = rollups_find(v->version->rollups, walk->view_id);
+    CHECK(state != NULL);
+    const struct table *source = catalog_table_of_id(v->version->catalog, state->source_id);
+    struct rollup_marks earlier = state->marks; /* they stand in log order */
+    while (earlier.count > 0 && earlier.items[earlier.count - 1].index > walk->index) {
+        earlier.count--;
+    }
+    struct dirty_times awaited;
+    struct refresher r;
+    dirty_times_init(&awaited, &earlier);
+    open_refresher(&r, v, state, engine);
+    enum err_code code = ERR_OK;
+    size_t count = view_series_count(v, source);
+    size_t at = series_set_position(source->series, walk->series_id);
+    for (; at < count && body->size < SLICE_SIZE && !is_full(&r); at++) {
+        const struct series *s = series_set_at(source->series, at);
+        if (dirty_times_of(&awaited, s->id)->count == 0) {
+            continue;
+        }
+        struct time_range first = dirty_times_of(&r.dirty, s->id)->items[0];
+        code = rollup_compute_run(r.compute, s, first.first, first.last, &(int64_t){0}, e);
+        if (code != ERR_INVALID) {
+            break;
+        }
+        rollup_change_put_key(body, s->key);
+    }
+    walk->series_id = at < count ? series_set_at(source->series, at)->id : UINT64_MAX;
+    close_refresher(&r);
+    dirty_times_deinit(&awaited);
+    return code == ERR_INVALID ? ERR_OK : code;
 }
 
 enum err_code rollup_refresh_read(struct bytes body, struct rollup_refresh *out, struct err *e)

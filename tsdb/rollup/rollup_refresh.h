@@ -30,6 +30,21 @@ MUST_CHECK enum err_code rollup_refresh_make(const struct tsdb_view *v,
                                              struct rollup_engine *engine, struct rollup_pass *pass,
                                              struct buf *body, struct err *e);
 
+/* A walk over the series of a state view, which waits for the marks up to an index. */
+struct rollup_walk {
+    uint64_t view_id;
+    uint64_t index;
+    uint64_t series_id; /* the next; 0 at first, UINT64_MAX at the end */
+};
+
+/* Passes the series that have no such mark, and those that are stuck: no refresh gets past their
+ * first dirty bucket. Appends the keys of the stuck ones to the body of a ROLLUP. Stops at a series
+ * that a refresh can advance, or after a slice's work. Errors: a block cannot be read. */
+MUST_CHECK enum err_code rollup_refresh_find_stuck(const struct tsdb_view *v,
+                                                   struct rollup_engine *engine,
+                                                   struct rollup_walk *walk, struct buf *body,
+                                                   struct err *e);
+
 struct rollup_refresh {
     uint64_t view_id;
     uint64_t index;

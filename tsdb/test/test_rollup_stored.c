@@ -56,7 +56,7 @@ TEST(rollup_stored, buckets_of_several_pieces_come_back_whole_also_after_they_sh
     for (size_t i = 0; i < LARGE_SIZE; i++) {
         large[i] = (uint8_t)(i % 251);
     }
-    struct fixed_engine engine = {{give_buckets},
+    struct fixed_engine engine = {{.run = give_buckets},
                                   {{0, 1, {large + 1, LIMIT_STRING_SIZE_MAX}},
                                    {10, 1, {large, 7}},
                                    {20, 1, {large, LARGE_SIZE}}}};

@@ -29,6 +29,9 @@ const char *sql_view_time_text(struct sql_arena *a, const struct table *view, in
 /* Waits until the leader has stored the buckets of a committed view that are dirty now, or at least
  * those with times up to 'last'. Returns whether these can be frozen. */
 bool sql_await_buckets(struct sql_execution *x, const struct table *view, int64_t last);
+/* Waits until the view stores nothing of the rows that are deleted by now. A series whose buckets
+ * cannot be computed loses the stored form of its dirty buckets. */
+void sql_remove_stale_buckets(struct sql_execution *x, const struct table *view);
 
 /* --- bucket_steps.c --- */
 

@@ -2,6 +2,7 @@
 /* Waits for the leader to store the dirty buckets of a materialized view. */
 #include <inttypes.h>
 
+#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/changes/rollups/bucket_changes.h"
 #include "sql/core/sql_guard.h"
@@ -12,7 +13,7 @@
 #include "tsdb/rollup/rollup_status.h"
 #include "tsdb/view.h"
 
-enum { POLL_MS_MAX = 100, PROGRESS_MS = 5000 };
+enum { POLL_MS_MAX = 100, WALK_MS = 500, PROGRESS_MS = 5000 };
 
 struct bucket_wait {
     struct sql_execution *x;
@@ -20,7 +21,23 @@ struct bucket_wait {
     int64_t last;
     uint64_t index; /* of the first look; later changes are not awaited */
     bool can_freeze;
+    bool erases;
+    /* Of an erasure's search for series that cannot be computed. */
+    uint64_t walk_ms;   /* when it goes on */
+    uint64_t series_id; /* as in struct rollup_walk */
 };
+
+/* 'body' may have keys. */
+static bool propose_change(struct sql_execution *x, const struct table *view,
+                           enum rollup_action action, struct buf *body)
+{
+    const struct sql_backend *b = x->backend;
+    struct tsdb_result result;
+    struct err e;
+    sql_put_bucket_change(body, view, (struct rollup_change){.action = action});
+    return b->propose(b->self, COMMAND_ROLLUP, buf_bytes(body), &result, &e) == ERR_OK ||
+           sql_fail_with(x->context, &e);
+}
 
 static bool needs_cold_rows(const struct tsdb_view *v, const struct rollup_state *s)
 {
@@ -47,15 +64,19 @@ static void report_progress(const struct sql_execution *x, const struct tsdb_vie
 }
 
 /* The leader would fail in the same way for as long as the rows stay. */
-static void check_computable(const struct sql_execution *x, const struct tsdb_view *v,
+static void check_computable(const struct bucket_wait *w, const struct tsdb_view *v,
                              const struct table *view)
 {
+    const struct sql_execution *x = w->x;
     const struct rollup_state *s = rollups_find(v->version->rollups, view->id);
     if (!rollup_has_states(&view->declared.rollup) || s == NULL || s->marks.count == 0) {
         return;
     }
     bool was_paused = sql_guard_pause();
     struct rollup_engine *engine = sql_view_engine_open(x->context->settings->io);
+    const struct table *t = catalog_table_of_id(v->version->catalog, s->source_id);
+    engine->hides_series =
+        (sql_rights_on(x->context->settings, t->database, t->name) & ACCESS_SELECT) == 0;
     struct buf body = {0};
     struct err e;
     if (rollup_refresh_make(v, engine, &(struct rollup_pass){.view_id = view->id}, &body, &e) ==
@@ -64,11 +85,39 @@ static void check_computable(const struct sql_execution *x, const struct tsdb_vi
                  "cannot store a bucket of the %s", e.text);
         sql_hint(x->context,
                  "Correct the rows, or create the view again with a query that takes them. "
-                 "Until then those rows do not expire.");
+                 "Until then those rows do not expire.%s",
+                 w->erases ? " After `tidemark upgrade finalize`, they stop no erasure." : "");
     }
     buf_deinit(&body);
     sql_view_engine_close(engine);
     sql_guard_resume(was_paused);
+}
+
+/* True: each series has been stored again, or has lost its stale buckets. */
+static bool discard_stuck(struct bucket_wait *w, const struct tsdb_view *v,
+                          const struct table *view)
+{
+    struct sql_execution *x = w->x;
+    const struct sql_backend *b = x->backend;
+    if (b->monotonic_ms(b->self) < w->walk_ms) {
+        return false;
+    }
+    bool was_paused = sql_guard_pause();
+    struct rollup_engine *engine = sql_view_engine_open(x->context->settings->io);
+    struct rollup_walk walk = {view->id, w->index, w->series_id};
+    struct buf body = {0};
+    struct err e;
+    if (rollup_refresh_find_stuck(v, engine, &walk, &body, &e) != ERR_OK) {
+        sql_fail_with(x->context, &e);
+    } else if (body.size > 0) {
+        (void)propose_change(x, view, ROLLUP_DISCARD, &body);
+    }
+    w->series_id = walk.series_id;
+    w->walk_ms = b->monotonic_ms(b->self) + WALK_MS;
+    buf_deinit(&body);
+    sql_view_engine_close(engine);
+    sql_guard_resume(was_paused);
+    return walk.series_id == UINT64_MAX;
 }
 
 /* True: the buckets are stored, or cannot be awaited. */
@@ -92,8 +141,12 @@ static bool has_ended(struct bucket_wait *w, bool reports)
         }
         w->can_freeze = rollup_can_freeze(rollups_find(v->version->rollups, view->id), w->last);
         ended = w->can_freeze || s.pending_index > w->index;
-        if (!ended && reports) {
-            check_computable(x, v, view);
+        bool discards = w->erases && rollup_has_states(&view->declared.rollup) &&
+                        catalog_cluster_version(v->version->catalog) >= CLUSTER_VERSION_5;
+        if (!ended && discards) {
+            ended = discard_stuck(w, v, view);
+        } else if (!ended && reports) {
+            check_computable(w, v, view);
         }
         ended |= sql_failed(x->context);
         if (!ended && reports) {
@@ -107,23 +160,18 @@ static bool has_ended(struct bucket_wait *w, bool reports)
 /* A user who may not refresh the view waits for the leader's normal pace. */
 static bool announce_wait(struct sql_execution *x, const struct table *view)
 {
-    const struct sql_backend *b = x->backend;
-    struct tsdb_result result;
     struct buf body = {0};
-    struct err e;
-    if ((sql_rights_on(x->context->settings, view->database, view->name) & ACCESS_DEFINE) == 0) {
-        return true;
-    }
-    sql_put_bucket_change(&body, view, (struct rollup_change){.action = ROLLUP_AWAIT});
-    enum err_code code = b->propose(b->self, COMMAND_ROLLUP, buf_bytes(&body), &result, &e);
+    bool ok =
+        (sql_rights_on(x->context->settings, view->database, view->name) & ACCESS_DEFINE) == 0 ||
+        propose_change(x, view, ROLLUP_AWAIT, &body);
     buf_deinit(&body);
-    return code == ERR_OK || sql_fail_with(x->context, &e);
+    return ok;
 }
 
-bool sql_await_buckets(struct sql_execution *x, const struct table *view, int64_t last)
+static bool await(struct bucket_wait w, const struct table *view)
 {
+    struct sql_execution *x = w.x;
     const struct sql_backend *b = x->backend;
-    struct bucket_wait w = {.x = x, .view_id = view->id, .last = last};
     if (sql_failed(x->context) || has_ended(&w, false) || b->pause == NULL ||
         !announce_wait(x, view)) {
         return w.can_freeze;
@@ -139,4 +187,15 @@ bool sql_await_buckets(struct sql_execution *x, const struct table *view, int64_
     }
     sql_hint(x->context, "The refresh goes on in the background.");
     return false;
+}
+
+bool sql_await_buckets(struct sql_execution *x, const struct table *view, int64_t last)
+{
+    return await((struct bucket_wait){.x = x, .view_id = view->id, .last = last}, view);
+}
+
+void sql_remove_stale_buckets(struct sql_execution *x, const struct table *view)
+{
+    (void)await(
+        (struct bucket_wait){.x = x, .view_id = view->id, .last = INT64_MAX, .erases = true}, view);
 }
