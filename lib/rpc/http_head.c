@@ -12,7 +12,7 @@
 
 enum { METHOD_SIZE_MAX = 16, BODY_DIGITS_MAX = 18 };
 
-_Static_assert((int)HTTP_LINE_SIZE_MAX < (int)LIMIT_HEADERS_SIZE_MAX, "headers follow the line");
+_Static_assert((int)HTTP_LINE_SIZE_MAX == (int)LIMIT_MIB, "a refusal names the limit");
 
 static const struct http_refusal fine = {0};
 
@@ -28,6 +28,8 @@ static struct http_refusal refuse(enum http_status status, const char *reason)
 
 struct http_refusal http_head_find(struct bytes input, size_t *line, size_t *size)
 {
+    const uint8_t *first_lf = *line > 0 ? memchr(input.data, '\n', *line) : NULL;
+    size_t first_size = first_lf != NULL ? (size_t)(first_lf - input.data) + 1 : 0;
     *size = 0;
     for (;;) {
         CHECK(*line <= input.size);
@@ -35,10 +37,15 @@ struct http_refusal http_head_find(struct bytes input, size_t *line, size_t *siz
         const uint8_t *start = input.data + *line;
         const uint8_t *lf = left == 0 ? NULL : memchr(start, '\n', left);
         size_t end = lf == NULL ? input.size : (size_t)(lf - input.data) + 1;
-        if (*line == 0 && end > HTTP_LINE_SIZE_MAX) {
-            return refuse(HTTP_URI_TOO_LONG, "the first line is too long");
+        if (*line == 0) {
+            first_size = end;
         }
-        if (end > LIMIT_HEADERS_SIZE_MAX) {
+        if (first_size > HTTP_LINE_SIZE_MAX) {
+            return refuse(HTTP_URI_TOO_LONG,
+                          "the URL is longer than 1 MiB: send the query with POST, or give a "
+                          "dashboard's variable the value .* for All");
+        }
+        if (end - first_size > LIMIT_HEADERS_SIZE_MAX) {
             return refuse(HTTP_HEADERS_TOO_LARGE, "the headers are too large");
         }
         if (lf == NULL) {

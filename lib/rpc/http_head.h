@@ -20,8 +20,12 @@
 #include "rpc/http_pairs.h"
 #include "rpc/http_status.h"
 
-/* All of a head is LIMIT_HEADERS_SIZE_MAX at most. */
-enum { HTTP_LINE_SIZE_MAX = 8 * 1024 }; /* its first line */
+/* The headers after the first line are LIMIT_HEADERS_SIZE_MAX at most. */
+enum {
+    HTTP_LINE_SIZE_MAX = 1024 * 1024, /* the first line; a dashboard's URL may list all hosts */
+    /* Of all heads above LIMIT_HEADERS_SIZE_MAX that one server holds. */
+    HTTP_LONG_HEADS_SIZE_MAX = 16 * HTTP_LINE_SIZE_MAX,
+};
 
 enum http_framing { HTTP_NO_BODY, HTTP_SIZED, HTTP_CHUNKED };
 

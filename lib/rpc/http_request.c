@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -83,6 +84,13 @@ static size_t body_size_max(const struct http_request *r)
     return r->route->body_size_max < held_max ? r->route->body_size_max : held_max;
 }
 
+static struct http_refusal refuse_size(struct http_request *r)
+{
+    (void)snprintf(r->reason, sizeof r->reason, "the body is too large: send at most %zu bytes",
+                   body_size_max(r));
+    return (struct http_refusal){HTTP_CONTENT_TOO_LARGE, r->reason};
+}
+
 struct http_refusal http_request_judge(struct http_request *r)
 {
     const char *coding = http_request_header(r, "content-encoding");
@@ -94,7 +102,7 @@ struct http_refusal http_request_judge(struct http_request *r)
         return fine;
     }
     if (r->head.body_size > body_size_max(r)) { /* one in chunks may be empty */
-        return (struct http_refusal){HTTP_CONTENT_TOO_LARGE, "the body is too large"};
+        return refuse_size(r);
     }
     if (coding == NULL || strcasecmp(coding, "identity") == 0) {
         return fine;
@@ -126,9 +134,8 @@ struct http_refusal http_request_add(struct http_request *r, struct bytes piece)
         buf_put_bytes(&r->body, piece);
     }
     if (code != ERR_OK) {
-        return code == ERR_FULL
-                   ? (struct http_refusal){HTTP_CONTENT_TOO_LARGE, "the body is too large"}
-                   : (struct http_refusal){HTTP_BAD_REQUEST, "the body is not gzip"};
+        return code == ERR_FULL ? refuse_size(r)
+                                : (struct http_refusal){HTTP_BAD_REQUEST, "the body is not gzip"};
     }
     count_body(r, r->body.size);
     return fine;

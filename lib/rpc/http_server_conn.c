@@ -34,6 +34,20 @@ static struct http_conn *conn_of(struct net_conn *net)
     return (struct http_conn *)net;
 }
 
+/* Counts a long head from its arrival until its answer, so that not every connection can hold one.
+ * False: the server has no capacity for it. */
+static bool hold_head(struct http_conn *c, size_t size)
+{
+    struct http_server *s = c->server;
+    size_t wanted = size > LIMIT_HEADERS_SIZE_MAX ? size : 0;
+    CHECK(s->long_heads_size >= c->long_head_size);
+    s->long_heads_size -= c->long_head_size;
+    bool fits = s->long_heads_size + wanted <= HTTP_LONG_HEADS_SIZE_MAX;
+    c->long_head_size = fits ? wanted : 0;
+    s->long_heads_size += c->long_head_size;
+    return fits;
+}
+
 /* --- answers --- */
 
 /* RFC 9110, section 5.6.7: "Date: Thu, 01 Jan 1970 00:00:00 GMT". */
@@ -102,6 +116,7 @@ void http_conn_answer(struct http_conn *c, const struct http_answer *a)
 {
     report_refusal(c, a->status);
     c->request = NULL;
+    (void)hold_head(c, 0);
     if (!c->streams) {
         put_head(c, a);
     }
@@ -224,6 +239,11 @@ static bool take_head(struct http_conn *c)
         return true;
     }
     struct http_refusal refusal = http_head_find(input, &c->line, &size);
+    if (refusal.status == 0 && !hold_head(c, size > 0 ? size : input.size)) {
+        refusal = (struct http_refusal){
+            HTTP_UNAVAILABLE,
+            "too many requests with long URLs are in progress: retry, or send the query with POST"};
+    }
     if (refusal.status == 0 && size == 0) {
         if (!c->begun) {
             c->begun = true;
@@ -239,6 +259,13 @@ static bool take_head(struct http_conn *c)
         return true;
     }
     byte_queue_drop(&c->in, size);
+    if (c->long_head_size >
+        0) { /* the queue must not keep that capacity for the bytes that follow */
+        struct byte_queue rest = {0};
+        byte_queue_push(&rest, byte_queue_view(&c->in));
+        byte_queue_deinit(&c->in);
+        c->in = rest;
+    }
     c->line = 0;
     c->begun = false;
     begin_request(c, &head);
@@ -536,6 +563,7 @@ static void on_accepted(void *owner, struct net_client *client)
 void http_conn_end(struct http_conn *c)
 {
     net_server_remove(&c->server->net, &c->net); /* no event of it from here on */
+    (void)hold_head(c, 0);
     byte_queue_deinit(&c->in);
     buf_deinit(&c->out);
     if (c->request != NULL) {

@@ -35,6 +35,7 @@ struct http_request {
     size_t counted; /* bytes of it in the server's input_size */
     bool open;      /* a handler has it */
     bool ends_with_input;
+    char reason[80]; /* of a refusal that names a limit */
     void (*cancelled)(struct http_request *r, void *user);
     void *user;
     struct buf headers;             /* of the answer, as they are sent */
@@ -60,6 +61,7 @@ struct http_conn {
     enum http_conn_state state;
     struct byte_queue in;
     size_t line;                  /* see http_head_find() */
+    size_t long_head_size;        /* its part of the server's long_heads_size */
     bool begun;                   /* a part of the next head is there */
     struct http_request *request; /* from HELD until it is answered */
     struct http_body body;
@@ -86,6 +88,7 @@ struct http_server {
     size_t route_count, route_capacity;
     struct http_request_list requests;
     struct http_server_stats stats;
+    size_t long_heads_size; /* at most HTTP_LONG_HEADS_SIZE_MAX */
     /* Memory of bodies that are gone, for those to come: a body that has to grow costs
      * several times what it costs to read it. */
     struct buf spares[HTTP_SPARES_MAX];

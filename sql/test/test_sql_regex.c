@@ -144,3 +144,44 @@ TEST(sql_regex, re2_groups_have_names)
     EXPECT(sql_regex_group_named(r, bytes_str("y"), 0) == SQL_NOT_FOUND);
     sql_context_deinit(&c);
 }
+
+/* Tests a text against host-0|host-1|... between two parts. 'expected' is t, f or the SQLSTATE. */
+static void expect_list(int count, const char *before, const char *after, const char *text,
+                        const char *expected)
+{
+    struct sql_settings settings = {0};
+    struct sql_context c;
+    struct buf pattern = {0};
+    sql_context_init(&c, &settings, NULL);
+    for (int i = 0; i < count; i++) {
+        buf_printf(&pattern, "%shost-%d%s", i > 0 ? "|" : before, i, i + 1 < count ? "" : after);
+    }
+    test_context("%s %d hosts %s on %s", before, count, after, text);
+    struct sql_regex *r = sql_regex_compile(&c, buf_bytes(&pattern), WHOLE);
+    const char *found = r != NULL && sql_regex_test(r, bytes_str(text)) ? "t" : "f";
+    EXPECT_STR(sql_failed(&c) ? c.error.state : found, expected);
+    buf_deinit(&pattern);
+    sql_context_deinit(&c);
+}
+
+TEST(sql_regex, a_long_list_runs_in_pieces_if_that_keeps_its_meaning)
+{
+    static const char *const cases[][4] = {
+        {"(", "):.*", "host-0:9100", "t"},
+        {"(", "):.*", "host-4999:9100", "t"},
+        {"(", "):.*", "host-5000:9100", "f"},
+        {"(", "):.*", ":9100", "f"},
+        {"(", "|):.*", ":9100", "t"},
+        {"", "", "host-2500", "t"},
+        {"(?i)(a|b)[(|]\\((?:", "|x(y|z))?", "B|(XZ", "t"},
+        {"(?i:", ")x", "HOST-4000x", "t"},
+        {"(?i:", ")x", "HOST-4000X", "f"},
+        {"((", "),)+", "host-0,host-4999,", "2201B"},
+        {"(a(?i)|", ")", "HOST-4999", "2201B"},
+    };
+    for (size_t i = 0; i < SQL_COUNT(cases); i++) {
+        expect_list(5000, cases[i][0], cases[i][1], cases[i][2], cases[i][3]);
+    }
+    expect_list(3350, "(", "):.*", "host-3349:1", "t"); /* short enough for us, but not for PCRE2 */
+    expect_list(100000, "(", "):.*", "host-1:1", "2201B");
+}

@@ -172,7 +172,7 @@ TEST(http_head, long_lines_and_large_heads_are_refused)
 
     buf_reset(&input);
     buf_printf(&input, "GET / HTTP/1.1\r\nA: ");
-    while (input.size < LIMIT_HEADERS_SIZE_MAX) {
+    while (input.size < strlen("GET / HTTP/1.1\r\n") + LIMIT_HEADERS_SIZE_MAX) {
         buf_put_u8(&input, 'a');
     }
     EXPECT_INT(http_head_find(buf_bytes(&input), &line, &size).status, 0);

@@ -379,6 +379,35 @@ TEST(http_server, a_body_that_can_never_be_held_is_too_large)
     http_fixture_close(f);
 }
 
+TEST(http_server, long_urls_share_a_limit_that_leaves_short_ones_alone)
+{
+    enum { COUNT = HTTP_LONG_HEADS_SIZE_MAX / HTTP_LINE_SIZE_MAX };
+    struct http_fixture *f = http_fixture_with((struct http_server_options){.head_ms = 600000});
+    struct http_client *others[COUNT];
+    struct buf line = {0};
+    buf_printf(&line, "GET /nothing?x=%0*d HTTP/1.1\r\n", HTTP_LINE_SIZE_MAX - 100, 0);
+    for (size_t i = 0; i < COUNT; i++) {
+        others[i] = http_client_open(&f->loop, http_server_port(f->server));
+        http_client_send(others[i], buf_bytes(&line));
+        WAIT_FOR(&f->loop, f->server->long_heads_size == (i + 1) * line.size);
+    }
+    send_text(f, "GET /nothing HTTP/1.1\r\n" HOST "\r\n");
+    expect_answer(f, "204 No Content");
+    http_client_send(f->client, buf_bytes(&line));
+    expect_answer(f, "too many requests with long URLs");
+    for (size_t i = 0; i < COUNT; i++) {
+        http_client_close(others[i], &f->loop);
+    }
+    WAIT_FOR(&f->loop, f->server->long_heads_size == 0);
+    reconnect(f);
+    buf_printf(&line, HOST "\r\nGET /echo?x=next HTTP/1.1\r\n" HOST "\r\n");
+    http_client_send(f->client, buf_bytes(&line));
+    expect_answer(f, "x=next");
+    EXPECT_UINT(f->server->long_heads_size, 0);
+    buf_deinit(&line);
+    http_fixture_close(f);
+}
+
 /* Else none of many large requests would ever be whole. */
 TEST(http_server, the_newest_bodies_make_room_for_the_rest_of_the_oldest)
 {

@@ -16,6 +16,7 @@ enum {
     UNWATCHED_STEPS_MIN = 1000,
     UNWATCHED_AUTOMATON_SIZE = 256,
     REFUSED_SIZE_MIN = 2 * 1024 * 1024, /* above the match data of the most groups */
+    PIECE_SIZE = 16 * 1024,             /* of the source of a long list, in one compiled pattern */
     CALLOUT_START = 1,
     CALLOUT_END = 2,
 };
@@ -28,7 +29,9 @@ struct sql_regex {
     struct buf names;  /* see struct sql_regex_syntax */
     unsigned options;  /* as the caller gave them */
     struct sql_regex_syntax syntax;
-    pcre2_code *code;    /* NULL: this entry of the cache is free */
+    pcre2_code *code;         /* NULL: it has pieces, or this entry of the cache is free */
+    struct sql_regex *pieces; /* owned; they stand for a pattern with a long list */
+    size_t piece_count;
     pcre2_code *watched; /* the same with a callout at every item; NULL until a match is long */
     bool has_tried_watching;
     pcre2_match_data *match;
@@ -58,6 +61,10 @@ static void release(void *data, void *context)
 
 static void clear(struct sql_regex *r)
 {
+    for (size_t i = 0; i < r->piece_count; i++) {
+        clear(&r->pieces[i]);
+    }
+    sql_free(r->context, r->pieces);
     pcre2_match_context_free(r->limits);
     pcre2_match_data_free(r->match);
     pcre2_code_free(r->code);
@@ -117,18 +124,71 @@ static pcre2_code *compile_with(const struct sql_regex *r, uint32_t options, int
     return result;
 }
 
-static void compile(struct sql_regex *r)
+/* Returns PCRE2's error, or 0. */
+static int compile_whole(struct sql_regex *r)
 {
     int code = 0;
     r->code = compile_with(r, 0, &code);
     if (r->code == NULL) {
-        fail(r->context, SQLSTATE_FEATURE_NOT_SUPPORTED, "not supported", code);
-        return;
+        return code;
     }
     r->match = pcre2_match_data_create((uint32_t)r->syntax.group_count + 1, r->memory);
     r->limits = pcre2_match_context_create(r->memory);
     pcre2_set_heap_limit(r->limits, SQL_LIMIT_REGEX_MEMORY / 1024);
     pcre2_set_callout(r->limits, callout, r);
+    return 0;
+}
+
+/* The same. Each piece repeats what surrounds the list, so that must be short. */
+static int compile_pieces(struct sql_regex *r)
+{
+    struct bytes source = buf_bytes(&r->source);
+    const struct sql_regex_span list = sql_regex_find_list(source);
+    if (list.end == list.first || source.size - (list.end - list.first) > PIECE_SIZE) {
+        return PCRE2_ERROR_PATTERN_TOO_LARGE;
+    }
+    r->pieces = sql_resize(r->context, NULL, ((source.size / PIECE_SIZE) + 1) * sizeof *r->pieces);
+    int code = 0;
+    for (struct sql_regex_span rest = list; code == 0 && rest.first <= rest.end;) {
+        size_t end = sql_regex_cut_list(source, rest, PIECE_SIZE);
+        struct sql_regex *piece = &r->pieces[r->piece_count++];
+        *piece = (struct sql_regex){.context = r->context,
+                                    .memory = r->memory,
+                                    .options = r->options,
+                                    .syntax.options = r->syntax.options};
+        buf_put_bytes(&piece->source, sql_part(source, 0, list.first));
+        buf_put_bytes(&piece->source, sql_part(source, rest.first, end));
+        buf_put_bytes(&piece->source, sql_part(source, list.end, source.size));
+        code = compile_whole(piece);
+        rest.first = end + 1;
+    }
+    return code;
+}
+
+static bool refuse_size(const struct sql_regex *r)
+{
+    if ((r->options & SQL_REGEX_RE2) == 0) {
+        return sql_fail(r->context, SQLSTATE_INVALID_REGULAR_EXPRESSION,
+                        "a regular expression may have at most %d bytes", SQL_LIMIT_REGEX_SIZE);
+    }
+    return sql_fail(
+        r->context, SQLSTATE_INVALID_REGULAR_EXPRESSION,
+        "a regular expression may have at most %d bytes, or %d in a condition if most of it is "
+        "one list such as (a|b); give a dashboard's variable the value .* for All",
+        SQL_LIMIT_REGEX_SIZE, SQL_LIMIT_REGEX_LIST_SIZE);
+}
+
+static bool compile(struct sql_regex *r)
+{
+    bool is_long = r->pattern.size > SQL_LIMIT_REGEX_SIZE;
+    int code = is_long ? PCRE2_ERROR_PATTERN_TOO_LARGE : compile_whole(r);
+    if (code == PCRE2_ERROR_PATTERN_TOO_LARGE && (r->options & SQL_REGEX_RE2) != 0) {
+        code = compile_pieces(r);
+    }
+    if (code == PCRE2_ERROR_PATTERN_TOO_LARGE && is_long) {
+        return refuse_size(r);
+    }
+    return code == 0 || fail(r->context, SQLSTATE_FEATURE_NOT_SUPPORTED, "not supported", code);
 }
 
 /* The callouts can make a pattern too large for PCRE2. It then runs without them. */
@@ -155,9 +215,9 @@ static struct cache *new_cache(struct sql_context *c)
 
 static bool translate(struct sql_regex *r, struct bytes pattern)
 {
-    if (pattern.size > SQL_LIMIT_REGEX_SIZE) {
-        return sql_fail(r->context, SQLSTATE_INVALID_REGULAR_EXPRESSION,
-                        "a regular expression may have at most %d bytes", SQL_LIMIT_REGEX_SIZE);
+    if (pattern.size >
+        ((r->options & SQL_REGEX_RE2) != 0 ? SQL_LIMIT_REGEX_LIST_SIZE : SQL_LIMIT_REGEX_SIZE)) {
+        return refuse_size(r);
     }
     bool whole = (r->options & SQL_REGEX_WHOLE) != 0;
     buf_printf(&r->source, "%s(?C%d)(?:", whole ? "\\A" : "", CALLOUT_START);
@@ -172,7 +232,7 @@ static struct sql_regex *find_or_compile(struct cache *cache, struct bytes patte
                                          unsigned options)
 {
     for (struct sql_regex *r = cache->entries; r < cache->entries + CACHE_SIZE; r++) {
-        if (r->code != NULL && r->options == options &&
+        if ((r->code != NULL || r->piece_count > 0) && r->options == options &&
             bytes_equal(buf_bytes(&r->pattern), pattern)) {
             return r;
         }
@@ -183,13 +243,17 @@ static struct sql_regex *find_or_compile(struct cache *cache, struct bytes patte
                             .memory = cache->memory,
                             .options = options,
                             .syntax = {.options = options, .names = &r->names}};
-    if (translate(r, pattern)) {
-        buf_put_bytes(&r->pattern, pattern);
-        bool was_paused = sql_guard_pause();
-        compile(r);
-        sql_guard_resume(was_paused);
+    if (!translate(r, pattern)) {
+        return NULL;
     }
-    return r->code != NULL ? r : NULL;
+    buf_put_bytes(&r->pattern, pattern);
+    bool was_paused = sql_guard_pause();
+    bool ok = compile(r);
+    sql_guard_resume(was_paused);
+    if (!ok) {
+        clear(r);
+    }
+    return ok ? r : NULL;
 }
 
 struct sql_regex *sql_regex_of(struct sql_call *call, struct bytes pattern, unsigned options)
@@ -288,6 +352,14 @@ static bool is_match(struct sql_regex *r, int result)
 
 bool sql_regex_test(struct sql_regex *r, struct bytes text)
 {
+    if (r->piece_count > 0) {
+        bool found = false;
+        for (size_t i = 0; i < r->piece_count && !found && !sql_failed(r->context); i++) {
+            sql_charge(PIECE_SIZE);
+            found = sql_regex_test(&r->pieces[i], text);
+        }
+        return found;
+    }
     int result = backtrack(r, text, 0, SQL_NOT_FOUND);
     return is_match(r, needs_automaton(r, result) ? run_automaton(r, text, 0, PCRE2_DFA_SHORTEST)
                                                   : result);
@@ -295,6 +367,9 @@ bool sql_regex_test(struct sql_regex *r, struct bytes text)
 
 bool sql_regex_find(struct sql_regex *r, struct bytes text, size_t from)
 {
+    if (r->piece_count > 0) {
+        return refuse_size(r);
+    }
     uint32_t options = r->syntax.shortest ? PCRE2_DFA_SHORTEST : 0;
     int result = backtrack(r, text, from, SQL_NOT_FOUND);
     if (needs_automaton(r, result)) {

@@ -10,6 +10,9 @@
  * With SQL_REGEX_RE2 a pattern has RE2's syntax, as in Go, PromQL and InfluxQL. regex_re2.c parses
  * it, and the match is the first that backtracking finds. Go's default is SQL_REGEX_NEWLINE_STOPS.
  *
+ * A pattern in RE2's syntax may be too large for PCRE2 if most of it is one list of alternatives. It
+ * then runs as several patterns, each with a piece of the list, and only sql_regex_test() takes it.
+ *
  * Errors: 2201B for a wrong pattern and for a match that reaches a limit; 0A000 for a pattern that
  * PCRE2 cannot express. A long search can be interrupted. */
 #ifndef TIDEMARK_SQL_FUNCTIONS_TEXT_SQL_REGEX_H
@@ -19,6 +22,7 @@
 
 enum {
     SQL_LIMIT_REGEX_SIZE = 32 * 1024,         /* bytes of a pattern */
+    SQL_LIMIT_REGEX_LIST_SIZE = 1024 * 1024,  /* of one in RE2's syntax that is mostly a list */
     SQL_LIMIT_REGEX_DEPTH = 100,              /* nested parentheses */
     SQL_LIMIT_REGEX_STEPS = 1000 * 1000,      /* of backtracking, from one starting point */
     SQL_LIMIT_REGEX_MEMORY = 8 * 1024 * 1024, /* of backtracking */
@@ -76,5 +80,13 @@ bool sql_regex_translate(struct sql_context *c, struct bytes pattern,
                          struct sql_regex_syntax *syntax, struct buf *out);
 bool sql_regex_translate_re2(struct sql_context *c, struct bytes pattern,
                              struct sql_regex_syntax *syntax, struct buf *out);
+
+/* --- regex_lists.c, for what sql_regex_translate_re2() has written --- */
+
+/* The content of the group with the most alternatives, among those that can be matched one
+ * alternative at a time. It is empty if there is none. */
+struct sql_regex_span sql_regex_find_list(struct bytes source);
+/* The end of the first alternative of 'list' that ends at least 'size' bytes after its start. */
+size_t sql_regex_cut_list(struct bytes source, struct sql_regex_span list, size_t size);
 
 #endif
