@@ -59,7 +59,7 @@ class Promql(unittest.TestCase):
 
     def send(self, route, method="POST", **parameters):
         connection = http.client.HTTPConnection(self.nodes.https[0], timeout=messages.WAIT_SECONDS)
-        path = f"/prometheus/{self.database}/api/v1/{route}"
+        path = route if route[0] == "/" else f"/prometheus/{self.database}/api/v1/{route}"
         form = urllib.parse.urlencode(parameters)
         connection.request(method, *([path, form] if method == "POST" else [f"{path}?{form}"]),
                            headers=self.login |
@@ -88,6 +88,36 @@ class Promql(unittest.TestCase):
         self.assertEqual(self.ask("status/buildinfo", "GET")["data"]["version"], "3.16.0")
         self.database = "missing"
         self.assertIn("missing", self.ask("labels", status=400)["error"])
+
+    def test_what_clients_send_besides_queries(self):
+        self.assertEqual(self.ask("labels", start="-292273086-05-16T16:47:06Z",
+                                  end="292277025-08-18T07:12:54.999999999Z")["data"], ["__name__"])
+        self.assertIn("DELETE FROM samples",
+                      self.ask("admin/tsdb/delete_series", status=404)["error"])
+        self.database = "unwritten"
+        self.ask("status/buildinfo", "GET")
+        body = self.ask("query", query="1+1", time=4)
+        self.assertEqual(body["data"]["result"], [4, "2"])
+        self.assertIn('"unwritten" does not exist', body["warnings"][0])
+        self.ask("query", query="up", status=400)
+
+    def test_a_variable_may_list_thousands_of_hosts(self):
+        hosts = [f"web-{i:05}.example.internal" for i in range(4000)]
+        self.write(*(Series({"__name__": "m", "instance": f"{host}:80"}, [(START * 1000, 1)])
+                     for host in hosts))
+        pattern = "(" + "|".join(hosts[1:]).replace(".", r"\.") + "):.*"
+        listed = self.ask("label/instance/values", "GET",
+                          **{"match[]": f"m{{instance=~`{pattern}`}}"})
+        self.assertEqual(listed["data"], [f"{host}:80" for host in hosts[1:]])
+        plain = "|".join(listed["data"]).replace(".", r"\.")
+        for method, test, count in (("GET", f"=~ /^{pattern}$/", 3999),
+                                    ("POST", f"!~ /^{pattern}$/", 2),
+                                    ("GET", f"=~ /^({plain})$/", 3999)):
+            body = self.ask("/query", method, db=self.database,
+                            q=f"SELECT count(value) FROM samples WHERE instance {test}")
+            self.assertEqual(body["results"][0]["series"][0]["values"][0][1], count)
+        self.assertIn("1 MiB", self.ask("query", "GET", status=414, query="1" * 2**20)["error"])
+        self.assertIn("4194304", self.ask("/query", status=413, q="1" * 2**22)["error"])
 
     def test_a_user_needs_select_on_each_table_that_exists(self):
         self.log_in_as_new_user("viewer", "SELECT ON samples")
@@ -163,7 +193,20 @@ class Promql(unittest.TestCase):
         self.assertEqual(self.ask("label/pod/values", end=START + HOUR)["data"],
                          ["ended", "restarts", "steady"])
         self.log_in_as_new_user("recent", "SELECT ON samples")
-        self.assertEqual(self.values("c_total", START + 3 * HOUR), ({}, []))
+        got, (warning,) = self.values("c_total", START + 3 * HOUR)
+        self.assertEqual(got, {})
+        self.assertIn("cannot read a materialized view, because the user lacks SELECT", warning)
+        self.assertNotIn("hours", warning)
+
+    def test_threads_read_a_view_that_sql_computes(self):
+        self.write(*(Series({"__name__": "m", "n": str(i)}, [(START * 1000, i)]) for i in range(9)))
+        self.sql(HOURS.replace("sum(value)", "counter_agg(time, value)")
+                 .replace("hour', time", "hour', time, 'Europe/Berlin'"))
+        self.sql(f"SELECT drop_chunks('samples', to_timestamp({START + HOUR}))")
+        got, warnings = self.values("sum(m)", START)
+        self.assertEqual((got, len(warnings)), ({None: 36}, 1))
+        self.sql("DELETE FROM hours WHERE labels::jsonb->>'n' = '8'")
+        self.assertEqual(self.values("sum(m)", START)[0], {None: 28})
 
     def test_a_steady_counter_has_a_steady_rate_in_frozen_buckets(self):
         for pod, first, period in ("aligned", 0, 8), ("shifted", 7, 8), ("restarts", 7, 7):

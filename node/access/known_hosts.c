@@ -51,5 +51,6 @@ enum err_code known_hosts_check(const char *names, const char *host, struct err 
     return err_set(e, ERR_PERMISSION,
                    "the request is refused, because this node has no users and the Host header is "
                    "not one of its names: use the node's IP address, add the name to "
-                   "--http-hosts, or create a user");
+                   "--http-hosts, or create a user. Grafana needs that too, because it passes on "
+                   "the headers of a browser");
 }

@@ -45,6 +45,7 @@ struct http_language_options {
     /* The call gets only a backend. Like a write, it is then bound by no limit on queries, and is
      * served although queries are off. */
     bool without_session;
+    bool (*reads_no_table)(const struct sql_language_call *call); /* as in the call */
     /* NULL: the call's response is sent. Otherwise this is called once in its place, perhaps before
      * http_language_run() returns. The owner then answers the request, which may be cancelled and is
      * watched by nobody. */

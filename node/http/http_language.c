@@ -123,6 +123,7 @@ void http_language_run(struct service *s, struct http_request *r,
                                          .request_body = options->body,
                                          .argument = options->argument,
                                          .status_of = status_of,
+                                         .reads_no_table = options->reads_no_table,
                                          .status = HTTP_OK,
                                          .content_type = "application/json"};
     struct http_refusal refusal = {HTTP_BAD_REQUEST, "the form has an invalid % escape"};

@@ -47,6 +47,7 @@ void http_prometheus_read(struct http_request *r, struct bytes body, void *conte
                               .body = body,
                               .body_is_form = is_form(http_request_header(r, "content-type")),
                               .argument = endpoint,
+                              .reads_no_table = promql_is_health_check,
                               .done = finish,
                               .owner = q,
                           });

@@ -170,7 +170,7 @@ static void run_language(struct sql_task *task)
 {
     struct language_query *q = (struct language_query *)task;
     struct sql_language_call *call = q->options.call;
-    const struct sql_startup_parameter parameters[] = {
+    struct sql_startup_parameter parameters[] = {
         {"database", q->options.database}, {"application_name", q->options.language->name}};
     const struct sql_client client = {.self = q,
                                       .complete = count_statement,
@@ -178,6 +178,13 @@ static void run_language(struct sql_task *task)
                                       .parameter = ignore_parameter};
     call->backend = &task->backend;
     if (!q->options.without_session) {
+        call->session = sql_task_open_session(task, &client, parameters, SQL_COUNT(parameters));
+    }
+    if (call->session == NULL && sqlstate_is(q->state, SQLSTATE_INVALID_CATALOG_NAME) &&
+        call->reads_no_table != NULL && call->reads_no_table(call)) {
+        call->missing_database = q->options.database;
+        q->state[0] = '\0';
+        parameters[0].value = SQL_DEFAULT_DATABASE;
         call->session = sql_task_open_session(task, &client, parameters, SQL_COUNT(parameters));
     }
     if (call->session != NULL || q->options.without_session) {

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/version.h"
+#include "sql/core/sql_strings.h"
 #include "sql/promql/promql_endpoints.h"
 #include "sql/session/sql_session.h"
 
@@ -109,6 +110,11 @@ static void run(struct sql_execution *execution, void *argument)
     } else {
         buf_put_bytes(json_value(j), bytes_str(job->endpoint->data));
     }
+    if (x->call->missing_database != NULL) {
+        sql_names_add(x->arena, &x->notes[PROMQL_WARNING],
+                      sql_printf(x->arena, "database %s does not exist; the first write creates it",
+                                 promql_quote(x->arena, bytes_str(x->call->missing_database))));
+    }
     put_notes(j, "warnings", x->notes[PROMQL_WARNING]);
     put_notes(j, "infos", x->notes[PROMQL_INFO]);
     json_end(j);
@@ -150,15 +156,32 @@ static void report(struct sql_language_call *call, const struct sql_error *error
     refuse(call, error->state, message);
 }
 
+bool promql_is_health_check(const struct sql_language_call *call)
+{
+    const char *query = sql_language_parameter(call, "query");
+    bool is_arithmetic = query != NULL && query[strspn(query, "0123456789.+-*/() ")] == '\0';
+    return strcmp(call->argument, "status/buildinfo") == 0 ||
+           (strcmp(call->argument, "query") == 0 && is_arithmetic);
+}
+
+static const char *advice_for(const char *unknown_path)
+{
+    if (strcmp(unknown_path, "admin/tsdb/delete_series") == 0) {
+        return "series are deleted with SQL, as in DELETE FROM samples WHERE labels::jsonb->>'pod' "
+               "= 'api-1'; "
+               "do the same on the table histograms, and then on each materialized view of samples";
+    }
+    return "there is no such endpoint; use query, query_range, series, labels, "
+           "label/NAME/values or metadata";
+}
+
 static void respond(struct sql_language_call *call)
 {
     struct job job = {endpoints, {.call = call, .path = call->argument}};
     while (!fits(job.endpoint->path, job.exchange.path)) {
         if (++job.endpoint == endpoints + SQL_COUNT(endpoints)) {
             call->status = NOT_FOUND;
-            refuse(call, "",
-                   "there is no such endpoint; use query, query_range, series, labels, "
-                   "label/NAME/values or metadata");
+            refuse(call, "", advice_for(job.exchange.path));
             return;
         }
     }

@@ -13,4 +13,8 @@
 
 extern const struct sql_language promql_language;
 
+/* Whether the request only tests the connection, as Grafana's query 1+1 does. It is answered even
+ * before the first write has created the database. */
+bool promql_is_health_check(const struct sql_language_call *call);
+
 #endif

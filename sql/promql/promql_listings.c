@@ -173,7 +173,8 @@ static void serve_list(struct promql_exchange *x, enum listed listed, struct byt
     }
     struct sql_list selectors = read_selectors(x, listed == LABEL_SETS);
     x->parameter = NULL;
-    l.history = promql_find_history(c, l.period, PROMQL_ENDS);
+    l.history.views = promql_find_views(x->arena, l.period);
+    sql_list_extend(x->arena, &x->notes[PROMQL_WARNING], l.history.views.warnings);
     const struct promql_items items = {listed == NAMES, name, lacks};
     struct sql_undo undo = {.release = close_probes, .object = &l};
     sql_undo_push(&undo);

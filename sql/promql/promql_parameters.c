@@ -45,6 +45,11 @@ int64_t promql_time_parameter(struct promql_exchange *x, const char *name, int64
     if (promql_read_number(bytes_str(text), &seconds) && isfinite(seconds)) {
         return clamp_time(seconds * 1000);
     }
+    /* Prometheus's clients print its least and its greatest time, which are not RFC 3339. */
+    if (strcmp(text, "-292273086-05-16T16:47:06Z") == 0 ||
+        strcmp(text, "292277025-08-18T07:12:54.999999999Z") == 0) {
+        return text[0] == '-' ? -PROMQL_LIMIT_TIME_MS : PROMQL_LIMIT_TIME_MS;
+    }
     if (!time_moment_rfc3339(bytes_str(text), &m) ||
         m.date.day > calendar_month_days(m.date.year, m.date.month)) {
         promql_refuse_parameter(x, "Unix seconds or a time such as 2025-03-01T12:00:00Z");

@@ -3,6 +3,7 @@
 #include "sql/hypertables/retention_start.h"
 #include "sql/rollups/rollup_drop.h"
 #include "sql/rollups/rollups.h"
+#include "sql/states/sample_views.h"
 #include "tsdb/catalog/series.h"
 
 struct view_options {
@@ -199,6 +200,27 @@ static void notify_of_filling(const struct sql_execution *x, const struct table 
     }
 }
 
+/* Otherwise the user learns it only when the samples are gone. */
+static void tell_of_promql(const struct sql_execution *x, const struct table *view)
+{
+    const struct table *t =
+        catalog_table_of_id(x->context->catalog, view->declared.rollup.source_id);
+    if (t == NULL || sql_failed(x->context) || !sql_table_has_samples(t)) {
+        return;
+    }
+    const struct sample_view s = sql_sample_view_of(x->arena, t, view);
+    if (s.obstacle != NULL) {
+        sql_session_notice(
+            x->session, "WARNING", SQLSTATE_WARNING,
+            "PromQL cannot read \"%.63s\" for times whose samples have expired, because %s",
+            view->name, s.obstacle);
+    } else if (s.is_filtered) {
+        sql_notify(x,
+                   "for expired times, \"%.63s\" gives PromQL only the samples that meet its WHERE",
+                   view->name);
+    }
+}
+
 /* As a new index does. With rows it would stop the writers for a rewrite, so the user decides. */
 static void choose_tags(struct sql_execution *x, const struct sql_select *select)
 {
@@ -261,6 +283,7 @@ static void run_create(struct sql_execution *x)
         warn_of_short_retention(x, d.table);
         notify_of_options(x, &v->options);
         notify_of_filling(x, d.table);
+        tell_of_promql(x, d.table);
         rollup_warn_of_size(x, d.table);
     }
 }

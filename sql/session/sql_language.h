@@ -30,6 +30,9 @@ struct sql_language_call {
     struct sql_session *session;         /* NULL in refuse(), and if the route wants none */
     const struct sql_backend *backend;   /* NULL in refuse() */
     int (*status_of)(const char *state); /* the HTTP status that fits a SQLSTATE */
+    /* May be NULL. Whether the default database can serve the request if its own does not exist. */
+    bool (*reads_no_table)(const struct sql_language_call *call);
+    const char *missing_database; /* the name, if that is the case; else NULL */
 
     /* The response. The texts are static. */
     int status;                   /* starts as 200; one of rpc/http_status.h */

@@ -75,7 +75,7 @@ static int promql_status_of(const char *state)
     return sqlstate_is(state, SQLSTATE_OUT_OF_MEMORY) ? 503 : 400;
 }
 
-static void promql_fixture_open(struct promql_fixture *f)
+UNUSED_OK static void promql_fixture_open(struct promql_fixture *f)
 {
     *f = (struct promql_fixture){.client = &f->session.client};
     session_node_open_at(&f->session.node, CLUSTER_VERSION_3);

@@ -35,6 +35,7 @@ struct promql_evaluator {
     bool is_ordered;                             /* a function has chosen the order of series */
     const struct promql_node *selected; /* a selector whose series are known; may be NULL */
     struct sql_list stored;             /* those series */
+    struct promql_views views;          /* that have their expired samples */
 };
 
 struct promql_sink {
@@ -86,8 +87,9 @@ const double *promql_quantiles(struct promql_task *t, const struct promql_node *
 
 /* Where the samples of a series come from frozen buckets. */
 struct promql_frozen {
-    int64_t width_ms; /* 0: nowhere */
-    int64_t last_ms;  /* the time of the last such sample */
+    int64_t width_ms;
+    const int64_t *times; /* of those samples, up to one width past the last window */
+    size_t count;         /* 0: nowhere */
 };
 
 /* The samples of one series in the range before one time of the grid. It has at least one. */

@@ -308,6 +308,8 @@ static const struct promql_function functions[] = {
     {"quantile_over_time", "vnm", promql_run_over_time, FLOATS, .over = promql_over_quantile},
     OVER("first_over_time", over_first, PROMQL_KEEPS_NAME),
     OVER("last_over_time", over_last, PROMQL_KEEPS_NAME),
+    /* From MetricsQL. vmalert restores its alerts with it. */
+    OVER("default_rollup", over_last, PROMQL_KEEPS_NAME | PROMQL_SEES_STALE),
 
     {"absent", "vv", promql_run_absent, .flags = 0},
     {"absent_over_time", "vm", promql_run_absent, .variant = PROMQL_GROUP,

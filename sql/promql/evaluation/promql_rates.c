@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions that compare the samples of a window: rate(), delta(), resets() and their kin. */
 #include "sql/promql/evaluation/promql_evaluation.h"
+#include "tsdb/query/aggregate.h"
 
 static bool is_for_counters(const struct promql_window *w)
 {
@@ -133,17 +134,32 @@ struct reach {
     double after;
 };
 
+static bool is_frozen(const struct promql_frozen *f, int64_t ms)
+{
+    return f->count > 0 && ms <= f->times[f->count - 1];
+}
+
+/* Whether buckets have a sample within a width on each side of a window's end. Later samples must
+ * not count, or a step would depend on the end of its query. */
+static bool goes_on(const struct promql_frozen *f, int64_t last_ms, int64_t end_ms)
+{
+    if (!is_frozen(f, last_ms + 1) || end_ms - last_ms >= f->width_ms) {
+        return false;
+    }
+    const struct rows all = {.count = f->count, .times = (int64_t *)(uintptr_t)f->times};
+    return f->times[rows_find_after(&all, 0, last_ms)] <= end_ms + f->width_ms;
+}
+
 static struct reach reach_of(const int64_t *times, size_t count, int64_t start_ms, int64_t end_ms,
-                             struct promql_frozen frozen)
+                             const struct promql_frozen *frozen)
 {
     double sampled = (double)(times[count - 1] - times[0]) / 1000;
     double distance = sampled / (double)(count - 1);
     double before = (double)(times[0] - start_ms) / 1000;
     double after = (double)(end_ms - times[count - 1]) / 1000;
     bool has_start = before < distance * 1.1 ||
-                     (times[0] <= frozen.last_ms && times[0] - start_ms < frozen.width_ms);
-    bool has_end = after < distance * 1.1 || (times[count - 1] < frozen.last_ms &&
-                                              end_ms - times[count - 1] < frozen.width_ms);
+                     (is_frozen(frozen, times[0]) && times[0] - start_ms < frozen->width_ms);
+    bool has_end = after < distance * 1.1 || goes_on(frozen, times[count - 1], end_ms);
     return (struct reach){sampled, has_start ? before : distance / 2,
                           has_end ? after : distance / 2};
 }
@@ -159,7 +175,7 @@ static double extend(struct reach r, bool is_counter, double first, double chang
 
 static double extension_of(const struct promql_window *w, double first, double change)
 {
-    return extend(reach_of(w->samples.times, w->samples.count, w->start_ms, w->end_ms, w->frozen),
+    return extend(reach_of(w->samples.times, w->samples.count, w->start_ms, w->end_ms, &w->frozen),
                   is_for_counters(w), first, change);
 }
 
@@ -191,7 +207,7 @@ bool promql_slide_changes(const struct promql_window *all, struct promql_series 
         }
         double change = values[end - 1] - values[first];
         if (change != 0) {
-            struct reach r = reach_of(times + first, end - first, start_ms, end_ms, all->frozen);
+            struct reach r = reach_of(times + first, end - first, start_ms, end_ms, &all->frozen);
             change *= extend(r, is_counter, values[first], change) / seconds;
         }
         out->values[step] = promql_float(change).value;

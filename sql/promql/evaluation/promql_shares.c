@@ -90,7 +90,8 @@ static void init_share(struct share *s, struct division *d, const struct promql_
     s->evaluator = (struct promql_evaluator){.request = t->evaluator->request,
                                              .notes = {{.arena = &s->arena}, {.arena = &s->arena}},
                                              .selected = t->evaluator->selected,
-                                             .stored = stored};
+                                             .stored = stored,
+                                             .views = t->evaluator->views};
     s->task = (struct promql_task){&s->evaluator, t->node, t->grid, .arena = &s->arena,
                                    .scratch = &s->scratch};
 }
@@ -180,6 +181,7 @@ void promql_fold_in_shares(struct promql_task *t, struct promql_map *groups)
     }
     struct promql_period period = promql_period_of(t, selector);
     t->evaluator->stored = promql_select(t->arena, selector->matchers, period);
+    t->evaluator->views = promql_find_views(t->arena, period);
     t->evaluator->selected = selector;
     size_t count = count_shares(t, t->evaluator->stored, period);
     if (count < 2 || !divide(t, groups, count)) {

@@ -62,9 +62,18 @@ static void warn_of_history(const struct slider *s)
     promql_note(s->task, PROMQL_WARNING, s->node,
                 "samples before %s come from the materialized view %s, whose resolution is %s; a "
                 "rate needs a range of twice that",
-                utc_text_print(calendar_floor_div(s->history.frozen_ms, 1000), 0, frozen),
-                promql_quote(s->task->scratch, bytes_str(s->history.view->name)),
-                duration_print((uint64_t)s->history.width_ms, width));
+                utc_text_print(calendar_floor_div(s->history.view->frozen_ms, 1000), 0, frozen),
+                promql_quote(s->task->scratch, bytes_str(s->history.view->offer.view->name)),
+                duration_print((uint64_t)s->history.view->width_ms, width));
+}
+
+static bool drops_stale_markers(const struct slider *s)
+{
+    const struct promql_function *f = s->task->node->function;
+    if (f != NULL && (f->flags & PROMQL_SEES_STALE) != 0 && s->node->kind == PROMQL_SELECTOR) {
+        return false;
+    }
+    return s->node->type == PROMQL_MATRIX || s->node->edges == PROMQL_SMOOTHED;
 }
 
 static void take_samples(void *slider, const struct promql_series *given)
@@ -75,13 +84,13 @@ static void take_samples(void *slider, const struct promql_series *given)
     s->frozen = (struct promql_frozen){0};
     if (s->history.count > 0) {
         s->frozen =
-            (struct promql_frozen){s->history.width_ms, samples.times[s->history.count - 1]};
+            (struct promql_frozen){s->history.view->width_ms, samples.times, s->history.count};
         warn_of_history(s);
     }
     if (samples.histograms != NULL) {
         mark_resets(s, &samples);
     }
-    if (s->node->type == PROMQL_MATRIX || s->node->edges == PROMQL_SMOOTHED) {
+    if (drops_stale_markers(s)) {
         samples = promql_series_compact(s->task->scratch, &samples);
     }
     if (samples.count > 0) {
@@ -141,6 +150,23 @@ static enum promql_summary summary_for(const struct slider *s)
     return f->over == promql_over_statistic ? summaries[f->variant] : PROMQL_ENDS;
 }
 
+/* Returns the period to read. It reaches a bucket past the last window, so that each window sees
+ * the same buckets wherever the query ends. */
+static struct promql_period begin_history(struct slider *s, struct promql_period period)
+{
+    struct promql_task *t = s->task;
+    const struct promql_views views = t->evaluator->selected == s->node
+                                          ? t->evaluator->views
+                                          : promql_find_views(t->arena, period);
+    s->history = (struct promql_history){.views = views, .summary = summary_for(s)};
+    for (uint32_t i = 0; i < views.warnings.count; i++) {
+        promql_note(t, PROMQL_WARNING, s->node, "%s", (const char *)views.warnings.items[i]);
+    }
+    period.from_ms -= s->node->type == PROMQL_VECTOR ? views.width_ms : 0;
+    period.to_ms += period.to_ms < views.frozen_ms ? views.width_ms : 0;
+    return period;
+}
+
 static void read_samples(struct slider *s)
 {
     const struct promql_node *n = s->node;
@@ -150,14 +176,14 @@ static void read_samples(struct slider *s)
         read_subquery(s, period);
         return;
     }
-    s->history = promql_find_history(t->arena->context, period, summary_for(s));
-    period.from_ms -= n->type == PROMQL_VECTOR ? s->history.width_ms : 0;
+    period = begin_history(s, period);
     promql_read(&(struct promql_reading){
         .context = t->arena->context,
         .stored = t->evaluator->selected == n ? t->evaluator->stored
                                               : promql_select(t->arena, n->matchers, period),
         .period = period,
-        .only_newest = n->type == PROMQL_VECTOR && is_plain(n) && (t->grid.count == 1 || n->has_at),
+        .only_newest = n->type == PROMQL_VECTOR && is_plain(n) &&
+                       (t->grid.count == 1 || n->has_at) && s->history.views.chosen.count == 0,
         .take = take_samples,
         .self = s,
         .history = &s->history,
@@ -176,7 +202,7 @@ static void slide_instants(struct slider *s, const struct promql_series *samples
         int64_t time_ms = end_at(s->task, s->node, step);
         end = promql_skip_until(samples, end, time_ms);
         /* A sample from a bucket stands until the next bucket has one. */
-        int64_t age_max_ms = lookback_ms + (end <= s->history.count ? s->history.width_ms : 0);
+        int64_t age_max_ms = lookback_ms + (end <= s->frozen.count ? s->frozen.width_ms : 0);
         if (end == 0 || samples->times[end - 1] <= time_ms - age_max_ms ||
             !promql_has(samples, end - 1)) {
             continue;

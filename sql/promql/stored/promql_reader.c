@@ -206,7 +206,7 @@ static struct promql_series read_rows(struct reader *r, const struct promql_stor
 static struct promql_series read_series(struct reader *r, const struct promql_stored *stored)
 {
     struct promql_series s = read_rows(r, stored);
-    if (r->history->view != NULL) {
+    if (r->history->views.chosen.count > 0) {
         bool is_needed =
             stored->table == PROMQL_FLOATS && (!r->reading->only_newest || s.count == 0);
         promql_add_history(&r->scratch, r->history, is_needed ? stored->series : NULL,

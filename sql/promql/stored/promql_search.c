@@ -381,8 +381,7 @@ static void search_table(struct searcher *s, const struct table *t)
         s->places[tag] = promql_find_tag(c, t, metric_tag_name(tag));
     }
     /* A series may have buckets in the period, and no rows. */
-    s->uses_gaps = s->table != PROMQL_FLOATS ||
-                   promql_find_history(c, search->period, PROMQL_ENDS).view == NULL;
+    s->uses_gaps = s->table != PROMQL_FLOATS || !promql_has_frozen(c, t, search->period);
     label_search_init(&s->candidates, t, view_series_count(s->gaps.view, t), sql_scan_stop(c));
     if (search->items != NULL && search->matchers.count == 0 && list_items(s)) {
         return;

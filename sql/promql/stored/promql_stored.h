@@ -7,6 +7,7 @@
 #define TIDEMARK_SQL_PROMQL_STORED_PROMQL_STORED_H
 
 #include "sql/promql/syntax/promql_syntax.h"
+#include "sql/states/sample_views.h"
 #include "tsdb/metrics/series_gaps.h"
 #include "tsdb/query/scan.h"
 
@@ -54,6 +55,48 @@ void promql_search(const struct promql_search *search);
 struct sql_list promql_select(struct sql_arena *a, struct sql_list matchers,
                               struct promql_period period);
 
+/* --- promql_views.c: the materialized views that stand for expired samples --- */
+
+struct promql_view {
+    struct sample_view offer;
+    const struct table *table; /* of the samples */
+    int64_t width_ms;
+    int64_t frozen_ms; /* where its frozen buckets end, or those of a view beneath it */
+};
+
+/* Immutable, so that threads can share it. */
+struct promql_views {
+    /* Of struct promql_view, the best first. Each has frozen buckets from the period on. Only a
+     * view with a condition is followed by another, for the series that it lacks. */
+    struct sql_list chosen;
+    int64_t width_ms;         /* the greatest among them; 0: there is none */
+    int64_t frozen_ms;        /* the same */
+    struct sql_list warnings; /* texts on the history that a result may lack */
+};
+
+/* Whether any view of 't' has frozen buckets from the period on. */
+bool promql_has_frozen(const struct sql_context *c, const struct table *t,
+                       struct promql_period period);
+/* Needs the context of the statement, because it binds the queries of views. */
+struct promql_views promql_find_views(struct sql_arena *a, struct promql_period period);
+
+/* --- promql_buckets.c --- */
+
+struct aggregate_state;
+
+struct promql_bucket_reading {
+    struct sql_arena *arena;
+    const struct promql_view *view;
+    const struct series *series;
+    struct promql_period starts;
+    unsigned measures; /* a bit for each wanted enum measure_function; the view has them */
+    /* Gets the buckets by ascending time. 'states' is indexed by enum measure_function. */
+    void (*take)(void *self, const struct aggregate_state *states);
+    void *self;
+};
+
+void promql_read_buckets(const struct promql_bucket_reading *r);
+
 /* --- promql_history.c: samples from the frozen buckets of a materialized view --- */
 
 /* What stands for a bucket. If the view lacks that aggregate, its ends do. */
@@ -66,19 +109,14 @@ enum promql_summary {
 };
 
 struct promql_history {
-    const struct table *table;
-    const struct table *view; /* NULL: none has frozen buckets in the period */
-    int64_t width_ms;
-    int64_t frozen_ms; /* where the frozen buckets end */
+    struct promql_views views;
     enum promql_summary summary;
     /* Of the series that was read last. */
-    size_t count;          /* so many of its first samples end with the last bucket */
-    const double *weights; /* the stored samples that each of those counts for */
+    const struct promql_view *view; /* that gave its buckets, if 'count' is not 0 */
+    size_t count;                   /* so many of its first samples end with the last bucket */
+    const double *weights;          /* the stored samples that each of those counts for */
 };
 
-/* Chooses among the views of 'samples' that have last(value, time) and that the user may read. */
-struct promql_history promql_find_history(struct sql_context *c, struct promql_period period,
-                                          enum promql_summary summary);
 /* Adds the buckets whose samples the floats of 's' lack. 'series' may be NULL. */
 void promql_add_history(struct sql_arena *a, struct promql_history *h, const struct series *series,
                         struct promql_period period, struct promql_series *s);

@@ -70,6 +70,7 @@ enum promql_function_flag {
     PROMQL_FLOATS_ONLY = 256,  /* its windows have no histograms */
     PROMQL_READS_TOTALS = 512, /* of histograms: only the count and the sum */
     PROMQL_READS_BUCKETS = 1024,
+    PROMQL_SEES_STALE = 2048, /* its windows keep their stale markers */
 };
 
 struct promql_task;
