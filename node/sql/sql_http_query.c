@@ -170,8 +170,8 @@ static void run_language(struct sql_task *task)
 {
     struct language_query *q = (struct language_query *)task;
     struct sql_language_call *call = q->options.call;
-    struct sql_startup_parameter parameters[] = {
-        {"database", q->options.database}, {"application_name", q->options.language->name}};
+    struct sql_startup_parameter parameters[] = {{"database", q->options.database},
+                                                 {"application_name", q->options.language->name}};
     const struct sql_client client = {.self = q,
                                       .complete = count_statement,
                                       .report = note_report,
