@@ -8,8 +8,10 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "base/text/digits.h"
 #include "cli/client/row_selection.h"
 #include "cli/commands.h"
+#include "cli/prometheus/copy_headers.h"
 #include "cli/prometheus/copy_tally.h"
 #include "io/io_posix.h"
 #include "proto/ingest/body_encoding.h"
@@ -18,6 +20,7 @@
 #include "s3/s3_http.h"
 
 #define PASSWORD_VARIABLE "TIDEMARK_SOURCE_PASSWORD"
+#define TOKEN_VARIABLE "TIDEMARK_SOURCE_TOKEN"
 
 /* The fields of a ReadRequest. */
 enum { REQUEST_QUERY = 1, QUERY_START = 1, QUERY_END, QUERY_MATCHER };
@@ -32,6 +35,8 @@ enum {
     WRITE_SIZE = 2 * LIMIT_MIB,
     STALL_MS = 5 * 60 * 1000,
     RETRY_MS = 200,
+    RETRY_MS_MAX = 10 * 1000,
+    THROTTLED_MS_MAX = 10 * 60 * 1000,
     NOTE_US = 5 * 1000 * 1000,
     SHOWN_SIZE_MAX = 300,
     TIME_SIZE = 32,
@@ -42,6 +47,8 @@ struct server {
     char *url;
     const char *authorization;
     const char *ca_option; /* the flag, with its dashes */
+    struct buf headers;    /* those of the flags, as copy_headers.h gives them */
+    bool has_answered;     /* a read, with samples or without */
     struct s3_http *http;
     long status; /* of the last response */
     struct buf response;
@@ -82,7 +89,44 @@ static enum err_code refuse(const struct server *s, enum err_code code, struct e
                    size > 0 ? (const char *)s->response.data : "");
 }
 
-/* Succeeds for every status below 500. It repeats the request for as long as --timeout says. */
+/* Repeats the request for as long as --timeout says, or longer while the server throttles it. */
+static enum err_code send_patiently(struct copy *c, struct server *s,
+                                    const struct s3_http_request *request, struct err *e)
+{
+    uint64_t backoff_ms = RETRY_MS;
+    uint64_t failed_ms = 0;
+    uint64_t throttled_ms = 0;
+    for (;;) {
+        buf_reset(&s->response);
+        s->status = 0;
+        enum err_code code = s3_http_send(s->http, request, &s->response, &s->status, e);
+        bool is_throttled = code == ERR_OK && s->status == 429;
+        if (is_throttled || (code == ERR_OK && s->status >= 500)) {
+            code = refuse(s, ERR_UNAVAILABLE, e);
+        }
+        uint64_t pause_ms = RETRY_MS;
+        if (is_throttled) {
+            uint64_t seconds = 0;
+            bool is_told = digits_read(bytes_str(s3_http_header(s->http, "retry-after")),
+                                       UINT32_MAX, &seconds);
+            pause_ms = is_told && seconds > 0 ? seconds * 1000 : backoff_ms;
+            backoff_ms = 2 * backoff_ms < RETRY_MS_MAX ? 2 * backoff_ms : RETRY_MS_MAX;
+            throttled_ms += pause_ms;
+        } else {
+            failed_ms += pause_ms;
+        }
+        if (code != ERR_UNAVAILABLE || failed_ms > c->cli->timeout_ms ||
+            throttled_ms > THROTTLED_MS_MAX) {
+            return code;
+        }
+        if (is_throttled) {
+            cli_note(c->cli, "%s throttles the copy: waiting %" PRIu64 " ms", s->name, pause_ms);
+        }
+        (void)poll(NULL, 0, (int)pause_ms);
+    }
+}
+
+/* Succeeds for every status below 500, except 429. */
 static enum err_code post(struct copy *c, struct server *s, const char *route, struct bytes message,
                           struct err *e)
 {
@@ -94,6 +138,7 @@ static enum err_code post(struct copy *c, struct server *s, const char *route, s
     if (s->authorization[0] != '\0') {
         buf_printf(&headers, "authorization:%s%c", s->authorization, 0);
     }
+    buf_put_bytes(&headers, buf_bytes(&s->headers));
     buf_reset(&c->block);
     body_encoding_put_snappy(&c->block, message);
     const struct s3_http_request request = {.peer = s->name,
@@ -105,14 +150,7 @@ static enum err_code post(struct copy *c, struct server *s, const char *route, s
                                             .ca_option = s->ca_option,
                                             .size_max = RESPONSE_SIZE_MAX,
                                             .stall_ms = STALL_MS};
-    enum err_code code = ERR_UNAVAILABLE;
-    for (uint64_t waited_ms = 0; code == ERR_UNAVAILABLE && waited_ms <= c->cli->timeout_ms;
-         waited_ms += RETRY_MS) {
-        (void)poll(NULL, 0, waited_ms > 0 ? RETRY_MS : 0);
-        buf_reset(&s->response);
-        code = s3_http_send(s->http, &request, &s->response, &s->status, e);
-        code = code == ERR_OK && s->status >= 500 ? refuse(s, ERR_UNAVAILABLE, e) : code;
-    }
+    enum err_code code = send_patiently(c, s, &request, e);
     buf_deinit(&headers);
     mem_free(url);
     return code;
@@ -139,6 +177,7 @@ static enum err_code read_period(struct copy *c, int64_t end_ms, struct err *e)
     if (c->source.status != 200) { /* 400 is also the status for too many samples */
         return refuse(&c->source, c->source.status == 400 ? ERR_RANGE : ERR_INVALID, e);
     }
+    c->source.has_answered = true;
     code = body_encoding_unpack(BODY_SNAPPY, buf_bytes(&c->source.response), RESPONSE_SIZE_MAX,
                                 &c->plain, e);
     return code == ERR_OK ? ERR_OK : err_wrap(e, "the response of the source");
@@ -205,6 +244,35 @@ static enum err_code copy_period(struct copy *c, struct err *e)
     return ERR_OK;
 }
 
+/* NULL: the same command can continue the copy. */
+static const char *advice_for(const struct server *source)
+{
+    if (source->has_answered || source->status < 300 || source->status >= 429) {
+        return NULL;
+    }
+    return source->status == 401 || source->status == 403
+               ? "Give its login with --source-user or --source-token-file, and a tenant with "
+                 "--source-header 'X-Scope-OrgID: NAME'"
+               : "Check its URL and --metrics, and that it serves remote read, which "
+                 "VictoriaMetrics "
+                 "does not";
+}
+
+static enum cli_exit stop_copy(struct copy *c, struct err *e)
+{
+    char time[TIME_SIZE];
+    const char *advice = advice_for(&c->source);
+    copy_tally_warn(&c->tally, c->cli->err);
+    if (advice != NULL) {
+        (void)fprintf(c->cli->err, "tidemark: warning: the source refuses every read. %s\n",
+                      advice);
+        (void)err_wrap(e, "nothing was copied");
+    } else {
+        (void)err_wrap(e, "stopped, and --from %s continues", print_time(c->from_ms, time));
+    }
+    return cli_fail(c->cli, e);
+}
+
 static enum cli_exit copy_all(struct copy *c)
 {
     static const char *const columns[] = {"samples"};
@@ -212,9 +280,7 @@ static enum cli_exit copy_all(struct copy *c)
     struct err e;
     for (uint64_t noted_us = io_monotonic_us(io_posix()); c->from_ms < c->until_ms;) {
         if (copy_period(c, &e) != ERR_OK) {
-            copy_tally_warn(&c->tally, c->cli->err);
-            (void)err_wrap(&e, "stopped, and --from %s continues", print_time(c->from_ms, time));
-            return cli_fail(c->cli, &e);
+            return stop_copy(c, &e);
         }
         if (io_monotonic_us(io_posix()) - noted_us >= NOTE_US) {
             noted_us = io_monotonic_us(io_posix());
@@ -248,6 +314,30 @@ static enum err_code read_time(struct cli *cli, const char *flag, int64_t *ms, s
     return ERR_OK;
 }
 
+static enum err_code read_headers(struct copy *c, struct err *e)
+{
+    static const char *const label_flags[] = {"cluster-label", "replica-label"};
+    const struct flag_set *f = c->cli->flags;
+    for (size_t i = 0; i < flag_list_count(f, "source-header"); i++) {
+        if (copy_headers_add(&c->source.headers, flag_list_item(f, "source-header", i), e) !=
+            ERR_OK) {
+            return err_wrap(e, "--source-header");
+        }
+    }
+    for (size_t i = 0; i < sizeof label_flags / sizeof label_flags[0]; i++) {
+        if (flag_text(f, label_flags[i]) == NULL) {
+            continue;
+        }
+        char *header = mem_format("tidemark-%s:%s", label_flags[i], flag_text(f, label_flags[i]));
+        enum err_code code = copy_headers_add(&c->target.headers, header, e);
+        mem_free(header);
+        if (code != ERR_OK) {
+            return err_wrap(e, "--%s", label_flags[i]);
+        }
+    }
+    return ERR_OK;
+}
+
 static enum err_code read_arguments(struct copy *c, struct err *e)
 {
     struct cli *cli = c->cli;
@@ -255,6 +345,8 @@ static enum err_code read_arguments(struct copy *c, struct err *e)
         .user = flag_text(cli->flags, "source-user"),
         .password_file = flag_text(cli->flags, "source-password-file"),
         .password = cli->environment != NULL ? cli->environment(PASSWORD_VARIABLE) : NULL,
+        .token_file = flag_text(cli->flags, "source-token-file"),
+        .token = cli->environment != NULL ? cli->environment(TOKEN_VARIABLE) : NULL,
         .may_prompt = isatty(STDIN_FILENO) != 0};
     if (!s3_endpoint_normalize(c->source.url) || !s3_endpoint_normalize(c->target.url)) {
         return err_set(e, ERR_INVALID,
@@ -265,14 +357,16 @@ static enum err_code read_arguments(struct copy *c, struct err *e)
         return err_set(e, ERR_INVALID, "give --from, the time of the oldest sample to copy");
     }
     if (read_time(cli, "from", &c->from_ms, e) != ERR_OK ||
-        read_time(cli, "until", &c->until_ms, e) != ERR_OK) {
+        read_time(cli, "until", &c->until_ms, e) != ERR_OK || read_headers(c, e) != ERR_OK) {
         return e->code;
     }
     if (c->from_ms >= c->until_ms) {
         return err_set(e, ERR_INVALID, "--from must be before --until");
     }
     if (credentials_load(&login, &c->source_login, e) != ERR_OK) {
-        return err_wrap(e, "the login to the source (--source-user, --source-password-file)");
+        return err_wrap(
+            e,
+            "the login to the source (--source-user, --source-password-file, --source-token-file)");
     }
     return cli_open_cluster(cli, e); /* loads the login, and connects to nothing */
 }
@@ -281,6 +375,7 @@ static void close_server(struct server *s)
 {
     s3_http_close(s->http);
     buf_deinit(&s->response);
+    buf_deinit(&s->headers);
     mem_free(s->url);
 }
 
@@ -331,10 +426,28 @@ static const struct flag_definition flags[] = {
      .value_name = "FILE",
      .help =
          "a file with that user's password; " PASSWORD_VARIABLE " may hold the password itself"},
+    {.name = "source-token-file",
+     .type = FLAG_FILE,
+     .value_name = "FILE",
+     .help =
+         "a file with a bearer token for the source; " TOKEN_VARIABLE " may hold the token itself"},
+    {.name = "source-header",
+     .type = FLAG_LIST,
+     .value_name = "HEADER",
+     .help = "a header for the source, such as 'X-Scope-OrgID: team'; @FILE reads a secret one "
+             "from a file"},
     {.name = "source-ca-file",
      .type = FLAG_FILE,
      .value_name = "FILE",
      .help = "verify the source's certificate with this CA, and not with the system's"},
+    {.name = "cluster-label",
+     .type = FLAG_TEXT,
+     .value_name = "NAME",
+     .help = "for a source of a pair: the cluster_label of its remote write"},
+    {.name = "replica-label",
+     .type = FLAG_TEXT,
+     .value_name = "NAME",
+     .help = "for a source of a pair: the replica_label of its remote write"},
 };
 
 static const struct cli_command commands[] = {
