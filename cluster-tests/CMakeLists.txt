@@ -228,6 +228,8 @@ tidemark_add_ctest(cluster.json_tables cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/json_tables.py" "${CMAKE_BINARY_DIR}/bin")
 tidemark_add_ctest(cluster.metrics.protocols cluster ${SECONDS_MAX}
     python3 "${CMAKE_CURRENT_SOURCE_DIR}/metrics/test_protocols.py" "${CMAKE_BINARY_DIR}/bin")
+tidemark_add_ctest(cluster.metrics.sources cluster ${SECONDS_MAX}
+    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/metrics/test_sources.py" "${CMAKE_BINARY_DIR}/bin")
 tidemark_add_ctest(cluster.metrics.promql cluster ${SECONDS_MAX}
     python3 "${CMAKE_CURRENT_SOURCE_DIR}/metrics/test_promql.py" "${CMAKE_BINARY_DIR}/bin")
 tidemark_threaded(cluster.metrics.promql tidemarkd tidemark)
@@ -241,13 +243,14 @@ endforeach()
 tidemark_add_ctest(cluster.metrics.features cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/metrics/test_features.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.metrics.features PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
-foreach(part Failover Pair OpenTelemetry)
+foreach(part Failover Pair OneCopy OpenTelemetry)
     string(TOLOWER cluster.metrics.${part} name)
     tidemark_add_ctest(${name} cluster ${SECONDS_MAX}
         python3 "${CMAKE_CURRENT_SOURCE_DIR}/metrics/test_senders.py" "${CMAKE_BINARY_DIR}/bin" ${part})
     set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
 endforeach()
-set_property(TEST cluster.metrics.pair cluster.metrics.opentelemetry APPEND PROPERTY LABELS nightly)
+set_property(TEST cluster.metrics.pair cluster.metrics.onecopy cluster.metrics.opentelemetry
+    APPEND PROPERTY LABELS nightly)
 set_tests_properties(cluster.line_tables cluster.json_tables PROPERTIES SKIP_RETURN_CODE 77)
 tidemark_add_ctest(cluster.parquet_readers cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/parquet_readers.py" "${CMAKE_BINARY_DIR}/bin")

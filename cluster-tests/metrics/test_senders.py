@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Real senders: Prometheus, a pair of them, and OpenTelemetry's exporters.
+"""Real senders: Prometheus, pairs and shards of them, and OpenTelemetry's exporters.
 
 test_senders.py PROGRAMS [unittest options]
 
@@ -170,6 +170,71 @@ class Pair(Case):
         self.assertNotIn("__replica__", dict(labels))
         self.assertLess(max(b - a for a, b in itertools.pairwise(samples)), 1500)
         self.assertIn(sum(settled <= ms < settled + 5000 for ms in samples), (4, 5, 6))
+
+
+@unittest.skipUnless(PROGRAM, NO_PROGRAM)
+class OneCopy(Case):
+    """Two servers write to different nodes, as a pair to one database and as shards to another."""
+
+    OPTIONS = "?replica_label=prometheus_replica"
+
+    def start_sender(self, name, node, target):
+        def write(database, jobs):
+            return {"url": f"{self.base(database, node)}/api/v1/write{self.OPTIONS}",
+                    "queue_config": {"batch_send_deadline": "500ms", "max_backoff": "500ms"},
+                    "write_relabel_configs": [
+                        {"source_labels": ["job"], "regex": jobs, "action": "keep"},
+                        {"source_labels": ["__name__"], "regex": "visitor", "action": "drop"}]}
+
+        scrapes = [job(each, target, "2s") for each in ("logs", "both", name)]
+        scrapes[0]["static_configs"][0]["labels"] = {"cluster": "logs"}
+        return self.enterContext(Prometheus(PROGRAM).running({
+            "global": self.identity(name), "scrape_configs": scrapes,
+            "remote_write": [write("pair", "logs|both"), write("shards", name)]}))
+
+    def identity(self, name):
+        return {"external_labels": {"cluster": "eu", "prometheus_replica": name}}
+
+    def scraped(self, sender, jobs, end):
+        found = messages.read(sender.address, "", [("job", "=~", jobs),
+                                                   ("__name__", "!=", "visitor")], (0, end))
+        return {tuple(label for label in labels if label[0] != "prometheus_replica"): samples
+                for labels, samples in found.items()}
+
+    def has_sent(self, sender, end):
+        with prometheus.OPENER.open(f"{sender.url}/metrics", timeout=WAIT_SECONDS) as page:
+            times = [float(line.split()[-1]) for line in page if line.startswith(
+                b"prometheus_remote_storage_queue_highest_sent_timestamp_seconds")]
+        return len(times) == 2 and min(times) * 1000 > end  # a queue shows none until it has sent
+
+    def test_a_pair_and_shards_leave_one_copy_of_every_series(self):
+        target = self.enterContext(prometheus.target())
+        self.nodes.run("node", "transfer", "n3", check=False)
+        a = self.start_sender("a", 0, target)
+        self.await_sample("pair", 0)
+        b = self.start_sender("b", 1, target)
+        self.nodes.wait("scrapes of b", lambda: len(scrape_times(b, "both")) > 1)
+        leader = self.nodes.await_leader()
+        self.nodes.stop(leader, signal.SIGKILL)
+        self.nodes.await_leader()
+        self.nodes.start(leader)
+        self.nodes.wait("a healthy cluster", self.nodes.healthy)
+        end = now_ms() + 6000
+        self.nodes.wait("both senders", lambda: all(
+            self.has_sent(sender, end + 4000) for sender in (a, b)), 3 * WAIT_SECONDS)
+
+        pair = self.scraped(a, "logs|both", end)
+        shards = self.scraped(a, "a", end) | self.scraped(b, "b", end)
+        self.assertEqual((len(pair), len(shards)), (52, 52))
+        for node in range(3):
+            self.expect_same(self.read("pair", node, period=(0, end)), pair)
+            self.expect_same(self.read("shards", node, period=(0, end)), shards)
+
+        reader = self.enterContext(Prometheus(PROGRAM).running({
+            "global": self.identity("b"), "remote_read": [
+                {"url": f"{self.base('pair')}/api/v1/read{self.OPTIONS}", "read_recent": True}]}))
+        text = "count_over_time(up{job='both'}[1h])"
+        self.assertEqual(query(reader.url, text, end), query(a.url, text, end))
 
 
 @unittest.skipUnless(go_peer("prometheus") and go_peer("otel-sender"),

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Receives the request of one gRPC call: checks its headers and limits, and passes its
  * messages to the handler. */
+#include <stdio.h>
+
 #include "rpc/grpc_server_parts.h"
 #include "rpc/grpc_text.h"
 
@@ -170,6 +172,9 @@ void call_headers_done(struct grpc_call *call)
         call_refuse(call, GRPC_RESOURCE_EXHAUSTED, no_room);
         return;
     }
+    if (call->method->message_size_max > 0) {
+        call->inbox.size_max = call->method->message_size_max;
+    }
     call_set_state(call, CALL_REQUEST);
     set_awaited(call, true);
     if (s->options.guard != NULL) {
@@ -186,6 +191,16 @@ static void open_for_handler(struct grpc_call *call)
     set_awaited(call, false);
 }
 
+static void refuse_size(struct grpc_call *call)
+{
+    const char *advice = call->method->size_advice;
+    char text[ERR_TEXT_SIZE];
+    (void)snprintf(text, sizeof text,
+                   "the request message is too large: the limit is %zu bytes when unpacked: %s",
+                   call->inbox.size_max, advice != NULL ? advice : "send smaller messages");
+    call_cancel(call, GRPC_RESOURCE_EXHAUSTED, text);
+}
+
 /* True: 'result' is an error, and the call has been ended for it. */
 static bool refuse_framing(struct grpc_call *call, enum grpc_inbox_result result)
 {
@@ -195,11 +210,12 @@ static bool refuse_framing(struct grpc_call *call, enum grpc_inbox_result result
         return false;
     case GRPC_INBOX_TOO_LARGE:
         call_report_refusal(call, false);
-        call_cancel(call, GRPC_RESOURCE_EXHAUSTED, "the request message is too large");
+        refuse_size(call);
         return true;
     case GRPC_INBOX_COMPRESSED:
         call_cancel(call, GRPC_UNIMPLEMENTED,
-                    "the request is compressed, but its grpc-encoding is not gzip");
+                    "the request is compressed, but its grpc-encoding is not gzip: set the "
+                    "sender's compression to gzip or none");
         return true;
     case GRPC_INBOX_CORRUPT:
         call_cancel(call, GRPC_INTERNAL, "the request message is not valid gzip");

@@ -59,6 +59,8 @@ struct grpc_method {
      * had a message begins here. NULL for the others. */
     void (*half_close)(struct grpc_call *call, void *context);
     void *context;
+    size_t message_size_max; /* of a request. 0: that of the server */
+    const char *size_advice; /* for the sender of a larger one; may be NULL */
 };
 
 /* Where a field says "0: n", 0 stands for n. */

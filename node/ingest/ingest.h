@@ -12,7 +12,7 @@
 #include "tsdb/lines/line_batch.h"
 
 /* Unpacked. It becomes several write requests. */
-enum { INGEST_BODY_SIZE_MAX = 8 * LIMIT_MESSAGE_SIZE_MAX };
+enum { INGEST_BODY_SIZE_MAX = SERVICE_BATCH_SIZE_MAX };
 enum { INGEST_PREVIEW_SIZE_MAX = LIMIT_MESSAGE_SIZE_MAX };
 
 struct http_stream;

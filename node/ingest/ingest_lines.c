@@ -309,6 +309,7 @@ const struct service_method service_lines_methods[] = {
     {"/tidemark.v1.Data/WriteJson", .serve = ingest_json_serve, .checks_readiness = true},
     {"/tidemark.v1.Data/WriteJsonWithOptions", .serve = ingest_json_serve,
      .checks_readiness = true},
-    {"/opentelemetry.proto.collector.metrics.v1.MetricsService/Export", .serve = ingest_otlp_serve},
+    {"/opentelemetry.proto.collector.metrics.v1.MetricsService/Export", .serve = ingest_otlp_serve,
+     .batch_advice = "set send_batch_max_size in the collector's batch processor"},
     {0},
 };

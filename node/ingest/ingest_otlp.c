@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* OpenTelemetry's metrics: POST /prometheus/DATABASE/api/v1/otlp/v1/metrics, and the gRPC method
- * MetricsService.Export. Dropped samples are reported as a partial success. */
+ * MetricsService.Export. Dropped samples are reported as a partial success, and a warning
+ * as one that rejects nothing. Exporters log the text of an error only if it is in a Status. */
+#include <inttypes.h>
+
+#include "base/text/json_text.h"
 #include "base/utf8.h"
 #include "node/ingest/metric_request.h"
+#include "tsdb/metrics/otlp_json.h"
 #include "tsdb/metrics/otlp_metrics.h"
 
 /* The fields of an ExportMetricsServiceResponse, and of a google.rpc.Status. */
 enum { PARTIAL_SUCCESS = 1, REJECTED_COUNT = 1, STATUS_CODE = 1, MESSAGE = 2 };
 
 static const char content_type[] = "application/x-protobuf";
+static const char json_type[] = "application/json";
 
 /* A string of protobuf must be UTF-8, and a reason may have been cut inside a character. */
 static void put_message(struct buf *out, const char *text)
@@ -23,13 +29,18 @@ static void put_message(struct buf *out, const char *text)
     wire_end(out, mark);
 }
 
+static const char *message_of(const struct metric_outcome *o)
+{
+    return o->message != NULL ? o->message : o->warning;
+}
+
 static void answer(struct call *c, const struct metric_outcome *o)
 {
     struct buf response = {0};
-    if (o->message != NULL) {
+    if (message_of(o) != NULL) {
         size_t mark = wire_begin(&response, PARTIAL_SUCCESS);
         wire_put_uint(&response, REJECTED_COUNT, o->dropped_count);
-        put_message(&response, o->message);
+        put_message(&response, message_of(o));
         wire_end(&response, mark);
     }
     if (c->http != NULL) {
@@ -40,25 +51,66 @@ static void answer(struct call *c, const struct metric_outcome *o)
     buf_deinit(&response);
 }
 
+static void answer_json(struct call *c, const struct metric_outcome *o)
+{
+    struct buf response = {0};
+    buf_put_u8(&response, '{');
+    if (message_of(o) != NULL) {
+        buf_printf(&response,
+                   "\"partialSuccess\":{\"rejectedDataPoints\":\"%" PRIu64 "\",\"errorMessage\":",
+                   o->dropped_count);
+        json_text_put(&response, bytes_str(message_of(o)));
+        buf_put_u8(&response, '}');
+    }
+    buf_put_u8(&response, '}');
+    call_answer(c, HTTP_OK, json_type, buf_bytes(&response));
+    buf_deinit(&response);
+}
+
+/* Writes a Status in the form of the request, and returns its content type. */
+static const char *put_status(struct buf *body, const struct http_request *http, const char *text)
+{
+    if (metric_request_has_type(http, json_type)) {
+        buf_printf(body, "{\"code\":%d,\"message\":", GRPC_INVALID_ARGUMENT);
+        json_text_put(body, bytes_str(text));
+        buf_put_u8(body, '}');
+        return json_type;
+    }
+    wire_put_uint(body, STATUS_CODE, GRPC_INVALID_ARGUMENT);
+    put_message(body, text);
+    return content_type;
+}
+
 static void refuse(struct call *c, enum http_status status, const char *text)
 {
     struct buf body = {0};
-    wire_put_uint(&body, STATUS_CODE, GRPC_INVALID_ARGUMENT);
-    put_message(&body, text);
-    call_answer(c, status, content_type, buf_bytes(&body));
+    const char *type = put_status(&body, c->http, text);
+    call_answer(c, status, type, buf_bytes(&body));
     buf_deinit(&body);
 }
 
-static const struct metric_protocol protocol = {otlp_metrics_read, answer, refuse};
+static void refuse_head(struct http_request *http, enum http_status status, const char *text)
+{
+    struct buf body = {0};
+    const char *type = put_status(&body, http, text);
+    http_request_put_advice(http, status);
+    http_request_answer(http, status, type, buf_bytes(&body));
+    buf_deinit(&body);
+}
+
+static const struct metric_protocol protocol = {otlp_metrics_read, answer, refuse, refuse_head};
 
 void ingest_otlp_post(struct http_request *http, struct bytes body, void *service)
 {
+    static const struct metric_protocol json = {otlp_json_read, answer_json, refuse, refuse_head};
     if (metric_request_is_protobuf(http)) {
         metric_request_post(service, http, body, &protocol, BODY_PLAIN);
+    } else if (metric_request_has_type(http, json_type)) {
+        metric_request_post(service, http, body, &json, BODY_PLAIN);
     } else {
-        http_request_refuse(http, HTTP_UNSUPPORTED_MEDIA_TYPE,
-                            "the content type must be application/x-protobuf: set "
-                            "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf");
+        refuse_head(http, HTTP_UNSUPPORTED_MEDIA_TYPE,
+                    "the content type must be application/x-protobuf or application/json: set "
+                    "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf");
     }
 }
 

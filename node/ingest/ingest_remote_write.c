@@ -45,8 +45,10 @@ static bool names_message(const char *parameter, const char *name)
 /* NULL: the type is unknown. */
 static const struct metric_protocol *protocol_of(const struct http_request *http)
 {
-    static const struct metric_protocol version_1 = {remote_write_read_1, answer, refuse};
-    static const struct metric_protocol version_2 = {remote_write_read_2, answer, refuse};
+    static const struct metric_protocol version_1 = {remote_write_read_1, answer, refuse,
+                                                     http_request_refuse};
+    static const struct metric_protocol version_2 = {remote_write_read_2, answer, refuse,
+                                                     http_request_refuse};
     const char *type = http_request_header(http, "content-type");
     const char *message = type != NULL ? strstr(type, "proto=") : NULL;
     if (!metric_request_is_protobuf(http)) {

@@ -89,11 +89,23 @@ static void note_descriptions(const struct metric_request *m, uint64_t table_id)
 
 /* --- decoding --- */
 
+static enum err_code check_options(const struct metric_options *o, struct err *e)
+{
+    struct bytes replica = metric_options_replica_label(o);
+    if (metric_tag_of(replica) != METRIC_TAG_LABELS ||
+        bytes_equal(replica, metric_options_cluster_label(o))) {
+        return err_set(e, ERR_INVALID,
+                       "replica_label must not be __name__, job, instance or the cluster_label: "
+                       "name the external label in which the senders of a pair differ");
+    }
+    return ERR_OK;
+}
+
 static enum err_code decode(struct metric_request *m, struct bytes body, struct err *e)
 {
     struct buf plain = {0};
-    enum err_code code = ERR_OK;
-    if (m->encoding != BODY_PLAIN) {
+    enum err_code code = check_options(&m->write.options, e);
+    if (code == ERR_OK && m->encoding != BODY_PLAIN) {
         code = body_encoding_unpack(m->encoding, body, INGEST_BODY_SIZE_MAX, &plain, e);
         body = buf_bytes(&plain);
     }
@@ -129,6 +141,7 @@ static enum err_code prepare(struct ingest_request *r, const struct catalog *cat
     }
     skip_known_descriptions(m, id_of(m, catalog, METRIC_TABLE_METADATA));
     set_source(m, r);
+    metric_pairs_count_mixed(&m->write);
     r->is_gated = metric_pairs_applies(&m->write);
     r->needs_session = m->write.tables[METRIC_TABLE_SAMPLES].count > 0 &&
                        id_of(m, catalog, METRIC_TABLE_SAMPLES) == 0;
@@ -143,15 +156,6 @@ static struct metric_request *request_of(struct call *c)
 }
 
 static void gate(struct call *c);
-
-static void discard(struct call *c, const struct metric_request *m)
-{
-    const struct metric_outcome o = {.sample_count = m->write.tables[METRIC_TABLE_SAMPLES].count,
-                                     .histogram_count =
-                                         m->write.tables[METRIC_TABLE_HISTOGRAMS].count};
-    m->service->intake.duplicate_count += o.sample_count + o.histogram_count;
-    m->protocol->answer(c, &o);
-}
 
 static void work_decide(struct job *job)
 {
@@ -176,8 +180,6 @@ static void done_decide(struct job *job)
     } else if (m->verdict == METRIC_STORE) {
         set_source(m, ingest_request_of(c));
         ingest_resume(c);
-    } else if (m->verdict == METRIC_DISCARD) {
-        discard(c, m);
     } else if (now_us < m->deadline_us && !m->service->draining) {
         m->pause = (struct service_pause){.call = c, .until_us = now_us + PAUSE_US, .done = gate};
         service_pause(m->service, &m->pause);
@@ -328,6 +330,18 @@ static void describe_drops(struct metric_request *m, const struct ingest_report 
                    ERR_TEXT_SIZE - 60, reason);
 }
 
+static void account_samples(struct call *c, const struct metric_write *w)
+{
+    for (enum metric_table table = 0; table < METRIC_TABLE_METADATA; table++) {
+        for (enum write_reason reason = 0; reason < WRITE_REASON_COUNT; reason++) {
+            if (w->counts[table][reason] > 0) {
+                ingest_count(c, bytes_str(metric_table_name(table)), reason,
+                             w->counts[table][reason], (struct bytes){0});
+            }
+        }
+    }
+}
+
 static void answer(struct call *c, const struct ingest_report *report)
 {
     struct metric_request *m = report->request->state;
@@ -340,13 +354,20 @@ static void answer(struct call *c, const struct ingest_report *report)
     char text[MESSAGE_SIZE];
     count_refusals(report, &o);
     drop_some(&o, expired->table_id != metadata_id ? expired->count : 0);
+    intake->stored_count += o.sample_count + o.histogram_count;
+    o.sample_count += m->write.counts[METRIC_TABLE_SAMPLES][WRITE_REASON_PAIR_DUPLICATE];
+    o.histogram_count += m->write.counts[METRIC_TABLE_HISTOGRAMS][WRITE_REASON_PAIR_DUPLICATE];
     if (o.dropped_count > 0 || report->refused_count > 0) {
         describe_drops(m, report, &o, text);
         o.message = text;
     } else {
         note_descriptions(m, metadata_id);
     }
-    intake->stored_count += o.sample_count + o.histogram_count;
+    if (metric_write_count(&m->write, WRITE_REASON_RESOURCES_SHARE_SERIES) > 0) {
+        o.warning = write_reason_info(WRITE_REASON_RESOURCES_SHARE_SERIES)->cure;
+    }
+    account_samples(c, &m->write);
+    intake->duplicate_count += metric_write_count(&m->write, WRITE_REASON_PAIR_DUPLICATE);
     intake->dropped_count += o.dropped_count;
     intake->exemplar_count += m->write.exemplar_count;
     if (c->http != NULL) {
@@ -369,6 +390,18 @@ static void fail(struct call *c, const struct err *e)
 
 /* --- the start --- */
 
+/* The request owns the text. A parameter of the URL takes precedence over a header. */
+static struct bytes read_option(const struct ingest_request *r, const char *parameter,
+                                const char *header)
+{
+    const char *value = r->http != NULL ? http_request_parameter(r->http, parameter)
+                                        : grpc_call_metadata(r->grpc, header);
+    if (value == NULL && r->http != NULL) {
+        value = http_request_header(r->http, header);
+    }
+    return bytes_str(value != NULL ? value : "");
+}
+
 /* 'r' has its transport and its text. Takes 'm'. */
 static void start(struct service *s, struct metric_request *m, struct ingest_request r)
 {
@@ -382,6 +415,12 @@ static void start(struct service *s, struct metric_request *m, struct ingest_req
     m->service = s;
     m->held_size_max = service_limit(s, LIMIT_REQUESTS_SIZE);
     m->write.now_ms = io_wall_us(s->io) / 1000;
+    m->write.options = (struct metric_options){
+        .cluster_label = read_option(&r, METRIC_CLUSTER_PARAMETER, "tidemark-cluster-label"),
+        .replica_label = read_option(&r, METRIC_REPLICA_PARAMETER, "tidemark-replica-label"),
+        .promoted = read_option(&r, "promote", "tidemark-promote")};
+    m->write.notes = &s->intake.notes;
+    m->write.database_hash = hash64(bytes_str(m->database));
     m->deadline_us = io_monotonic_us(s->io) + WAIT_US_MAX;
     r.protocol = &protocol;
     r.state = m;
@@ -417,14 +456,14 @@ void metric_request_post(struct service *s, struct http_request *http, struct by
         return;
     }
     if (!read_encoding(http_request_header(http, "content-encoding"), &usual)) {
-        http_request_refuse(http, HTTP_UNSUPPORTED_MEDIA_TYPE,
-                            "the content encoding must be snappy, zstd or gzip");
+        protocol->refuse_head(http, HTTP_UNSUPPORTED_MEDIA_TYPE,
+                              "the content encoding must be snappy, zstd or gzip");
         return;
     }
     char *database = http_request_segment(http, 1);
     if (database == NULL) {
-        http_request_refuse(http, HTTP_BAD_REQUEST,
-                            "the database in the path has an invalid escape");
+        protocol->refuse_head(http, HTTP_BAD_REQUEST,
+                              "the database in the path has an invalid escape");
         return;
     }
     struct metric_request *m = mem_alloc(sizeof *m);
@@ -440,10 +479,16 @@ void metric_request_serve(struct service *s, struct grpc_call *grpc, struct byte
     start(s, m, (struct ingest_request){.grpc = grpc, .text = message});
 }
 
+bool metric_request_has_type(const struct http_request *http, const char *content_type)
+{
+    const char *type = http_request_header(http, "content-type");
+    size_t size = strlen(content_type);
+    return type != NULL && strcspn(type, "; ") == size &&
+           strncasecmp(type, content_type, size) == 0;
+}
+
 bool metric_request_is_protobuf(const struct http_request *http)
 {
-    static const char protobuf[] = "application/x-protobuf";
-    const char *type = http_request_header(http, "content-type");
-    return type == NULL || (strcspn(type, "; ") == sizeof protobuf - 1 &&
-                            strncasecmp(type, protobuf, sizeof protobuf - 1) == 0);
+    return http_request_header(http, "content-type") == NULL ||
+           metric_request_has_type(http, "application/x-protobuf");
 }

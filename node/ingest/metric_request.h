@@ -13,6 +13,7 @@ struct metric_outcome {
     uint64_t histogram_count;
     uint64_t dropped_count;
     const char *message; /* what was dropped, and why; NULL: nothing */
+    const char *warning; /* about samples that are stored; NULL: none */
 };
 
 struct metric_protocol {
@@ -20,6 +21,8 @@ struct metric_protocol {
     void (*answer)(struct call *c, const struct metric_outcome *outcome);
     /* Answers an HTTP request whose body is malformed or too large. */
     void (*refuse)(struct call *c, enum http_status status, const char *text);
+    /* The same for its headers or its URL, before there is a call. */
+    void (*refuse_head)(struct http_request *http, enum http_status status, const char *text);
 };
 
 /* The second segment of the path names the database. 'usual' is the encoding of a body without the
@@ -29,6 +32,7 @@ void metric_request_post(struct service *s, struct http_request *http, struct by
 /* The service is ready. */
 void metric_request_serve(struct service *s, struct grpc_call *grpc, struct bytes message,
                           const struct metric_protocol *protocol, const char *database);
+bool metric_request_has_type(const struct http_request *http, const char *content_type);
 /* Whether the Content-Type is that of protobuf, or missing. */
 bool metric_request_is_protobuf(const struct http_request *http);
 

@@ -50,7 +50,8 @@ static void serve(struct grpc_call *grpc, struct bytes message, void *context)
     }
 }
 
-static void add_methods(struct service *s)
+/* A limit on messages that the operator has lowered holds for batches too. */
+static void add_methods(struct service *s, size_t message_size_max)
 {
     static const struct service_method *const lists[] = {
         service_data_methods,   service_lines_methods,   service_scan_methods,
@@ -62,7 +63,11 @@ static void add_methods(struct service *s)
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         for (const struct service_method *m = lists[i]; m->path != NULL; m++, route++) {
             CHECK(route < s->methods + SERVICE_METHODS_MAX);
-            *route = (struct service_route){{m->path, m->kind, serve, NULL, route}, m, s};
+            *route = (struct service_route){
+                {m->path, m->kind, serve, NULL, route, 0, m->batch_advice}, m, s};
+            if (m->batch_advice != NULL && message_size_max == LIMIT_MESSAGE_SIZE_MAX) {
+                route->grpc.message_size_max = SERVICE_BATCH_SIZE_MAX;
+            }
             grpc_server_add(s->server, &route->grpc, 1);
         }
     }
@@ -121,7 +126,7 @@ enum err_code service_open(const struct service_options *options, struct service
         service_close(s);
         return code;
     }
-    add_methods(s);
+    add_methods(s, options->message_size_max);
     s->health = grpc_health_open(s->server);
     set_health(s, false);
     code = grpc_reflection_open(
@@ -275,6 +280,7 @@ void service_close(struct service *s)
     }
     CHECK(s->server == NULL);
     service_access_close(s);
+    series_notes_deinit(&s->intake.notes);
     mem_free(s->methods);
     mem_free(s->routes);
     write_account_close(s->account);

@@ -41,6 +41,7 @@
 #include "rpc/http_server.h"
 #include "tsdb/account/write_tally.h"
 #include "tsdb/core/arena.h"
+#include "tsdb/metrics/series_notes.h"
 #include "tsdb/tsdb.h"
 
 struct sql_server;
@@ -67,8 +68,12 @@ struct metric_intake {
     atomic_size_t held_size; /* of those that are decoded */
     /* Hashes of rows of metadata that were stored, each at its remainder. */
     _Atomic uint64_t descriptions[SERVICE_DESCRIPTIONS_MAX];
+    struct series_notes notes;
     uint64_t stored_count, dropped_count, duplicate_count, exemplar_count;
 };
+
+/* Of the unpacked body of a write that becomes several commands. */
+enum { SERVICE_BATCH_SIZE_MAX = 8 * LIMIT_MESSAGE_SIZE_MAX };
 
 /* The owner's, for service_pause(). */
 struct service_pause {
@@ -185,6 +190,8 @@ struct service_method {
     void (*serve_variant)(struct grpc_call *grpc, struct bytes message, struct service *s,
                           unsigned variant);
     unsigned variant;
+    /* Not NULL: the method takes batches as large as HTTP does, and says this about larger ones. */
+    const char *batch_advice;
     bool checks_readiness; /* false: the function is called only if service_is_ready() */
 };
 

@@ -40,6 +40,12 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
                                      "The samples have labels, a time or a type that cannot be "
                                      "stored. The sender's log has the reason."},
 
+    [WRITE_REASON_DELTA_TEMPORALITY] =
+        {"delta_temporality", WRITE_OUTCOME_LOST,
+         "OTLP sums and histograms must be cumulative. Set "
+         "OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative, or use the collector's "
+         "processor deltatocumulative."},
+
     [WRITE_REASON_PAIR_DUPLICATE] =
         {"pair_duplicate", WRITE_OUTCOME_DUPLICATE,
          "The other sender of a pair has delivered these series. No action is needed."},
@@ -59,7 +65,21 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
 
     [WRITE_REASON_RESOURCES_SHARE_SERIES] =
         {"resources_share_series", WRITE_OUTCOME_DOUBTFUL,
-         "Different OTLP resources fill one series. Give each sender its own service.instance.id."},
+         "Different OTLP resources fill one series. Give each sender its own service.instance.id, "
+         "or make the attributes that differ into labels, with a header such as tidemark-promote: "
+         "host.name,k8s.pod.name."},
+
+    [WRITE_REASON_PAIR_DIFFERS] =
+        {"pair_differs", WRITE_OUTCOME_DOUBTFUL,
+         "The samples come from the second sender of a pair, because the first lacks them. That is "
+         "normal after missed scrapes. If the senders are shards, give each shard its own label "
+         "cluster, or name another label with cluster_label= in the URL."},
+
+    [WRITE_REASON_PAIR_UNCHECKED] =
+        {"pair_unchecked", WRITE_OUTCOME_DOUBTFUL,
+         "Both senders of a pair may be stored. Let each write directly, with the labels of "
+         "cluster_label= and replica_label= on all its series, into tables with the tags that the "
+         "first write creates."},
 
     [WRITE_REASON_SHARED_POLICY] =
         {"shared_policy", WRITE_OUTCOME_DOUBTFUL,

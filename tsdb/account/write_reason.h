@@ -24,6 +24,7 @@ enum write_reason {
     WRITE_REASON_REPLACED,        /* by a different record of the same request */
     WRITE_REASON_TAG_OUTSIDE_KEY, /* the same, and the two differ in a tag that is not in the key */
     WRITE_REASON_INVALID_SAMPLE,  /* a decoder of metrics has dropped it */
+    WRITE_REASON_DELTA_TEMPORALITY,
 
     WRITE_REASON_PAIR_DUPLICATE,
 
@@ -31,6 +32,8 @@ enum write_reason {
     WRITE_REASON_FIELD_DROPPED,
     WRITE_REASON_TOPICS_SHARE_SERIES,
     WRITE_REASON_RESOURCES_SHARE_SERIES,
+    WRITE_REASON_PAIR_DIFFERS,
+    WRITE_REASON_PAIR_UNCHECKED,
     WRITE_REASON_SHARED_POLICY,
     WRITE_REASON_TIME_IN_1970,
     WRITE_REASON_FUTURE_TIME,

@@ -1,135 +1,299 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decides for each sample of a pair's sender whether the other sender has delivered it. */
 #include "tsdb/metrics/metric_pairs.h"
 
+#include <stdlib.h>
+
 #include "base/check.h"
-#include "tsdb/metrics/metric_tables.h"
-#include "tsdb/query/scan.h"
+#include "base/hash.h"
+#include "tsdb/metrics/pair_parts.h"
+#include "tsdb/metrics/series_notes.h"
 
-enum { TIME, SINCE, REACHED, COLUMN_COUNT };
-enum { AHEAD_MS_MAX = 60 * 1000, BATCH_SIZE = 64 * 1024 };
+enum { AHEAD_MS_MAX = 60 * 1000 }; /* a sample that is further in the future does not wait */
+/* How far from a sample its neighbors are searched. The first reach usually stays in memory. */
+enum { REACH_MS_FIRST = 40 * 1000, REACH_FACTOR = 4, REACH_MS_MAX = 640 * 1000 };
 
-/* The newest row of the chosen sender. */
-struct chosen {
-    bool exists;
-    struct bytes replica; /* valid as long as the view */
-    int64_t times_ms[COLUMN_COUNT];
+_Static_assert(REACH_MS_MAX > 2 * METRIC_PAIRS_INTERVAL_MS_MAX, "two samples are within reach");
+
+enum fate {
+    DUPLICATE,
+    UNDECIDED, /* the chosen sender may still deliver it */
+    MISSING,   /* the chosen sender has not delivered it */
+    ABANDONED, /* the same, and its series has stopped when that sender did */
 };
 
-static const struct metric_write_rows *samples_of(const struct metric_write *w)
+struct decision {
+    struct metric_write *write;
+    struct pair_choice choice;
+    uint64_t sender_hash;
+    bool is_unchecked[METRIC_SAMPLE_TABLE_COUNT];
+    bool waits;
+    bool has_abandoned;
+};
+
+/* --- the progress of the chosen sender --- */
+
+static bool is_rival_silent(const struct decision *d)
 {
-    bool has_floats = w->tables[METRIC_TABLE_SAMPLES].count > 0;
-    return &w->tables[has_floats ? METRIC_TABLE_SAMPLES : METRIC_TABLE_HISTOGRAMS];
+    return d->write->now_ms - d->choice.rival.time_ms > METRIC_PAIRS_STALL_MS;
+}
+
+/* Whether a sample of that time from the chosen sender would have arrived by now. */
+static bool is_overdue(const struct decision *d, int64_t time_ms)
+{
+    return time_ms + METRIC_PAIRS_MARGIN_MS <= d->choice.rival.reached_ms ||
+           (is_rival_silent(d) && time_ms + METRIC_PAIRS_STALL_MS <= d->write->now_ms);
+}
+
+static int64_t lesser(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static bool is_next_overdue(const struct decision *d, int64_t last_ms, int64_t interval_ms)
+{
+    return is_overdue(d, lesser(last_ms, d->write->now_ms) + lesser(interval_ms, REACH_MS_MAX));
+}
+
+/* --- one sample --- */
+
+/* These two give 0 if the series has too few samples on that side. */
+static int64_t interval_before(const struct pair_neighbors *n)
+{
+    return n->before_count > 1 ? n->before_ms[0] - n->before_ms[1] : 0;
+}
+
+static int64_t interval_after(const struct pair_neighbors *n)
+{
+    return n->after_count > 1 ? n->after_ms[1] - n->after_ms[0] : 0;
+}
+
+/* A missed scrape doubles the step between two samples. */
+static bool is_one_step(int64_t step_ms, int64_t interval_ms)
+{
+    return 2 * step_ms <= 3 * interval_ms;
+}
+
+static bool is_covered(const struct pair_neighbors *n, int64_t time_ms, bool is_stale)
+{
+    if (n->before_count == 0) {
+        return false;
+    }
+    int64_t age_ms = time_ms - n->before_ms[0];
+    if (is_stale && n->has_ended && is_one_step(age_ms, interval_before(n))) {
+        return true;
+    }
+    int64_t step_ms = n->after_ms[0] - n->before_ms[0];
+    return n->after_count > 0 &&
+           (is_one_step(step_ms, interval_before(n)) || is_one_step(step_ms, interval_after(n)));
+}
+
+/* For a sample after all stored ones. Those may be of both senders, but of any three samples two
+ * have the same sender. So the span of three is at least the scrape interval. */
+static enum fate judge_last(const struct decision *d, const struct pair_neighbors *n,
+                            int64_t time_ms)
+{
+    if (n->before_count == 0 || n->has_ended) {
+        return MISSING;
+    }
+    int64_t span_ms = n->before_count > 1 ? time_ms - n->before_ms[1] : METRIC_PAIRS_INTERVAL_MS;
+    if (n->before_count > 2) {
+        span_ms = lesser(span_ms, n->before_ms[0] - n->before_ms[2]);
+    }
+    if (!is_next_overdue(d, n->before_ms[0], span_ms)) {
+        return UNDECIDED;
+    }
+    return d->choice.rival.reached_ms < n->before_ms[0] + interval_before(n) ? ABANDONED : MISSING;
+}
+
+/* For a sample before all stored ones. It is a scrape of its own if it is about an interval earlier. */
+static enum fate judge_first(const struct decision *d, const struct pair_neighbors *n,
+                             int64_t time_ms)
+{
+    if (time_ms < d->choice.rival.since_ms) {
+        return MISSING;
+    }
+    if (n->after_count == 1) {
+        return is_next_overdue(d, n->after_ms[0], METRIC_PAIRS_INTERVAL_MS) ? MISSING : UNDECIDED;
+    }
+    return 10 * (n->after_ms[0] - time_ms) < 9 * interval_after(n) ? DUPLICATE : MISSING;
+}
+
+/* For a sample between two stored ones, whose step is not known to be the usual one. */
+static enum fate judge_between(const struct decision *d, const struct pair_neighbors *n,
+                               int64_t time_ms)
+{
+    int64_t step_ms = n->after_ms[0] - n->before_ms[0];
+    if (n->after_count > 1) {
+        return MISSING;
+    }
+    /* The only step of a series is usual if it ends the series, or the chosen sender paused in it. */
+    if (n->before_count == 1 && (n->ends_next || d->choice.rival.since_ms > time_ms) &&
+        is_one_step(step_ms, METRIC_PAIRS_INTERVAL_MS)) {
+        return DUPLICATE;
+    }
+    /* If both senders were stored in turn, each usual step looks like a gap. Filling it would keep
+     * both for ever, so the step after it must decide. */
+    bool may_be_usual =
+        n->before_count == 1 || 10 * llabs(time_ms - n->before_ms[1] - step_ms) < step_ms;
+    return may_be_usual && !is_next_overdue(d, n->after_ms[0], step_ms) ? UNDECIDED : MISSING;
+}
+
+static enum fate judge_uncovered(const struct decision *d, const struct pair_neighbors *n,
+                                 int64_t time_ms)
+{
+    if (d->choice.is_chosen || time_ms > d->write->now_ms + AHEAD_MS_MAX) {
+        return MISSING;
+    }
+    if (!is_rival_silent(d) && !is_overdue(d, time_ms)) {
+        return UNDECIDED;
+    }
+    if (n->before_count > 0 && n->before_ms[0] == time_ms) {
+        return DUPLICATE;
+    }
+    if (n->after_count == 0) {
+        return judge_last(d, n, time_ms);
+    }
+    return n->before_count == 0 ? judge_first(d, n, time_ms) : judge_between(d, n, time_ms);
+}
+
+static bool has_sample_after(const struct pair_neighbors *n, int64_t time_ms)
+{
+    return n->after_count > 0 ? n->after_ms[n->after_count - 1] > time_ms
+                              : n->before_count > 0 && n->before_ms[0] > time_ms;
+}
+
+static uint64_t hash_note(const struct decision *d, const struct metric_write_row *row)
+{
+    return hash64(row->series->key) + d->sender_hash;
+}
+
+static enum err_code judge(const struct decision *d, struct pair_reader *r,
+                           const struct metric_write_row *row, bool is_stale, enum fate *out,
+                           struct err *e)
+{
+    struct pair_neighbors n;
+    struct series_note own = {.time_ms = INT64_MIN};
+    (void)series_notes_find(d->write->notes, hash_note(d, row), &own);
+    for (int64_t reach_ms = REACH_MS_FIRST; reach_ms <= REACH_MS_MAX; reach_ms *= REACH_FACTOR) {
+        if (pair_reader_find(r, row, reach_ms, &n, e) != ERR_OK) {
+            return e->code;
+        }
+        if (own.time_ms >= row->time_ms - reach_ms && !has_sample_after(&n, own.time_ms)) {
+            *out = MISSING;
+            return ERR_OK;
+        }
+        if (is_covered(&n, row->time_ms, is_stale)) {
+            *out = DUPLICATE;
+            return ERR_OK;
+        }
+    }
+    *out = judge_uncovered(d, &n, row->time_ms);
+    return ERR_OK;
+}
+
+/* --- the request --- */
+
+/* The chosen sender can repeat only what its predecessor has stored. */
+static bool needs_check(const struct decision *d, const struct metric_write_row *row)
+{
+    return !d->choice.is_chosen || row->time_ms - METRIC_PAIRS_MARGIN_MS <= d->choice.others_ms;
+}
+
+/* The samples after the first that must wait are not checked. */
+static enum err_code remove_duplicates(struct decision *d, struct pair_reader *r,
+                                       enum metric_table table, struct err *e)
+{
+    struct metric_write_rows *rows = &d->write->tables[table];
+    enum err_code code = ERR_OK;
+    size_t kept = 0;
+    for (size_t i = 0; i < rows->count; i++) {
+        const struct metric_write_row *row = &rows->items[i];
+        enum fate fate = MISSING;
+        if (code == ERR_OK && !d->waits && needs_check(d, row)) {
+            code = judge(d, r, row, metric_write_is_stale(table, row), &fate, e);
+        }
+        d->waits |= fate == UNDECIDED;
+        d->has_abandoned |= fate == ABANDONED;
+        if (fate != DUPLICATE) {
+            rows->items[kept++] = *row;
+        }
+    }
+    d->write->counts[table][WRITE_REASON_PAIR_DUPLICATE] += rows->count - kept;
+    rows->count = kept;
+    return code;
+}
+
+/* With these notes, the next samples of a series that only this sender has need not wait. */
+static void note_own_samples(const struct decision *d, const struct metric_write_rows *rows)
+{
+    for (size_t i = 0; i < rows->count; i++) {
+        const struct metric_write_row *row = &rows->items[i];
+        uint64_t hash = hash_note(d, row);
+        struct series_note note;
+        if (row->time_ms <= d->write->now_ms + AHEAD_MS_MAX &&
+            (!series_notes_find(d->write->notes, hash, &note) || note.time_ms < row->time_ms)) {
+            series_notes_put(d->write->notes, hash, (struct series_note){.time_ms = row->time_ms});
+        }
+    }
+}
+
+static void accept_samples(const struct decision *d)
+{
+    struct metric_write *w = d->write;
+    if (d->choice.is_chosen || (d->has_abandoned && is_rival_silent(d))) {
+        pair_choice_claim(&d->choice, w);
+        return;
+    }
+    for (size_t i = 0; i < METRIC_SAMPLE_TABLE_COUNT; i++) {
+        note_own_samples(d, &w->tables[i]);
+        w->counts[i][d->is_unchecked[i] ? WRITE_REASON_PAIR_UNCHECKED : WRITE_REASON_PAIR_DIFFERS] =
+            w->tables[i].count;
+    }
+}
+
+static void count_unchecked(struct metric_write *w)
+{
+    for (size_t i = 0; i < METRIC_SAMPLE_TABLE_COUNT; i++) {
+        w->counts[i][WRITE_REASON_PAIR_UNCHECKED] = w->tables[i].count;
+    }
 }
 
 bool metric_pairs_applies(const struct metric_write *w)
 {
-    return w->replica.size > 0 && !w->has_other_senders && samples_of(w)->count > 0;
+    return w->replica.size > 0 && !w->has_other_senders &&
+           w->tables[METRIC_TABLE_SAMPLES].count + w->tables[METRIC_TABLE_HISTOGRAMS].count > 0;
 }
 
-/* The median of three samples, because a target may give a sample any time. */
-static int64_t time_of(const struct metric_write *w)
+void metric_pairs_count_mixed(struct metric_write *w)
 {
-    const struct metric_write_rows *rows = samples_of(w);
-    int64_t first = rows->items[0].time_ms;
-    int64_t middle = rows->items[rows->count / 2].time_ms;
-    int64_t last = rows->items[rows->count - 1].time_ms;
-    int64_t low = first < last ? first : last;
-    int64_t high = first < last ? last : first;
-    if (middle < low) {
-        return low;
+    if (w->replica.size > 0 && w->has_other_senders) {
+        count_unchecked(w);
     }
-    return middle < high ? middle : high;
-}
-
-/* A table of that name may be the user's own. */
-static bool has_layout(const struct scan_batch *b)
-{
-    return b->table->precision == 3 && b->tag_count == 2 && b->column_count == COLUMN_COUNT &&
-           strcmp(b->table->tags[b->tag_positions[1]].name, METRIC_REPLICA_TAG) == 0 &&
-           b->columns[SINCE].type == VALUE_TIMESTAMP && b->columns[REACHED].type == VALUE_TIMESTAMP;
-}
-
-static void choose(const struct scan_batch *b, struct chosen *best)
-{
-    for (size_t row = 0; row < b->row_count; row++) {
-        size_t series = b->series_of_row != NULL ? b->series_of_row[row] : 0;
-        struct chosen c = {.exists = true, .replica = scan_batch_tag(b, series, 1).text};
-        for (size_t i = 0; i < COLUMN_COUNT; i++) {
-            c.times_ms[i] = (int64_t)b->columns[i].words[row];
-        }
-        if (!best->exists || c.times_ms[SINCE] < best->times_ms[SINCE] ||
-            (c.times_ms[SINCE] == best->times_ms[SINCE] &&
-             bytes_compare(c.replica, best->replica) < 0)) {
-            *best = c;
-        }
-    }
-}
-
-/* ERR_UNSUPPORTED: the table has another layout. */
-static enum err_code find_chosen(struct tsdb_view *v, struct bytes database,
-                                 const struct metric_write *w, struct chosen *out, struct err *e)
-{
-    const struct query_tag_filter filter = {bytes_str(METRIC_CLUSTER_LABEL), &w->cluster, 1};
-    struct tsdb_query query = {.database = database, .table = bytes_str(METRIC_REPLICAS_TABLE)};
-    struct tsdb_scan *scan = NULL;
-    enum err_code code = tsdb_scan_open_query(v, &query, &scan, e);
-    if (code == ERR_NOT_FOUND) {
-        return ERR_OK;
-    }
-    bool fits = code == ERR_OK && has_layout(tsdb_scan_batch(scan));
-    tsdb_scan_close(scan);
-    scan = NULL;
-    query.has_from = true;
-    query.from = w->now_ms - METRIC_PAIRS_STALL_MS;
-    query.has_until = true;
-    query.until = w->now_ms + METRIC_PAIRS_STALL_MS;
-    query.tag_filters = &filter;
-    query.tag_filter_count = 1;
-    query.newest = true;
-    if (!fits || tsdb_scan_open_query(v, &query, &scan, e) != ERR_OK) {
-        return ERR_UNSUPPORTED;
-    }
-    for (const struct scan_batch *b = tsdb_scan_batch(scan); code == ERR_OK && !b->done;) {
-        code = tsdb_scan_next_batch(scan, BATCH_SIZE, &b, e);
-        if (code == ERR_OK) {
-            choose(b, out);
-        }
-    }
-    tsdb_scan_close(scan);
-    return code;
-}
-
-/* For the sender that is chosen, or that becomes it. */
-static void add_row(struct metric_write *w, const struct chosen *c, int64_t time_ms)
-{
-    int64_t reached = time_ms < w->now_ms ? time_ms : w->now_ms;
-    bool goes_on = c->exists && c->times_ms[REACHED] >= reached - METRIC_PAIRS_GAP_MS;
-    if (goes_on && w->now_ms - c->times_ms[TIME] < METRIC_PAIRS_ROW_MS) {
-        return;
-    }
-    const struct bytes tags[METRIC_TAG_COUNT] = {w->cluster, w->replica};
-    struct metric_write_row *row = metric_write_add_row(w, METRIC_TABLE_REPLICAS, tags);
-    row->words[0] = (uint64_t)(goes_on ? c->times_ms[SINCE] : reached);
-    row->words[1] =
-        (uint64_t)(goes_on && c->times_ms[REACHED] > reached ? c->times_ms[REACHED] : reached);
 }
 
 enum err_code metric_pairs_decide(struct tsdb_view *v, struct bytes database,
                                   struct metric_write *w, enum metric_verdict *out, struct err *e)
 {
     CHECK(metric_pairs_applies(w));
-    struct chosen c = {0};
-    int64_t time_ms = time_of(w);
-    enum err_code code = find_chosen(v, database, w, &c, e);
-    *out = METRIC_STORE;
-    if (code != ERR_OK) {
-        return code == ERR_UNSUPPORTED ? ERR_OK : code;
+    CHECK(w->notes != NULL);
+    struct decision d = {.write = w, .sender_hash = w->database_hash + hash64(w->replica)};
+    enum err_code code = pair_choice_init(&d.choice, v, database, w, e);
+    for (enum metric_table i = 0; code == ERR_OK && i < METRIC_TABLE_METADATA; i++) {
+        struct pair_reader reader;
+        d.is_unchecked[i] = !pair_reader_init(&reader, v, database, i);
+        if (!d.is_unchecked[i]) {
+            code = remove_duplicates(&d, &reader, i, e);
+        }
+        pair_reader_deinit(&reader);
     }
-    if (!c.exists || bytes_equal(c.replica, w->replica)) {
-        add_row(w, &c, time_ms);
-    } else if (time_ms >= c.times_ms[SINCE] && time_ms <= w->now_ms + AHEAD_MS_MAX) {
-        *out =
-            time_ms + METRIC_PAIRS_MARGIN_MS <= c.times_ms[REACHED] ? METRIC_DISCARD : METRIC_WAIT;
+    if (code == ERR_UNSUPPORTED) {
+        count_unchecked(w);
+        code = ERR_OK;
+    } else if (code == ERR_OK && !d.waits) {
+        accept_samples(&d);
     }
-    return ERR_OK;
+    pair_choice_deinit(&d.choice);
+    *out = d.waits ? METRIC_WAIT : METRIC_STORE;
+    return code;
 }

@@ -54,13 +54,6 @@ static enum metric_table table_at(const struct metric_points *p, size_t offset)
     return (enum metric_table)table;
 }
 
-static bool is_stale(enum metric_table table, const struct metric_write_row *row)
-{
-    return table == METRIC_TABLE_SAMPLES
-               ? row->words[0] == METRIC_STALE_BITS
-               : table == METRIC_TABLE_HISTOGRAMS && row->buckets.size == 0;
-}
-
 enum metric_table metric_points_read(struct metric_points *p, size_t offset,
                                      struct line_point *point)
 {
@@ -81,7 +74,7 @@ enum metric_table metric_points_read(struct metric_points *p, size_t offset,
             p->tags[point->tag_count++] = (struct line_tag){l->tags[i], row->series->tags[i]};
         }
     }
-    size_t count = is_stale(table, row) ? 0 : METRIC_COLUMNS_MAX;
+    size_t count = metric_write_is_stale(table, row) ? 0 : METRIC_COLUMNS_MAX;
     for (size_t i = 0; i < count && l->columns[i].name.size > 0; i++) {
         struct line_field *f = &p->fields[point->field_count++];
         enum value_type type = l->columns[i].type;

@@ -30,6 +30,8 @@ void metric_write_deinit(struct metric_write *w)
     arena_deinit(&w->arena);
     buf_deinit(&w->scratch);
     index_map_deinit(&w->descriptions);
+    index_map_deinit(&w->known_clusters);
+    mem_free(w->clusters);
 }
 
 bool metric_write_charge(struct metric_write *w, size_t size)
@@ -48,12 +50,20 @@ enum err_code metric_write_check(const struct metric_write *w, struct err *e)
                          METRIC_WRITE_SIZE_MAX);
 }
 
-void metric_write_drop(struct metric_write *w, uint64_t count, const struct err *reason)
+void metric_write_drop(struct metric_write *w, enum metric_table table, enum write_reason reason,
+                       const struct err *why)
 {
+    CHECK(table < METRIC_TABLE_METADATA);
     if (w->dropped_count == 0) {
-        w->drop_reason = *reason;
+        w->drop_reason = *why;
     }
-    w->dropped_count += count;
+    w->dropped_count++;
+    w->counts[table][reason]++;
+}
+
+uint64_t metric_write_count(const struct metric_write *w, enum write_reason reason)
+{
+    return w->counts[METRIC_TABLE_SAMPLES][reason] + w->counts[METRIC_TABLE_HISTOGRAMS][reason];
 }
 
 /* --- rows --- */
@@ -147,20 +157,42 @@ static enum err_code check_labels(const struct metric_labels *l, struct err *e)
     return ERR_OK;
 }
 
-static bool is_replica(struct bytes name)
+/* 'wanted' is not empty. */
+static inline bool is_named(const struct metric_label *label, struct bytes wanted)
 {
-    return name.size == sizeof METRIC_REPLICA_LABEL - 1 &&
-           memcmp(name.data, METRIC_REPLICA_LABEL, sizeof METRIC_REPLICA_LABEL - 1) == 0;
+    return label->name.size == wanted.size && label->name.data[0] == wanted.data[0] &&
+           memcmp(label->name.data, wanted.data, wanted.size) == 0;
 }
 
-static void note_sender(struct metric_write *w, struct bytes cluster, struct bytes replica)
+static bool has_text(const void *item, const void *text)
 {
-    if (!w->has_series && cluster.size > 0) {
-        w->cluster = arena_copy(&w->arena, cluster);
+    return bytes_equal(*(const struct bytes *)item, *(const struct bytes *)text);
+}
+
+static void note_cluster(struct metric_write *w, struct bytes cluster)
+{
+    uint64_t hash = hash64(cluster);
+    if (index_map_find(&w->known_clusters, hash, has_text, &cluster) != NULL) {
+        return;
+    }
+    struct bytes *copy = arena_take(&w->arena, sizeof *copy);
+    *copy = arena_copy(&w->arena, cluster);
+    index_map_put(&w->known_clusters, hash, copy);
+    w->clusters = mem_grow(w->clusters, &w->cluster_capacity, w->cluster_count + 1, sizeof *copy);
+    w->clusters[w->cluster_count++] = *copy;
+}
+
+static inline void note_sender(struct metric_write *w, struct bytes cluster, struct bytes replica)
+{
+    if (replica.size == 0) {
+        w->has_other_senders = true;
+        return;
+    }
+    if (w->replica.size == 0) {
         w->replica = arena_copy(&w->arena, replica);
     }
-    w->has_series = true;
-    w->has_other_senders |= !bytes_equal(w->cluster, cluster) || !bytes_equal(w->replica, replica);
+    w->has_other_senders |= !bytes_equal(w->replica, replica);
+    note_cluster(w, cluster);
 }
 
 static void take_sender(struct metric_write *w)
@@ -169,11 +201,12 @@ static void take_sender(struct metric_write *w)
     struct bytes cluster = {0};
     struct bytes replica = {0};
     size_t place = 0;
-    while (place < l->count && !is_replica(l->items[place].name)) {
+    while (place < l->count &&
+           !is_named(&l->items[place], metric_options_replica_label(&w->options))) {
         place++;
     }
     if (place < l->count) {
-        cluster = metric_labels_get(l, bytes_str(METRIC_CLUSTER_LABEL));
+        cluster = metric_labels_get(l, metric_options_cluster_label(&w->options));
     }
     if (cluster.size > 0) {
         replica = l->items[place].value;
@@ -212,7 +245,7 @@ static inline uint8_t *put_plain_member(uint8_t *p, struct bytes name, struct by
 /* As metric_labels_to_tags() and fill_series(), without the label of the replica. False: the names
  * are not in order, one is empty, or the key would need escapes. */
 static bool fill_plain_series(struct metric_write_series *s, const struct metric_labels *l,
-                              struct bytes *replica)
+                              struct bytes replica_label, struct bytes *replica)
 {
     static const struct metric_label none;
     const struct metric_label *tags[METRIC_TAG_LABELS] = {&none, &none, &none};
@@ -230,7 +263,7 @@ static bool fill_plain_series(struct metric_write_series *s, const struct metric
         before = label->name;
         if (tag != METRIC_TAG_LABELS) {
             tags[tag] = label;
-        } else if (is_replica(label->name)) {
+        } else if (is_named(label, replica_label)) {
             *replica = label->value;
         } else {
             p = put_plain_member(p, label->name, label->value);
@@ -270,11 +303,12 @@ static bool read_plain_labels(struct metric_write *w, size_t size)
         w->spare_room = room;
     }
     struct metric_write_series *s = w->spare;
-    if (!fill_plain_series(s, &w->labels, &replica) || s->tags[METRIC_TAG_NAME].size == 0) {
+    if (!fill_plain_series(s, &w->labels, metric_options_replica_label(&w->options), &replica) ||
+        s->tags[METRIC_TAG_NAME].size == 0) {
         return false;
     }
     if (replica.size > 0) {
-        cluster = metric_labels_get(&w->labels, bytes_str(METRIC_CLUSTER_LABEL));
+        cluster = metric_labels_get(&w->labels, metric_options_cluster_label(&w->options));
         if (cluster.size == 0 || !metric_text_is_plain(replica)) {
             return false;
         }
@@ -339,10 +373,10 @@ bool metric_write_has_series(const struct metric_write *w)
     return w->series_error.code == ERR_OK;
 }
 
-static void drop_sample(struct metric_write *w, struct err *e)
+static void drop_sample(struct metric_write *w, enum metric_table table, struct err *e)
 {
     name_metric(w->tags[METRIC_TAG_NAME], e);
-    metric_write_drop(w, 1, e);
+    metric_write_drop(w, table, WRITE_REASON_INVALID_SAMPLE, e);
 }
 
 /* NULL: the sample is dropped. */
@@ -350,13 +384,13 @@ static struct metric_write_row *add_to_series(struct metric_write *w, enum metri
                                               int64_t time_ms)
 {
     if (w->series_error.code != ERR_OK) {
-        metric_write_drop(w, 1, &w->series_error);
+        metric_write_drop(w, table, WRITE_REASON_INVALID_SAMPLE, &w->series_error);
         return NULL;
     }
     if (time_ms < time_min_ms || time_ms > time_max_ms) {
         struct err e;
         (void)err_set(&e, ERR_RANGE, "the time is out of range: it must count milliseconds");
-        drop_sample(w, &e);
+        drop_sample(w, table, &e);
         return NULL;
     }
     if (!metric_write_charge(w, sizeof(struct metric_write_row))) {
@@ -382,7 +416,7 @@ void metric_write_add_histogram(struct metric_write *w, int64_t time_ms,
     struct err e;
     bool is_stale = metric_value_is_stale(h->sum);
     if (!is_stale && w->series_error.code == ERR_OK && metric_histogram_check(h, &e) != ERR_OK) {
-        drop_sample(w, &e);
+        drop_sample(w, METRIC_TABLE_HISTOGRAMS, &e);
         return;
     }
     struct metric_write_row *row = add_to_series(w, METRIC_TABLE_HISTOGRAMS, time_ms);

@@ -10,10 +10,14 @@
 #define TIDEMARK_TSDB_METRICS_METRIC_WRITE_H
 
 #include "base/limits.h"
+#include "tsdb/account/write_reason.h"
 #include "tsdb/core/arena.h"
 #include "tsdb/core/index_map.h"
 #include "tsdb/metrics/metric_histogram.h"
 #include "tsdb/metrics/metric_labels.h"
+#include "tsdb/metrics/metric_options.h"
+
+struct series_notes;
 
 /* Of the rows and their labels, which a short message can repeat many times. */
 enum { METRIC_WRITE_SIZE_MAX = 128 * LIMIT_MIB };
@@ -25,6 +29,8 @@ enum metric_table {
     METRIC_TABLE_REPLICAS,
     METRIC_TABLE_COUNT
 };
+
+enum { METRIC_SAMPLE_TABLE_COUNT = METRIC_TABLE_METADATA }; /* the first tables hold samples */
 
 /* The numbers are those of remote write. */
 enum metric_type {
@@ -51,6 +57,14 @@ struct metric_write_row {
     struct bytes buckets; /* of a histogram; empty: a stale marker */
 };
 
+static inline bool metric_write_is_stale(enum metric_table table,
+                                         const struct metric_write_row *row)
+{
+    return table == METRIC_TABLE_SAMPLES
+               ? row->words[0] == METRIC_STALE_BITS
+               : table == METRIC_TABLE_HISTOGRAMS && row->buckets.size == 0;
+}
+
 struct metric_write_rows {
     struct metric_write_row *items;
     size_t count;
@@ -58,9 +72,12 @@ struct metric_write_rows {
     size_t key_size_max; /* of their series */
 };
 
-/* Starts as {0}, with 'now_ms' set. */
+/* Starts as {0}, with the first four fields set. */
 struct metric_write {
     int64_t now_ms;
+    struct metric_options options;
+    struct series_notes *notes;  /* of the node; NULL: nothing is remembered between requests */
+    uint64_t database_hash;      /* keeps the notes of databases apart */
     struct metric_labels labels; /* of the next series */
 
     struct metric_write_rows tables[METRIC_TABLE_COUNT];
@@ -68,10 +85,15 @@ struct metric_write {
     struct err drop_reason;  /* of the first */
     uint64_t exemplar_count; /* none is stored */
     size_t size;             /* counts toward METRIC_WRITE_SIZE_MAX */
-    /* The labels 'cluster' and '__replica__' of the first series, if it has both. The second is
-     * removed from every series that has both. */
-    struct bytes cluster, replica;
-    bool has_other_senders; /* some series has other values than those */
+    /* The samples that were dropped, discarded or doubted before they reached a table. */
+    uint64_t counts[METRIC_SAMPLE_TABLE_COUNT][WRITE_REASON_COUNT];
+
+    /* A series with both labels of a pair loses that of the replica. One sender can have several
+     * clusters, because a series' own label takes the place of an external label. */
+    struct bytes replica;   /* of the first such series; empty: there is none */
+    struct bytes *clusters; /* of all such series, each once */
+    size_t cluster_count;
+    bool has_other_senders; /* some series has another replica, or is of no pair */
 
     /* Its own. */
     struct arena arena;
@@ -81,7 +103,8 @@ struct metric_write {
     const struct metric_write_series *current[METRIC_TABLE_METADATA];
     struct metric_write_series *spare; /* taken from the arena, and not used so far */
     size_t spare_room;                 /* for its key; 0: there is none */
-    bool has_series;
+    struct index_map known_clusters;
+    size_t cluster_capacity;
     struct err series_error;
 };
 
@@ -108,7 +131,10 @@ void metric_write_add_sample(struct metric_write *w, int64_t time_ms, uint64_t v
 /* Drops it unless it passes metric_histogram_check(). A stale sum makes it a stale marker. */
 void metric_write_add_histogram(struct metric_write *w, int64_t time_ms,
                                 const struct metric_histogram *h);
-void metric_write_drop(struct metric_write *w, uint64_t count, const struct err *reason);
+/* Counts one sample of that table as lost. */
+void metric_write_drop(struct metric_write *w, enum metric_table table, enum write_reason reason,
+                       const struct err *why);
+uint64_t metric_write_count(const struct metric_write *w, enum write_reason reason);
 /* Ignores a repeat, a description that says nothing, and one that no table could hold. */
 void metric_write_describe(struct metric_write *w, struct bytes name, enum metric_type type,
                            struct bytes unit, struct bytes help);

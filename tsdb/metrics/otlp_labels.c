@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/hash.h"
 #include "proto/wire.h"
 #include "tsdb/metrics/otlp_names.h"
 #include "tsdb/metrics/otlp_value.h"
@@ -41,6 +42,20 @@ static size_t identity_of(struct bytes key)
     return i;
 }
 
+static bool is_listed(struct bytes list, struct bytes key)
+{
+    for (size_t start = 0, end = 0; start < list.size; start = ++end) {
+        while (end < list.size && list.data[end] != ',' && list.data[end] != ' ') {
+            end++;
+        }
+        struct bytes item = bytes_of(list.data + start, end - start);
+        if (bytes_equal(item, key) || bytes_equal(item, bytes_str("*"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum err_code add_attribute(struct otlp_labels *l, struct bytes message,
                                    struct bytes *identity, struct err *e)
 {
@@ -50,6 +65,9 @@ static enum err_code add_attribute(struct otlp_labels *l, struct bytes message,
         return ERR_CORRUPT;
     }
     label.value = keep_scratch(l);
+    if (l->only_keys.size > 0 && !is_listed(l->only_keys, label.key)) {
+        return ERR_OK;
+    }
     if (identity != NULL && identity_of(label.key) < IDENTITY_COUNT) {
         identity[identity_of(label.key)] = label.value;
         return ERR_OK;
@@ -124,22 +142,55 @@ enum err_code otlp_labels_read(struct otlp_labels *l, struct bytes message, uint
     return ERR_OK;
 }
 
+uint64_t otlp_labels_hash(const struct otlp_labels *l)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < l->count; i++) {
+        const uint64_t parts[] = {hash, hash64(l->items[i].name), hash64(l->items[i].value)};
+        hash = hash64(bytes_of(parts, sizeof parts));
+    }
+    return hash;
+}
+
+static int compare_with_name(const void *name, const void *label)
+{
+    return bytes_compare(*(const struct bytes *)name, ((const struct otlp_label *)label)->name);
+}
+
+static bool has_label(const struct otlp_labels *l, struct bytes name)
+{
+    const struct otlp_label *found =
+        l->count > 0 ? bsearch(&name, l->items, l->count, sizeof *found, compare_with_name) : NULL;
+    return found != NULL && found->value.size > 0;
+}
+
+static void add_unless_own(const struct otlp_label *label, const struct metric_label *own,
+                           size_t own_count, struct metric_write *w)
+{
+    for (size_t k = 0; k < own_count; k++) {
+        if (own[k].value.size > 0 && bytes_equal(own[k].name, label->name)) {
+            return;
+        }
+    }
+    metric_write_add_label(w, label->name, label->value);
+}
+
 void otlp_labels_begin_series(const struct otlp_labels *l, const struct metric_label *own,
                               size_t own_count, struct metric_write *w)
 {
+    size_t inherited_count = l->inherited != NULL ? l->inherited->count : 0;
     for (size_t k = 0; k < own_count; k++) {
         metric_write_add_label(w, own[k].name, own[k].value);
     }
     for (size_t i = 0; i < l->count; i++) {
-        size_t k = 0;
-        while (k < own_count &&
-               (own[k].value.size == 0 || !bytes_equal(own[k].name, l->items[i].name))) {
-            k++;
-        }
-        if (k == own_count) {
-            metric_write_add_label(w, l->items[i].name, l->items[i].value);
+        add_unless_own(&l->items[i], own, own_count, w);
+    }
+    for (size_t i = 0; i < inherited_count; i++) {
+        if (!has_label(l, l->inherited->items[i].name)) {
+            add_unless_own(&l->inherited->items[i], own, own_count, w);
         }
     }
-    (void)metric_write_charge(w, l->count); /* also for those that are empty or too many */
+    /* Labels that are empty or too many are work too. */
+    (void)metric_write_charge(w, l->count + inherited_count);
     metric_write_begin_series(w);
 }

@@ -8,6 +8,7 @@
 #include "tsdb/metrics/metric_tables.h"
 #include "tsdb/metrics/otlp_labels.h"
 #include "tsdb/metrics/otlp_names.h"
+#include "tsdb/metrics/otlp_sharing.h"
 #include "tsdb/metrics/otlp_value.h"
 #include "tsdb/metrics/remote_histogram.h"
 
@@ -37,11 +38,12 @@ struct fields {
 /* The functions that take it return false if the message is malformed or too large. */
 struct reading {
     struct metric_write *write;
-    struct otlp_labels resource, point;
+    struct otlp_labels resource, promoted, point;
     int64_t time_first_ms, time_last_ms; /* of the resource's points */
     struct buf name, unit, full_name, bound;
-    struct err rejection; /* of all points of the metric; no code: they are taken */
-    int64_t time_ms;      /* of the point */
+    struct err rejection;     /* of all points of the metric; no code: they are taken */
+    enum write_reason reason; /* of the points that are dropped */
+    int64_t time_ms;          /* of the point */
     bool is_stale;
     struct metric_histogram histogram;
 };
@@ -236,7 +238,9 @@ static bool read_point(struct reading *r, const struct kind *kind, struct bytes 
         return false;
     }
     if (code != ERR_OK || r->rejection.code != ERR_OK) {
-        metric_write_drop(r->write, 1, code != ERR_OK ? &e : &r->rejection);
+        metric_write_drop(
+            r->write, kind->field == EXPONENTIAL ? METRIC_TABLE_HISTOGRAMS : METRIC_TABLE_SAMPLES,
+            r->reason, code != ERR_OK ? &e : &r->rejection);
         return true;
     }
     struct cursor c = cursor_of(message);
@@ -267,6 +271,7 @@ static void name_metric(struct reading *r, const struct kind *kind, struct field
         (void)err_set(&r->rejection, ERR_INVALID,
                       "the name of a metric has no letter and no digit");
     } else if (kind->has_temporality && get_uint(data, DATA_TEMPORALITY) != CUMULATIVE) {
+        r->reason = WRITE_REASON_DELTA_TEMPORALITY;
         (void)err_set(&r->rejection, ERR_INVALID,
                       "%.*s: the temporality is not cumulative: set "
                       "OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative, or use the "
@@ -294,6 +299,7 @@ static bool read_metric(struct reading *r, struct bytes message, const struct er
     }
     read_fields(&data, get_bytes(&metric, kind->field));
     r->rejection = *rejection;
+    r->reason = WRITE_REASON_INVALID_SAMPLE;
     if (rejection->code == ERR_OK) {
         name_metric(r, kind, &metric, &data);
     }
@@ -309,8 +315,7 @@ static bool read_metric(struct reading *r, struct bytes message, const struct er
 static void add_target_info(struct reading *r)
 {
     const int64_t span_max_ms = INT64_C(7) * 24 * 3600 * 1000;
-    if (r->resource.count == 0 || r->time_first_ms > r->time_last_ms ||
-        r->resource.job.size + r->resource.instance.size == 0) {
+    if (r->resource.count == 0 || r->time_first_ms > r->time_last_ms) {
         return;
     }
     buf_reset(&r->name);
@@ -333,6 +338,12 @@ static bool read_resource(struct reading *r, struct bytes message)
     read_fields(&m, message);
     enum err_code code = otlp_labels_read(&r->resource, get_bytes(&m, RESOURCE),
                                           RESOURCE_ATTRIBUTES, true, &rejection);
+    if (code == ERR_OK && r->promoted.only_keys.size > 0) {
+        code = otlp_labels_read(&r->promoted, get_bytes(&m, RESOURCE), RESOURCE_ATTRIBUTES, false,
+                                &rejection);
+    }
+    size_t first_sample = r->write->tables[METRIC_TABLE_SAMPLES].count;
+    size_t first_histogram = r->write->tables[METRIC_TABLE_HISTOGRAMS].count;
     bool is_fine = code != ERR_CORRUPT && !m.cursor.bad;
     r->time_first_ms = INT64_MAX;
     r->time_last_ms = 0;
@@ -345,6 +356,9 @@ static bool read_resource(struct reading *r, struct bytes message)
         is_fine = is_fine && !metrics.bad;
     }
     if (is_fine) {
+        uint64_t hash = otlp_labels_hash(&r->resource);
+        otlp_sharing_check(r->write, METRIC_TABLE_SAMPLES, first_sample, hash);
+        otlp_sharing_check(r->write, METRIC_TABLE_HISTOGRAMS, first_histogram, hash);
         add_target_info(r);
     }
     return is_fine && !scopes.bad && metric_write_charge(r->write, 0);
@@ -352,13 +366,15 @@ static bool read_resource(struct reading *r, struct bytes message)
 
 enum err_code otlp_metrics_read(struct bytes message, struct metric_write *w, struct err *e)
 {
-    struct reading r = {.write = w};
+    struct reading r = {.write = w, .promoted.only_keys = w->options.promoted};
+    r.point.inherited = &r.promoted;
     struct cursor c = cursor_of(message);
     bool is_fine = true;
     for (struct bytes resource; is_fine && next_in(&c, REQUEST_RESOURCES, &resource);) {
         is_fine = read_resource(&r, resource);
     }
     otlp_labels_deinit(&r.resource);
+    otlp_labels_deinit(&r.promoted);
     otlp_labels_deinit(&r.point);
     buf_deinit(&r.name);
     buf_deinit(&r.unit);

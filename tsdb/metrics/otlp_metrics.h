@@ -8,6 +8,9 @@
  *   summary                  NAME with 'quantile', NAME_sum and NAME_count
  *   resource                 the labels 'job' and 'instance', and the series target_info
  *
+ * Unlike Prometheus, it writes target_info also for a resource without a job and an instance. The
+ * attributes that the write's options promote become labels of all series of their resource.
+ *
  * Points with delta temporality are dropped, because a failover would lose their running sums. */
 #ifndef TIDEMARK_TSDB_METRICS_OTLP_METRICS_H
 #define TIDEMARK_TSDB_METRICS_OTLP_METRICS_H

@@ -72,7 +72,7 @@ static bool read_histogram(struct reading *r, struct bytes message)
     if (code == ERR_OK) {
         metric_write_add_histogram(r->write, time_ms, &r->histogram);
     } else if (code == ERR_INVALID) {
-        metric_write_drop(r->write, 1, &e);
+        metric_write_drop(r->write, METRIC_TABLE_HISTOGRAMS, WRITE_REASON_INVALID_SAMPLE, &e);
     }
     return code != ERR_CORRUPT;
 }

@@ -147,11 +147,11 @@ static inline void echo_server_open(struct echo_server *s, struct loop *loop,
         PANIC("%s", e.text);
     }
     struct grpc_method methods[] = {
-        {"/test.Test/Echo", GRPC_UNARY, echo_on_echo, NULL, s},
-        {"/test.Test/Hold", GRPC_UNARY, echo_on_hold, NULL, s},
-        {"/test.Test/Fail", GRPC_UNARY, echo_on_fail, NULL, s},
-        {"/test.Test/Count", GRPC_SERVER_STREAM, echo_on_count, NULL, s},
-        {"/test.Test/Chat", GRPC_BIDI, echo_on_chat, echo_chat_half_close, s},
+        {"/test.Test/Echo", GRPC_UNARY, echo_on_echo, NULL, s, 0, NULL},
+        {"/test.Test/Hold", GRPC_UNARY, echo_on_hold, NULL, s, 0, NULL},
+        {"/test.Test/Fail", GRPC_UNARY, echo_on_fail, NULL, s, 0, NULL},
+        {"/test.Test/Count", GRPC_SERVER_STREAM, echo_on_count, NULL, s, 0, NULL},
+        {"/test.Test/Chat", GRPC_BIDI, echo_on_chat, echo_chat_half_close, s, 0, NULL},
     };
     memcpy(s->methods, methods, sizeof methods);
     grpc_server_add(s->server, s->methods, 5);
