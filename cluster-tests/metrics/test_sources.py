@@ -168,6 +168,12 @@ class Sources(unittest.TestCase):
         self.assertEqual([bool(self.export(body)) for body in hosts], [False, False, True, True])
         self.assertEqual(self.account(), ["samples|replaced|2", "samples|resources_share_series|4"])
 
+    def test_resources_that_replace_each_other_in_a_large_batch_are_counted(self):
+        self.post(OTLP, b"".join(gauge({"host.name": host}, 0, host, path=f"{i:05000}")
+                                 for host in (1, 2) for i in range(400)))
+        self.assertEqual(self.account(),
+                         ["samples|replaced|400", "samples|resources_share_series|400"])
+
     def test_promoted_attributes_keep_resources_apart(self):
         body = PODS + gauge({"k8s.pod.name": "outer"}, 0, 3, k8s_pod_name="p3")
         header = ("tidemark-promote", "absent, k8s.pod.name")
