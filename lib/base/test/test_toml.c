@@ -171,7 +171,7 @@ TEST(toml, refuses_strings_that_do_not_end_or_hold_controls)
 
 TEST(toml, refuses_what_it_does_not_know_with_line_and_column)
 {
-    expect_refused("a = 1\nb = {x=1}\n", "line 2, column 5: expected a string, an integer, true, "
+    expect_refused("a = 1\nb = (x=1)\n", "line 2, column 5: expected a string, an integer, true, "
                                          "false or an array");
     expect_refused("a =", "line 1, column 4: expected a string, an integer, true, false or an "
                           "array");
@@ -184,13 +184,14 @@ TEST(toml, refuses_what_it_does_not_know_with_line_and_column)
     expect_refused("[[a]]", "line 1, column 1: arrays of tables are not supported");
     expect_refused("[a", "line 1, column 3: expected ']'");
     expect_refused("[]", "line 1, column 2: expected a key");
-    expect_refused("\"a.b\" = 1", "line 1, column 1: a dot inside a quoted key is not supported");
     expect_refused("x = [1]", "line 1, column 6: only arrays of strings are supported");
     expect_refused("x = ['a' 'b']", "line 1, column 10: expected ',' or ']'");
     expect_refused("x = ['a',\n", "line 2, column 1: the array has no closing ']'");
     expect_refused("x = [,]", "line 1, column 6: only arrays of strings are supported");
     expect_refused("x = [\"a]", "line 1, column 6: the string has no closing quote on its line");
-    expect_refused("a\r = 1", "line 1, column 2: expected '=' after 'a'");
+    expect_refused(
+        "a\r = 1",
+        "line 1, column 2: expected '=' after 'a'; a line must end with LF or CRLF, not with CR");
 }
 
 TEST(toml, counts_columns_in_characters)
@@ -283,4 +284,35 @@ TEST(toml, an_array_is_limited_too)
     EXPECT_CONTAINS(e.text, "more than 64 items");
     buf_deinit(&text);
     mem_free(items);
+}
+
+TEST(toml, inline_tables_and_quoted_dots_give_flat_keys)
+{
+    static const char *const keys[] = {"t.a.x", "t.a.b.y", "t.a.z", "t.\"a.x\"", "t.\"q\"\"\".v"};
+    struct toml *t = parse("[t]\na = { x = 1, b = {y = ['}']}, c = {}, # note\n z = true, }\n"
+                           "'a.x' = 2\n[t.'q\"']\nv = 3");
+    size_t count = 0;
+    const struct toml_entry *entries = toml_entries(t, &count);
+    REQUIRE_UINT(count, 5);
+    for (size_t i = 0; i < count; i++) {
+        EXPECT_STR(entries[i].key, keys[i]);
+    }
+    EXPECT_UINT(toml_part_size("\"a.x\".v"), 5);
+    toml_close(t);
+}
+
+TEST(toml, a_faulty_inline_table_is_refused)
+{
+    expect_refused("a = {x = 1", "line 1, column 11: expected ',' or '}'");
+    expect_refused("a = {,}", "line 1, column 6: expected a key");
+    expect_refused("a = {x=1,x=2}", "line 1, column 10: 'a.x' is given twice, first on line 1");
+    expect_refused("a={a={a={a={a={a={a={a={a={", "line 1, column 27: more than 8 nested tables");
+}
+
+TEST(toml, an_invisible_cause_is_named)
+{
+    expect_refused("\xc2\xa0",
+                   "line 1, column 1: expected a key; replace the no-break space with a space");
+    expect_refused("[a]\r", "line 1, column 4: expected the end of the line; a line must end with "
+                            "LF or CRLF, not with CR");
 }

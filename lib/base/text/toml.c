@@ -8,9 +8,10 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/text/ascii.h"
+#include "base/text/quote.h"
 #include "base/utf8.h"
 
-enum { TABLES_MAX = TOML_KEYS_MAX, END = -1 };
+enum { TABLES_MAX = TOML_KEYS_MAX, INLINE_DEPTH_MAX = 8, END = -1 };
 
 struct name {
     char text[TOML_KEY_SIZE_MAX + 1];
@@ -31,10 +32,12 @@ struct toml {
 struct parser {
     const uint8_t *text;
     size_t size;
-    size_t at;                          /* next byte */
-    size_t line_start;                  /* first byte of the line */
-    unsigned line;                      /* from 1 */
-    char prefix[TOML_KEY_SIZE_MAX + 1]; /* the table in force, "" for none */
+    size_t at;                            /* next byte */
+    size_t line_start;                    /* first byte of the line */
+    unsigned line;                        /* from 1 */
+    char prefix[TOML_KEY_SIZE_MAX + 1];   /* the table in force, "" for none */
+    size_t outer_sizes[INLINE_DEPTH_MAX]; /* of the prefix, outside each open inline table */
+    size_t depth;
     struct toml *out;
     struct err *e;
 };
@@ -68,6 +71,16 @@ static unsigned column_of(const struct parser *p, size_t at)
     return column;
 }
 
+/* Names a character at the place of a fault that an editor does not show. */
+static const char *name_invisible(const struct parser *p, size_t at)
+{
+    struct bytes rest = bytes_of(p->text + at, p->size - at);
+    if (ascii_starts_with(rest, "\r") && !ascii_starts_with(rest, "\r\n")) {
+        return "; a line must end with LF or CRLF, not with CR";
+    }
+    return ascii_starts_with(rest, "\xc2\xa0") ? "; replace the no-break space with a space" : "";
+}
+
 static enum err_code fail_at(const struct parser *p, size_t at, const char *format, ...)
     ERR_FORMAT(3, 4);
 static enum err_code fail_at(const struct parser *p, size_t at, const char *format, ...)
@@ -77,7 +90,8 @@ static enum err_code fail_at(const struct parser *p, size_t at, const char *form
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    return err_set(p->e, ERR_INVALID, "line %u, column %u: %s", p->line, column_of(p, at), text);
+    return err_set(p->e, ERR_INVALID, "line %u, column %u: %s%s", p->line, column_of(p, at), text,
+                   name_invisible(p, at));
 }
 
 static bool is_bare(int c)
@@ -242,6 +256,34 @@ static enum err_code take_string(struct parser *p, const char **out)
 
 /* --- keys --- */
 
+/* False: the key would be too long. */
+static bool append_part(char key[TOML_KEY_SIZE_MAX + 1], struct bytes part)
+{
+    struct buf text = {0};
+    buf_printf(&text, "%s%s", key, key[0] != '\0' ? "." : "");
+    if (memchr(part.data, '.', part.size) != NULL || memchr(part.data, '"', part.size) != NULL) {
+        quote_put(&text, part, '"', '"');
+    } else {
+        buf_put_bytes(&text, part);
+    }
+    bool fits = text.size <= TOML_KEY_SIZE_MAX;
+    if (fits) {
+        memcpy(key, text.data, text.size);
+        key[text.size] = '\0';
+    }
+    buf_deinit(&text);
+    return fits;
+}
+
+size_t toml_part_size(const char *key)
+{
+    size_t size = 0;
+    for (bool is_quoted = false; key[size] != '\0' && (is_quoted || key[size] != '.'); size++) {
+        is_quoted ^= key[size] == '"';
+    }
+    return size;
+}
+
 /* One part of a dotted key, appended to 'key'. */
 static enum err_code take_key_part(struct parser *p, char key[TOML_KEY_SIZE_MAX + 1])
 {
@@ -254,9 +296,6 @@ static enum err_code take_key_part(struct parser *p, char key[TOML_KEY_SIZE_MAX 
             return code;
         }
         size = strlen(part);
-        if (strchr(part, '.') != NULL) {
-            return fail_at(p, start, "a dot inside a quoted key is not supported");
-        }
     } else {
         part = (const char *)p->text + p->at;
         while (is_bare(peek(p))) {
@@ -267,15 +306,9 @@ static enum err_code take_key_part(struct parser *p, char key[TOML_KEY_SIZE_MAX 
     if (size == 0) {
         return fail_at(p, start, "expected a key");
     }
-    size_t used = strlen(key);
-    size_t dot = used > 0 ? 1 : 0;
-    if (used + dot + size > TOML_KEY_SIZE_MAX) {
-        return fail_at(p, start, "the key has more than %d bytes", TOML_KEY_SIZE_MAX);
-    }
-    memcpy(key + used, ".", dot);
-    memcpy(key + used + dot, part, size);
-    key[used + dot + size] = '\0';
-    return ERR_OK;
+    return append_part(key, bytes_of(part, size))
+               ? ERR_OK
+               : fail_at(p, start, "the key has more than %d bytes", TOML_KEY_SIZE_MAX);
 }
 
 /* Appended to what 'key' holds already. */
@@ -319,7 +352,8 @@ static enum err_code check_new_key(const struct parser *p, size_t start, const c
 
 /* --- values --- */
 
-static enum err_code take_array_end(struct parser *p, bool *ended)
+/* Skips blanks, comments and line ends, and then the closing bracket if it follows. */
+static enum err_code take_end(struct parser *p, int bracket, bool *ended)
 {
     do {
         skip_blanks(p);
@@ -328,7 +362,7 @@ static enum err_code take_array_end(struct parser *p, bool *ended)
             return code;
         }
     } while (take_newline(p));
-    *ended = peek(p) == ']';
+    *ended = peek(p) == bracket;
     if (*ended) {
         p->at++;
     }
@@ -341,7 +375,7 @@ static enum err_code take_items(struct parser *p, const char **items, size_t *co
     bool ended = false;
     p->at++; /* the bracket */
     for (;;) {
-        enum err_code code = take_array_end(p, &ended);
+        enum err_code code = take_end(p, ']', &ended);
         if (code != ERR_OK || ended) {
             return code;
         }
@@ -359,7 +393,7 @@ static enum err_code take_items(struct parser *p, const char **items, size_t *co
             return code;
         }
         (*count)++;
-        code = take_array_end(p, &ended);
+        code = take_end(p, ']', &ended);
         if (code != ERR_OK || ended) {
             return code;
         }
@@ -525,6 +559,18 @@ static enum err_code take_header(struct parser *p)
     return ERR_OK;
 }
 
+static enum err_code open_inline_table(struct parser *p, const char key[TOML_KEY_SIZE_MAX + 1])
+{
+    if (p->depth == INLINE_DEPTH_MAX) {
+        return fail_at(p, p->at, "more than %d nested tables", INLINE_DEPTH_MAX);
+    }
+    p->outer_sizes[p->depth++] = strlen(p->prefix);
+    memcpy(p->prefix, key, sizeof p->prefix);
+    p->at++;
+    return ERR_OK;
+}
+
+/* Of an inline table, it takes only the opening brace. */
 static enum err_code take_pair(struct parser *p)
 {
     struct toml *t = p->out;
@@ -547,6 +593,9 @@ static enum err_code take_pair(struct parser *p)
     }
     p->at++;
     skip_blanks(p);
+    if (peek(p) == '{') {
+        return open_inline_table(p, key);
+    }
     struct toml_entry *entry = &t->entries[t->count];
     struct name *name = &t->keys[t->count];
     memcpy(name->text, key, sizeof name->text);
@@ -557,6 +606,30 @@ static enum err_code take_pair(struct parser *p)
     return take_value(p, entry);
 }
 
+/* A pair, with all pairs of its inline tables. */
+static enum err_code take_pairs(struct parser *p)
+{
+    enum err_code code = take_pair(p);
+    for (bool follows_value = false; code == ERR_OK && p->depth > 0;) {
+        bool ended = false;
+        if (take_end(p, '}', &ended) != ERR_OK) {
+            return ERR_INVALID;
+        }
+        if (ended) {
+            p->prefix[p->outer_sizes[--p->depth]] = '\0';
+            follows_value = true;
+        } else if (follows_value) {
+            code = take_word(p, ",") ? ERR_OK : fail_at(p, p->at, "expected ',' or '}'");
+            follows_value = false;
+        } else {
+            size_t depth = p->depth;
+            code = take_pair(p);
+            follows_value = p->depth == depth;
+        }
+    }
+    return code;
+}
+
 static enum err_code take_line(struct parser *p)
 {
     enum err_code code = ERR_OK;
@@ -564,7 +637,7 @@ static enum err_code take_line(struct parser *p)
     if (peek(p) == '[') {
         code = take_header(p);
     } else if (peek(p) != '#' && peek(p) != '\n' && peek(p) != '\r' && peek(p) != END) {
-        code = take_pair(p);
+        code = take_pairs(p);
     }
     if (code != ERR_OK) {
         return code;
