@@ -149,7 +149,7 @@ class Json(unittest.TestCase):
     def test_a_value_is_exact_or_refused(self):
         self.store({"v": 3, "big": 2**53 + 1, "state": "on", 'a "b\\ c=,': ""})
         self.expect_refusals(
-            self.post([{"v": 3.5, "big": 4.0, "state": 1}, {"v": 2**53 + 1}, {"v": "n/a"},
+            self.post([{"v": 3.5, "big": 4.0, "state": 1}, {"v": 2**53 + 1}, {"v": "low"},
                        {"big": 0.5}, {"huge": 2**64}, {"": 1}, {"state": "\0"}]),
             (2, 1, "cannot hold this integer exactly"), (3, 1, '"v": it is a string'),
             (4, 1, "ALTER TABLE"), (5, 1, "64 bits"), (6, 1, "name"), (7, 1, "u0000"))
@@ -255,11 +255,113 @@ class Json(unittest.TestCase):
         self.nodes.wait("an expired row", lambda: self.post({"ts": 5, "d": "a", "v": 1})
                         and self.headers["X-Tidemark-Expired-Rows"] == "1")
         self.store({"d": "a", "v": 1}, "tags=d,stie")
-        self.assertIn("number 2 of the parameter tags", self.headers["X-Tidemark-Warning"])
+        self.assertIn("'stie', number 2 of the parameter", self.headers["X-Tidemark-Warning"])
+        self.store({"d": "a", "v": 1}, "tags=a%0D%0Ab")
+        self.assertIn("'a%0D%0Ab'", self.headers["X-Tidemark-Warning"])
         for tags, warns in (("d", False), ("d,stie", True)):
             done = self.import_file("rows.json", '{"d": "a", "v": 1}', f"--tags={tags}")
             self.assertEqual((done.returncode, "lacks the field 'stie'" in done.stderr),
                              (0, warns), done.stderr)
+
+    def account(self, table="t"):
+        return dict(self.rows("SELECT reason, total FROM tidemark_write_account"
+                              f" WHERE datname = '{self.database}'"
+                              f" AND relname = '{table}'"))
+
+    def test_options_work_alike_for_every_entrance_and_table(self):
+        options = {"missing": "unavailable,-127", "skip": "wifi,a.b", "clock_change": "earlier",
+                   "round_time": "true", "keep_good_fields": "true"}
+        text = json.dumps([
+            {"ts": "2026-10-25T02:30:00.0006", "d": "-127", "v": -127, "n": "+05", "lock": "OPEN",
+             "wifi": {"rssi": 1}, "a": {"b": 2}},
+            {"ts": DAY, "d": "b", "v": ".5", "n": 70000, "lock": "unavailable"}])
+        columns = "(ts timestamptz(3) NOT NULL, d text NOT NULL, v float8, lock bool, n int2"
+        kinds = {"plain": ", PRIMARY KEY (ts, d))", "strict": " DEFAULT 9, PRIMARY KEY (ts, d))",
+                 "hyper": "); SELECT create_hypertable('{}', 'ts')", "ordinary": ")"}
+        for kind, rest in kinds.items():
+            tables = [f"{kind}{i}" for i in range(3)]
+            for table in tables:
+                self.sql.execute(f"CREATE TABLE {table} {columns}{rest.format(table)}")
+            query = "".join(f"&{name}={value}" for name, value in options.items())
+            self.store(text, "tags=d&time=ts&time_zone=Europe/Berlin" + query, tables[0])
+            response = self.grpc.call(
+                "WriteJsonWithOptions", None, database=self.database, table=tables[1],
+                time_field="ts", time_zone="Europe/Berlin", documents=[{"text": text.encode()}],
+                options=[{"name": name, "value": value} for name, value in options.items()],
+                tag_names=["d"])
+            flags = [f"--{name.replace('_', '-')}={value}" for name, value in options.items()]
+            done = self.import_file("a.json", text, "--time-column=ts", "--time-zone=Europe/Berlin",
+                                    "--tags=d", *flags, table=tables[2])
+            for table in tables:
+                self.assertEqual(
+                    self.rows(f"SELECT ts::time::text, v, n, lock FROM {table} ORDER BY ts"),
+                    [("00:00:00", 0.5, None, None), ("00:30:00.001", None, 5, None)], table)
+                self.assertEqual(self.account(table)["field_dropped"], 2)
+            self.assertEqual(response.json.partial_records, 2)
+            self.assertIn("2 of 2 rows are stored without some field", done.stderr)
+        self.assertEqual(self.grpc.code("WriteJson", None, database=self.database, table="t",
+                                        options=[{"name": "other"}]), "INVALID_ARGUMENT")
+
+    def test_good_fields_are_kept_beside_sql_types_but_not_against_constraints(self):
+        self.sql.execute("CREATE TABLE t (id int NOT NULL CHECK (id > 0), u uuid, c varchar(2),"
+                         " n numeric(3), l int[], day date, j jsonb, b bytea, s text, i interval)")
+        good = {"u": "0" * 32, "c": "éé", "n": 999, "l": [1], "day": "2026-01-01", "j": "n/a",
+                "b": "\\", "s": "n/a", "i": "1 day"}
+        bad = {"u": 5, "c": "abc", "n": "NaN", "l": ["x"], "day": "soon", "other": 1, "i": "x"}
+        self.expect_refusals(
+            self.post([{"id": 1, **good}, {"id": 2, **bad}, {"id": "x", **good}, {"id": 0},
+                       {"id": 3, "n": 1000}], "keep_good_fields"),
+            (3, 1, "it is a string"), (4, 1, "check constraint"))
+        self.assertEqual([row.count(None) for row in self.rows("SELECT * FROM t ORDER BY id")],
+                         [0, 9, 9])
+
+    def test_only_digits_below_a_microsecond_are_rounded_by_default(self):
+        for table, rule in ("plain", ""), ("strict", "CHECK (v > 0)"):
+            for digits in 3, 6:
+                self.sql.execute(f"CREATE TABLE {table}{digits} (ts timestamptz({digits}) NOT NULL,"
+                                 f" v int {rule}) TAGS (d int NOT NULL) PRIMARY TAGS (d)")
+            text = "".join(f'{{"ts": {DAY}.{n}, "d": 1, "v": 1}}' for n in (1234567, 2499999))
+            self.store(text, "time=ts", f"{table}6")
+            self.expect_refusals(self.post(text, "time=ts", f"{table}3"), (1, 1, "round_time"))
+            rows = self.rows(f"SELECT ts FROM {table}6 UNION ALL SELECT ts FROM {table}3")
+            self.assertEqual(sorted(ts.microsecond for ts, in rows), [123457, 250000, 250000])
+
+    def test_an_ordinary_table_keeps_the_zone_in_a_clock_change(self):
+        self.sql.execute("CREATE TABLE t (ts timestamptz, v int)")
+        self.store({"ts": "2026-10-25T02:30:00"}, "time=ts&time_zone=Europe/Berlin")
+        self.assertEqual(self.rows("SELECT ts::time::text FROM t"), [("01:30:00",)])
+
+    def test_numbers_in_a_guessed_text_column_are_reported(self):
+        records = [{"d": "a", "v": v} for v in ("n/a", 9.5, 21.5)]
+        done = self.import_file("a.json", json.dumps(records), "--create")
+        self.assertIn("2 of 3 rows have a number in a text column, such as 'v'", done.stderr)
+        self.store(records, "missing=n/a", "marked")
+        self.assertEqual(self.rows("SELECT max(v), count(*) FROM marked"), [(21.5, 3)])
+        for table, column in ("declared", "v"), ("extended", "w"):
+            self.sql.execute(f"CREATE TABLE {table} (ts timestamptz NOT NULL, {column} text)"
+                             " TAGS (d text NOT NULL) PRIMARY TAGS (d)")
+            self.store(records, table=table)
+        self.sql.execute("ALTER TABLE t ALTER COLUMN v TYPE varchar(20)")
+        self.store(records)
+        self.expect_refusals(self.post({"v": [5, 6]}, table="marked"), (1, 1, "it is an array"))
+        self.assertEqual([self.account(t) for t in ("t", "marked", "declared", "extended")],
+                         [{"number_as_text": 2}, {"type_conflict": 1}, {}, {"number_as_text": 2}])
+
+    def test_an_import_counts_replaced_rows_across_its_requests(self):
+        records = [{"ts": DAY + i % 5000, "d": "a", "v": i} for i in range(5003)]
+        records[7:7] = [{"v": 1, "d": "a", "ts": DAY}, {"ts": DAY - 1, "d": "a", "v": True}]
+        done = self.import_file("a.json", json.dumps(records), "--create", "--tags=d",
+                                "--time-column=ts", "--max-rejects=1", "--format=json")
+        self.assertIn("warning: 4 of 5004 rows replace an earlier row", done.stderr)
+        self.assertEqual(done.stderr.count("warning"), 1, done.stderr)
+        self.assertEqual([(json.loads(done.stdout)["rows_distinct"],)],
+                         self.rows("SELECT count(*) FROM t"))
+
+    def test_a_preview_names_a_comment(self):
+        _, body = self.send(f"/api/v1/preview?db={self.database}&table=t&tags=device",
+                            "// exported\n" + LINES)
+        self.assertEqual((body["format"], body["accepted"]), ("json", 3))
+        self.assertIn("no comment", body["refusals"][0]["reason"])
 
     def test_a_wrong_request_says_what_to_do(self):
         line = f"t,host=a v=1 {DAY}\n"
@@ -268,6 +370,9 @@ class Json(unittest.TestCase):
                 (self.post(gzip.compress(b"{}")), "Content-Encoding"), (self.post(""), "empty"),
                 (self.post("{}", table=""), "table=TABLE"), (self.post("{}", "precision=h"), "ms"),
                 (self.post("{}", "time_zone=Mars"), "Mars"),
+                (self.post("{}", "clock_change=x"), "nearest"),
+                (self.post("ts,v\n1,2\n"), "/api/v1/csv"),
+                (self.post('{"v": NaN}'), "NaN is not JSON: send null"),
                 (self.send(f"/write?db={self.database}", LINES), "/api/v1/json"),
                 (self.send(f"/write?db={self.database}", b"PAR1\x15\x04"), "Parquet")]:
             self.assertEqual(status, 400)

@@ -79,6 +79,11 @@ class Case(unittest.TestCase):
         lines = (subscriber.folder / "mqtt-rejects.jsonl").read_text().splitlines()
         return {line["topic"]: line for line in map(json.loads, lines)}
 
+    def await_account(self, *wanted):
+        self.cluster.wait(str(wanted), lambda: list(wanted) == self.sql(
+            "SELECT relname, reason, total FROM tidemark_write_account"
+            f" WHERE datname = '{self.database}' ORDER BY 1, 2"))
+
     def expect_failure(self, subscriber, text):
         self.assertEqual(subscriber.stop(None), 1, subscriber.log())
         self.assertIn(text, subscriber.log())
@@ -126,6 +131,74 @@ class Messages(Case):
                              ["a|1|home", "a|2|home", "b|3|home"])
         self.assertEqual(set(self.rejects(subscriber)),
                          {topic for t in "rho" for topic in (f"{t}/bad", f"lines/bad-{t}")})
+
+    def test_topics_are_stored_or_reported_as_mixed(self):
+        subscriber = self.subscribed(self.config(
+            lost={"topic": "lost/#", "table": "lost", "time": "ts"},
+            tagged={"topic": "tagged/#", "table": "tagged", "time": "ts", "tags": "id"},
+            lines={"topic": "lines/#", "payload": "lines"},
+            **{'"home.z"': {"topic": "z/{name#}", "table": "z", "time": "ts"}}))
+        for n, rest in enumerate(("", "/floor1/bath", "/floor1/kitchen"), 1):
+            self.broker.publish([(first + rest, json.dumps({"ts": NOW, "id": n}))
+                                 for first in ("lost", "tagged", "z")]
+                                + [("lines" + rest, "l v=1")])
+            subscriber.await_metrics(messages_stored=4 * n, messages_mixed=2 * (n - 1))
+        self.assertEqual(self.sql("SELECT id, name FROM z ORDER BY id"),
+                         ["1|", "2|floor1/bath", "3|floor1/kitchen"])
+        self.broker.publish([("z/a", b"\xff")])
+        self.await_account("lost|topics_share_series|2", "z|message_rejected|1",
+                           "|topics_share_series|2")
+        self.assertEqual(re.findall('mqtt-topic-not-stored topic="(.*?)"', subscriber.log()),
+                         ["lost/#"])
+        self.assertIn('example="lost/floor1/bath"', subscriber.log())
+
+    def test_odd_values_of_devices(self):
+        subscriber = self.subscribed(self.config(
+            bare={"topic": "bare", "table": "bare", "missing": ["unavailable"]},
+            text={"topic": "text", "table": "guess"},
+            json={"topic": "j/{d}", "table": "j", "keep_good_fields": True, "skip": ["x"],
+                  "time": "ts", "time_zone": "Europe/Berlin"}))
+        self.broker.publish(
+            [("bare", v) for v in ("nan", "9.5", "unavailable", "+3.5", "05.5", "-.5")]
+            + [("text", v) for v in ("007", "9.5", "ON")]
+            + [(f"j/{n}", json.dumps({"ts": "2020-10-25T02:30:00", "lock": lock, "v": n, "x": 1}))
+               for n, lock in enumerate((True, "UNLOCK"))])
+        subscriber.await_metrics(messages_stored=11, partial_records=1, text_number_records=2)
+        self.assertEqual(self.sql("SELECT count(*), sum(value) FROM bare"), ["6|18"])
+        self.assertEqual(self.sql("SELECT value FROM guess ORDER BY time"), ["007", "9.5", "ON"])
+        self.assertEqual(self.sql("SELECT ts::time, lock, v FROM j ORDER BY v"),
+                         ["01:30:00|t|0", "01:30:00||1"])
+        self.await_account("guess|number_as_text|2", "j|field_dropped|1")
+
+    def test_a_changed_pattern_stores_each_message_once(self):
+        flags = f"--table={self.database}.t", "--client-id=same"
+        # MQTT 3.1.1 leaves a subscription without an identifier, as release 0.4.0 does.
+        self.subscribed("--topic=s/north/{d}", "--mqtt-version=3.1.1", *flags).stop()
+        for pattern in "s/{site}/{d}", "$share/g/s/{site}/{d}":
+            self.broker.publish([("s/north/a", "10")])
+            subscriber = self.subscribed(f"--topic={pattern}", *flags)
+            self.broker.publish([("s/north/a", "1")] * 3)
+            subscriber.await_metrics(messages_stored=4)
+            self.assertEqual(subscriber.stop(), 0)
+            self.assertIn("mqtt-stale-subscription", subscriber.log())
+            self.broker.publish([("s/north/a", "100"), ("s/south/a", "1000")])
+            subscriber.start()
+            subscriber.await_metrics(messages_stored=2, copies_skipped=0)
+            self.assertEqual(subscriber.stop(), 0)
+        self.assertEqual(self.sql("SELECT sum(value) FROM t"), ["2226"])
+
+    def test_a_member_that_leaves_its_group_holds_nothing_back(self):
+        flags = "--topic=$share/g/d/{device}", f"--table={self.database}.t"
+        staying, stopped = (self.subscribed(*flags, f"--client-id={name}") for name in "ab")
+        self.assertEqual(stopped.stop(), 0)
+        self.assertIn("mqtt-stays-in-group", stopped.log())
+        self.broker.publish([("d/a", "1")] * 5000)
+        leaving = self.subscribed(*flags, "--client-id=b", "--leave-group")
+        self.assertEqual(leaving.stop(), 0)
+        self.assertIn("stored=2500", leaving.log())
+        self.assertNotIn("mqtt-stays-in-group", leaving.log())
+        self.broker.publish([("d/a", "1")] * 100)
+        staying.await_metrics(messages_stored=2600)
 
     def test_a_row_in_the_future_is_stored_and_reported(self):
         subscriber = self.subscribed(self.config(
@@ -370,6 +443,29 @@ class Connections(Case):
         self.assertIn("mqtt-session-lost", subscriber.log())
         self.broker.publish([("d/a", "1")])
         subscriber.await_metrics(messages_stored=1)
+
+    def test_the_limits_of_other_brokers_are_named(self):
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        listener.settimeout(WAIT_SECONDS)
+        port = listener.getsockname()[1]
+        subscriber = self.subscriber("--topic=$queue/{d}", f"--table={self.database}.t",
+                                     url=f"mqtt://127.0.0.1:{port}")
+
+        def read(connection):
+            connection.settimeout(WAIT_SECONDS)
+            return connection.recv(connection.recv(2, socket.MSG_WAITALL)[1], socket.MSG_WAITALL)
+        with listener.accept()[0] as closing:
+            read(closing)
+        connection = self.enterContext(listener.accept()[0])
+        read(connection)
+        # The session expires after an hour, and subscriptions may have no identifiers.
+        connection.sendall(packet(0x20, b"\0\0\7\x11" + (3600).to_bytes(4, "big") + b"\x29\0"))
+        self.assertEqual(read(connection)[2], 0)  # the size of the subscription's properties
+        for text in "--mqtt-version 3.1.1", "mqtt-session-limited seconds=3600", "$share/GROUP/":
+            self.assertIn(text, subscriber.log())
+        web = self.subscriber(*self.route(), url=f"ws://127.0.0.1:{port}")
+        self.assertEqual(web.stop(None), 2)
+        self.assertIn("WebSockets", web.log())
 
     def test_an_old_broker_that_lowers_and_refuses_subscriptions(self):
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))

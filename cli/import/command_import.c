@@ -19,7 +19,7 @@
 #define COMPRESSIONS "auto|none|gzip"
 #define ENCODINGS "auto|utf-8|utf-16le|utf-16be|windows-1252"
 #define LINE_ENDS "auto|lf|cr"
-#define CLOCK_CHANGES "refuse|earlier|later|order"
+#define CLOCK_CHANGES "refuse|earlier|later|order|nearest"
 
 /* The place of the flag's value among its choices. */
 static unsigned choice_of(const struct flag_set *flags, const char *name, const char *choices)
@@ -109,6 +109,18 @@ static enum err_code read_table(const struct flag_set *flags, struct cli_table *
     return ERR_OK;
 }
 
+static bool has_json_flag(const struct flag_set *flags)
+{
+    return flag_switch(flags, "round-time") || flag_switch(flags, "keep-good-fields") ||
+           strcmp(flag_text(flags, "clock-change"), "nearest") == 0;
+}
+
+static enum cli_exit refuse_json_flags(struct cli *cli)
+{
+    return cli_usage(
+        cli, "--round-time, --keep-good-fields and --clock-change nearest apply only to JSON");
+}
+
 static enum cli_exit run_lines(struct cli *cli)
 {
     static const char *const csv_only[] = {
@@ -132,21 +144,23 @@ static enum cli_exit run_lines(struct cli *cli)
                           unused[i]);
         }
     }
-    return command_import_lines(cli);
+    return has_json_flag(cli->flags) ? refuse_json_flags(cli) : command_import_lines(cli);
 }
 
 static enum cli_exit run_json(struct cli *cli)
 {
     static const char *const csv_only[] = {
-        "dry-run",     "clock-change", "precision",   "types",     "skip",           "missing",
-        "separator",   "decimal",      "compression", "encoding",  "line-ends",      "header-line",
-        "data-line",   "no-header",    "names",       "keep-rows", "no-annotations", "exact-names",
-        "keep-blanks", "batch-rows",   "in-flight",
+        "dry-run",   "precision",      "types",       "separator",   "decimal",    "compression",
+        "encoding",  "line-ends",      "header-line", "data-line",   "no-header",  "names",
+        "keep-rows", "no-annotations", "exact-names", "keep-blanks", "batch-rows", "in-flight",
     };
     for (size_t i = 0; i < sizeof csv_only / sizeof csv_only[0]; i++) {
         if (flag_is_set(cli->flags, csv_only[i])) {
             return cli_usage(cli, "--%s applies to CSV files, not to JSON", csv_only[i]);
         }
+    }
+    if (strcmp(flag_text(cli->flags, "clock-change"), "order") == 0) {
+        return cli_usage(cli, "--clock-change order applies to CSV files: use earlier or later");
     }
     return command_import_json(cli);
 }
@@ -207,6 +221,9 @@ static enum cli_exit run_import(struct cli *cli)
     }
     if (is_auto ? has_json_name(path) || starts_as_json(path) : strcmp(format, "json") == 0) {
         return run_json(cli);
+    }
+    if (has_json_flag(cli->flags)) {
+        return refuse_json_flags(cli);
     }
     struct csv_options options = {0};
     struct cli_table table;
@@ -296,6 +313,13 @@ static const struct flag_definition flags[] = {
      .type = FLAG_TEXT,
      .value_name = "TEXT,...",
      .help = "more markers for a missing value, besides NA, null and the like; '' for none"},
+    {.name = "round-time",
+     .type = FLAG_SWITCH,
+     .help =
+         "round a JSON time to the table's precision, even if that is coarser than a microsecond"},
+    {.name = "keep-good-fields",
+     .type = FLAG_SWITCH,
+     .help = "store a JSON record without the fields that do not fit their columns"},
     {.name = "separator",
      .type = FLAG_TEXT,
      .value_name = "CHAR",
@@ -405,7 +429,8 @@ static const struct cli_command commands[] = {
          "  JSON is an object, an array of objects, or JSON lines. The node maps it to rows as\n"
          "  it does over HTTP, and adds columns as needed. Without --time-column, the rows get\n"
          "  the time of the import. Besides, only --create, --tags, --tag-value, --time-zone,\n"
-         "  --time-format (an epoch), --rejects and --max-rejects apply.\n"
+         "  --time-format (an epoch), --clock-change, --round-time, --missing, --skip,\n"
+         "  --keep-good-fields, --rejects and --max-rejects apply.\n"
          "\n"
          "  With --lines the node parses the lines as it does over HTTP, and creates tables and\n"
          "  columns as needed. Only --time-format (epoch_s, epoch_ms, epoch_us or the default\n"

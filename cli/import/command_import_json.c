@@ -5,12 +5,12 @@
 #include <stdio.h>
 
 #include "base/mem.h"
-#include "base/text/ascii.h"
 #include "base/text/json_stream.h"
 #include "cli/client/table_definition.h"
 #include "cli/commands.h"
 #include "cli/import/import_sender.h"
 #include "cli/import/import_text.h"
+#include "cli/import/json_flags.h"
 #include "io/io_posix.h"
 #include "proto/ingest/data_format.h"
 #include "proto/line_protocol.h"
@@ -22,6 +22,7 @@ enum { BATCH_RECORDS_MAX = LINE_REFUSALS_MAX, BATCH_SIZE = 2 * LIMIT_MIB, MICROS
 struct import {
     struct cli *cli;
     struct cli_table table;
+    struct json_flags json;
     struct buf head;      /* the fields that all requests have */
     struct buf constants; /* those that their documents have */
     struct import_text text;
@@ -61,11 +62,9 @@ static enum err_code put_tag_flags(struct import *m, struct err *e)
 {
     const struct flag_set *flags = m->cli->flags;
     for (size_t i = 0; i < flag_list_count(flags, "tags"); i++) {
-        for (const char *p = flag_list_item(flags, "tags", i); *p != '\0';) {
-            size_t size = strcspn(p, ",");
-            wire_put_bytes(&m->head, PB_WRITE_JSON_REQUEST_TAG_NAMES,
-                           ascii_trim_spaces(bytes_of(p, size)));
-            p += size + (p[size] == ',' ? 1 : 0);
+        struct bytes list = bytes_str(flag_list_item(flags, "tags", i));
+        for (struct bytes name; json_request_next_item(&list, &name);) {
+            wire_put_bytes(&m->head, PB_WRITE_JSON_REQUEST_TAG_NAMES, name);
         }
     }
     for (size_t i = 0; i < flag_list_count(flags, "tag-value"); i++) {
@@ -93,6 +92,9 @@ static enum err_code read_flags(struct import *m, struct err *e)
     }
     wire_put_str(&m->head, PB_WRITE_JSON_REQUEST_DATABASE, m->table.database);
     wire_put_str(&m->head, PB_WRITE_JSON_REQUEST_TABLE, m->table.table);
+    wire_put_uint(&m->head, PB_WRITE_JSON_REQUEST_WANTS_KEYS, 1);
+    m->json = json_flags_read(m->cli->flags);
+    json_flags_put(&m->json, &m->head);
     enum err_code code = put_time_flags(m->cli->flags, &m->head, e);
     return code == ERR_OK ? put_tag_flags(m, e) : code;
 }
@@ -137,7 +139,7 @@ static enum err_code send_batch(struct import *m, struct err *e)
     m->batch_count = 0;
     enum err_code code = import_sender_run(m->sender, 0, e);
     import_progress_show(&m->report, m->cli, false);
-    return code == ERR_OK ? check_rejects(m, e) : code;
+    return code == ERR_OK ? check_rejects(m, e) : json_flags_explain(&m->json, e);
 }
 
 static enum err_code take_record(struct import *m, enum json_step step, struct err *why,
@@ -217,6 +219,9 @@ static enum err_code check_format(struct import *m, struct err *e)
         return err_set(e, ERR_INVALID,
                        "the file is line protocol, not JSON: import it with --lines DATABASE");
     }
+    if (code == ERR_OK && data_format_may_be_csv(byte_queue_view(&m->text.queue))) {
+        cli_note(m->cli, "the file begins like CSV: --input-format csv reads that");
+    }
     return code;
 }
 
@@ -246,7 +251,9 @@ static enum err_code run(struct import *m, struct err *e)
 {
     const struct flag_set *flags = m->cli->flags;
     struct import_sender_options options = {
-        .cluster = m->cli->cluster, .report = &m->report, .method = IMPORT_WRITE_JSON};
+        .cluster = m->cli->cluster,
+        .report = &m->report,
+        .method = m->json.given != NULL ? IMPORT_WRITE_JSON_WITH_OPTIONS : IMPORT_WRITE_JSON};
     if (import_text_open(&m->text, cli_argument(m->cli, 0), e) != ERR_OK ||
         check_format(m, e) != ERR_OK || check_table(m, e) != ERR_OK ||
         import_sender_open(&options, &m->sender, e) != ERR_OK ||
@@ -256,6 +263,7 @@ static enum err_code run(struct import *m, struct err *e)
     }
     m->report.size = m->text.input.size;
     m->report.is_brief = true;
+    m->report.is_json = true;
     m->stream = json_stream_of((struct bytes){0});
     enum err_code code = read_all(m, e);
     import_progress_show(&m->report, m->cli, true);
@@ -282,6 +290,7 @@ enum cli_exit command_import_json(struct cli *cli)
     import_sender_close(m->sender);
     import_text_close(&m->text);
     json_record_deinit(&m->record);
+    row_set_deinit(&m->report.distinct);
     buf_deinit(&m->head);
     buf_deinit(&m->constants);
     buf_deinit(&m->batch);

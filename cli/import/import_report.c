@@ -109,8 +109,38 @@ void import_report_lose(struct import_report *r, uint64_t expired_rows, uint64_t
     r->frozen_rows += frozen_rows;
 }
 
+static void warn_of_json(const struct import_report *r, FILE *err)
+{
+    uint64_t distinct = 0;
+    if (row_set_count(&r->distinct, &distinct) && distinct < r->rows_acknowledged) {
+        (void)fprintf(
+            err,
+            "tidemark: warning: %" PRIu64 " of %" PRIu64
+            " rows replace an earlier row of the file, because they have its time and tags. If "
+            "another field tells them apart, create the table with that field in --tags\n",
+            r->rows_acknowledged - distinct, r->rows_acknowledged);
+    }
+    if (r->partial.count > 0) {
+        (void)fprintf(err,
+                      "tidemark: warning: %" PRIu64 " of %" PRIu64
+                      " rows are stored without some field, such as %s\n",
+                      r->partial.count, r->rows_acknowledged, r->partial.example);
+    }
+    if (r->text_numbers.count > 0) {
+        (void)fprintf(err,
+                      "tidemark: warning: %" PRIu64 " of %" PRIu64
+                      " rows have a number in a text column, such as '%s'. The first value of a "
+                      "field decides its type. Name the markers for null with --missing, and "
+                      "import again into a new table\n",
+                      r->text_numbers.count, r->rows_acknowledged, r->text_numbers.example);
+    }
+}
+
 void import_losses_warn(const struct import_report *r, FILE *err)
 {
+    if (r->is_json) {
+        warn_of_json(r, err);
+    }
     if (r->expired_rows > 0) {
         (void)fprintf(
             err,
@@ -220,7 +250,7 @@ static void print_summary(const struct import_report *r, struct cli *cli, bool c
          false},
     };
     enum { COUNT = sizeof all / sizeof all[0] };
-    const char *names[COUNT + 1];
+    const char *names[COUNT + 2];
     size_t shown[COUNT];
     size_t count = 0;
     for (size_t i = 0; i < COUNT; i++) {
@@ -230,7 +260,8 @@ static void print_summary(const struct import_report *r, struct cli *cli, bool c
         }
     }
     names[count] = "complete";
-    struct record_writer *w = cli_single(cli, names, count + 1);
+    names[count + 1] = "rows_distinct"; /* last, because scripts may count the other columns */
+    struct record_writer *w = cli_single(cli, names, count + (r->is_json ? 2 : 1));
     for (size_t i = 0; i < count; i++) {
         if (all[shown[i]].is_null) {
             record_null(w);
@@ -239,6 +270,11 @@ static void print_summary(const struct import_report *r, struct cli *cli, bool c
         }
     }
     record_bool(w, complete);
+    if (r->is_json && is_counted) {
+        record_uint(w, distinct);
+    } else if (r->is_json) {
+        record_null(w);
+    }
     record_close(w);
 }
 

@@ -43,10 +43,17 @@ bool import_rejects_add(struct import_rejects *r, uint64_t line, const char *rea
 bool import_rejects_add_record(struct import_rejects *r, uint64_t line, uint64_t number,
                                const char *reason);
 
+/* Records of JSON that are stored, but perhaps not as they were meant. */
+struct import_doubt {
+    uint64_t count;
+    char example[ERR_TEXT_SIZE];
+};
+
 /* Begins as zeros. The reader and the sender add to it. */
 struct import_report {
     struct import_rejects rejects;
-    bool is_brief;      /* the node parses the rows, so the summary has fewer fields */
+    bool is_brief; /* the node parses the rows, so the summary has fewer fields */
+    bool is_json;
     uint64_t size;      /* of the file; 0: not known */
     uint64_t size_read; /* of it */
     uint64_t rows_read;
@@ -63,6 +70,7 @@ struct import_report {
     uint64_t future_rows; /* the table keeps them, with a time that may be wrong */
     /* The first name in --tags that no record of a batch has had; "": none. */
     char absent_tag[IMPORT_TAG_SHOWN_SIZE];
+    struct import_doubt partial, text_numbers;
 };
 
 void import_report_lose(struct import_report *r, uint64_t expired_rows, uint64_t tag_values,

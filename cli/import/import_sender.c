@@ -5,7 +5,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/text/quote.h"
 #include "cli/import/import_window.h"
+#include "cli/import/json_flags.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
@@ -18,6 +20,7 @@ static const char *const paths[] = {
     [IMPORT_WRITE_LINES] = "/tidemark.v1.Data/WriteLines",
     [IMPORT_WRITE_ROWS] = "/tidemark.v1.Data/WriteRows",
     [IMPORT_WRITE_JSON] = "/tidemark.v1.Data/WriteJson",
+    [IMPORT_WRITE_JSON_WITH_OPTIONS] = JSON_FLAGS_PATH,
 };
 
 _Static_assert((int)PB_WRITE_LINES_REQUEST_REPEATED == (int)PB_WRITE_ROWS_REQUEST_REPEATED &&
@@ -164,6 +167,48 @@ static void note_refusal(const struct batch *b, const Tidemark__V1__RefusedLine 
     }
 }
 
+static void note_doubt(struct import_doubt *doubt, uint64_t count, ProtobufCBinaryData example)
+{
+    if (doubt->count == 0 && example.len > 0) {
+        struct buf text = {0};
+        quote_put_logged(&text, bytes_of(example.data, example.len));
+        (void)snprintf(doubt->example, sizeof doubt->example, "%.*s", (int)text.size,
+                       (const char *)text.data);
+        buf_deinit(&text);
+    }
+    doubt->count += count;
+}
+
+/* Returns the keys of the rows. NULL: the node is old, or the table replaces no rows. */
+static const uint64_t *note_json(const struct batch *b, const Tidemark__V1__JsonReport *r)
+{
+    struct import_report *report = b->sender->options.report;
+    if (r != NULL) {
+        note_doubt(&report->partial, r->partial_records, r->partial_reason);
+        note_doubt(&report->text_numbers, r->text_number_records, r->text_number_column);
+    }
+    if (r == NULL || r->n_row_keys != b->row_count) {
+        row_set_give_up(&report->distinct);
+        return NULL;
+    }
+    return r->row_keys;
+}
+
+static void note_distinct(const struct batch *b, const Tidemark__V1__WriteLinesResponse *r,
+                          const uint64_t *keys)
+{
+    struct import_report *report = b->sender->options.report;
+    size_t next = 0; /* of the refusals */
+    for (size_t i = 0; keys != NULL && i < b->row_count; i++) {
+        if (next < r->n_refusals &&
+            (report->is_json ? r->refusals[next]->record : r->refusals[next]->line) == i + 1) {
+            next++;
+        } else {
+            row_set_add(&report->distinct, keys[i], ROW_SET_MAX);
+        }
+    }
+}
+
 static void note_lines(const struct batch *b, const Tidemark__V1__WriteLinesResponse *r,
                        struct window_end *end)
 {
@@ -184,14 +229,7 @@ static void note_lines(const struct batch *b, const Tidemark__V1__WriteLinesResp
         note_refusal(b, r->refusals[i]);
     }
     report->rejects.count += r->refused - r->n_refusals;
-    size_t refusal = 0;
-    for (size_t i = 0; b->row_hashes != NULL && i < b->row_count; i++) {
-        if (refusal < r->n_refusals && r->refusals[refusal]->line == i + 1) {
-            refusal++;
-        } else {
-            row_set_add(&report->distinct, b->row_hashes[i], ROW_SET_MAX);
-        }
-    }
+    note_distinct(b, r, report->is_json ? note_json(b, r->json) : b->row_hashes);
 }
 
 /* Frees the batch if 'end' acknowledges it. */

@@ -43,6 +43,8 @@ struct subscriber {
     struct mqtt_broker_options connection; /* of the next one */
     struct mqtt_broker *broker;            /* NULL: not connected */
     uint64_t pause_ms;                     /* the last one before a connection */
+    uint64_t rejects_logged;               /* the last total in the log */
+    bool is_in_group;                      /* the session has a shared subscription */
 };
 
 static volatile sig_atomic_t interrupted;
@@ -82,6 +84,46 @@ static bool may_warn(struct subscriber *s, enum warning kind)
     return is_due;
 }
 
+/* After a burst, the log would otherwise show only its first rejected message. */
+static void log_further_rejects(struct subscriber *s)
+{
+    uint64_t total = s->metrics.values[MQTT_REJECTED];
+    if (total > s->rejects_logged && now_ms() >= s->warn_from_ms[WARNING_REJECTED]) {
+        s->rejects_logged = total;
+        log_warn(&s->log, "mqtt", "mqtt-more-rejected", "total=%" PRIu64 " file=\"%s\"", total,
+                 s->rejects.path);
+    }
+}
+
+static void warn_of_patterns(struct subscriber *s)
+{
+    for (size_t i = 0; i < s->config.route_count; i++) {
+        const struct mqtt_route *r = &s->config.routes[i];
+        if (r->format != MQTT_LINES && r->tags[0] == '\0' &&
+            topic_pattern_is_anonymous(&r->pattern)) {
+            log_warn(&s->log, "mqtt", "mqtt-topic-not-stored",
+                     "topic=\"%s\" reason=\"without a tag, devices replace each other's rows\" "
+                     "remedy=\"write {name} for + and {name#} for #, or use --tags\"",
+                     r->topic);
+        }
+        if (strncmp(r->topic, MQTT_QUEUE_PREFIX, strlen(MQTT_QUEUE_PREFIX)) == 0) {
+            log_warn(&s->log, "mqtt", "mqtt-prefix-unsupported", "topic=\"%s\" remedy=\"%s\"",
+                     r->topic, MQTT_QUEUE_ADVICE);
+        }
+    }
+}
+
+static void warn_of_group(struct subscriber *s)
+{
+    if (s->is_in_group) {
+        log_warn(&s->log, "mqtt", "mqtt-stays-in-group",
+                 "client_id=\"%s\" reason=\"while this member of a shared subscription is stopped, "
+                 "the broker may hold back its share of the messages\" remedy=\"restart it with "
+                 "the same id, or run it with --leave-group\"",
+                 s->connection.client_id);
+    }
+}
+
 /* --- storing --- */
 
 /* A full disk must not stop the other messages. */
@@ -96,14 +138,14 @@ static void reject(void *self, const struct mqtt_reject *message)
 {
     struct subscriber *s = self;
     if (may_warn(s, WARNING_REJECTED)) {
+        s->rejects_logged = s->metrics.values[MQTT_REJECTED];
         struct buf text = {0};
         quote_put_logged(&text, bytes_str(message->reason));
         buf_printf(&text, "\" topic=\"");
         quote_put_logged(&text, message->topic);
         log_warn(&s->log, "mqtt", "mqtt-message-rejected",
-                 "total=%" PRIu64 " file=\"%s\" reason=\"%.*s\"",
-                 (uint64_t)s->metrics.values[MQTT_REJECTED], s->rejects.path, (int)text.size,
-                 (const char *)text.data);
+                 "total=%" PRIu64 " file=\"%s\" reason=\"%.*s\"", s->rejects_logged,
+                 s->rejects.path, (int)text.size, (const char *)text.data);
         buf_deinit(&text);
     }
     struct err e;
@@ -144,6 +186,7 @@ static enum err_code store(struct subscriber *s, struct err *e)
     enum err_code code = mqtt_batch_store(s->batch, e);
     struct err fault;
     check_rejects(s, mqtt_rejects_sync(&s->rejects, &fault), &fault);
+    log_further_rejects(s);
     return code;
 }
 
@@ -180,6 +223,12 @@ static enum err_code connect_broker(struct subscriber *s, struct err *e)
 static void note_subscription(struct subscriber *s)
 {
     if (s->metrics.values[MQTT_BROKER_UP] == 0 && mqtt_broker_is_subscribed(s->broker)) {
+        for (size_t i = 0; i < s->config.route_count; i++) {
+            s->is_in_group |= s->config.routes[i].pattern.share_size > 0;
+        }
+        if (!s->connection.was_subscribed && !flag_switch(s->config.flags, "leave-group")) {
+            warn_of_group(s);
+        }
         s->connection.was_subscribed = true;
         s->metrics.values[MQTT_BROKER_UP] = 1;
         log_info(&s->log, "mqtt", "mqtt-subscribed",
@@ -200,6 +249,23 @@ static enum err_code collect(struct subscriber *s, struct err *e)
     return code;
 }
 
+/* Stores what the broker has dealt to this member already. The errors are as those of serve(). */
+static enum err_code leave_groups(struct subscriber *s, struct err *fault, struct err *e)
+{
+    enum err_code link = mqtt_broker_leave_groups(s->broker, fault);
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && link == ERR_OK && s->is_in_group) {
+        link = mqtt_broker_acknowledge(s->broker, fault);
+        if (link == ERR_OK) {
+            link = collect(s, fault);
+            s->is_in_group = !mqtt_broker_has_left_groups(s->broker);
+            code = store(s, e);
+        }
+    }
+    fault->code = link;
+    return code;
+}
+
 /* Serves one connection. Returns an error of the cluster, and puts the broker's into 'fault'. */
 static enum err_code serve(struct subscriber *s, struct err *fault, struct err *e)
 {
@@ -213,6 +279,10 @@ static enum err_code serve(struct subscriber *s, struct err *fault, struct err *
             link = collect(s, fault);
             code = store(s, e);
         }
+    }
+    if (code == ERR_OK && link == ERR_OK && flag_switch(s->config.flags, "leave-group")) {
+        code = leave_groups(s, fault, e);
+        link = fault->code;
     }
     if (code == ERR_OK && link == ERR_OK) {
         mqtt_broker_leave(s->broker);
@@ -324,7 +394,9 @@ static enum err_code run_until_signal(struct subscriber *s, struct err *e)
     interrupted = 0;
     (void)sigaction(SIGINT, &stop, &before[0]);
     (void)sigaction(SIGTERM, &stop, &before[1]);
+    warn_of_patterns(s);
     enum err_code code = subscribe(s, e);
+    warn_of_group(s);
     (void)sigaction(SIGINT, &before[0], NULL);
     (void)sigaction(SIGTERM, &before[1], NULL);
     if (code == ERR_OK) {

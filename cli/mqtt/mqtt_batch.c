@@ -26,8 +26,25 @@ struct entry {
     size_t text_size, topic_size, payload_size;
     size_t line_count; /* of the text, if that is line protocol */
     int64_t arrival_us;
-    size_t refusal_count; /* of its records or lines that the response lists */
+    uint64_t unnamed_hash; /* of its topic */
+    size_t refusal_count;  /* of its records or lines that the response lists */
     bool is_rejected;
+};
+
+/* Messages that the node's account can only learn of from the subscriber. */
+struct unreported {
+    uint64_t rejected, mixed;
+};
+
+struct route_state {
+    struct unreported unreported;
+    bool has_warned_of_tag;
+    bool has_warned_of[MQTT_METRIC_COUNT];
+};
+
+/* Hashes of a series, and of the topic that has filled it last. */
+struct source {
+    uint64_t series, topic;
 };
 
 struct mqtt_batch {
@@ -37,7 +54,9 @@ struct mqtt_batch {
     struct buf data;
     size_t added_count;      /* also the messages that have no entry */
     int64_t arrival_next_us; /* the earliest one, so that no row replaces an earlier row */
-    bool has_warned_of_tag[MQTT_ROUTES_MAX];
+    struct route_state routes[MQTT_ROUTES_MAX];
+    struct unreported unrouted;
+    struct source sources[MQTT_SOURCES_MAX];
 
     /* The request that is being built or sent. */
     struct entry *members[MQTT_IN_FLIGHT_MAX];
@@ -89,17 +108,27 @@ static struct bytes text_of(const struct mqtt_batch *b, const struct entry *entr
     return bytes_of(b->data.data + entry->offset, entry->text_size);
 }
 
+static struct bytes topic_of(const struct mqtt_batch *b, const struct entry *entry)
+{
+    return bytes_of(text_of(b, entry).data + entry->text_size, entry->topic_size);
+}
+
 /* --- adding --- */
 
-static const struct mqtt_route *find_route(const struct mqtt_config *config, struct bytes topic,
-                                           struct topic_tags *tags)
+static struct route_state *state_of(struct mqtt_batch *b, const struct mqtt_route *route)
+{
+    return &b->routes[route - b->options.config->routes];
+}
+
+static const char *explain_no_route(const struct mqtt_config *config)
 {
     for (size_t i = 0; i < config->route_count; i++) {
-        if (topic_pattern_match(&config->routes[i].pattern, topic, tags)) {
-            return &config->routes[i];
+        if (ascii_starts_with(bytes_str(config->routes[i].topic), MQTT_QUEUE_PREFIX)) {
+            return "the topic matches no pattern; " MQTT_QUEUE_ADVICE;
         }
     }
-    return NULL;
+    return "the topic matches no pattern; the session may have a subscription from an "
+           "earlier configuration, which a new --client-id leaves behind";
 }
 
 static void add_entry(struct mqtt_batch *b, const struct mqtt_payload *payload, struct bytes topic)
@@ -108,10 +137,12 @@ static void add_entry(struct mqtt_batch *b, const struct mqtt_payload *payload, 
                           .offset = b->data.size,
                           .topic_size = topic.size,
                           .payload_size = payload->text.size,
+                          .unnamed_hash = payload->tags->unnamed_hash,
                           .arrival_us = payload->arrival_us};
     struct err e;
     if (mqtt_payload_convert(payload, &b->data, &e) != ERR_OK) {
         entry.is_rejected = true;
+        state_of(b, entry.route)->unreported.rejected++;
         reject(b, &(struct mqtt_reject){entry.arrival_us, topic, payload->text, e.text});
     }
     entry.text_size = b->data.size - entry.offset;
@@ -140,14 +171,16 @@ void mqtt_batch_add(struct mqtt_batch *b, const struct mqtt_message *message, in
     b->added_count++;
     count(b, MQTT_RECEIVED, 1);
     struct topic_tags tags;
-    const struct mqtt_route *route = find_route(b->options.config, message->topic, &tags);
-    if (route == NULL) {
-        refusal.reason =
-            "the topic matches no pattern; the session may have a subscription from an "
-            "earlier configuration, which a new --client-id leaves behind";
+    const struct mqtt_route *route = mqtt_config_route(b->options.config, message->topic, &tags);
+    if (message->is_copy) {
+        count(b, MQTT_COPIES_SKIPPED, 1);
+    } else if (route == NULL) {
+        refusal.reason = explain_no_route(b->options.config);
+        b->unrouted.rejected++;
         reject(b, &refusal);
     } else if (message->topic.size > MQTT_TOPIC_SIZE_MAX) {
         refusal.reason = "the topic has more than 1024 bytes";
+        state_of(b, route)->unreported.rejected++;
         reject(b, &refusal);
     } else if (message->is_retained && !route->stores_retained) {
         if (b->options.metrics->values[MQTT_RETAINED_SKIPPED]++ == 0) {
@@ -249,15 +282,15 @@ static void put_json_request(struct mqtt_batch *b, const struct mqtt_route *rout
 {
     wire_put_str(&b->request, PB_WRITE_JSON_REQUEST_DATABASE, route->target.database);
     wire_put_str(&b->request, PB_WRITE_JSON_REQUEST_TABLE, route->target.table);
-    for (const char *tags = route->tags; tags[0] != '\0';) {
-        size_t size = strcspn(tags, ",");
-        wire_put_item(&b->request, PB_WRITE_JSON_REQUEST_TAG_NAMES,
-                      ascii_trim_spaces(bytes_of(tags, size)));
-        tags += size + (tags[size] == ',' ? 1 : 0);
+    struct bytes name;
+    for (struct bytes list = bytes_str(route->tags); json_request_next_item(&list, &name);) {
+        wire_put_item(&b->request, PB_WRITE_JSON_REQUEST_TAG_NAMES, name);
     }
     wire_put_str(&b->request, PB_WRITE_JSON_REQUEST_TIME_FIELD, route->time);
     wire_put_str(&b->request, PB_WRITE_JSON_REQUEST_TIME_UNIT, route->time_unit);
     wire_put_str(&b->request, PB_WRITE_JSON_REQUEST_TIME_ZONE, route->time_zone);
+    wire_put_uint(&b->request, PB_WRITE_JSON_REQUEST_WANTS_KEYS, 1);
+    json_flags_put(&route->json, &b->request);
     put_texts(b);
 }
 
@@ -272,11 +305,33 @@ static enum err_code send_members(struct mqtt_batch *b, const struct mqtt_route 
         request.path = "/tidemark.v1.Data/WriteLines";
         put_lines_request(b, route);
     } else {
-        request.path = "/tidemark.v1.Data/WriteJson";
+        request.path = route->json.given != NULL ? JSON_FLAGS_PATH : "/tidemark.v1.Data/WriteJson";
         put_json_request(b, route);
     }
     request.message = buf_bytes(&b->request);
-    return b->options.call(b->options.owner, &request, &b->answer, e);
+    enum err_code code = b->options.call(b->options.owner, &request, &b->answer, e);
+    return code == ERR_UNSUPPORTED ? json_flags_explain(&route->json, e) : code;
+}
+
+/* A node that is old or denies the report must not stop the messages. The subscriber's own log and
+ * metrics have the same counts. 'table' may be NULL. */
+static void report(struct mqtt_batch *b, const char *database, const char *table,
+                   struct unreported *counts)
+{
+    if (counts->rejected + counts->mixed == 0) {
+        return;
+    }
+    buf_reset(&b->request);
+    buf_reset(&b->answer);
+    wire_put_str(&b->request, PB_WRITE_JSON_REQUEST_DATABASE, database);
+    wire_put_str(&b->request, PB_WRITE_JSON_REQUEST_TABLE, table == NULL ? "" : table);
+    wire_put_uint(&b->request, PB_WRITE_JSON_REQUEST_REJECTED_MESSAGES, counts->rejected);
+    wire_put_uint(&b->request, PB_WRITE_JSON_REQUEST_MIXED_MESSAGES, counts->mixed);
+    const struct cluster_request request = {
+        .path = JSON_FLAGS_PATH, .message = buf_bytes(&b->request), .manner = CLUSTER_SLOW};
+    struct err ignored;
+    (void)b->options.call(b->options.owner, &request, &b->answer, &ignored);
+    *counts = (struct unreported){0};
 }
 
 /* --- responses --- */
@@ -285,7 +340,7 @@ static void reject_entry(struct mqtt_batch *b, struct entry *entry, const char *
 {
     if (!entry->is_rejected) {
         entry->is_rejected = true;
-        struct bytes topic = bytes_of(text_of(b, entry).data + entry->text_size, entry->topic_size);
+        struct bytes topic = topic_of(b, entry);
         struct bytes payload = bytes_of(topic.data + topic.size, entry->payload_size);
         reject(b, &(struct mqtt_reject){entry->arrival_us, topic, payload, reason});
     }
@@ -336,7 +391,7 @@ static enum err_code take_refusals(struct mqtt_batch *b, const struct mqtt_route
 static void warn_of_absent_tag(struct mqtt_batch *b, const struct mqtt_route *route,
                                struct bytes name)
 {
-    bool *has_warned = &b->has_warned_of_tag[route - b->options.config->routes];
+    bool *has_warned = &state_of(b, route)->has_warned_of_tag;
     if (name.size > 0 && !*has_warned) {
         *has_warned = true;
         log_warn(b->options.log, "mqtt", "mqtt-tag-absent",
@@ -356,6 +411,74 @@ static void count_loss(struct mqtt_batch *b, const struct mqtt_route *route,
     count(b, metric, more);
 }
 
+/* The first doubt of each kind and route is logged with its example. */
+static void count_doubt(struct mqtt_batch *b, const struct mqtt_route *route,
+                        enum mqtt_metric metric, uint64_t more, struct bytes example)
+{
+    static const char *const advice[MQTT_METRIC_COUNT][2] = {
+        [MQTT_MIXED] = {"different topics fill one series, and can replace each other's rows",
+                        "write {name} for + and {name#} for #, or use --tags"},
+        [MQTT_PARTIAL_RECORDS] = {"a record is stored without some field",
+                                  "change the column, or use --missing or --skip"},
+        [MQTT_TEXT_NUMBER_RECORDS] =
+            {"a number is stored in a text column",
+             "change the column's type, and name the markers for null with --missing"},
+    };
+    bool *has_warned = &state_of(b, route)->has_warned_of[metric];
+    if (more > 0 && !*has_warned) {
+        *has_warned = true;
+        struct buf text = {0};
+        quote_put_logged(&text, example);
+        buf_put_u8(&text, 0);
+        log_warn(b->options.log, "mqtt", "mqtt-doubtful-data",
+                 "topic=\"%s\" reason=\"%s\" remedy=\"%s\" example=\"%s\"", route->topic,
+                 advice[metric][0], advice[metric][1], (const char *)text.data);
+        buf_deinit(&text);
+    }
+    count(b, metric, more);
+}
+
+/* A hash of the table and the series of a member's first record. 0: it is not known. Routes that
+ * differ in --column share their series on purpose. */
+static uint64_t series_of(const struct mqtt_batch *b, size_t i, const Tidemark__V1__JsonReport *r)
+{
+    const struct mqtt_route *route = b->members[i]->route;
+    uint64_t hash = hash64(bytes_str(route->target.database));
+    if (route->format == MQTT_LINES) {
+        struct line_reader lines;
+        line_reader_init(&lines, text_of(b, b->members[i]));
+        return line_next(&lines) ? hash + (3 * hash64(lines.series)) : 0;
+    }
+    hash += (3 * hash64(bytes_str(route->target.table))) + (5 * hash64(bytes_str(route->column)));
+    return r != NULL && i < r->n_series_keys && r->series_keys[i] != 0 ? hash + r->series_keys[i]
+                                                                       : 0;
+}
+
+static void take_doubts(struct mqtt_batch *b, const struct mqtt_route *route,
+                        const Tidemark__V1__JsonReport *r)
+{
+    for (size_t i = 0; i < b->member_count; i++) {
+        const struct entry *entry = b->members[i];
+        struct source now = {series_of(b, i, r),
+                             entry->unnamed_hash + (uint64_t)(route - b->options.config->routes)};
+        struct source *last = &b->sources[now.series % MQTT_SOURCES_MAX];
+        if (now.series == 0 || entry->is_rejected) {
+            continue;
+        }
+        if (last->series == now.series && last->topic != now.topic) {
+            state_of(b, route)->unreported.mixed++;
+            count_doubt(b, route, MQTT_MIXED, 1, topic_of(b, entry));
+        }
+        *last = now;
+    }
+    if (r != NULL) {
+        count_doubt(b, route, MQTT_PARTIAL_RECORDS, r->partial_records,
+                    bytes_of(r->partial_reason.data, r->partial_reason.len));
+        count_doubt(b, route, MQTT_TEXT_NUMBER_RECORDS, r->text_number_records,
+                    bytes_of(r->text_number_column.data, r->text_number_column.len));
+    }
+}
+
 static enum err_code take_answer(struct mqtt_batch *b, const struct mqtt_route *route,
                                  struct err *e)
 {
@@ -367,6 +490,7 @@ static enum err_code take_answer(struct mqtt_batch *b, const struct mqtt_route *
     }
     const Tidemark__V1__WriteLinesResponse *r = (Tidemark__V1__WriteLinesResponse *)message;
     code = take_refusals(b, route, r, e);
+    take_doubts(b, route, r->json);
     warn_of_absent_tag(b, route, bytes_of(r->absent_tag.data, r->absent_tag.len));
     for (size_t i = 0; i < b->member_count; i++) {
         count(b, MQTT_STORED, b->members[i]->is_rejected ? 0 : 1);
@@ -418,6 +542,13 @@ enum err_code mqtt_batch_store(struct mqtt_batch *b, struct err *e)
     enum err_code code = ERR_OK;
     for (size_t i = 0; code == ERR_OK && i < config->route_count; i++) {
         code = store_route(b, &config->routes[i], e);
+    }
+    for (size_t i = 0; code == ERR_OK && i < config->route_count; i++) {
+        const struct cli_table *target = &config->routes[i].target;
+        report(b, target->database, target->table, &b->routes[i].unreported);
+    }
+    if (code == ERR_OK) {
+        report(b, config->routes[0].target.database, NULL, &b->unrouted);
     }
     b->entry_count = 0;
     b->added_count = 0;

@@ -12,6 +12,8 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/text/quote.h"
+#include "cli/mqtt/mqtt_stale.h"
 #include "io/io_posix.h"
 #include "io/secret_file.h"
 
@@ -20,6 +22,8 @@ enum {
     CONNECT_MS = 10000,
     LEAVE_MS = 2000,
     STEP_MS = 100,
+    QUIET_MS = 1000,        /* without a message, after which a group's queue counts as empty */
+    STALE_PAUSE_MS = 10000, /* between two searches for a stale subscription */
 };
 
 #define FUNCTIONS(F)                                                                               \
@@ -38,10 +42,16 @@ enum {
     F(loop_read)                                                                                   \
     F(loop_write)                                                                                  \
     F(loop_misc)                                                                                   \
-    F(connect_with_flags_callback_set)                                                             \
+    F(connect_v5_callback_set)                                                                     \
     F(disconnect_callback_set)                                                                     \
     F(subscribe_callback_set)                                                                      \
-    F(message_callback_set)                                                                        \
+    F(message_v5_callback_set)                                                                     \
+    F(unsubscribe)                                                                                 \
+    F(unsubscribe_callback_set)                                                                    \
+    F(property_add_varint)                                                                         \
+    F(property_read_varint)                                                                        \
+    F(property_read_byte)                                                                          \
+    F(property_read_int32)                                                                         \
     F(log_callback_set)                                                                            \
     F(property_add_int16)                                                                          \
     F(property_add_int32)                                                                          \
@@ -66,7 +76,15 @@ struct mqtt_broker {
     int subscription_ids[MQTT_ROUTES_MAX]; /* of the packets, by route */
     size_t subscriptions_pending;
     uint64_t taken_count;
-    struct err failure;             /* the first one that a callback has seen */
+    bool has_identifiers; /* a message names its subscription */
+    uint32_t identifiers[MQTT_ROUTES_MAX];
+    struct mqtt_copies copies;
+    struct buf stale_filters; /* to end with the next acknowledgement */
+    uint64_t search_from_ms;
+    size_t endings_pending; /* of subscriptions */
+    bool is_leaving_groups;
+    uint64_t group_heard_ms; /* since then: when the broker has last sent something for a group */
+    struct err failure;      /* the first one that a callback has seen */
     char detail[ERR_TEXT_SIZE / 2]; /* what the library has logged while connecting */
 };
 
@@ -94,7 +112,29 @@ enum err_code mqtt_broker_load(const char *library, struct err *e)
 
 /* --- callbacks --- */
 
-static void on_connect(struct mosquitto *client, void *self, int code, int flags)
+static uint64_t now_ms(void)
+{
+    return io_monotonic_us(io_posix()) / 1000;
+}
+
+static void read_grants(struct mqtt_broker *b, const mosquitto_property *properties)
+{
+    uint8_t has_identifiers = 1;
+    uint32_t expiry_s = UINT32_MAX;
+    (void)lib.property_read_byte(properties, MQTT_PROP_SUBSCRIPTION_ID_AVAILABLE, &has_identifiers,
+                                 false);
+    (void)lib.property_read_int32(properties, MQTT_PROP_SESSION_EXPIRY_INTERVAL, &expiry_s, false);
+    b->has_identifiers = b->options.uses_version_5 && has_identifiers != 0;
+    if (expiry_s != UINT32_MAX && !b->options.was_subscribed) {
+        log_warn(b->options.log, "mqtt", "mqtt-session-limited",
+                 "seconds=%u reason=\"a longer stop loses the queued messages\" "
+                 "remedy=\"raise the broker's limit for the session expiry\"",
+                 (unsigned)expiry_s);
+    }
+}
+
+static void on_connect(struct mosquitto *client, void *self, int code, int flags,
+                       const mosquitto_property *properties)
 {
     (void)client;
     struct mqtt_broker *b = self;
@@ -103,6 +143,7 @@ static void on_connect(struct mosquitto *client, void *self, int code, int flags
     enum err_code kind = ERR_PERMISSION;
     switch (code) {
     case CONNACK_ACCEPTED:
+        read_grants(b, properties);
         return;
     case CONNACK_REFUSED_PROTOCOL_VERSION:
     case MQTT_RC_UNSUPPORTED_PROTOCOL_VERSION:
@@ -163,15 +204,72 @@ static void on_subscribe(struct mosquitto *client, void *self, int id, int count
     }
 }
 
-static void on_message(struct mosquitto *client, void *self, const struct mosquitto_message *m)
+static void on_unsubscribe(struct mosquitto *client, void *self, int id)
+{
+    (void)client;
+    (void)id;
+    struct mqtt_broker *b = self;
+    b->endings_pending -= b->endings_pending > 0 ? 1 : 0;
+    b->group_heard_ms = now_ms();
+}
+
+static void check_subscription(struct mqtt_broker *b, struct bytes topic, uint32_t id)
+{
+    for (size_t i = 0; i < b->options.config->route_count; i++) {
+        if (b->identifiers[i] == id) {
+            return;
+        }
+    }
+    if (now_ms() < b->search_from_ms || b->stale_filters.size > 0 ||
+        topic.size > MQTT_TOPIC_SIZE_MAX) {
+        return;
+    }
+    b->search_from_ms = now_ms() + STALE_PAUSE_MS;
+    mqtt_stale_put_filters(b->options.config, topic, id, &b->stale_filters);
+    struct buf text = {0};
+    quote_put_logged(&text, topic);
+    log_warn(b->options.log, "mqtt", "mqtt-stale-subscription", "topic=\"%.*s\" remedy=\"%s\"",
+             (int)text.size, (const char *)text.data,
+             b->stale_filters.size > 0 ? "it is being ended; if this goes on, remove the session"
+                                       : "remove the session on the broker");
+    buf_deinit(&text);
+}
+
+static void check_origin(struct mqtt_broker *b, struct mqtt_message *m,
+                         const mosquitto_property *properties)
+{
+    uint32_t id = 0;
+    struct topic_tags tags;
+    (void)lib.property_read_varint(properties, MQTT_PROP_SUBSCRIPTION_IDENTIFIER, &id, false);
+    m->is_copy = mqtt_stale_is_copy(&b->copies, m->topic, m->payload, id);
+    /* A single message without an identifier may be from a subscription that is still configured. */
+    if (id != 0 || m->is_copy || mqtt_config_route(b->options.config, m->topic, &tags) == NULL) {
+        check_subscription(b, m->topic, b->copies.ids[0]);
+        check_subscription(b, m->topic, id);
+    }
+}
+
+static void on_message(struct mosquitto *client, void *self, const struct mosquitto_message *m,
+                       const mosquitto_property *properties)
 {
     (void)client;
     struct mqtt_broker *b = self;
     b->taken_count++;
-    struct bytes payload =
-        m->payloadlen > 0 ? bytes_of(m->payload, (size_t)m->payloadlen) : bytes_str("");
-    b->options.take(b->options.owner,
-                    &(struct mqtt_message){bytes_str(m->topic), payload, m->retain});
+    struct mqtt_message message = {
+        .topic = bytes_str(m->topic),
+        .payload = m->payloadlen > 0 ? bytes_of(m->payload, (size_t)m->payloadlen) : bytes_str(""),
+        .is_retained = m->retain};
+    if (b->has_identifiers && b->has_resumed && !m->retain) {
+        check_origin(b, &message, properties);
+    }
+    if (b->is_leaving_groups) {
+        struct topic_tags tags;
+        const struct mqtt_route *route = mqtt_config_route(b->options.config, message.topic, &tags);
+        if (route != NULL && route->pattern.share_size > 0) {
+            b->group_heard_ms = now_ms();
+        }
+    }
+    b->options.take(b->options.owner, &message);
 }
 
 /* Only the log tells why TLS has failed. */
@@ -199,11 +297,6 @@ static enum err_code check(struct mqtt_broker *b, int status, struct err *e)
     return status == MOSQ_ERR_SUCCESS
                ? ERR_OK
                : err_set(e, ERR_UNAVAILABLE, "%s%s", lib.strerror(status), b->detail);
-}
-
-static uint64_t now_ms(void)
-{
-    return io_monotonic_us(io_posix()) / 1000;
 }
 
 static bool await(int fd, short events, int timeout_ms)
@@ -292,10 +385,11 @@ static enum err_code configure(struct mqtt_broker *b, struct err *e)
                             b->options.uses_version_5 ? MQTT_PROTOCOL_V5 : MQTT_PROTOCOL_V311);
     CHECK(status == MOSQ_ERR_SUCCESS);
     (void)lib.int_option(b->client, MOSQ_OPT_TCP_NODELAY, 1);
-    lib.connect_with_flags_callback_set(b->client, on_connect);
+    lib.connect_v5_callback_set(b->client, on_connect);
     lib.disconnect_callback_set(b->client, on_disconnect);
     lib.subscribe_callback_set(b->client, on_subscribe);
-    lib.message_callback_set(b->client, on_message);
+    lib.unsubscribe_callback_set(b->client, on_unsubscribe);
+    lib.message_v5_callback_set(b->client, on_message);
     lib.log_callback_set(b->client, on_log);
     enum err_code code = set_login(b, e);
     return code == ERR_OK && b->options.config->uses_tls ? set_tls(b, e) : code;
@@ -338,6 +432,11 @@ static enum err_code await_connection(struct mqtt_broker *b, struct err *e)
     }
     /* With this callback, the library would format a line for each message. */
     lib.log_callback_set(b->client, NULL);
+    if (code == ERR_UNAVAILABLE && b->options.uses_version_5 && b->failure.code == ERR_OK &&
+        b->detail[0] == '\0') {
+        return err_wrap(e, "the broker has not answered MQTT 5; if it lacks that version, use "
+                           "--mqtt-version 3.1.1");
+    }
     return code;
 }
 
@@ -347,10 +446,17 @@ static enum err_code subscribe(struct mqtt_broker *b, struct err *e)
     enum err_code code = ERR_OK;
     for (size_t i = 0; code == ERR_OK && i < config->route_count; i++) {
         int options = b->options.uses_version_5 ? MQTT_SUB_OPT_SEND_RETAIN_NEW : 0;
+        mosquitto_property *properties = NULL;
+        if (b->has_identifiers) {
+            int status = lib.property_add_varint(&properties, MQTT_PROP_SUBSCRIPTION_IDENTIFIER,
+                                                 b->identifiers[i]);
+            CHECK(status == MOSQ_ERR_SUCCESS);
+        }
         code = check(b,
                      lib.subscribe_v5(b->client, &b->subscription_ids[i],
-                                      config->routes[i].pattern.filter, 1, options, NULL),
+                                      config->routes[i].pattern.filter, 1, options, properties),
                      e);
+        lib.property_free_all(&properties);
         b->subscriptions_pending++;
     }
     return code;
@@ -361,6 +467,9 @@ enum err_code mqtt_broker_open(const struct mqtt_broker_options *options, struct
 {
     struct mqtt_broker *b = mem_zalloc(sizeof *b);
     b->options = *options;
+    for (size_t i = 0; i < options->config->route_count; i++) {
+        b->identifiers[i] = mqtt_stale_id_of(options->config->routes[i].pattern.filter);
+    }
     enum err_code code = configure(b, e);
     if (code == ERR_OK) {
         code = dial(b, e);
@@ -403,15 +512,67 @@ enum err_code mqtt_broker_receive(struct mqtt_broker *b, int timeout_ms, bool *h
         set_tcp_option(lib.socket(b->client), TCP_QUICKACK, 1);
         if (await(lib.socket(b->client), POLLIN, timeout_ms)) {
             code = check(b, lib.loop_read(b->client, 1), e);
+        } else if (timeout_ms >= STEP_MS && b->copies.count == 1 && b->copies.ids[0] == 0) {
+            /* Its subscription may just have got an identifier, and a copy would be here by now. */
+            b->copies.count = 0;
         }
     }
     *has_taken = b->taken_count > before;
     return code;
 }
 
+static enum err_code unsubscribe(struct mqtt_broker *b, const char *filter, struct err *e)
+{
+    b->endings_pending++;
+    return check(b, lib.unsubscribe(b->client, NULL, filter), e);
+}
+
+/* A stale subscription stays until the broker has accepted its successor. */
+static enum err_code end_stale_subscriptions(struct mqtt_broker *b, struct err *e)
+{
+    if (!mqtt_broker_is_subscribed(b)) {
+        return ERR_OK;
+    }
+    enum err_code code = ERR_OK;
+    for (size_t at = 0; code == ERR_OK && at < b->stale_filters.size;) {
+        const char *filter = (const char *)b->stale_filters.data + at;
+        code = unsubscribe(b, filter, e);
+        at += strlen(filter) + 1;
+    }
+    buf_reset(&b->stale_filters);
+    return code;
+}
+
+enum err_code mqtt_broker_leave_groups(struct mqtt_broker *b, struct err *e)
+{
+    const struct mqtt_config *config = b->options.config;
+    enum err_code code = ERR_OK;
+    b->is_leaving_groups = true;
+    b->group_heard_ms = now_ms();
+    for (size_t i = 0; code == ERR_OK && i < config->route_count; i++) {
+        if (config->routes[i].pattern.share_size > 0) {
+            code = unsubscribe(b, config->routes[i].pattern.filter, e);
+        }
+    }
+    return code;
+}
+
+bool mqtt_broker_has_left_groups(const struct mqtt_broker *b)
+{
+    return b->is_leaving_groups && b->endings_pending == 0 &&
+           now_ms() - b->group_heard_ms >= QUIET_MS;
+}
+
 enum err_code mqtt_broker_acknowledge(struct mqtt_broker *b, struct err *e)
 {
-    enum err_code code = check(b, lib.loop_misc(b->client), e);
+    if (b->is_leaving_groups && b->endings_pending > 0 &&
+        now_ms() - b->group_heard_ms > CONNECT_MS) {
+        return err_set(e, ERR_UNAVAILABLE, "no response within %d ms", CONNECT_MS);
+    }
+    enum err_code code = end_stale_subscriptions(b, e);
+    if (code == ERR_OK) {
+        code = check(b, lib.loop_misc(b->client), e);
+    }
     uint64_t deadline_ms = now_ms() + CONNECT_MS;
     while (code == ERR_OK && lib.want_write(b->client)) {
         if (now_ms() >= deadline_ms) {
@@ -447,6 +608,7 @@ void mqtt_broker_close(struct mqtt_broker *b)
 {
     if (b != NULL) {
         lib.destroy(b->client);
+        buf_deinit(&b->stale_filters);
         mem_free(b);
     }
 }

@@ -17,6 +17,7 @@
 struct mqtt_message {
     struct bytes topic, payload;
     bool is_retained; /* it was published before the subscription */
+    bool is_copy;     /* another subscription has just brought it (mqtt_stale.h) */
 };
 
 struct mqtt_broker_options {
@@ -50,7 +51,11 @@ MUST_CHECK enum err_code mqtt_broker_receive(struct mqtt_broker *b, int timeout_
                                              struct err *e);
 /* Acknowledges all messages that were taken. Call it at least every few seconds. */
 MUST_CHECK enum err_code mqtt_broker_acknowledge(struct mqtt_broker *b, struct err *e);
-/* The same, and waits until the broker has read the acknowledgements. Only the close may follow. */
+/* Ends the shared subscriptions. Go on receiving until the broker has sent what it has queued for
+ * them, which the second function tells directly after a receive. */
+MUST_CHECK enum err_code mqtt_broker_leave_groups(struct mqtt_broker *b, struct err *e);
+bool mqtt_broker_has_left_groups(const struct mqtt_broker *b);
+/* Acknowledges, and waits until the broker has read the acknowledgements. Only the close may follow. */
 void mqtt_broker_leave(struct mqtt_broker *b);
 void mqtt_broker_close(struct mqtt_broker *b); /* acknowledges nothing; NULL is fine */
 

@@ -12,13 +12,15 @@
 #include "base/text/toml.h"
 
 #define SECTION "topics."
-#define ROUTE_KEYS "topic|table|database|payload|tags|time|time-unit|time-zone|column|retained"
+#define ROUTE_KEYS                                                                                 \
+    "topic|table|database|payload|tags|time|time-unit|time-zone|column|retained|"                  \
+    "missing|skip|clock-change|round-time|keep-good-fields"
 #define OPTION_KEYS                                                                                \
     "broker|client-id|broker-user|broker-password-file|broker-ca-file|broker-cert-file|"           \
     "broker-key-file|mqtt-version|rejects|rejects-mib|listen-metrics|endpoints|ca-file|user|"      \
-    "password-file|token-file|timeout|quiet"
+    "password-file|token-file|timeout|quiet|leave-group"
 
-enum { FLAGS_MAX = 40 };
+enum { FLAGS_MAX = 48 };
 
 static const struct flag_definition flags[] = {
     {.name = "broker",
@@ -28,7 +30,8 @@ static const struct flag_definition flags[] = {
     {.name = "topic",
      .type = FLAG_TEXT,
      .value_name = "PATTERN",
-     .help = "topics to store, such as 'site/{site}/+/#'; each named level becomes a tag"},
+     .help = "topics to store, such as 'site/{site}/+/{rest#}'; each name becomes a tag, and "
+             "{rest#} takes all further levels"},
     {.name = "table",
      .type = FLAG_TEXT,
      .value_name = "DB.TABLE",
@@ -56,6 +59,24 @@ static const struct flag_definition flags[] = {
      .type = FLAG_TEXT,
      .value_name = "ZONE",
      .help = "zone of JSON times that name none, such as Europe/Berlin; the default is UTC"},
+    {.name = "clock-change",
+     .type = FLAG_CHOICE,
+     .choices = "nearest|earlier|later|refuse",
+     .default_value = "nearest",
+     .help = "how to read a local time that a clock change skips or repeats; nearest is the "
+             "instant nearer to the arrival"},
+    {.name = "round-time",
+     .type = FLAG_SWITCH,
+     .help =
+         "round a JSON time to the table's precision, even if that is coarser than a microsecond"},
+    {.name = "keep-good-fields",
+     .type = FLAG_SWITCH,
+     .help = "store a JSON record without the fields that do not fit their columns"},
+    {.name = "missing",
+     .type = FLAG_TEXT,
+     .value_name = "TEXT,...",
+     .help = "values that mean null, such as unavailable or -999"},
+    {.name = "skip", .type = FLAG_TEXT, .value_name = "FIELD,...", .help = "fields to leave out"},
     {.name = "column",
      .type = FLAG_TEXT,
      .value_name = "NAME",
@@ -73,6 +94,9 @@ static const struct flag_definition flags[] = {
      .value_name = "ID",
      .help = "name of the session on the broker; the default follows from the host's name and "
              "from --config, or --topic and --table"},
+    {.name = "leave-group",
+     .type = FLAG_SWITCH,
+     .help = "end the $share/ subscriptions at a stop, so that the other members get all messages"},
     {.name = "broker-user",
      .type = FLAG_TEXT,
      .value_name = "NAME",
@@ -196,6 +220,9 @@ static enum err_code check_route(const struct flag_set *f, const struct mqtt_rou
     if (route->time_zone[0] != '\0' && !takes_json) {
         return err_set(e, ERR_INVALID, "--time-zone applies only to JSON payloads");
     }
+    if (route->format == MQTT_LINES && route->json.given != NULL) {
+        return err_set(e, ERR_INVALID, "--%s does not apply to line protocol", route->json.given);
+    }
     if (route->column[0] == '\0' || (!takes_values && flag_is_given(f, "column"))) {
         return err_set(e, ERR_INVALID, "--column needs a name, and applies only to bare values");
     }
@@ -219,6 +246,7 @@ static enum err_code add_route(struct mqtt_config *c, const struct flag_set *f, 
                                  .time_unit = text_of(f, "time-unit"),
                                  .time_zone = text_of(f, "time-zone"),
                                  .column = text_of(f, "column"),
+                                 .json = json_flags_read(f),
                                  .stores_retained = flag_switch(f, "retained")};
     while (route->format < MQTT_VALUE &&
            strcmp(formats[route->format], text_of(f, "payload")) != 0) {
@@ -297,7 +325,8 @@ static enum err_code add_entry(struct reader *r, struct line *line, const struct
     const char *name = entry->key + section_size;
     const char *keys = section_size == 0 ? OPTION_KEYS : ROUTE_KEYS;
     enum err_code code = flag_is_choice(keys, name) ? ERR_OK : refuse_key(r, name, keys, e);
-    if (code == ERR_OK && entry->type == TOML_ARRAY && !flag_is_choice("tags|endpoints", name)) {
+    if (code == ERR_OK && entry->type == TOML_ARRAY &&
+        !flag_is_choice("tags|endpoints|missing|skip", name)) {
         code = err_set(e, ERR_INVALID, "'%s' takes one value, not an array", name);
     }
     if (code == ERR_OK) {
@@ -315,9 +344,11 @@ static enum err_code add_entry(struct reader *r, struct line *line, const struct
 /* The size of "topics.NAME." in front of a key. 0: the key is in no such section. */
 static size_t section_size_of(const char *key)
 {
-    const char *dot =
-        strncmp(key, SECTION, strlen(SECTION)) == 0 ? strchr(key + strlen(SECTION), '.') : NULL;
-    return dot == NULL ? 0 : (size_t)(dot - key) + 1;
+    if (strncmp(key, SECTION, strlen(SECTION)) != 0) {
+        return 0;
+    }
+    size_t size = strlen(SECTION) + toml_part_size(key + strlen(SECTION));
+    return key[size] == '.' ? size + 1 : 0;
 }
 
 /* Reads the section of entry 'first', unless an earlier entry is in it. */
@@ -395,6 +426,11 @@ static enum err_code read_broker(struct mqtt_config *c, const char *url, struct 
         return err_set(e, ERR_INVALID,
                        "the URL must hold no login; use --broker-user and --broker-password-file");
     }
+    if (ascii_starts_with(bytes_str(url), "ws://") || ascii_starts_with(bytes_str(url), "wss://")) {
+        return err_set(e, ERR_INVALID,
+                       "MQTT over WebSockets is not supported; use the broker's TCP listener, with "
+                       "mqtt://HOST[:PORT] or mqtts://HOST[:PORT]");
+    }
     if (!c->uses_tls && !ascii_starts_with(bytes_str(url), "mqtt://")) {
         return err_set(e, ERR_INVALID, "give mqtt://HOST[:PORT], or mqtts://HOST[:PORT] for TLS");
     }
@@ -469,6 +505,17 @@ void mqtt_config_deinit(struct mqtt_config *c)
     }
     mem_free(c->words);
     mem_free(c->routes);
+}
+
+const struct mqtt_route *mqtt_config_route(const struct mqtt_config *c, struct bytes topic,
+                                           struct topic_tags *tags)
+{
+    for (size_t i = 0; i < c->route_count; i++) {
+        if (topic_pattern_match(&c->routes[i].pattern, topic, tags)) {
+            return &c->routes[i];
+        }
+    }
+    return NULL;
 }
 
 void mqtt_config_default_id(const struct mqtt_config *c, const char *host, const char *path,

@@ -11,6 +11,7 @@
 #define TIDEMARK_CLI_MQTT_MQTT_CONFIG_H
 
 #include "cli/cli.h"
+#include "cli/import/json_flags.h"
 #include "cli/mqtt/topic_pattern.h"
 #include "rpc/net_address.h"
 
@@ -27,6 +28,7 @@ struct mqtt_route {
     const char *time_unit;
     const char *time_zone;
     const char *column; /* of a bare value: a name, or "{level}" */
+    struct json_flags json;
     bool stores_retained;
 };
 
@@ -48,6 +50,10 @@ MUST_CHECK enum err_code mqtt_config_init(struct mqtt_config *out, const struct 
                                           flag_environment *environment, const struct bytes *file,
                                           struct err *e);
 void mqtt_config_deinit(struct mqtt_config *c);
+
+/* The route whose pattern matches the topic. NULL: there is none. */
+const struct mqtt_route *mqtt_config_route(const struct mqtt_config *c, struct bytes topic,
+                                           struct topic_tags *tags);
 
 /* The client id without --client-id. It depends on the host's name and on the path of the file,
  * or without a file on the topic and the table. An edit of the file thus keeps the session. */

@@ -93,6 +93,8 @@ static enum err_code convert_document(const struct mqtt_payload *p, struct buf *
     }
     wire_end(out, mark);
     wire_put_fixed64(out, PB_JSON_DOCUMENT_ARRIVAL, (uint64_t)p->arrival_us * 1000);
+    wire_put_uint(out, PB_JSON_DOCUMENT_UNTYPED,
+                  is_value && !ascii_starts_with(text, "\"") ? 1 : 0);
     wire_end(out, document);
     return ERR_OK;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/mqtt/topic_pattern.h"
 
+#include "base/hash.h"
 #include "base/utf8.h"
 
 #define SHARE "$share/"
@@ -52,33 +53,48 @@ struct bytes topic_pattern_name_in(struct bytes text)
 bool topic_pattern_has_name(const struct topic_pattern *p, struct bytes name)
 {
     for (size_t i = 0; i < p->level_count; i++) {
-        if (p->levels[i].kind == TOPIC_NAMED && bytes_equal(p->levels[i].text, name)) {
+        if (name.size > 0 && bytes_equal(p->levels[i].name, name)) {
             return true;
         }
     }
     return false;
 }
 
+bool topic_pattern_is_anonymous(const struct topic_pattern *p)
+{
+    bool has_wildcard = false;
+    for (size_t i = 0; i < p->level_count; i++) {
+        if (p->levels[i].name.size > 0) {
+            return false;
+        }
+        has_wildcard |= p->levels[i].kind != TOPIC_LITERAL;
+    }
+    return has_wildcard;
+}
+
 static enum err_code add_level(struct topic_pattern *p, struct bytes text, bool is_last,
                                struct err *e)
 {
-    struct topic_level level = {TOPIC_LITERAL, text};
+    struct topic_level level = {.kind = TOPIC_LITERAL, .text = text};
     struct bytes name = topic_pattern_name_in(text);
+    bool names_rest = name.size > 0 && name.data[name.size - 1] == '#';
+    name.size -= names_rest ? 1 : 0;
     if (bytes_equal(text, bytes_str("+"))) {
         level.kind = TOPIC_ANY;
     } else if (bytes_equal(text, bytes_str("#"))) {
         level.kind = TOPIC_REST;
     } else if (name.size > 0 && !has_syntax(name)) {
-        level = (struct topic_level){TOPIC_NAMED, name};
+        level = (struct topic_level){names_rest ? TOPIC_REST : TOPIC_ANY,
+                                     bytes_str(names_rest ? "#" : "+"), name};
     } else if (has_syntax(text)) {
         return err_set(e, ERR_INVALID,
-                       "the level '%.*s' is invalid: {name}, + or # must fill a level",
+                       "the level '%.*s' is invalid: {name}, {name#}, + or # must fill a level",
                        (int)text.size, (const char *)text.data);
     }
     if (level.kind == TOPIC_REST && !is_last) {
         return err_set(e, ERR_INVALID, "# must be the last level; + matches one level");
     }
-    if (level.kind == TOPIC_NAMED && topic_pattern_has_name(p, name)) {
+    if (topic_pattern_has_name(p, level.name)) {
         return err_set(e, ERR_INVALID, "two levels are named '%.*s'", (int)name.size,
                        (const char *)name.data);
     }
@@ -93,9 +109,10 @@ static enum err_code add_level(struct topic_pattern *p, struct bytes text, bool 
 static void write_filter(struct topic_pattern *p, struct bytes prefix)
 {
     memcpy(p->filter, prefix.data, prefix.size);
+    p->share_size = prefix.size;
     char *at = p->filter + prefix.size;
     for (size_t i = 0; i < p->level_count; i++) {
-        struct bytes text = p->levels[i].kind == TOPIC_NAMED ? bytes_str("+") : p->levels[i].text;
+        struct bytes text = p->levels[i].text;
         memcpy(at, text.data, text.size);
         at[text.size] = i + 1 < p->level_count ? '/' : '\0';
         at += text.size + 1;
@@ -137,24 +154,33 @@ static bool accepts(const struct topic_pattern *p, size_t i, struct bytes level)
                                               : i > 0 || level.size == 0 || level.data[0] != '$';
 }
 
+static void note_match(const struct topic_level *level, struct bytes text, struct topic_tags *out)
+{
+    if (level->name.size > 0) {
+        out->items[out->count++] = (struct topic_tag){level->name, text};
+    } else if (level->kind != TOPIC_LITERAL) {
+        out->unnamed_hash = (3 * out->unnamed_hash) + hash64(text);
+    }
+}
+
 bool topic_pattern_match(const struct topic_pattern *p, struct bytes topic, struct topic_tags *out)
 {
     struct levels l = {.rest = topic};
     out->count = 0;
+    out->unnamed_hash = 0;
     for (size_t i = 0; i < p->level_count; i++) {
+        if (p->levels[i].kind == TOPIC_REST) {
+            note_match(&p->levels[i], l.has_ended ? bytes_str("") : l.rest, out);
+            return accepts(p, i, l.rest);
+        }
         if (l.has_ended) {
-            return p->levels[i].kind == TOPIC_REST;
+            return false;
         }
         struct bytes level = take_level(&l);
         if (!accepts(p, i, level)) {
             return false;
         }
-        if (p->levels[i].kind == TOPIC_REST) {
-            return true;
-        }
-        if (p->levels[i].kind == TOPIC_NAMED) {
-            out->items[out->count++] = (struct topic_tag){p->levels[i].text, level};
-        }
+        note_match(&p->levels[i], level, out);
     }
     return l.has_ended;
 }

@@ -2,6 +2,7 @@
 /* An MQTT topic filter whose levels may have names:
  *
  *   site/{site}/+/{device}/#   subscribes to   site/+/+/+/#
+ *   zigbee/{name#}             subscribes to   zigbee/#, and names all further levels together
  *
  * A pattern may begin with $share/GROUP/, which is not part of the topics that it matches. */
 #ifndef TIDEMARK_CLI_MQTT_TOPIC_PATTERN_H
@@ -11,15 +12,21 @@
 #include "base/err.h"
 #include "cli/mqtt/mqtt_limits.h"
 
-enum topic_level_kind { TOPIC_LITERAL, TOPIC_NAMED, TOPIC_ANY, TOPIC_REST };
+/* EMQX removes this prefix from a filter. To other brokers, and here, it is an ordinary level. */
+#define MQTT_QUEUE_PREFIX "$queue/"
+#define MQTT_QUEUE_ADVICE "$queue/ is not supported as a prefix: write $share/GROUP/"
+
+enum topic_level_kind { TOPIC_LITERAL, TOPIC_ANY, TOPIC_REST };
 
 struct topic_level {
     enum topic_level_kind kind;
-    struct bytes text; /* the literal, or the name */
+    struct bytes text; /* in the filter */
+    struct bytes name; /* empty: the level is not stored */
 };
 
 struct topic_pattern {
     char filter[MQTT_TOPIC_SIZE_MAX + 1]; /* for the broker */
+    size_t share_size;                    /* of its $share/GROUP/; 0: it is not shared */
     struct topic_level levels[MQTT_LEVELS_MAX];
     size_t level_count;
 };
@@ -30,6 +37,7 @@ struct topic_tags {
         struct bytes name, value;
     } items[MQTT_LEVELS_MAX];
     size_t count;
+    uint64_t unnamed_hash; /* of what the wildcards without a name have matched */
 };
 
 /* '*out' borrows 'text'. ERR_INVALID. */
@@ -39,6 +47,8 @@ bool topic_pattern_match(const struct topic_pattern *p, struct bytes topic, stru
 /* Whether some topic matches both. */
 bool topic_pattern_overlap(const struct topic_pattern *a, const struct topic_pattern *b);
 bool topic_pattern_has_name(const struct topic_pattern *p, struct bytes name);
+/* Whether it matches several topics, and stores no part of them. */
+bool topic_pattern_is_anonymous(const struct topic_pattern *p);
 /* The name in "{name}". Empty: the text has another form. */
 struct bytes topic_pattern_name_in(struct bytes text);
 

@@ -58,8 +58,8 @@ static void close_world(struct world *w)
 
 static void add(struct world *w, const char *topic, const char *payload)
 {
-    mqtt_batch_add(w->batch, &(struct mqtt_message){bytes_str(topic), bytes_str(payload), false},
-                   1);
+    mqtt_batch_add(w->batch,
+                   &(struct mqtt_message){bytes_str(topic), bytes_str(payload), false, false}, 1);
 }
 
 TEST(mqtt_batch, a_second_line_of_a_series_without_a_time_gets_a_later_request)

@@ -9,6 +9,10 @@ import random
 
 from column_types import Items, Printed, ticks
 
+# Every record has two more fields, which these options must leave without effect.
+OPTIONS = "&skip=noise&missing=no+reading"
+NOISE = '"noise": {"level": [1]}, "unset": "no reading"'
+
 
 def json_value(value):
     """None if JSON cannot hold the value."""
@@ -35,6 +39,6 @@ def json_text(lines, rows, tags):
         if None in texts.values() or any(isinstance(row.get(tag), (bytes, datetime.datetime))
                                          for tag in tags):
             return None
-        records.append("{" + ", ".join(f'"{name}": {texts[name]}'
-                                       for name in rng.sample(list(texts), len(texts))) + "}")
+        fields = [f'"{name}": {texts[name]}' for name in rng.sample(list(texts), len(texts))]
+        records.append("{" + ", ".join([NOISE, *fields]) + "}")
     return rng.choice([None, None, "\n".join(records), "[" + ",".join(records) + "]"])

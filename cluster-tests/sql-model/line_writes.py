@@ -5,7 +5,7 @@ import datetime
 import re
 
 from column_types import ticks
-from json_writes import json_text
+from json_writes import OPTIONS, json_text
 from shapes import COLUMN, PRIMARY, TIME, names, new_line_column
 from steps import Lines
 from tables import literal
@@ -101,5 +101,6 @@ def write_lines(h, shape, count=None):
         tags = [column for column in shape.columns if column.is_tag()]
         if text := json_text(body, [{c: row[c][0] for c in row} for row in rows], tags):
             body, path = text, f"/api/v1/json?table={shape.name}&time={shape.key()[-1].name}"
+            path += OPTIONS
     return [Lines(body, path, h.node(), shape.name, definition + shape.added_in_oracle(added),
                   f"INSERT INTO {shape.name} ({names(shape.columns)}) VALUES {values}")]

@@ -99,9 +99,8 @@ void ingest_count(struct call *c, struct bytes table, enum write_reason reason, 
 MUST_CHECK enum err_code ingest_check_sources(const struct access *a, struct actor actor,
                                               const struct ingest_request *r, struct err *e);
 /* Ends a gRPC call with a tidemark.v1.WriteLinesResponse. 'put_position' writes the fields of a
- * RefusedLine other than its reason. 'absent_tag' may be NULL. */
-void ingest_reply(struct call *c, const struct ingest_report *report,
-                  const struct bytes *absent_tag,
+ * RefusedLine other than its reason. 'more' has further fields of the response. */
+void ingest_reply(struct call *c, const struct ingest_report *report, struct bytes more,
                   void (*put_position)(struct buf *message, uint64_t position));
 /* The same where a position is a line. */
 void ingest_lines_reply(struct call *c, const struct ingest_report *report);

@@ -27,6 +27,7 @@ static struct csv_request read_request(struct http_request *http, struct bytes b
                                 .tag_value = option(http, "tag_value"),
                                 .types = option(http, "types"),
                                 .skip = option(http, "skip"),
+                                .missing = http_request_parameter(http, "missing"),
                                 .names = option(http, "names"),
                                 .time_column = option(http, "time"),
                                 .time_format = option(http, "time_format"),

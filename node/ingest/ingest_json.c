@@ -4,16 +4,16 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/text/ascii.h"
 #include "base/text/json_text.h"
 #include "node/ingest/ingest.h"
 #include "node/ingest/json_points.h"
 #include "proto/ingest/data_format.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "rpc/http_stream.h"
+#include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
 
-enum { HTTP_REFUSALS_MAX = 1000, MESSAGE_SIZE = ERR_TEXT_SIZE + 160 };
+enum { HTTP_REFUSALS_MAX = 1000, SHOWN_SIZE_MAX = 48, MESSAGE_SIZE = ERR_TEXT_SIZE + 160 };
 
 _Static_assert((int)JSON_DOCUMENTS_MAX <= (int)LINE_REFUSALS_MAX, "each document has a refusal");
 _Static_assert((int)INGEST_BODY_SIZE_MAX <= (int)JSON_DOCUMENT_SIZE_MAX, "a body is a document");
@@ -67,6 +67,13 @@ static void describe_refusals(const struct ingest_report *report, char text[MESS
                        expired, report->record_count);
         return;
     }
+    if (report->refused_count == report->record_count &&
+        data_format_may_be_csv(report->request->text)) {
+        (void)snprintf(
+            text, MESSAGE_SIZE,
+            "the body is CSV, not JSON: post it to /api/v1/csv, or load it with tidemark import");
+        return;
+    }
     struct json_position p = json_position_of(report->refusals[0].position);
     (void)snprintf(text, MESSAGE_SIZE,
                    "record %" PRIu64 " at line %" PRIu64 ": %.*s (refused %" PRIu64
@@ -112,10 +119,17 @@ static void warn_of_absent_tag(struct call *c, const struct ingest_report *repor
     const struct json_call *j = report->request->state;
     const struct bytes *name = absent_tag(report);
     if (name != NULL && call_is_open(c)) {
-        char text[80];
-        (void)snprintf(text, sizeof text, "no record has field number %zu of the parameter tags",
-                       (size_t)(name - j->request.tag_names) + 1);
-        http_request_put_header(c->http, "X-Tidemark-Warning", text);
+        struct buf text = {0};
+        buf_printf(&text, "no record has the field '");
+        for (size_t i = 0; i < name->size && i < SHOWN_SIZE_MAX; i++) {
+            uint8_t byte = name->data[i];
+            buf_printf(&text, byte >= ' ' && byte <= '~' ? "%c" : "%%%02X", byte);
+        }
+        buf_printf(&text, "', number %zu of the parameter tags",
+                   (size_t)(name - j->request.tag_names) + 1);
+        buf_put_u8(&text, 0);
+        http_request_put_header(c->http, "X-Tidemark-Warning", (const char *)text.data);
+        buf_deinit(&text);
     }
 }
 
@@ -144,6 +158,29 @@ static void show_progress(void *state, size_t size_read, uint64_t record_count)
     }
 }
 
+static void reply(struct call *c, const struct ingest_report *report)
+{
+    const struct json_call *j = report->request->state;
+    const struct json_findings *found = json_records_findings(j->records);
+    const struct bytes *absent = absent_tag(report);
+    struct buf more = {0};
+    if (absent != NULL) {
+        wire_put_bytes(&more, PB_WRITE_LINES_RESPONSE_ABSENT_TAG, *absent);
+    }
+    size_t mark = wire_begin(&more, PB_WRITE_LINES_RESPONSE_JSON);
+    wire_put_uint(&more, PB_JSON_REPORT_PARTIAL_RECORDS,
+                  write_tally_total(report->tally, WRITE_REASON_FIELD_DROPPED));
+    wire_put_str(&more, PB_JSON_REPORT_PARTIAL_REASON, found->dropped.text);
+    wire_put_uint(&more, PB_JSON_REPORT_TEXT_NUMBER_RECORDS,
+                  write_tally_total(report->tally, WRITE_REASON_NUMBER_AS_TEXT));
+    wire_put_str(&more, PB_JSON_REPORT_TEXT_NUMBER_COLUMN, found->text_column);
+    wire_put_bytes(&more, PB_JSON_REPORT_ROW_KEYS, buf_bytes(&found->row_keys));
+    wire_put_bytes(&more, PB_JSON_REPORT_SERIES_KEYS, buf_bytes(&found->series_keys));
+    wire_end(&more, mark);
+    ingest_reply(c, report, buf_bytes(&more), put_position);
+    buf_deinit(&more);
+}
+
 static void answer(struct call *c, const struct ingest_report *report)
 {
     const struct json_call *j = report->request->state;
@@ -152,7 +189,7 @@ static void answer(struct call *c, const struct ingest_report *report)
         return;
     }
     if (c->grpc != NULL) {
-        ingest_reply(c, report, absent_tag(report), put_position);
+        reply(c, report);
         return;
     }
     ingest_put_losses(c, report);
@@ -230,12 +267,14 @@ enum err_code ingest_json_read_parameters(struct http_request *http, struct json
                                .time_field = bytes_str(ingest_parameter(http, "time")),
                                .time_unit = bytes_str(ingest_parameter(http, "precision")),
                                .time_zone = bytes_str(ingest_parameter(http, "time_zone"))};
+    for (enum json_option i = 0; i < JSON_OPTION_COUNT; i++) {
+        const char *value = http_request_parameter(http, json_option_name(i));
+        r->options[i] = value == NULL ? (struct bytes){0} : bytes_str(value);
+    }
     enum err_code code = ERR_OK;
-    for (const char *p = ingest_parameter(http, "tags"); *p != '\0' && code == ERR_OK;) {
-        size_t size = strcspn(p, ",");
-        struct bytes name = ascii_trim_spaces(bytes_of(p, size));
+    struct bytes list = bytes_str(ingest_parameter(http, "tags"));
+    for (struct bytes name; code == ERR_OK && json_request_next_item(&list, &name);) {
         code = name.size > 0 ? json_request_add_tag_name(r, name, e) : ERR_OK;
-        p += size + (p[size] == ',' ? 1 : 0);
     }
     return code;
 }
@@ -266,6 +305,35 @@ void ingest_json_post(struct http_request *http, struct bytes body, void *servic
     }
 }
 
+/* Answers a request that has only the counts of a subscriber. */
+static enum err_code count_messages(struct service *s, struct grpc_call *grpc,
+                                    const struct json_request *r, struct err *e)
+{
+    struct tsdb *db = member_tsdb(s->member);
+    if (db == NULL) {
+        return err_set(e, ERR_UNAVAILABLE, "the node is starting");
+    }
+    if (r->document_count > 0 || r->database.size == 0) {
+        return err_set(e, ERR_INVALID, "counts of messages need a database, and no documents");
+    }
+    struct bytes table = r->table.size > 0 ? r->table : bytes_str("");
+    struct access *a = tsdb_access(db);
+    enum err_code code =
+        access_need(a, grpc_call_pass(grpc)->actor, ACCESS_INSERT, r->database, table, e);
+    access_unref(a);
+    if (code == ERR_OK) {
+        struct write_tally tally = {0};
+        write_tally_add(&tally, table, WRITE_REASON_MESSAGE_REJECTED, r->rejected_messages,
+                        bytes_str(""));
+        write_tally_add(&tally, table, WRITE_REASON_TOPICS_SHARE_SERIES, r->mixed_messages,
+                        bytes_str(""));
+        service_account(s, r->database, &tally);
+        write_tally_deinit(&tally);
+        grpc_call_reply(grpc, bytes_str(""));
+    }
+    return code;
+}
+
 void ingest_json_serve(struct grpc_call *grpc, struct bytes message, void *service)
 {
     if (!service_is_ready(service, grpc)) {
@@ -273,9 +341,17 @@ void ingest_json_serve(struct grpc_call *grpc, struct bytes message, void *servi
     }
     struct json_call *j = mem_zalloc(sizeof *j);
     struct err e;
-    if (json_request_decode(&j->request, message, &e) != ERR_OK ||
-        start(service, j, (struct ingest_request){.grpc = grpc, .text = message}, &e) != ERR_OK) {
+    enum err_code code = json_request_decode(&j->request, message, &e);
+    bool has_counts = j->request.rejected_messages > 0 || j->request.mixed_messages > 0;
+    if (code == ERR_OK) {
+        code = has_counts
+                   ? count_messages(service, grpc, &j->request, &e)
+                   : start(service, j, (struct ingest_request){.grpc = grpc, .text = message}, &e);
+    }
+    if (code != ERR_OK || has_counts) {
         release(j);
+    }
+    if (code != ERR_OK) {
         grpc_call_fail(grpc, &e);
     }
 }

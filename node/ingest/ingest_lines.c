@@ -53,8 +53,7 @@ static void put_account(struct buf *message, const struct write_tally *tally)
     }
 }
 
-void ingest_reply(struct call *c, const struct ingest_report *report,
-                  const struct bytes *absent_tag,
+void ingest_reply(struct call *c, const struct ingest_report *report, struct bytes more,
                   void (*put_position)(struct buf *message, uint64_t position))
 {
     struct buf message = {0};
@@ -74,9 +73,7 @@ void ingest_reply(struct call *c, const struct ingest_report *report,
                   lost[WRITE_LOSS_TAG_VALUES].count);
     wire_put_uint(&message, PB_WRITE_LINES_RESPONSE_FROZEN_ROWS,
                   lost[WRITE_LOSS_FROZEN_ROWS].count);
-    if (absent_tag != NULL) {
-        wire_put_bytes(&message, PB_WRITE_LINES_RESPONSE_ABSENT_TAG, *absent_tag);
-    }
+    buf_put_bytes(&message, more);
     wire_put_uint(&message, PB_WRITE_LINES_RESPONSE_FUTURE_ROWS,
                   lost[WRITE_LOSS_FUTURE_ROWS].count);
     put_account(&message, report->tally);
@@ -91,7 +88,7 @@ static void put_line(struct buf *message, uint64_t position)
 
 void ingest_lines_reply(struct call *c, const struct ingest_report *report)
 {
-    ingest_reply(c, report, NULL, put_line);
+    ingest_reply(c, report, bytes_str(""), put_line);
 }
 
 static void put_count(struct call *c, const char *header, uint64_t count)

@@ -35,6 +35,13 @@ void ingest_records_refuse(struct ingest_records *r, uint64_t position, uint64_t
     ingest_refusals_add(r->options.refusals, position, reason, false);
 }
 
+void ingest_records_refuse_conflict(struct ingest_records *r, const struct sql_record *record,
+                                    const char *reason)
+{
+    r->record_count++;
+    refuse_record(r, record, reason, true);
+}
+
 static void store_batch(struct ingest_records *r)
 {
     r->batch.items = r->items;

@@ -67,5 +67,8 @@ MUST_CHECK bool ingest_records_add(struct ingest_records *r, const struct sql_re
 /* For 'count' records from that position on, which cannot be parsed. */
 void ingest_records_refuse(struct ingest_records *r, uint64_t position, uint64_t count,
                            const char *reason);
+/* For a record with a value of another type than its column. */
+void ingest_records_refuse_conflict(struct ingest_records *r, const struct sql_record *record,
+                                    const char *reason);
 
 #endif

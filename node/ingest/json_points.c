@@ -22,11 +22,6 @@ static void stop(void *self)
 
 static void fill_point(struct json_points *p, const struct sql_record *r, struct line_point *point)
 {
-    static const enum line_type types[] = {
-        [SQL_RECORD_FLOAT] = LINE_FLOAT,       [SQL_RECORD_INTEGER] = LINE_INTEGER,
-        [SQL_RECORD_UNSIGNED] = LINE_UNSIGNED, [SQL_RECORD_BOOL] = LINE_BOOL,
-        [SQL_RECORD_STRING] = LINE_STRING,
-    };
     if (r->value_count > p->field_capacity || r->value_count > p->tag_capacity) {
         p->tags = mem_grow(p->tags, &p->tag_capacity, r->value_count, sizeof *p->tags);
         p->fields = mem_grow(p->fields, &p->field_capacity, r->value_count, sizeof *p->fields);
@@ -40,7 +35,7 @@ static void fill_point(struct json_points *p, const struct sql_record *r, struct
             p->tags[point->tag_count++] = (struct line_tag){v->name, v->text};
         } else {
             p->fields[point->field_count++] =
-                (struct line_field){v->name, types[v->type], v->word, v->text};
+                (struct line_field){v->name, json_records_line_type(v->type), v->word, v->text};
         }
     }
 }
@@ -58,6 +53,7 @@ static enum line_step next(void *self, struct line_point *point, struct err *e)
                                  .series = row.series,
                                  .time = row.record.time,
                                  .doubts = row.record.doubts,
+                                 .is_type_conflict = row.is_type_conflict,
                                  .uses_clock = row.uses_clock};
     if (step == JSON_STEP_BAD) {
         return LINE_BAD;
@@ -96,7 +92,9 @@ void json_points_add_rest(struct json_points *p, const struct table *table, size
         struct json_row row;
         struct err why;
         enum json_step step = json_records_next(p->records, &row, &why);
-        if (step == JSON_STEP_BAD) {
+        if (step == JSON_STEP_BAD && row.is_type_conflict) {
+            ingest_records_refuse_conflict(r, &row.record, why.text);
+        } else if (step == JSON_STEP_BAD) {
             ingest_records_refuse(r, row.record.position, 1, why.text);
         } else {
             goes_on = step == JSON_STEP_RECORD && ingest_records_add(r, &row.record);

@@ -23,13 +23,29 @@ static bool take_token(struct bytes *text, const char *token)
     return take(text, token);
 }
 
+/* JSON has no comments, but its reader says so better than that of CSV. */
+static void skip_comments(struct bytes *text)
+{
+    for (;;) {
+        bool is_block = take_token(text, "/*");
+        if (!is_block && !take(text, "//") && !take(text, "#")) {
+            return;
+        }
+        while (text->size > 0 && !take(text, is_block ? "*/" : "\n")) {
+            *text = bytes_of(text->data + 1, text->size - 1);
+        }
+    }
+}
+
 /* A header of CSV may start with a bracket too, as in "[time],[value]". */
 static bool is_json(struct bytes text)
 {
     (void)take(&text, "\xef\xbb\xbf");
+    skip_comments(&text);
     if (take_token(&text, "[") && take_token(&text, "]")) {
         return text.size == 0;
     }
+    skip_comments(&text);
     return take_token(&text, "{") && (take_token(&text, "\"") || take_token(&text, "}"));
 }
 
@@ -73,4 +89,20 @@ enum data_format data_format_guess(struct bytes start)
         return DATA_FORMAT_LINES;
     }
     return is_json(text) ? DATA_FORMAT_JSON : DATA_FORMAT_UNKNOWN;
+}
+
+bool data_format_may_be_csv(struct bytes start)
+{
+    bool has_separator = false;
+    for (size_t i = 0; i < start.size && i < SAMPLE_SIZE; i++) {
+        uint8_t c = start.data[i];
+        if (c == '{' || (c == '[' && !has_separator)) {
+            return false;
+        }
+        if (c == '\n' || c == '\r') {
+            break;
+        }
+        has_separator |= c == ',' || c == ';' || c == '\t';
+    }
+    return has_separator && data_format_guess(start) == DATA_FORMAT_UNKNOWN;
 }

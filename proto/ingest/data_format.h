@@ -17,5 +17,7 @@ enum data_format {
 
 /* It reads at most the first 64 KiB. A text whose first line is valid line protocol is never JSON. */
 enum data_format data_format_guess(struct bytes start);
+/* Whether the first line has separated fields. That is enough for advice, but not for a refusal. */
+bool data_format_may_be_csv(struct bytes start);
 
 #endif

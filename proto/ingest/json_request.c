@@ -3,8 +3,21 @@
 
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/text/ascii.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
+
+const char *json_option_name(enum json_option option)
+{
+    static const char *const names[JSON_OPTION_COUNT] = {
+        [JSON_OPTION_MISSING] = "missing",
+        [JSON_OPTION_SKIP] = "skip",
+        [JSON_OPTION_CLOCK_CHANGE] = "clock_change",
+        [JSON_OPTION_ROUND_TIME] = "round_time",
+        [JSON_OPTION_KEEP_GOOD_FIELDS] = "keep_good_fields",
+    };
+    return names[option];
+}
 
 void json_request_deinit(struct json_request *r)
 {
@@ -37,12 +50,28 @@ enum err_code json_request_add_document(struct json_request *r, struct json_docu
     return ERR_OK;
 }
 
+bool json_request_next_item(struct bytes *list, struct bytes *item)
+{
+    if (list->size == 0) {
+        return false;
+    }
+    const uint8_t *comma = memchr(list->data, ',', list->size);
+    size_t size = comma == NULL ? list->size : (size_t)(comma - list->data);
+    *item = ascii_trim_spaces(bytes_of(list->data, size));
+    *list = comma == NULL ? bytes_str("") : bytes_of(comma + 1, list->size - size - 1);
+    return true;
+}
+
 static enum err_code check_message(const struct cursor *c, struct err *e)
 {
     return c->bad ? err_set(e, ERR_INVALID, "not a valid message") : ERR_OK;
 }
 
-static bool decode_tag(struct json_request *r, struct bytes message)
+_Static_assert((int)PB_JSON_OPTION_NAME == (int)PB_JSON_TAG_NAME &&
+                   (int)PB_JSON_OPTION_VALUE == (int)PB_JSON_TAG_VALUE,
+               "an option is encoded as a tag is");
+
+static bool decode_pair(struct bytes message, struct json_tag *out)
 {
     struct cursor c = cursor_of(message);
     struct wire_field f;
@@ -54,9 +83,32 @@ static bool decode_tag(struct json_request *r, struct bytes message)
             tag.value = wire_bytes(&c, &f);
         }
     }
-    r->tags = mem_grow(r->tags, &r->tag_capacity, r->tag_count + 1, sizeof tag);
-    r->tags[r->tag_count++] = tag;
+    *out = tag;
     return !c.bad;
+}
+
+static bool decode_tag(struct json_request *r, struct bytes message)
+{
+    r->tags = mem_grow(r->tags, &r->tag_capacity, r->tag_count + 1, sizeof *r->tags);
+    return decode_pair(message, &r->tags[r->tag_count++]);
+}
+
+static enum err_code decode_option(struct json_request *r, struct bytes message, struct err *e)
+{
+    enum { SHOWN_SIZE_MAX = 64 };
+    struct json_tag pair;
+    if (!decode_pair(message, &pair)) {
+        return err_set(e, ERR_INVALID, "not a valid message");
+    }
+    for (enum json_option i = 0; i < JSON_OPTION_COUNT; i++) {
+        if (bytes_equal(pair.name, bytes_str(json_option_name(i)))) {
+            r->options[i] = pair.value;
+            return ERR_OK;
+        }
+    }
+    return err_set(e, ERR_INVALID, "this node has no option '%.*s' for JSON: check its spelling",
+                   (int)(pair.name.size < SHOWN_SIZE_MAX ? pair.name.size : SHOWN_SIZE_MAX),
+                   (const char *)pair.name.data);
 }
 
 static enum err_code decode_document(struct json_request *r, struct bytes message, struct err *e)
@@ -69,6 +121,8 @@ static enum err_code decode_document(struct json_request *r, struct bytes messag
             d.text = wire_bytes(&c, &f);
         } else if (f.number == PB_JSON_DOCUMENT_ARRIVAL) {
             d.arrival_ns = (int64_t)wire_fixed64(&c, &f);
+        } else if (f.number == PB_JSON_DOCUMENT_UNTYPED) {
+            d.is_untyped = wire_bool(&c, &f);
         } else if (f.number == PB_JSON_DOCUMENT_TAGS && d.tag_count <= LIMIT_TAGS_MAX) {
             /* One tag too many is enough to refuse the document's records. */
             bool is_valid = decode_tag(r, wire_bytes(&c, &f));
@@ -102,6 +156,14 @@ enum err_code json_request_decode(struct json_request *r, struct bytes message, 
             r->time_zone = wire_bytes(&c, &f);
         } else if (f.number == PB_WRITE_JSON_REQUEST_REPEATED) {
             r->is_repeated = wire_bool(&c, &f);
+        } else if (f.number == PB_WRITE_JSON_REQUEST_OPTIONS) {
+            code = decode_option(r, wire_bytes(&c, &f), e);
+        } else if (f.number == PB_WRITE_JSON_REQUEST_WANTS_KEYS) {
+            r->wants_keys = wire_bool(&c, &f);
+        } else if (f.number == PB_WRITE_JSON_REQUEST_REJECTED_MESSAGES) {
+            r->rejected_messages = wire_uint32(&c, &f);
+        } else if (f.number == PB_WRITE_JSON_REQUEST_MIXED_MESSAGES) {
+            r->mixed_messages = wire_uint32(&c, &f);
         }
     }
     return code == ERR_OK ? check_message(&c, e) : code;

@@ -8,6 +8,18 @@
 
 enum { JSON_DOCUMENTS_MAX = 5000 };
 
+/* docs/json.md describes them. Every entrance passes them on as text. */
+enum json_option {
+    JSON_OPTION_MISSING,
+    JSON_OPTION_SKIP,
+    JSON_OPTION_CLOCK_CHANGE,
+    JSON_OPTION_ROUND_TIME,
+    JSON_OPTION_KEEP_GOOD_FIELDS,
+    JSON_OPTION_COUNT
+};
+
+const char *json_option_name(enum json_option option);
+
 struct json_tag {
     struct bytes name;
     struct bytes value;
@@ -18,6 +30,7 @@ struct json_document {
     size_t tag_first; /* in the request's tags */
     size_t tag_count;
     int64_t arrival_ns;
+    bool is_untyped;
 };
 
 /* It owns its arrays. */
@@ -27,7 +40,11 @@ struct json_request {
     struct bytes time_field;
     struct bytes time_unit;
     struct bytes time_zone;
+    struct bytes options[JSON_OPTION_COUNT]; /* without data: it is not given */
     bool is_repeated;
+    bool wants_keys;
+    uint32_t rejected_messages;
+    uint32_t mixed_messages;
     struct bytes *tag_names;
     size_t tag_name_count;
     size_t tag_name_capacity;
@@ -49,5 +66,8 @@ MUST_CHECK enum err_code json_request_add_tag_name(struct json_request *r, struc
                                                    struct err *e);
 MUST_CHECK enum err_code json_request_add_document(struct json_request *r,
                                                    struct json_document document, struct err *e);
+
+/* Takes the next item of a list such as "a, b", without its blanks. False: none is left. */
+bool json_request_next_item(struct bytes *list, struct bytes *item);
 
 #endif

@@ -56,3 +56,18 @@ TEST(data_format, a_text_without_data_has_no_format)
     EXPECT_INT(guess("# only a comment\n"), DATA_FORMAT_UNKNOWN);
     EXPECT_INT(guess("["), DATA_FORMAT_UNKNOWN);
 }
+
+TEST(data_format, comments_do_not_hide_json)
+{
+    EXPECT_INT(guess("// a, b\n/* c\n */ [ # d\n{\"a\":1}]"), DATA_FORMAT_JSON);
+    EXPECT_INT(guess("// a\ntime,v\n"), DATA_FORMAT_UNKNOWN);
+    EXPECT_INT(guess("/* {\"a\":1}"), DATA_FORMAT_UNKNOWN);
+}
+
+TEST(data_format, only_separated_fields_may_be_csv)
+{
+    EXPECT(data_format_may_be_csv(bytes_str("time;power [W]\r\n1;2")));
+    EXPECT(!data_format_may_be_csv(bytes_str("[1,2]")));
+    EXPECT(!data_format_may_be_csv(bytes_str("{a:1,b:2}")));
+    EXPECT(!data_format_may_be_csv(bytes_str("m,t=a v=1")));
+}

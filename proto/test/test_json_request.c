@@ -149,3 +149,105 @@ TEST(json_request, a_truncated_message_is_refused)
     }
     buf_deinit(&message);
 }
+
+static void put_option(struct buf *message, const char *name, const char *value)
+{
+    size_t mark = wire_begin(message, PB_WRITE_JSON_REQUEST_OPTIONS);
+    wire_put_str(message, PB_JSON_OPTION_NAME, name);
+    wire_put_str(message, PB_JSON_OPTION_VALUE, value);
+    wire_end(message, mark);
+}
+
+/* Releases the message. */
+static void expect_invalid(struct buf *message, const char *why)
+{
+    struct json_request r;
+    struct err e;
+    EXPECT_ERR(json_request_decode(&r, buf_bytes(message), &e), ERR_INVALID);
+    EXPECT_STR(e.text, why);
+    json_request_deinit(&r);
+    buf_deinit(message);
+}
+
+TEST(json_request, an_empty_option_differs_from_an_absent_one)
+{
+    struct buf message = {0};
+    put_option(&message, "missing", "");
+    put_option(&message, "clock_change", "later");
+    struct json_request r;
+    struct err e;
+    EXPECT_OK(json_request_decode(&r, buf_bytes(&message), &e));
+    EXPECT(r.options[JSON_OPTION_MISSING].data != NULL);
+    EXPECT_UINT(r.options[JSON_OPTION_MISSING].size, 0);
+    EXPECT(r.options[JSON_OPTION_SKIP].data == NULL);
+    EXPECT(bytes_equal(r.options[JSON_OPTION_CLOCK_CHANGE], bytes_str("later")));
+    json_request_deinit(&r);
+    buf_deinit(&message);
+}
+
+TEST(json_request, an_unknown_option_is_not_ignored)
+{
+    struct buf message = {0};
+    put_option(&message, "round-time", "true");
+    put_option(&message, "skip", "a");
+    expect_invalid(&message, "this node has no option 'round-time' for JSON: check its spelling");
+}
+
+TEST(json_request, an_option_that_is_cut_is_invalid)
+{
+    struct buf message = {0};
+    wire_put_str(&message, PB_WRITE_JSON_REQUEST_OPTIONS, "\x0a\x05skip");
+    expect_invalid(&message, "not a valid message");
+}
+
+TEST(json_request, the_fields_of_a_subscriber_are_decoded)
+{
+    struct buf message = {0};
+    wire_put_uint(&message, PB_WRITE_JSON_REQUEST_WANTS_KEYS, 1);
+    wire_put_uint(&message, PB_WRITE_JSON_REQUEST_REJECTED_MESSAGES, 2);
+    wire_put_uint(&message, PB_WRITE_JSON_REQUEST_MIXED_MESSAGES, 3);
+    size_t mark = wire_begin(&message, PB_WRITE_JSON_REQUEST_DOCUMENTS);
+    wire_put_uint(&message, PB_JSON_DOCUMENT_UNTYPED, 1);
+    wire_end(&message, mark);
+    struct json_request r;
+    struct err e;
+    EXPECT_OK(json_request_decode(&r, buf_bytes(&message), &e));
+    EXPECT(r.wants_keys);
+    EXPECT_UINT(r.rejected_messages, 2);
+    EXPECT_UINT(r.mixed_messages, 3);
+    REQUIRE_UINT(r.document_count, 1);
+    EXPECT(r.documents[0].is_untyped);
+    json_request_deinit(&r);
+    buf_deinit(&message);
+}
+
+TEST(json_request, a_count_that_could_overflow_the_account_is_invalid)
+{
+    struct buf message = {0};
+    wire_put_uint(&message, PB_WRITE_JSON_REQUEST_REJECTED_MESSAGES, UINT64_MAX);
+    expect_invalid(&message, "not a valid message");
+}
+
+static void expect_items(struct bytes list, const char *wanted)
+{
+    struct buf out = {0};
+    for (struct bytes item; json_request_next_item(&list, &item);) {
+        buf_put_bytes(&out, item);
+        buf_put_u8(&out, '|');
+    }
+    buf_put_u8(&out, 0);
+    EXPECT_STR((const char *)out.data, wanted);
+    buf_deinit(&out);
+}
+
+TEST(json_request, the_items_of_a_list_lose_their_outer_blanks)
+{
+    expect_items(bytes_str(" a , no value,b"), "a|no value|b|");
+    expect_items(bytes_str(",a,,b,"), "|a||b|");
+}
+
+TEST(json_request, an_empty_or_absent_list_has_no_item)
+{
+    expect_items(bytes_str(""), "");
+    expect_items((struct bytes){0}, "");
+}

@@ -61,6 +61,7 @@ static enum err_code read_options(struct csv_records *c, struct io *io, struct e
                               .tags = r->tags,
                               .types = r->types,
                               .skip = r->skip,
+                              .missing = r->missing,
                               .names = r->names,
                               .rejects_max = SAMPLE_REJECTS_MAX};
     if (time_text_format(r->time_format != NULL ? r->time_format : "auto", &o->time_format, e) !=

@@ -21,7 +21,7 @@ struct csv_request {
     bool is_start;     /* the file goes on beyond these bytes */
     bool wants_sample; /* only the rows from which the format is detected are read */
     const char *database, *table;
-    const char *tags, *tag_value, *types, *skip, *names;
+    const char *tags, *tag_value, *types, *skip, *missing, *names;
     const char *time_column, *time_format, *time_zone, *clock_change;
     const char *separator, *decimal;
 };

@@ -263,6 +263,16 @@ static enum err_code read_json(const struct file_preview *f, struct bytes text, 
         buf_printf(&p->notes, "warning: the file is one record. If its array has the records, take "
                               "them out first, for example with jq -c '.data[]'\n");
     }
+    const struct json_findings *found = json_records_findings(j);
+    if (found->text_column[0] != '\0') {
+        buf_printf(&p->notes,
+                   "warning: the column '%s' is text, and gets numbers. If a marker for null comes "
+                   "first, name it in the option missing\n",
+                   found->text_column);
+    }
+    if (found->dropped.code != ERR_OK) {
+        buf_printf(&p->notes, "warning: fields are left out, such as %s\n", found->dropped.text);
+    }
     const struct bytes *absent = json_records_absent_tag(j);
     if (absent != NULL && p->accepted_count > 0) {
         buf_printf(&p->notes, "warning: no record has the tag '%.*s'\n", (int)absent->size,

@@ -29,6 +29,31 @@ static bool is_named(struct bytes name, struct bytes parameter)
     return is_same;
 }
 
+static bool is_skipped(const struct json_columns *c, struct bytes name)
+{
+    struct bytes list = c->request->options[JSON_OPTION_SKIP];
+    for (struct bytes item; json_request_next_item(&list, &item);) {
+        if (is_named(name, item)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The catalog does not say who has added a column. Writes create tables that join rows, and add one
+ * column to a plain table with each version. They declare neither a type of SQL nor a limit. */
+static bool may_be_guessed(const struct json_columns *c, struct stored_index index)
+{
+    const struct table *t = c->table;
+    struct table_field field = table_field(t, index);
+    if (field.is_tag || field.not_null || field.declared->type_oid != 0 ||
+        field.size_max != LIMIT_STRING_SIZE_MAX) {
+        return false;
+    }
+    return t->joins_rows ||
+           (c->is_plain && t->column_id_next - t->columns[field.place].id < t->version);
+}
+
 static enum json_target target_of(const struct table *t, struct stored_index index)
 {
     static const enum json_target targets[SQL_TYPE_END] = {
@@ -84,10 +109,14 @@ struct json_column *json_columns_find(struct json_columns *c, struct bytes name,
     column = arena_array(&c->arena, 1, sizeof *column);
     column->name = copy_name(c, name);
     column->id = (uint32_t)c->by_name.count;
+    column->is_guessed = true;
     struct stored_index index;
     if (c->table != NULL && table_find_field(c->table, name, &index) &&
         !table_field_is_hidden(c->table, index)) {
         column->exists = true;
+        column->index = index;
+        column->type = table_field(c->table, index).type;
+        column->is_guessed = may_be_guessed(c, index);
         column->target = target_of(c->table, index);
         column->is_tag = table_field(c->table, index).is_tag;
     }
@@ -165,6 +194,7 @@ struct json_key *json_columns_key(struct json_columns *c, const struct json_key 
         return NULL;
     }
     wanted.name = copy_name(c, bytes_of(name, size));
+    wanted.is_skipped = is_skipped(c, wanted.name);
     key = arena_take(&c->arena, sizeof *key);
     *key = wanted;
     index_map_put(&c->keys, hash, key);

@@ -5,8 +5,19 @@
 
 #include "csv/time_text.h"
 #include "sql/records/json_records.h"
+#include "tsdb/catalog/table_field.h"
 #include "tsdb/core/arena.h"
 #include "tsdb/core/index_map.h"
+
+static inline bool json_kind_is_string(enum json_kind kind)
+{
+    return kind == JSON_KIND_STRING || kind == JSON_KIND_ESCAPED;
+}
+
+static inline bool json_kind_is_number(enum json_kind kind)
+{
+    return kind == JSON_KIND_WHOLE || kind == JSON_KIND_FRACTION;
+}
 
 /* What a column takes. */
 enum json_target {
@@ -23,13 +34,21 @@ enum json_target {
     JSON_TO_ARRAY,
 };
 
+static inline bool json_target_is_scalar(enum json_target t)
+{
+    return t == JSON_TO_DOUBLE || t == JSON_TO_FLOAT || t == JSON_TO_INTEGER || t == JSON_TO_BOOL;
+}
+
 struct json_column {
     struct bytes name;
     uint32_t id;
     enum json_target target;
     bool exists; /* in the table */
     bool is_tag;
-    size_t tag_name; /* 1 more than its index in the request's tag names; 0: it is not there */
+    bool is_guessed;           /* a write may have chosen its type */
+    struct stored_index index; /* if it exists */
+    enum value_type type; /* as stored; of a new column: by the last value that could decide it */
+    size_t tag_name;      /* 1 more than its index in the request's tag names; 0: it is not there */
 
     uint64_t filled_by;          /* the position of the last record that had it */
     uint64_t constant_by;        /* the same, as a tag of its document */
@@ -43,9 +62,30 @@ struct json_key {
     struct bytes written;
     struct bytes name; /* joined */
     struct json_column *column;
+    bool is_skipped;
     struct json_key *first; /* in the last object of this key */
     struct json_key *next;  /* that followed it last */
 };
+
+/* --- json_options.c: the options of a request --- */
+
+enum { JSON_MARKERS_MAX = 64, JSON_OPTION_SIZE_MAX = 4096 };
+
+struct json_options {
+    struct bytes markers[JSON_MARKERS_MAX]; /* that the request names for null */
+    size_t marker_count;
+    bool has_common_markers;
+    enum time_choice clock_change;
+    bool takes_nearest; /* it overrides 'clock_change' */
+    bool rounds_time;
+    bool keeps_good_fields;
+};
+
+MUST_CHECK enum err_code json_options_read(const struct json_request *request,
+                                           struct json_options *out, struct err *e);
+/* Whether the text of a string or number is a marker for null in such a column. */
+bool json_options_mean_null(const struct json_options *o, struct bytes text,
+                            enum json_target target);
 
 /* --- json_columns.c: which column a member fills --- */
 
@@ -76,7 +116,10 @@ struct json_column *json_columns_suffixed(struct json_columns *c, struct bytes n
 
 struct json_values {
     struct time_format time_format; /* its kind is TIME_AUTO, or the unit of numbers */
-    int64_t unit_ns;    /* of a plain table's timestamps; 0: SQL's writer takes the records */
+    int64_t unit_ns; /* of a plain table's timestamps; 0: SQL's writer takes the records */
+    struct json_options options;
+    struct io *io;
+    int64_t arrival_ns; /* of the document */
     struct arena arena; /* of one record */
     struct buf scratch;
 };
@@ -84,12 +127,32 @@ struct json_values {
 /* A string without its quotes and escapes, or any other value without its blanks. */
 MUST_CHECK enum err_code json_values_text(struct json_values *v, const struct json_member *m,
                                           struct bytes *out, struct err *e);
-MUST_CHECK enum err_code json_values_time(struct json_values *v, const struct json_member *m,
-                                          int64_t *time_ns, struct err *e);
+/* Whether a text is a number, also as in +3.5, 05.5 or .5. It then becomes a number of JSON. */
+bool json_values_as_number(struct json_values *v, struct bytes *text, enum json_kind *kind);
+/* The same number without an exponent, and without zeros at the end of a fraction. A number with a
+ * large exponent stays as it is. */
+struct bytes json_values_write_out(struct json_values *v, struct bytes number);
 /* Sets the type, and the word or the text. The member is not null. */
 MUST_CHECK enum err_code json_values_convert(struct json_values *v, const struct json_member *m,
                                              enum json_target target, struct sql_record_value *out,
                                              struct err *e);
 MUST_CHECK enum err_code json_values_unquote(struct bytes string, struct buf *out, struct err *e);
+
+/* --- json_times.c --- */
+
+/* ERR_STATE: a clock change skips or repeats the time, and '*time_ns' is the later instant. */
+MUST_CHECK enum err_code json_times_read(struct json_values *v, const struct json_member *m,
+                                         int64_t *time_ns, struct err *e);
+/* Rounds the time of a key to a multiple of 'unit_ns', as far as the options allow. */
+MUST_CHECK enum err_code json_times_round(const struct json_options *o, int64_t unit_ns,
+                                          int64_t *time_ns, struct err *e);
+
+/* --- json_fit.c --- */
+
+/* Whether the writers take the converted value for the column's type. It checks no constraint. */
+MUST_CHECK enum err_code json_fit_check(const struct json_columns *columns,
+                                        const struct json_column *c,
+                                        const struct sql_record_value *v, struct io *io,
+                                        struct err *e);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/text/calendar.h"
+#include "proto/cluster_version.h"
 #include "sql/records/json_parts.h"
 #include "tsdb/catalog/declared_default.h"
 #include "tsdb/catalog/table_field.h"
@@ -21,7 +22,8 @@ _Static_assert(JSON_DOCUMENTS_MAX <= UINT64_MAX >> JSON_DOCUMENT_SHIFT, "a posit
 /* All that the next record depends on. */
 struct place {
     size_t document;
-    size_t size_before; /* of the documents before it */
+    size_t size_before;  /* of the documents before it */
+    size_t record_count; /* of all documents */
     struct json_stream stream;
     int64_t clock_ns; /* the earliest time for the next record that has none */
 };
@@ -43,11 +45,13 @@ struct json_records {
     size_t stop_capacity;
     struct index_map claims;
     struct arena claim_arena;
+    struct json_findings findings;
 
     /* Since the start. */
     struct json_columns columns;
     struct json_values values;
     int64_t clock_unit_ns; /* of the time column; 0: the arrival does not fill it */
+    int64_t key_unit_ns;   /* of a timestamp by which rows replace each other; 0: there is none */
     struct place place;
 
     /* Of the last record. */
@@ -61,6 +65,8 @@ struct json_records {
     size_t fresh_capacity;
     struct buf series;
     bool has_time_value;
+    bool has_good_field;
+    struct err dropped; /* why its last bad field is left out; no code: it has none */
 };
 
 struct json_position json_position_of(uint64_t position)
@@ -129,7 +135,9 @@ enum err_code json_records_open(const struct json_request *request, struct io *i
     struct json_records *j = mem_zalloc(sizeof *j);
     j->request = request;
     j->now_ns = now_ns;
-    if (read_unit(request->time_unit, &j->values.time_format.kind, e) != ERR_OK ||
+    j->values.io = io;
+    if (json_options_read(request, &j->values.options, e) != ERR_OK ||
+        read_unit(request->time_unit, &j->values.time_format.kind, e) != ERR_OK ||
         open_zone(j, io, e) != ERR_OK || name_time(j, e) != ERR_OK) {
         json_records_close(j);
         return ERR_INVALID;
@@ -155,6 +163,8 @@ void json_records_close(struct json_records *j)
     mem_free(j->items);
     mem_free((void *)j->fresh);
     buf_deinit(&j->series);
+    buf_deinit(&j->findings.row_keys);
+    buf_deinit(&j->findings.series_keys);
     mem_free(j);
 }
 
@@ -171,6 +181,11 @@ const struct bytes *json_records_absent_tag(const struct json_records *j)
         }
     }
     return NULL;
+}
+
+const struct json_findings *json_records_findings(const struct json_records *j)
+{
+    return &j->findings;
 }
 
 /* --- places --- */
@@ -224,6 +239,9 @@ void json_records_start(struct json_records *j, const struct table *table, size_
     int64_t unit_ns = line_value_unit(table == NULL ? ROW_DRAFT_PRECISION : table->precision);
     j->values.unit_ns = j->columns.is_plain ? unit_ns : 0;
     j->clock_unit_ns = find_clock_unit(&j->columns);
+    bool has_key = table != NULL && table_traits(table)->replaces_duplicates &&
+                   j->columns.time != NULL && j->columns.time->target == JSON_TO_INSTANT;
+    j->key_unit_ns = has_key ? j->clock_unit_ns : 0;
     j->fresh_count = 0;
     j->place = (struct place){.clock_ns = INT64_MIN};
     enter_document(j, 0);
@@ -310,6 +328,94 @@ static void note_fresh(struct json_records *j, struct json_column *c, enum sql_r
     j->fresh[j->fresh_count++] = c;
 }
 
+/* The account names one column for all doubts of a record, so different doubts name none. */
+static void add_doubt(struct json_records *j, enum write_reason reason, const struct json_column *c)
+{
+    struct write_doubts *doubts = &j->row->record.doubts;
+    doubts->reasons |= write_reason_bit(reason);
+    doubts->column = doubts->reasons == write_reason_bit(reason) ? c->name : bytes_str("");
+}
+
+static void check_guessed_text(struct json_records *j, const struct json_column *c,
+                               const struct json_member *m, struct bytes text)
+{
+    enum json_kind kind = m->kind;
+    if (json_kind_is_number(kind) || (j->request->documents[j->place.document].is_untyped &&
+                                      json_values_as_number(&j->values, &text, &kind))) {
+        add_doubt(j, WRITE_REASON_NUMBER_AS_TEXT, c);
+        write_name_copy(j->findings.text_column, c->name);
+    }
+}
+
+static enum err_code add_field(struct json_records *j, struct json_column *c,
+                               const struct json_member *m, struct err *e)
+{
+    struct sql_record_value *v = add_value(j, c, SQL_RECORD_NULL);
+    if (m->kind == JSON_KIND_ARRAY && json_target_is_scalar(c->target)) {
+        j->row->is_type_conflict = true;
+        return err_set(e, ERR_INVALID, "it is an array, but the column's type is %s",
+                       value_type_name(c->type));
+    }
+    if (json_values_convert(&j->values, m, c->target, v, e) != ERR_OK) {
+        return ERR_INVALID;
+    }
+    if (c->target == JSON_TO_NEW) {
+        c->type = line_value_type(json_records_line_type(v->type), CLUSTER_VERSION_2);
+    }
+    if (j->values.options.keeps_good_fields &&
+        json_fit_check(&j->columns, c, v, j->values.io, e) != ERR_OK) {
+        return ERR_INVALID;
+    }
+    if (c->target == JSON_TO_NEW) {
+        note_fresh(j, c, v->type);
+    }
+    if (c->type == VALUE_STRING && c->is_guessed) {
+        check_guessed_text(j, c, m, v->text);
+    }
+    j->has_good_field |= c != j->columns.time;
+    return ERR_OK;
+}
+
+static void add_null(struct json_records *j, const struct json_column *c)
+{
+    if (!j->columns.is_plain && c->exists && c != j->columns.time) {
+        (void)add_value(j, c, SQL_RECORD_NULL);
+    }
+}
+
+/* The time and the tags identify a row, so no option changes them. */
+static bool is_field(const struct json_records *j, const struct json_column *c)
+{
+    return !c->is_tag && c != j->columns.time;
+}
+
+static bool is_marker(struct json_records *j, const struct json_column *c,
+                      const struct json_member *m)
+{
+    const struct json_options *o = &j->values.options;
+    struct bytes text = {0};
+    return (json_kind_is_string(m->kind) ||
+            (o->marker_count > 0 && json_kind_is_number(m->kind))) &&
+           is_field(j, c) && json_values_text(&j->values, m, &text, NULL) == ERR_OK &&
+           json_options_mean_null(o, text, c->target);
+}
+
+/* After add_field() has failed. The column gets a null, because a default would invent a reading. */
+static bool drop_field(struct json_records *j, const struct json_column *c, const struct err *why)
+{
+    if (!j->values.options.keeps_good_fields || !is_field(j, c) ||
+        (c->exists && table_field(j->columns.table, c->index).not_null)) {
+        return false;
+    }
+    CHECK(j->row->record.value_count > 0);
+    j->row->record.value_count--;
+    j->row->is_type_conflict = false;
+    add_null(j, c);
+    add_doubt(j, WRITE_REASON_FIELD_DROPPED, c);
+    j->dropped = *why;
+    return true;
+}
+
 static enum err_code add_member(struct json_records *j, struct json_column *c,
                                 const struct json_member *m, struct err *e)
 {
@@ -318,7 +424,10 @@ static enum err_code add_member(struct json_records *j, struct json_column *c,
         j->has_time_value = true;
         record->has_time = takes_instant(j, m);
         if (record->has_time) {
-            return json_values_time(&j->values, m, &record->time, e);
+            enum err_code code = json_times_read(&j->values, m, &record->time, e);
+            return code == ERR_OK && j->key_unit_ns > 1
+                       ? json_times_round(&j->values.options, j->key_unit_ns, &record->time, e)
+                       : code;
         }
     }
     if (c->is_tag) {
@@ -332,12 +441,7 @@ static enum err_code add_member(struct json_records *j, struct json_column *c,
         }
         return code;
     }
-    struct sql_record_value *v = add_value(j, c, SQL_RECORD_NULL);
-    enum err_code code = json_values_convert(&j->values, m, c->target, v, e);
-    if (c->target == JSON_TO_NEW) {
-        note_fresh(j, c, v->type);
-    }
-    return code;
+    return add_field(j, c, m, e);
 }
 
 static enum err_code take_member(struct json_records *j, const struct json_key *key,
@@ -361,16 +465,15 @@ static enum err_code take_member(struct json_records *j, const struct json_key *
                        line_table_shown(c->name), (const char *)c->name.data);
     }
     c->filled_by = position;
-    if (m->kind == JSON_KIND_NULL) {
-        if (!j->columns.is_plain && c->exists && c != j->columns.time) {
-            (void)add_value(j, c, SQL_RECORD_NULL);
-        }
+    if (m->kind == JSON_KIND_NULL || is_marker(j, c, m)) {
+        add_null(j, c);
         return ERR_OK;
     }
-    return add_member(j, c, m, e) == ERR_OK
-               ? ERR_OK
-               : err_wrap(e, "field \"%.*s\"", line_table_shown(key->name),
-                          (const char *)key->name.data);
+    if (add_member(j, c, m, e) == ERR_OK) {
+        return ERR_OK;
+    }
+    (void)err_wrap(e, "field \"%.*s\"", line_table_shown(key->name), (const char *)key->name.data);
+    return drop_field(j, c, e) ? ERR_OK : ERR_INVALID;
 }
 
 /* An object that is being flattened. */
@@ -400,17 +503,72 @@ static enum err_code take_members(struct json_records *j, struct err *e)
             return ERR_INVALID;
         }
         l->expected = &key->next;
-        if (m->kind == JSON_KIND_OBJECT && key->column->target != JSON_TO_JSON &&
-            key->column->tag_name == 0) {
+        if (m->kind == JSON_KIND_OBJECT && !key->is_skipped &&
+            key->column->target != JSON_TO_JSON && key->column->tag_name == 0) {
             *++l = (struct level){key, &key->first, m->end};
             i++;
-        } else if (take_member(j, key, m, e) == ERR_OK) {
+        } else if (key->is_skipped || take_member(j, key, m, e) == ERR_OK) {
             i = m->end;
         } else {
             return ERR_INVALID;
         }
     }
     return ERR_OK;
+}
+
+/* --- keys --- */
+
+/* Of the primary tags, in any order. */
+static uint64_t hash_series(const struct json_records *j, const struct sql_record *r)
+{
+    const struct table *t = j->columns.table;
+    uint64_t hash = 1;
+    for (const struct sql_record_value *v = r->values; v < r->values + r->value_count; v++) {
+        size_t place = v->type == SQL_RECORD_TAG ? table_find_tag(t, v->name, 0) : SIZE_MAX;
+        if (v->type == SQL_RECORD_TAG &&
+            (place == SIZE_MAX ? j->columns.is_plain : t->tags[place].primary)) {
+            hash += (hash64(v->name) | 1) * hash64(v->text);
+        }
+    }
+    return hash;
+}
+
+/* In the unit of its column. */
+static uint64_t hash_time(const struct json_records *j, const struct sql_record *r)
+{
+    int64_t time = j->clock_unit_ns > 1 ? calendar_floor_div(r->time, j->clock_unit_ns) : r->time;
+    for (size_t i = 0; !r->has_time && j->columns.time != NULL && i < r->value_count; i++) {
+        if (bytes_equal(r->values[i].name, j->columns.time->name)) {
+            time = (int64_t)r->values[i].word;
+        }
+    }
+    return hash64(bytes_of(&time, sizeof time));
+}
+
+/* A record that is read again overwrites its key. */
+static void set_key(struct buf *keys, size_t index, uint64_t key)
+{
+    while (keys->size <= index * sizeof key) {
+        buf_put_u64(keys, 0);
+    }
+    bytes_put_u64(keys->data + (index * sizeof key), key);
+}
+
+/* The records of a new table are read again after its creation. */
+static void note_keys(struct json_records *j, const struct sql_record *r, bool is_good)
+{
+    const struct table *t = j->columns.table;
+    if (t == NULL || !table_traits(t)->replaces_duplicates) {
+        return;
+    }
+    uint64_t series = is_good ? hash_series(j, r) : 0;
+    if (j->place.record_count < JSON_KEYS_MAX) {
+        set_key(&j->findings.row_keys, j->place.record_count,
+                is_good ? series + hash_time(j, r) : 0);
+    }
+    if (j->parsed.number == 1) {
+        set_key(&j->findings.series_keys, j->place.document, series);
+    }
 }
 
 /* --- the time of arrival --- */
@@ -423,16 +581,8 @@ static bool is_claim(const void *item, const void *key)
 /* Steps of a coarse unit would soon reach times that the next request gets. */
 static enum err_code claim_time(struct json_records *j, const struct sql_record *r, struct err *e)
 {
-    const struct table *t = j->columns.table;
-    CHECK(t != NULL);
-    uint64_t hash = hash64(bytes_of(&r->time, sizeof r->time));
-    for (const struct sql_record_value *v = r->values; v < r->values + r->value_count; v++) {
-        size_t place = v->type == SQL_RECORD_TAG ? table_find_tag(t, v->name, 0) : SIZE_MAX;
-        if (v->type == SQL_RECORD_TAG &&
-            (place == SIZE_MAX ? j->columns.is_plain : t->tags[place].primary)) {
-            hash += (hash64(v->name) | 1) * hash64(v->text);
-        }
-    }
+    CHECK(j->columns.table != NULL);
+    uint64_t hash = hash_series(j, r) + hash_time(j, r);
     struct claim *claim = index_map_find(&j->claims, hash, is_claim, &hash);
     if (claim == NULL) {
         claim = arena_take(&j->claim_arena, sizeof *claim);
@@ -458,8 +608,7 @@ static enum err_code use_arrival(struct json_records *j, struct err *e)
     if (unit_ns == 0) {
         return ERR_OK;
     }
-    int64_t arrival_ns = j->request->documents[j->place.document].arrival_ns;
-    arrival_ns = arrival_ns == 0 ? j->now_ns : arrival_ns;
+    int64_t arrival_ns = j->values.arrival_ns;
     bool is_fine = unit_ns <= MICROSECOND_NS;
     if (is_fine && arrival_ns < j->place.clock_ns) {
         arrival_ns = j->place.clock_ns;
@@ -485,12 +634,23 @@ static enum err_code map_record(struct json_records *j, struct err *e)
     }
     j->row->record.values = j->items;
     j->has_time_value = false;
+    j->has_good_field = false;
+    j->dropped.code = ERR_OK;
+    int64_t arrival_ns = j->request->documents[j->place.document].arrival_ns;
+    j->values.arrival_ns = arrival_ns == 0 ? j->now_ns : arrival_ns;
     arena_reset(&j->values.arena);
     buf_reset(&j->series);
     buf_put_u8(&j->series, 1);
     enum err_code code = add_constants(j, e);
     if (code == ERR_OK) {
         code = take_members(j, e);
+    }
+    if (code == ERR_OK && j->dropped.code != ERR_OK) {
+        if (!j->has_good_field) {
+            j->row->is_type_conflict = true;
+            return err_set(e, ERR_INVALID, "%s", j->dropped.text);
+        }
+        j->findings.dropped = j->dropped;
     }
     j->row->series = buf_bytes(&j->series);
     return code == ERR_OK && !j->has_time_value ? use_arrival(j, e) : code;
@@ -520,6 +680,10 @@ enum json_step json_records_next(struct json_records *j, struct json_row *row, s
     if (step == JSON_STEP_RECORD && map_record(j, e) != ERR_OK) {
         step = JSON_STEP_BAD;
     }
+    if (j->request->wants_keys) {
+        note_keys(j, &row->record, step == JSON_STEP_RECORD);
+    }
+    j->place.record_count++;
     j->row = NULL;
     return step;
 }

@@ -11,6 +11,7 @@
 
 #include "base/text/json_stream.h"
 #include "proto/ingest/json_request.h"
+#include "proto/line_protocol.h"
 #include "sql/records/sql_records.h"
 
 /* The position of a record has its document, its number and its line, from the high bits down. */
@@ -36,6 +37,17 @@ struct json_row {
     size_t offset;       /* rises with each record, and is below the size of all documents */
     struct bytes series; /* not empty, and equal only for records with equal tags */
     bool uses_clock;
+    bool is_type_conflict; /* of a bad record */
+};
+
+enum { JSON_KEYS_MAX = 1 << 16 }; /* later records of a request get no key */
+
+/* For a tidemark.v1.JsonReport. It covers the records that have been read. */
+struct json_findings {
+    struct err dropped;                /* why a field was last left out; no code: none was */
+    char text_column[WRITE_NAME_SIZE]; /* that has last got a number */
+    struct buf row_keys; /* these two are packed, and empty unless the request wants them */
+    struct buf series_keys;
 };
 
 /* Borrows the request. 'now_ns' is for documents without an arrival. ERR_INVALID: a parameter is. */
@@ -59,5 +71,9 @@ void json_records_stop(struct json_records *j);
 
 /* One of the request's tag names that no record has had so far. NULL: there is none. */
 const struct bytes *json_records_absent_tag(const struct json_records *j);
+const struct json_findings *json_records_findings(const struct json_records *j);
+
+/* Of a value that is neither null nor a tag. */
+enum line_type json_records_line_type(enum sql_record_type type);
 
 #endif

@@ -26,16 +26,6 @@ static int shown(struct bytes text)
     return (int)(text.size < SHOWN_SIZE_MAX ? text.size : SHOWN_SIZE_MAX);
 }
 
-static bool is_string(enum json_kind kind)
-{
-    return kind == JSON_KIND_STRING || kind == JSON_KIND_ESCAPED;
-}
-
-static bool is_number(enum json_kind kind)
-{
-    return kind == JSON_KIND_WHOLE || kind == JSON_KIND_FRACTION;
-}
-
 /* --- texts --- */
 
 enum err_code json_values_unquote(struct bytes string, struct buf *out, struct err *e)
@@ -65,7 +55,8 @@ enum err_code json_values_text(struct json_values *v, const struct json_member *
                                struct bytes *out, struct err *e)
 {
     if (m->kind < JSON_KIND_ESCAPED) {
-        *out = is_string(m->kind) ? bytes_of(m->value.data + 1, m->value.size - 2) : m->value;
+        *out = json_kind_is_string(m->kind) ? bytes_of(m->value.data + 1, m->value.size - 2)
+                                            : m->value;
         return ERR_OK;
     }
     buf_reset(&v->scratch);
@@ -138,9 +129,7 @@ static void put_zeros(struct buf *text, size_t count)
     }
 }
 
-/* The same number without an exponent, and without zeros at the end of a fraction. A number with a
- * large exponent stays as it is. */
-static struct bytes write_out(struct json_values *v, struct bytes number)
+struct bytes json_values_write_out(struct json_values *v, struct bytes number)
 {
     size_t end = find_exponent(number);
     struct bytes exponent = bytes_of(number.data + end, number.size - end);
@@ -169,6 +158,32 @@ static struct bytes write_out(struct json_values *v, struct bytes number)
         text->size--;
     }
     return arena_copy(&v->arena, buf_bytes(text));
+}
+
+bool json_values_as_number(struct json_values *v, struct bytes *text, enum json_kind *kind)
+{
+    if (text->size == 0 || json_stream_is_number(*text, kind)) {
+        return text->size > 0;
+    }
+    const uint8_t *at = text->data + (text->data[0] == '+' || text->data[0] == '-' ? 1 : 0);
+    const uint8_t *end = text->data + text->size;
+    while (end - at > 1 && at[0] == '0' && ascii_is_digit(at[1])) {
+        at++;
+    }
+    if (at == end || (*at != '.' && !ascii_is_digit(*at))) {
+        return false;
+    }
+    buf_reset(&v->scratch);
+    buf_printf(&v->scratch, "%s%s", text->data[0] == '-' ? "-" : "", *at == '.' ? "0" : "");
+    buf_put(&v->scratch, at, (size_t)(end - at));
+    if (*at != '.' && end[-1] == '.') {
+        buf_put_u8(&v->scratch, '0');
+    }
+    if (!json_stream_is_number(buf_bytes(&v->scratch), kind)) {
+        return false;
+    }
+    *text = arena_copy(&v->arena, buf_bytes(&v->scratch));
+    return true;
 }
 
 static void set_real(struct sql_record_value *out, double real)
@@ -205,7 +220,7 @@ static enum err_code convert_fraction(struct json_values *v, struct bytes text,
                                       struct err *e)
 {
     if (target == JSON_TO_INTEGER) {
-        struct bytes plain = write_out(v, text);
+        struct bytes plain = json_values_write_out(v, text);
         if (whole_part(plain).size == plain.size && find_exponent(plain) == plain.size) {
             return convert_whole(plain, target, out, e);
         }
@@ -224,55 +239,18 @@ static enum err_code convert_fraction(struct json_values *v, struct bytes text,
 
 /* --- times --- */
 
-static enum err_code read_epoch(struct json_values *v, struct bytes number, enum json_kind kind,
-                                int64_t *time_ns, struct err *e)
-{
-    struct time_format *format = &v->time_format;
-    enum time_kind named = format->kind;
-    number = kind == JSON_KIND_WHOLE ? number : write_out(v, number);
-    if (named == TIME_AUTO) {
-        enum time_kind unit = time_text_unit(format, whole_part(number));
-        format->kind = unit == TIME_AUTO ? TIME_EPOCH_S : unit;
-    }
-    enum err_code code = time_text_parse(format, number, NANOSECOND_DIGITS, time_ns, e);
-    format->kind = named;
-    return code;
-}
-
-enum err_code json_values_time(struct json_values *v, const struct json_member *m, int64_t *time_ns,
-                               struct err *e)
-{
-    struct bytes text = {0};
-    enum json_kind kind = m->kind;
-    enum err_code code = json_values_text(v, m, &text, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    if (is_number(kind) || json_stream_is_number(text, &kind)) {
-        code = read_epoch(v, text, kind, time_ns, e);
-    } else {
-        const struct time_format iso = {.kind = TIME_RFC3339, .zone = v->time_format.zone};
-        code = time_text_parse(&iso, text, NANOSECOND_DIGITS, time_ns, e);
-    }
-    if (code == ERR_OK) {
-        return ERR_OK;
-    }
-    const char *why = code == ERR_STATE ? "is skipped or repeated by a clock change: send an offset"
-                      : code == ERR_RANGE
-                          ? "is outside the years 1678 to 2261, or finer than a nanosecond"
-                          : "is neither a time in ISO 8601 nor a number since 1970";
-    return err_set(e, ERR_INVALID, "%.*s %s", shown(m->value), (const char *)m->value.data, why);
-}
-
-/* It is rounded as by INSERT. SQL reads more strings than a plain table takes. */
+/* It is rounded as by INSERT. SQL reads more strings than a plain table takes, and
+ * gives a time in a clock change the later instant. */
 static enum err_code convert_instant(struct json_values *v, const struct json_member *m,
                                      struct sql_record_value *out, struct err *e)
 {
     int64_t time_ns = 0;
-    if (json_values_time(v, m, &time_ns, e) != ERR_OK) {
+    enum err_code code = json_times_read(v, m, &time_ns, e);
+    if (code != ERR_OK && (code != ERR_STATE || v->unit_ns != 0)) {
         out->type = SQL_RECORD_STRING;
-        return v->unit_ns == 0 && is_string(m->kind) ? json_values_text(v, m, &out->text, e)
-                                                     : ERR_INVALID;
+        return v->unit_ns == 0 && json_kind_is_string(m->kind)
+                   ? json_values_text(v, m, &out->text, e)
+                   : ERR_INVALID;
     }
     if (v->unit_ns != 0) {
         bool rounds_up = 2 * calendar_floor_rest(time_ns, v->unit_ns) >= v->unit_ns;
@@ -300,10 +278,10 @@ static enum err_code convert_scalar(struct json_values *v, const struct json_mem
         out->word = text.data[0] == 't' ? 1 : 0;
         return ERR_OK;
     }
-    if (!is_number(kind)) {
+    if (!json_kind_is_number(kind)) {
         enum err_code code = json_values_text(v, m, &text, e);
         if (code != ERR_OK || target == JSON_TO_NEW || target == JSON_TO_BOOL ||
-            !json_stream_is_number(text, &kind)) {
+            !json_values_as_number(v, &text, &kind)) {
             out->type = SQL_RECORD_STRING;
             out->text = text;
             return code;
@@ -328,8 +306,8 @@ enum err_code json_values_convert(struct json_values *v, const struct json_membe
     case JSON_TO_INSTANT:
         return convert_instant(v, m, out, e);
     case JSON_TO_DATE:
-        return is_number(m->kind) ? convert_instant(v, m, out, e)
-                                  : json_values_text(v, m, &out->text, e);
+        return json_kind_is_number(m->kind) ? convert_instant(v, m, out, e)
+                                            : json_values_text(v, m, &out->text, e);
     case JSON_TO_JSON:
         out->text = m->value;
         return ERR_OK;

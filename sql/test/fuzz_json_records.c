@@ -67,10 +67,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct sql_backend *backend = sql_session_settings(f.client.session)->backend;
     struct catalog *catalog = backend->catalog(backend->self);
     struct json_document document = {.text = bytes_of(data, size)};
-    const struct json_request request = {.table = bytes_str("o"),
-                                         .time_field = bytes_str(size % 2 == 0 ? "t" : ""),
-                                         .documents = &document,
-                                         .document_count = 1};
+    struct json_request request = {.table = bytes_str("o"),
+                                   .time_field = bytes_str(size % 2 == 0 ? "t" : ""),
+                                   .documents = &document,
+                                   .document_count = 1};
+    if (size % 4 >= 2) {
+        request.options[JSON_OPTION_KEEP_GOOD_FIELDS] = bytes_str("true");
+        request.options[JSON_OPTION_MISSING] = bytes_of(data, size % 32);
+        request.options[JSON_OPTION_SKIP] = bytes_of(data, size % 16);
+    }
     struct table *table = NULL;
     struct json_records *j = NULL;
     struct err e;

@@ -25,14 +25,15 @@ static void print_value(struct buf *out, const struct sql_record_value *v)
 }
 
 /* The values and the time of each record, or its refusal, each followed by a bar. */
-static void expect_rows(const char *time_field, const char *text, const char *wanted)
+static void expect_request(struct json_request request, int64_t now_ns, const char *text,
+                           const char *wanted)
 {
     struct json_document document = {.text = bytes_str(text)};
-    const struct json_request request = {
-        .time_field = bytes_str(time_field), .documents = &document, .document_count = 1};
+    request.documents = &document;
+    request.document_count = 1;
     struct json_records *j = NULL;
     struct err e;
-    REQUIRE_OK(json_records_open(&request, io_posix(), NOW_NS, &j, &e));
+    REQUIRE_OK(json_records_open(&request, io_posix(), now_ns, &j, &e));
     json_records_start(j, NULL, 0);
     struct buf out = {0};
     struct json_row row;
@@ -52,6 +53,20 @@ static void expect_rows(const char *time_field, const char *text, const char *wa
     EXPECT_STR((const char *)out.data, wanted);
     buf_deinit(&out);
     json_records_close(j);
+}
+
+static void expect_rows(const char *time_field, const char *text, const char *wanted)
+{
+    expect_request((struct json_request){.time_field = bytes_str(time_field)}, NOW_NS, text,
+                   wanted);
+}
+
+static void expect_option(enum json_option option, const char *value, const char *text,
+                          const char *wanted)
+{
+    struct json_request request = {0};
+    request.options[option] = bytes_str(value);
+    expect_request(request, NOW_NS, text, wanted);
 }
 
 TEST(json_records, nested_names_are_joined_and_arrays_become_text)
@@ -92,4 +107,61 @@ TEST(json_records, a_named_time_is_required)
                 "1000000000|the time is missing: the record has no field \"a.t\"|"
                 "field \"a_t\": \"noon\" is neither a time in ISO 8601 nor a number since 1970|");
     expect_rows("", "{\"time\":1}", "time_field=1 1000|");
+}
+
+TEST(json_records, a_string_may_be_a_date_without_dashes)
+{
+    expect_rows("t",
+                "{\"t\":\"20260131\"}{\"t\":\"20260131T010000+0100\"}{\"t\":\"202601310000\"}{"
+                "\"t\":\"20260131000001\"}",
+                "1769817600000000000|1769817600000000000|1769817600000000000|1769817601000000000|");
+    expect_rows("t", "{\"t\":20260131}{\"t\":\"20260231\"}{\"t\":\"2026013100\"}",
+                "20260131000000000|20260231000000000|2026013100000000000|");
+    expect_request((struct json_request){.time_field = bytes_str("t"), .time_unit = bytes_str("s")},
+                   NOW_NS, "{\"t\":\"20260131\"}", "20260131000000000|");
+}
+
+TEST(json_records, digits_below_a_nanosecond_are_rounded)
+{
+    expect_rows("t",
+                "{\"t\":1.9999999996}{\"t\":-0.0000000015}{\"t\":1767225600250.0000014}{\"t\":"
+                "\"1970-01-01T00:00:00.0000000026Z\"}",
+                "2000000000|-2|1767225600250000001|3|");
+}
+
+TEST(json_records, a_repeated_local_time_can_take_the_instant_nearer_to_its_arrival)
+{
+    const int64_t earlier_ns = INT64_C(1792888200000000000);
+    const int64_t minute_ns = INT64_C(60000000000);
+    const char *text = "{\"t\":\"2026-10-25T02:30:00\"}";
+    struct json_request request = {.time_field = bytes_str("t"),
+                                   .time_zone = bytes_str("Europe/Berlin")};
+    request.options[JSON_OPTION_CLOCK_CHANGE] = bytes_str("nearest");
+    expect_request(request, earlier_ns + (29 * minute_ns), text, "1792888200000000000|");
+    expect_request(request, earlier_ns + (31 * minute_ns), text, "1792891800000000000|");
+}
+
+TEST(json_records, a_marker_decides_a_type_only_without_the_option)
+{
+    expect_rows("", "{\"v\":\"n/a\"}{\"v\":2}", "v='n/a' 1000|v='2' 1001|");
+    expect_rows("", "{\"v\":2}{\"v\":\"N\\/A\"}{\"v\":\"\"}", "v=2 1000|1001|1002|");
+    expect_option(JSON_OPTION_MISSING, "off, -9", "{\"v\":\"\"}{\"v\":\"off\"}{\"v\":-9}{\"v\":2}",
+                  "1000|1001|1002|v=2 1003|");
+    expect_option(JSON_OPTION_MISSING, "", "{\"v\":2}{\"v\":\"n/a\"}", "v=2 1000|v='n/a' 1001|");
+}
+
+TEST(json_records, a_column_of_numbers_takes_their_loose_spellings)
+{
+    expect_rows(
+        "", "{\"v\":1}{\"v\":\"+003\"}{\"v\":\"-.5\"}{\"v\":\"5.\"}{\"v\":\"+-1\"}{\"v\":\"+.\"}",
+        "v=1 1000|v=3 1001|v=-0.5 1002|v=5 1003|v='+-1' 1004|v='+.' 1005|");
+}
+
+TEST(json_records, skipped_and_bad_fields_leave_the_others)
+{
+    expect_option(JSON_OPTION_SKIP, "a,b.c", "{\"a\":{\"x\":1},\"b\":{\"c\":1,\"d\":2},\"ab\":3}",
+                  "b_d=2 ab=3 1000|");
+    expect_option(
+        JSON_OPTION_KEEP_GOOD_FIELDS, "true", "{\"a\":1}{\"a\":true,\"b\":2}{\"a\":[5]}",
+        "a=1 1000|b=2 1001|field \"a\": it is an array, but the column's type is double|");
 }

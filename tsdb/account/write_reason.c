@@ -8,12 +8,14 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
     [WRITE_REASON_REFUSED] =
         {"refused", WRITE_OUTCOME_LOST,
          "The records are malformed or break a rule of the table. The response to the writer gives "
-         "the reason for each: read the writer's log, or send one of them again by hand."},
+         "the reason for each: read the writer's log, or send one of them again by hand. For times "
+         "in JSON, see the options round_time (--round-time) and clock_change (--clock-change)."},
 
     [WRITE_REASON_TYPE_CONFLICT] =
         {"type_conflict", WRITE_OUTCOME_LOST,
          "A value has another type than its column. Correct the writer, or change the column with "
-         "ALTER TABLE ... ALTER COLUMN ... TYPE."},
+         "ALTER TABLE ... ALTER COLUMN ... TYPE. JSON and MQTT have the options missing "
+         "(--missing), skip (--skip) and keep_good_fields (--keep-good-fields)."},
 
     [WRITE_REASON_SERIES_LIMIT] =
         {"series_limit", WRITE_OUTCOME_LOST,
@@ -46,6 +48,11 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
          "OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative, or use the collector's "
          "processor deltatocumulative."},
 
+    [WRITE_REASON_MESSAGE_REJECTED] =
+        {"message_rejected", WRITE_OUTCOME_LOST,
+         "The MQTT subscriber could not read these messages, or has no pattern for their topics. "
+         "Its file --rejects has them with their reasons. Check --payload and --topic."},
+
     [WRITE_REASON_PAIR_DUPLICATE] =
         {"pair_duplicate", WRITE_OUTCOME_DUPLICATE,
          "The other sender of a pair has delivered these series. No action is needed."},
@@ -53,15 +60,18 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
     [WRITE_REASON_NUMBER_AS_TEXT] =
         {"number_as_text", WRITE_OUTCOME_DOUBTFUL,
          "Numbers went into a text column that a write has created. Change it with ALTER TABLE ... "
-         "ALTER COLUMN ... TYPE ... USING."},
+         "ALTER COLUMN ... TYPE ... USING, and name the markers for null with the option missing "
+         "(--missing). To keep the text, change the type to varchar(N)."},
 
     [WRITE_REASON_FIELD_DROPPED] = {"field_dropped", WRITE_OUTCOME_DOUBTFUL,
                                     "The records are stored without a field that does not fit its "
-                                    "column. Change the column's type, or skip the field."},
+                                    "column. Change the column's type, or use the option missing "
+                                    "(--missing) or skip (--skip)."},
 
-    [WRITE_REASON_TOPICS_SHARE_SERIES] = {"topics_share_series", WRITE_OUTCOME_DOUBTFUL,
-                                          "Different MQTT topics fill one series. Store the levels "
-                                          "that differ as tags, with {NAME} in --topic."},
+    [WRITE_REASON_TOPICS_SHARE_SERIES] =
+        {"topics_share_series", WRITE_OUTCOME_DOUBTFUL,
+         "Different MQTT topics fill one series. Store the levels "
+         "that differ as tags, with {NAME} for + and {NAME#} for # in --topic."},
 
     [WRITE_REASON_RESOURCES_SHARE_SERIES] =
         {"resources_share_series", WRITE_OUTCOME_DOUBTFUL,

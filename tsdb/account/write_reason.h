@@ -25,6 +25,7 @@ enum write_reason {
     WRITE_REASON_TAG_OUTSIDE_KEY, /* the same, and the two differ in a tag that is not in the key */
     WRITE_REASON_INVALID_SAMPLE,  /* a decoder of metrics has dropped it */
     WRITE_REASON_DELTA_TEMPORALITY,
+    WRITE_REASON_MESSAGE_REJECTED, /* by an MQTT subscriber; it counts as one record */
 
     WRITE_REASON_PAIR_DUPLICATE,
 

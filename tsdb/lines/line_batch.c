@@ -498,8 +498,9 @@ static void take_points(struct line_batch *b, struct line_table *t)
     struct line_point point = {0};
     struct err why;
     for (;;) {
-        b->fields.type_conflict = false;
         enum line_step step = source->next(source->self, &point, &why);
+        b->fields.type_conflict = point.is_type_conflict;
+        b->fields.conflict_column = (struct bytes){0};
         if (step == LINE_DONE) {
             return;
         }

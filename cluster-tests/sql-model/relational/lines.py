@@ -5,7 +5,7 @@ import dataclasses
 
 import psycopg
 from column_types import quoted_field, ticks
-from json_writes import json_text
+from json_writes import OPTIONS, json_text
 from line_writes import tag_text
 from tables import literal
 
@@ -91,6 +91,7 @@ def write_lines(h):
         tags = [column for column in table.fixed() if column not in table.time()]
         body = "\n".join(line_of(table, row) for row in rows)
         if text := json_text(body, rows, tags):
-            yield Lines(text, h.node(), table.name, inserts, f"/api/v1/json?table={table.name}")
+            yield Lines(text, h.node(), table.name, inserts,
+                        f"/api/v1/json?table={table.name}{OPTIONS}")
         else:
             yield Lines(body, h.node(), table.name, inserts)

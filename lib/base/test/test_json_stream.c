@@ -35,7 +35,7 @@ TEST(json_stream, objects_arrays_and_lines_are_records)
 TEST(json_stream, a_bad_record_takes_no_other_with_it)
 {
     expect_split(bytes_str("[{\"v\":NaN,\"o\":{}},7,{}]"),
-                 "1!invalid JSON at line 1, column 7: expected a value|"
+                 "1!invalid JSON at line 1, column 7: expected a value; NaN is not JSON: send null|"
                  "1!invalid JSON at line 1, column 19: expected an object, such as {\"value\": 1}|"
                  "1:{}|");
     expect_split(bytes_str("{\"a\":\n{\"b\":2}\n{\"c\":\"x\n{}"),

@@ -29,6 +29,7 @@ struct parser {
     struct level levels[JSON_RECORD_DEPTH_MAX];
 };
 
+static const char any_value[] = "a value";
 static const uint8_t byte_order_mark[] = {0xef, 0xbb, 0xbf};
 
 static inline bool is_blank(uint8_t c)
@@ -142,12 +143,12 @@ static inline const uint8_t *skip_scalar(struct parser *p, const uint8_t *at, en
     }
     if (*at <= '9') {
         const uint8_t *end = skip_number(at, p->end, kind);
-        return end != NULL ? end : fail(p, at, "a value");
+        return end != NULL ? end : fail(p, at, any_value);
     }
     *kind = *at == 'n' ? JSON_KIND_NULL : JSON_KIND_BOOL;
     struct bytes word = bytes_str(*at == 'n' ? "null" : *at == 't' ? "true" : "false");
     bool matches = (size_t)(p->end - at) >= word.size && memcmp(at, word.data, word.size) == 0;
-    return matches ? at + word.size : fail(p, at, "a value");
+    return matches ? at + word.size : fail(p, at, any_value);
 }
 
 /* --- a record --- */
@@ -227,7 +228,7 @@ static inline const uint8_t *read_member(struct parser *p, const uint8_t *at)
     struct json_member *m = l->lists ? &r->members[index] : &unlisted;
     at = l->closing == '}' ? read_key(p, at, &m->key) : at;
     if (at == NULL || at == p->end) {
-        return at == NULL ? NULL : fail(p, at, "a value");
+        return at == NULL ? NULL : fail(p, at, any_value);
     }
     m->value.data = at;
     m->end = index + 1;
@@ -348,6 +349,29 @@ static size_t find_bad_end(const struct json_stream *s)
     return at;
 }
 
+/* For what other languages allow at the place of a fault. "": there is no advice. */
+static const char *advice_for(const struct parser *p)
+{
+    static const char *const known[][2] = {
+        {"NaN", "; NaN is not JSON: send null"},
+        {"-NaN", "; NaN is not JSON: send null"},
+        {"Inf", "; Infinity is not JSON: send null"},
+        {"-Inf", "; -Infinity is not JSON: send null"},
+        {"None", "; None is not JSON: send null"},
+        {"undef", "; undefined is not JSON: send null"},
+    };
+    struct bytes rest = bytes_of(p->fault_at, (size_t)(p->end - p->fault_at));
+    if (ascii_starts_with(rest, "//") || ascii_starts_with(rest, "/*") || rest.data[0] == '#') {
+        return "; JSON allows no comment: remove it";
+    }
+    for (size_t i = 0; p->expected == any_value && i < sizeof known / sizeof known[0]; i++) {
+        if (ascii_starts_with(rest, known[i][0])) {
+            return known[i][1];
+        }
+    }
+    return "";
+}
+
 static void describe_fault(struct json_stream s, const struct parser *p, size_t end, struct err *e)
 {
     size_t at = (size_t)(p->fault_at - s.text.data);
@@ -360,8 +384,8 @@ static void describe_fault(struct json_stream s, const struct parser *p, size_t 
         (void)err_set(e, ERR_INVALID, "invalid JSON: the record ends before its closing }");
     } else {
         advance(&s, at);
-        (void)err_set(e, ERR_INVALID, "invalid JSON at line %" PRIu64 ", column %zu: expected %s",
-                      s.line, at - s.line_start + 1, p->expected);
+        (void)err_set(e, ERR_INVALID, "invalid JSON at line %" PRIu64 ", column %zu: expected %s%s",
+                      s.line, at - s.line_start + 1, p->expected, advice_for(p));
     }
 }
 
