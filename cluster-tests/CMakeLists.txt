@@ -195,6 +195,10 @@ set_tests_properties(cluster.sql.transactions PROPERTIES
 tidemark_add_ctest(cluster.write_losses cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/write_losses.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.write_losses PROPERTIES SKIP_RETURN_CODE 77)
+# Records sent equal records stored plus those in the write account.
+tidemark_add_ctest(cluster.write_account cluster ${SECONDS_MAX}
+    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/write_account.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.write_account PROPERTIES SKIP_RETURN_CODE 77)
 # The manual's table of features and kinds of table.
 tidemark_add_ctest(cluster.table_kinds cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/table_kinds.py" "${CMAKE_BINARY_DIR}/bin")
