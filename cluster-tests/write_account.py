@@ -141,7 +141,7 @@ class Balance(Case):
         times = [at for at, in self.rows(
             f"SELECT extract(epoch FROM time)::int8 FROM {table} WHERE abs(value) "
             f"BETWEEN {records[0].number} AND {records[-1].number}") if at >= first]
-        self.assertEqual(len(times) + outcomes["lost"], len(records), (reasons, records))
+        self.assertEqual(len(times) + outcomes["lost"], len(records), (reasons, records[:60]))
         self.assertEqual(outcomes["failed"], 0)
         if table != "ordinary":
             self.assertGreaterEqual(reasons["future_time"], times.count(AHEAD))
@@ -167,7 +167,8 @@ class Balance(Case):
 
     def test_lines_that_fill_several_writes(self):
         records = [Record("many", NOW - i % 40000, next(self.numbers), None) for i in range(70000)]
-        self.check_request(self.send_lines, "plain", records)
+        for table in ("plain", "checked"):
+            self.check_request(self.send_lines, table, records)
 
     def test_one_request_keeps_its_tables_apart(self):
         self.node = self.follower

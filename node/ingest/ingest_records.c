@@ -176,6 +176,7 @@ static void run(struct sql_task *task)
             r->err = e;
         }
         store_batch(r);
+        sql_records_finish(task->session, &r->batch);
         mem_free(r->items);
     }
     sql_task_close_session(task);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Counts the records of SQL's writer for the write account, as tsdb/lines/line_account.h does for
  * plain tables. */
+#include "base/mem.h"
 #include "proto/transaction.h"
 #include "sql/changes/transaction_state.h"
 #include "sql/records/record_parts.h"
+#include "sql/session/sql_single_statement.h"
 
 static bool is_number(const struct sql_record_value *v)
 {
@@ -54,18 +56,70 @@ void sql_record_account_row(const struct record_rows *rows, const struct record_
     }
 }
 
-void sql_record_account_table(const struct sql_execution *x, const struct record_rows *rows,
-                              const struct table *table)
+/* Finds the next write to a replacing table. Returns that table, or NULL at the end. */
+static const struct table *next_write(const struct catalog *c, struct cursor *steps,
+                                      struct step *step)
 {
-    struct overlap_writes writes = {.table = table};
-    struct cursor steps = cursor_of(buf_bytes(&x->transaction->steps));
-    struct step step;
-    while (steps.size > 0 && transaction_next_step(&steps, &step, NULL) == ERR_OK) {
-        if (step.kind == STEP_WRITE) {
-            row_overlap_offer(&writes, step.body);
+    while (steps->size > 0 && transaction_next_step(steps, step, NULL) == ERR_OK) {
+        if (step->kind != STEP_WRITE) {
+            continue;
+        }
+        struct command_object object = step_object(step);
+        struct table *t = NULL;
+        if (catalog_find(c, object.database, object.table, &t, NULL) == ERR_OK &&
+            table_traits(t)->replaces_duplicates) {
+            return t;
         }
     }
-    uint64_t count = row_overlap_finish(&writes, x->context->catalog, rows->records->overlap);
-    write_tally_add(rows->attempt, bytes_str(table->name), WRITE_REASON_REPLACED, count,
-                    (struct bytes){0});
+    return NULL;
+}
+
+void sql_record_keep_writes(const struct sql_execution *x, struct sql_records *records)
+{
+    struct cursor steps = cursor_of(buf_bytes(&x->transaction->steps));
+    struct step step;
+    records->writes.size = records->committed_size;
+    while (records->tally != NULL && next_write(x->context->catalog, &steps, &step) != NULL) {
+        transaction_put_step(&records->writes, &step);
+    }
+}
+
+static void count_replaced(const struct catalog *c, const struct sql_records *records)
+{
+    struct overlap_writes *tables = NULL;
+    size_t count = 0;
+    size_t capacity = 0;
+    struct cursor steps = cursor_of(bytes_of(records->writes.data, records->committed_size));
+    struct step step;
+    for (const struct table *t; (t = next_write(c, &steps, &step)) != NULL;) {
+        size_t i = 0;
+        while (i < count && tables[i].table != t) {
+            i++;
+        }
+        if (i == count) {
+            tables = mem_grow(tables, &capacity, ++count, sizeof *tables);
+            tables[i] = (struct overlap_writes){.table = t};
+        }
+        row_overlap_offer(&tables[i], step.body);
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct bytes name = bytes_str(tables[i].table->name);
+        write_tally_add(records->tally, name, WRITE_REASON_REPLACED,
+                        row_overlap_finish(&tables[i], c, records->overlap), (struct bytes){0});
+    }
+    mem_free(tables);
+}
+
+void sql_records_finish(struct sql_session *s, struct sql_records *records)
+{
+    if (records->committed_size > 0) {
+        const struct sql_backend *backend = sql_session_settings(s)->backend;
+        struct catalog *c = backend->catalog(backend->self);
+        if (c != NULL) {
+            count_replaced(c, records);
+        }
+        catalog_unref(c);
+    }
+    buf_deinit(&records->writes);
+    records->committed_size = 0;
 }

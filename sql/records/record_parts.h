@@ -58,9 +58,8 @@ bool sql_record_row_is_refused(const struct record_entry *row);
 bool sql_record_values_equal(const struct sql_record_value *a, const struct sql_record_value *b);
 /* Counts the lost and doubtful records of a row that is written. */
 void sql_record_account_row(const struct record_rows *rows, const struct record_entry *row);
-/* Counts the rows that replace a row of an earlier write of the statement. */
-void sql_record_account_table(const struct sql_execution *x, const struct record_rows *rows,
-                              const struct table *table);
+/* Keeps the writes of the running statement for sql_records_finish(). */
+void sql_record_keep_writes(const struct sql_execution *x, struct sql_records *records);
 
 /* --- record_values.c --- */
 

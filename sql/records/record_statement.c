@@ -12,7 +12,6 @@ enum { ROWS_BETWEEN_INTERRUPTIONS = 256 };
 
 struct named_table {
     struct bytes name;
-    const struct table *table;
     struct record_table *rows;
     struct record_joins *joins; /* NULL: each record is a row */
 };
@@ -64,8 +63,8 @@ static struct named_table *open_table(struct inserting *in, struct bytes name)
         return NULL;
     }
     named = sql_new(in->x->arena, 1, sizeof *named);
-    *named = (struct named_table){
-        name, table, sql_record_table_open(in->x, in->records, table, in->sieve), NULL};
+    *named = (struct named_table){name, sql_record_table_open(in->x, in->records, table, in->sieve),
+                                  NULL};
     if (in->joins && table_traits(table)->replaces_duplicates) {
         named->joins = sql_record_joins_open(in->x, table, named->rows);
     }
@@ -118,10 +117,7 @@ static void count_rows(const struct inserting *in, const struct record_rows *row
             sql_record_account_row(rows, row);
         }
     }
-    for (uint32_t i = 0; i < in->tables.count; i++) {
-        const struct named_table *t = in->tables.items[i];
-        sql_record_account_table(in->x, rows, t->table);
-    }
+    sql_record_keep_writes(in->x, rows->records);
 }
 
 static void run_records(struct sql_execution *x)

@@ -18,6 +18,7 @@
 #include "tsdb/catalog/catalog.h"
 
 enum { BLAMED_RECORDS_MAX = 8 }; /* of one row. Each costs a statement, so the rest go together. */
+enum { KEPT_WRITES_SIZE_MAX = 16 * LIMIT_MIB };
 
 static bool run(struct sql_session *s, const struct record_rows *rows, struct sql_error *error)
 {
@@ -27,7 +28,8 @@ static bool run(struct sql_session *s, const struct record_rows *rows, struct sq
     if (!rows->sifts && (ok || sqlstate_is(error->state, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN))) {
         rows->records->may_have_stored = true;
     }
-    if (ok && rows->records->tally != NULL) {
+    if (ok && !rows->sifts && rows->records->tally != NULL) {
+        rows->records->committed_size = rows->records->writes.size;
         write_tally_merge(rows->records->tally, rows->attempt);
     }
     write_tally_deinit(rows->attempt);
@@ -158,5 +160,8 @@ enum err_code sql_records_store(struct sql_session *s, struct sql_records *recor
     bool ok = store(s, rows, &error);
     correct_tag_losses(&rows, lost_tag_count);
     mem_free(rows.items);
+    if (records->committed_size > KEPT_WRITES_SIZE_MAX) {
+        sql_records_finish(s, records);
+    }
     return ok ? ERR_OK : err_set(e, sql_records_code_of(error.state), "%s", error.message);
 }

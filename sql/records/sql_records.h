@@ -71,12 +71,19 @@ struct sql_records {
     /* Results, which add up over calls. */
     struct write_losses losses;
     bool may_have_stored;
+
+    /* Its own: steps with the writes to replacing tables, which are compared for the tally. */
+    struct buf writes;
+    size_t committed_size; /* of them */
 };
 
 /* The session is outside a transaction. On success, each record is committed or refused. An error is
  * no fault of a single record, and some records may be stored then. */
 MUST_CHECK enum err_code sql_records_store(struct sql_session *s, struct sql_records *records,
                                            struct err *e);
+/* After the last batch, if there is a tally. Counts the rows that have replaced a row of another
+ * write or batch, and frees what the struct holds. */
+void sql_records_finish(struct sql_session *s, struct sql_records *records);
 /* The code for an SQLSTATE that fails a request. */
 enum err_code sql_records_code_of(const char *state);
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/command.h"
+#include "tsdb/core/index_map.h"
 #include "tsdb/store/memtable.h"
 #include "tsdb/store/write_batch.h"
 
@@ -210,6 +211,39 @@ void row_overlap_offer(struct overlap_writes *writes, struct bytes request)
     }
 }
 
+struct series_end {
+    struct bytes key;
+    int64_t time;
+};
+
+static bool has_key(const void *end, const void *key)
+{
+    return bytes_equal(((const struct series_end *)end)->key, *(const struct bytes *)key);
+}
+
+/* As has_rising_times(), after the writes that have filled 'ends'. */
+static bool keeps_rising(struct index_map *ends, struct arena *a, const struct write_batch *w)
+{
+    int64_t **lasts = arena_array(a, w->series_count, sizeof(int64_t *));
+    for (size_t i = 0; i < w->series_count; i++) {
+        const struct write_series *s = &w->series[i];
+        struct series_end *end = index_map_find(ends, s->hash, has_key, &s->key);
+        if (end == NULL) {
+            end = arena_take(a, sizeof *end);
+            *end = (struct series_end){s->key, INT64_MIN};
+            index_map_put(ends, s->hash, end);
+        }
+        lasts[i] = &end->time;
+    }
+    bool rises = true;
+    for (size_t row = 0; rises && row < w->row_count; row++) {
+        int64_t *last = lasts[write_batch_series(w, row) - w->series];
+        rises = write_batch_time(w, row) > *last;
+        *last = write_batch_time(w, row);
+    }
+    return rises;
+}
+
 static uint64_t count_between(const struct overlap_writes *writes, const struct catalog *c,
                               struct overlap_rule rule)
 {
@@ -218,13 +252,17 @@ static uint64_t count_between(const struct overlap_writes *writes, const struct 
     struct write_batch *batches = mem_array(writes->count, sizeof *batches);
     size_t count = 0;
     uint64_t within = 0;
+    struct index_map ends = {0};
+    bool rises = true;
     for (size_t i = 0; i < writes->count; i++) {
         if (write_batch_read_next(&reader, c, writes->requests[i], NULL) == ERR_OK) {
             batches[count++] = reader;
+            rises = rises && keeps_rising(&ends, &reader.arena, &reader);
             within += row_overlap_count(&reader, rule.dedup, floor);
         }
     }
-    uint64_t total = count > 0 ? compare_rows(batches, count, rule.dedup, floor) : 0;
+    uint64_t total = rises ? 0 : compare_rows(batches, count, rule.dedup, floor);
+    index_map_deinit(&ends);
     mem_free(batches);
     write_batch_deinit(&reader);
     return total > within ? total - within : 0;
