@@ -61,7 +61,7 @@ TABLES = {
 
 
 def value_of(r):
-    return {"type": "high", "check": -r.number}.get(r.flaw, r.number)
+    return {"type": f"high{r.number}", "check": -r.number}.get(r.flaw, r.number)
 
 
 def texts_of(r):
@@ -346,6 +346,11 @@ class TwoPaths(Case):
         self.assertEqual((response.status, response.headers["X-Tidemark-Rows-In-1970"],
                           response.headers["X-Tidemark-Replaced-Rows"]), (204, "2", "1"))
         self.assertEqual(self.account("events"), {"time_in_1970": 1})
+        path = pathlib.Path(self.nodes.folder, "air.lp")
+        path.write_text(f"air v=1 {NOW}\nair v=2 {NOW}\n")
+        command = "--quiet", "import", "--lines", "defaultdb", str(path)
+        self.assertRegex(self.nodes.run(*command).stderr, "1 of 2 lines replace.*\n.*in 1970")
+        self.assertNotIn("1970", self.nodes.run(*command, "--time-format=epoch_s").stderr)
 
     def differences(self, lines):
         self.create("(time timestamptz, h text, site text, v float8, PRIMARY KEY (time, h))")

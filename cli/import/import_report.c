@@ -136,8 +136,27 @@ static void warn_of_json(const struct import_report *r, FILE *err)
     }
 }
 
+static void warn_of_lines(const struct import_report *r, FILE *err)
+{
+    if (r->replaced_lines > 0) {
+        (void)fprintf(err,
+                      "tidemark: warning: at least %" PRIu64 " of %" PRIu64
+                      " lines replace a different line, because they have its time and primary "
+                      "tags. Add a tag that tells them apart, or give finer times\n",
+                      r->replaced_lines, r->rows_acknowledged);
+    }
+    if (r->lines_in_1970 > 0) {
+        (void)fprintf(err,
+                      "tidemark: warning: %" PRIu64
+                      " %s stored with a time in 1970. If the times are not nanoseconds, delete "
+                      "those rows and import again with --time-format\n",
+                      r->lines_in_1970, r->lines_in_1970 == 1 ? "row is" : "rows are");
+    }
+}
+
 void import_losses_warn(const struct import_report *r, FILE *err)
 {
+    warn_of_lines(r, err);
     if (r->is_json) {
         warn_of_json(r, err);
     }

@@ -99,8 +99,9 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
 
     [WRITE_REASON_TIME_IN_1970] =
         {"time_in_1970", WRITE_OUTCOME_DOUBTFUL,
-         "The records have a time in 1970. Give the unit of their times, such as precision=s or "
-         "--precision s, or set the device's clock."},
+         "The records have a time in 1970. Set the device's clock, or give the unit of its times, "
+         "such as precision=s over HTTP, --time-format epoch_s for an import, or --time-unit s for "
+         "MQTT."},
 
     [WRITE_REASON_FUTURE_TIME] =
         {"future_time", WRITE_OUTCOME_DOUBTFUL,
