@@ -434,6 +434,20 @@ class Rights(Case):
         with self.assertRaisesRegex(Exception, re.escape(hidden)):
             self.grpc.call("Write", basic(*self.ANN), **self.write("plain"))
 
+    def test_the_warning_of_a_frozen_bucket_names_no_view_of_others(self):
+        insert = f"INSERT INTO aged VALUES (to_timestamp({OLD}), 'j', 1)"
+        self.nodes.psql(
+            f"CREATE TABLE aged {TABLES['plain']}; {insert}; GRANT INSERT ON aged TO ann;"
+            "CREATE MATERIALIZED VIEW takings AS SELECT time_bucket('1h', time), job, sum(value)"
+            " FROM aged GROUP BY 1, 2; SELECT drop_chunks('aged', interval '1 day')", self.node)
+        for login, is_named in ((self.ANN, False), (None, True)):
+            upload = self.post("/api/v1/csv?db=defaultdb&table=aged",
+                               csv_of([Record("j", OLD, 1, None)]), login=login)
+            for text in map(str, (upload.body, self.nodes.http_sql(insert, self.node, login))):
+                self.assertIn("are frozen", text)
+                self.assertEqual("takings" in text, is_named)
+        self.assertEqual(self.account("aged"), {"frozen_bucket": 4})
+
     def test_whole_requests_count_once(self):
         self.sql.execute(f"CREATE TABLE whole {TABLES['checked']}")
         path = "/api/v1/json?db=defaultdb&table=whole"
