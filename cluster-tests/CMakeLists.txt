@@ -1,15 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Real processes: tidemarkd, and tidemarkd-faulty, which loses all unsynced
 # writes when it is killed. See README.md.
-tidemark_room(NAME cluster-tests DEPS base io proto rpc testkit)
+tidemark_room(NAME cluster-tests DEPS base io proto rpc testkit TEST_PROGRAMS tidemarkd)
 target_compile_definitions(tidemark_cluster-tests PRIVATE
     _GNU_SOURCE "TEST_PROGRAM_DIR=\"${CMAKE_BINARY_DIR}/bin\"")
 tidemark_program(NAME tidemarkd-faulty SOURCES main_faulty.c DEPS node testkit)
-foreach(test load cluster log_damage)
-    if(TARGET test_${test})
-        add_dependencies(test_${test} tidemarkd)
-    endif()
-endforeach()
 
 # scenarios/<name>.c, one after the other, because each keeps several nodes busy. Those that
 # measure how long writes stop have the machine to themselves; the others begin first, beside

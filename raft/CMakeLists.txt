@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_room(NAME raft DEPS base proto LIBS libraft TEST_DEPS raft_cluster)
+# Three tests compile their own copy of the repair code, with rules that they can switch off.
+tidemark_room(NAME raft DEPS base proto LIBS libraft TEST_DEPS raft_cluster
+    TESTS_APART repair_cluster repair_judge repair_obligations)
 
 # Replicas on a seeded network and disk, for the tests of a whole replica.
 add_library(tidemark_raft_cluster STATIC EXCLUDE_FROM_ALL test/cluster.c test/cluster_disk.c

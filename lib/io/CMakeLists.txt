@@ -1,2 +1,3 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_room(NAME io DEPS base)
+# The test of backtraces expects its program's name in them.
+tidemark_room(NAME io DEPS base TESTS_APART fatal_signal)

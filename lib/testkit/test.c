@@ -271,9 +271,13 @@ void test_dies(void (*run)(void *arg), void *arg, const char *message, const cha
                       (unsigned)status, output);
 }
 
-/* 'filter' is "suite" or "suite.name". */
+/* 'filter' is "suite", "suite.name", or the name of a source file. */
 static bool filter_matches(const char *filter, const struct test_case *test)
 {
+    const char *slash = strrchr(test->file, '/');
+    if (strcmp(filter, slash != NULL ? slash + 1 : test->file) == 0) {
+        return true;
+    }
     size_t suite_size = strlen(test->suite);
     if (strncmp(filter, test->suite, suite_size) != 0) {
         return false;

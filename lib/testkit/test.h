@@ -13,7 +13,7 @@
  *           test holds is lost, so use it where going on would crash)
  *
  * Values come first, what they should be second. A test that asserts nothing
- * fails. The executable takes names to run: test_wal_segment [suite[.name] ...].
+ * fails. The program takes the tests to run: unit_wal [test_X.c | suite[.name] ...].
  * Only the thread that runs the test may assert. */
 #ifndef TIDEMARK_TESTKIT_TEST_H
 #define TIDEMARK_TESTKIT_TEST_H
@@ -26,6 +26,7 @@
 #include "base/err.h"
 
 struct test_case {
+    const char *file;
     const char *suite;
     const char *name;
     void (*run)(void);
@@ -48,7 +49,7 @@ struct test_place {
     }                                                                                              \
     __attribute__((constructor)) static void suite##_##name##_register(void)                       \
     {                                                                                              \
-        static struct test_case self = {#suite, #name, suite##_##name##_run, NULL};                \
+        static struct test_case self = {__FILE__, #suite, #name, suite##_##name##_run, NULL};      \
         test_register(&self);                                                                      \
     }                                                                                              \
     static void suite##_##name##_body(void)

@@ -3,13 +3,16 @@
 #
 #   tidemark_room(NAME wal DEPS base io)
 #
-# tidemark_room(NAME room [DEPS rooms...] [LIBS libraries...] [TEST_DEPS rooms...])
+# tidemark_room(NAME room [DEPS rooms...] [LIBS libraries...] [TEST_DEPS rooms...]
+#     [TEST_SOURCES files...] [TEST_PROGRAMS programs...] [TESTS_APART modules...])
 #
 #   <room>/**/*.c          library tidemark_<room>, from all subfolders except test/, sim/
 #                          and scenarios/; main*.c and *_main.c are left out. Linked
 #                          with the libraries of DEPS, and with LIBS (imported
 #                          targets or names) for what it needs outside.
-#   <room>/test/test_X.c   executable test_X with the room, testkit and TEST_DEPS;
+#   <room>/test/test_X.c   part of the program unit_<room>, which also has the room, testkit,
+#                          TEST_DEPS and TEST_SOURCES, and runs TEST_PROGRAMS. A test in
+#                          TESTS_APART is the program test_X instead. Each file is one
 #                          ctest unit.<room>.X. It also gets the label "threaded" if
 #                          its source starts a thread, a live node or a fake server.
 #   <room>/test/fuzz_X.c   executable fuzz_X around LLVMFuzzerTestOneInput(). In the
@@ -55,7 +58,8 @@ foreach(main test_main fuzz_main)
 endforeach()
 
 function(tidemark_room)
-    cmake_parse_arguments(PARSE_ARGV 0 room "" "NAME" "DEPS;LIBS;TEST_DEPS")
+    cmake_parse_arguments(PARSE_ARGV 0 room "" "NAME"
+        "DEPS;LIBS;TEST_DEPS;TEST_SOURCES;TEST_PROGRAMS;TESTS_APART")
     if(room_UNPARSED_ARGUMENTS)
         message(FATAL_ERROR "tidemark_room: unknown '${room_UNPARSED_ARGUMENTS}'")
     endif()
@@ -83,12 +87,26 @@ function(tidemark_room)
     foreach(source ${tests})
         cmake_path(GET source STEM name)
         string(REGEX REPLACE "^test_" "" module ${name})
-        tidemark_test_executable(${name} CUNIT "${source}" ${room_NAME} ${room_TEST_DEPS})
-        tidemark_add_ctest(unit.${room_NAME}.${module} unit 300 ${name})
         file(STRINGS "${source}" threads LIMIT_COUNT 1 REGEX
             "pthread_create|#include .*(/live_[a-z]+|/fake_server|node/host/[a-z_]+|_threads)\\.h")
+        set(program unit_${room_NAME})
+        if(module IN_LIST room_TESTS_APART)
+            set(program ${name})
+        elseif(threads AND TIDEMARK_SANITIZE STREQUAL "thread")
+            # The gate compiles only these tests for ThreadSanitizer.
+            set(program unit_${room_NAME}_threaded)
+        endif()
+        if(NOT TARGET ${program})
+            tidemark_test_executable(${program} CUNIT "${room_TEST_SOURCES}"
+                ${room_NAME} ${room_TEST_DEPS})
+            if(room_TEST_PROGRAMS)
+                add_dependencies(${program} ${room_TEST_PROGRAMS})
+            endif()
+        endif()
+        target_sources(${program} PRIVATE "${source}")
+        tidemark_add_ctest(unit.${room_NAME}.${module} unit 300 ${program} ${name}.c)
         if(threads)
-            tidemark_threaded(unit.${room_NAME}.${module} ${name})
+            tidemark_threaded(unit.${room_NAME}.${module} ${program})
         endif()
     endforeach()
 

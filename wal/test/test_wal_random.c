@@ -26,7 +26,7 @@ static void run_seeds(uint64_t first, uint64_t count, struct rl_options base)
         options.trace = replay != 0;
         if (!rl_run(&run_state, &options)) {
             (void)printf("\n    seed %" PRIu64 ", fault %s%s: %s\n    replay: "
-                         "TIDEMARK_ROUNDS=full TIDEMARK_WAL_SEED=%" PRIu64 " test_wal_random\n",
+                         "TIDEMARK_ROUNDS=full TIDEMARK_WAL_SEED=%" PRIu64 " unit_wal wal_random\n",
                          seed, rl_fault_names[run_state.fault],
                          run_state.faulted ? "" : " (not yet)", run_state.why, seed);
             bad++;
