@@ -15,6 +15,7 @@ import subprocess
 import time
 
 from check_cache import Passed, text_of
+from check_changes import changed_files, source_for
 
 TOOL = "clang-tidy-19"
 DAY_SECONDS = 86400
@@ -43,6 +44,8 @@ def check(tree, everything, seconds=None):
     for finding in sorted({f for result in results for f in result}):
         tree.report(*finding)
     left = len(chosen) - len(results)
+    if left:
+        tree.report("scripts/check", 0, "tidy", f"{left} changed sources were not read in time")
     return (f"{len(results)} of {len(commands)} sources"
             + (f" ({left} more changed, but were not read within {seconds} s)" if left else ""))
 
@@ -77,14 +80,10 @@ def changed_sources(tree, commands):
     base = os.environ.get("TIDEMARK_CHECK_BASE") or default_base(tree)
     if not base:
         return sorted(commands)
-    names = set((tree.git("diff", "--name-only", "-M100%", "--diff-filter=AM", base)
-                 or "").split("\n"))
-    names |= set((tree.git("ls-files", "--others", "--exclude-standard") or "").split("\n"))
+    names = changed_files(tree, base)
     if ".clang-tidy" in names:
         return sorted(commands)
-    stems = {os.path.splitext(name)[0] for name in names if name.endswith(".h")}
-    return sorted(path for path in commands
-                  if path in names or os.path.splitext(path)[0] in stems)
+    return sorted({source for name in names if (source := source_for(tree, name, commands))})
 
 
 def default_base(tree):
