@@ -129,6 +129,7 @@ static const struct sample samples[] = {
     {"admin-password-file", {"a", "b", "c"}, false},
     {"metrics-without-login", {"true", "false", "true"}, true},
     {"console", {"off", "on", "off"}, false},
+    {"metrics-names", {"off", "on", "off"}, false},
     {"recovery-grace", {"1s", "2s", "3s"}, false},
     {"message-size-max", {"1MiB", "2MiB", "3MiB"}, false},
     {"drain-limit", {"1s", "2s", "3s"}, false},
@@ -638,6 +639,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "admin-password-file =             # default (none)\n"
                "metrics-without-login = false     # default\n"
                "console = on                      # default\n"
+               "metrics-names = on                # default\n"
                "wal-segment-size = 16MiB          # default\n"
                "wal-level = flush                 # default\n"
                "recovery-mode =                   # default (the setting ts.wal.recovery_mode)\n"
