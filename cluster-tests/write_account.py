@@ -19,6 +19,7 @@ import subprocess
 import sys
 import time
 import unittest
+import urllib.request
 
 sys.dont_write_bytecode = True
 HERE = pathlib.Path(__file__).resolve().parent
@@ -300,6 +301,18 @@ class TwoPaths(Case):
         return [(self.post("/write?db=defaultdb&precision=s", lines.replace("@", table)).status,
                  sorted(self.rows(f"SELECT * FROM {table}"), key=str), self.account(table))
                 for table in self.tables]
+
+    def test_the_metrics_name_no_view_and_no_slot(self):
+        self.sql.execute("CREATE TABLE secret (ts timestamptz PRIMARY KEY)")
+        self.sql.execute("CREATE MATERIALIZED VIEW secret_1h AS "
+                         "SELECT time_bucket('1 hour', ts), count(*) FROM secret GROUP BY 1")
+        self.sql.execute("ALTER SYSTEM SET wal_level = logical")
+        self.sql.execute("SELECT pg_create_logical_replication_slot('secret', 'json')")
+        with urllib.request.urlopen(f"{self.nodes.url()}/metrics") as response:
+            text = response.read().decode()
+        self.assertRegex(text, r'tidemark_view_size_bytes\{view="\d+"}')
+        self.assertIn('tidemark_slot_retained_bytes{slot="1"}', text)
+        self.assertNotIn("secret", text)
 
     def line(self):
         pick = self.random.choice
