@@ -44,7 +44,7 @@ set_tests_properties(cluster.upgrade PROPERTIES
     RESOURCE_LOCK cluster COST 1000 SKIP_REGULAR_EXPRESSION "skipped: ")
 add_dependencies(cluster_upgrade tidemarkd tidemark)
 # More upgrades from each release. README.md says what each covers.
-foreach(name 0_1 0_2 0_3 features tiering)
+foreach(name 0_1 0_2 0_3 0_4 features tiering)
     tidemark_add_ctest(cluster.upgrade.${name} cluster ${SECONDS_MAX}
         ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts:${CMAKE_SOURCE_DIR}/bench"
         /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/upgrade_${name}.py" "${CMAKE_BINARY_DIR}/bin")
@@ -52,8 +52,8 @@ foreach(name 0_1 0_2 0_3 features tiering)
         RESOURCE_LOCK cluster COST 1000 SKIP_REGULAR_EXPRESSION "skipped: ")
 endforeach()
 # Each builds its release first, which takes minutes. The gate has time for only one of them.
-set_property(TEST cluster.upgrade cluster.upgrade.0_1 cluster.upgrade.0_2 cluster.upgrade.features
-    cluster.upgrade.tiering APPEND PROPERTY LABELS nightly)
+set_property(TEST cluster.upgrade cluster.upgrade.0_1 cluster.upgrade.0_2 cluster.upgrade.0_3
+    cluster.upgrade.features cluster.upgrade.tiering APPEND PROPERTY LABELS nightly)
 # What the README shows first.
 tidemark_add_ctest(cluster.demo cluster 300
     python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/demo_keep.py" "${CMAKE_BINARY_DIR}/bin")
