@@ -145,9 +145,6 @@ static bool add_retention_policy(struct sql_call *call)
     if (argument_is_given(call, AGE) && !argument_as(call, AGE, type, &age)) {
         return false;
     }
-    if (argument_is_given(call, AGE)) {
-        warn_of_minutes(call->context, call->types[AGE], call->args[AGE]);
-    }
     struct table_call *later = table_call_later(call, t, ACCESS_DEFINE, add_policy);
     later->retention_ms = retention_of_age(call->arena, t, type, age);
     later->tolerant = argument_flag(call, TOLERANT);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Queries and EXPLAIN as kinds of statements. with_statement.c parses them. */
+#include "base/text/duration.h"
 #include "sql/session/session_state.h"
 
 static void bind_query(struct sql_binding *b)
@@ -39,6 +40,19 @@ void sql_execution_run_later(struct sql_execution *x,
     sql_list_add(x->arena, &x->later, later);
 }
 
+/* The functions that define take ages, and no longer see how interval '6M' was written. */
+static void warn_of_minutes(struct sql_execution *x)
+{
+    struct bytes text = sql_portal_of(x)->prepared->parsed->text;
+    char warning[DURATION_WARNING_SIZE];
+    for (struct sql_token t = sql_lex(x->arena, text, 0);
+         t.kind != SQL_TOKEN_END && sql_continue(x->context); t = sql_lex(x->arena, text, t.end)) {
+        if (t.kind == SQL_TOKEN_STRING && duration_warn_of_capital_m(bytes_str(t.text), warning)) {
+            sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "%s", warning);
+        }
+    }
+}
+
 void sql_execution_run_whole(struct sql_execution *x, const struct sql_query *query,
                              bool keeps_rows)
 {
@@ -66,6 +80,7 @@ static void run_query(struct sql_execution *x)
     const struct sql_query *query = x->plan;
     if (query->defines || query->locks_rows) { /* no row goes to the client before it is locked */
         if (!query->locks_rows || sql_execution_may_write(x)) {
+            warn_of_minutes(x);
             sql_execution_run_whole(x, query, true);
         }
         return;

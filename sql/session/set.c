@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The statements on a session's settings: SET, RESET, SHOW, USE and DISCARD. */
+#include "base/text/duration.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/session/session_state.h"
 #include "sql/types/sql_time.h"
@@ -31,6 +32,14 @@ static void parse_item(struct sql_parser *p, bool is_name, struct buf *out)
     if (!is_number && (is_signed || (kind != SQL_TOKEN_WORD && kind != SQL_TOKEN_QUOTED &&
                                      kind != SQL_TOKEN_STRING))) {
         sql_syntax_error(p);
+    }
+    if (kind == SQL_TOKEN_DURATION) { /* its token is in lower case */
+        size_t start = p->token.position - 1;
+        char *warning = sql_new(p->arena, DURATION_WARNING_SIZE, 1);
+        if (duration_warn_of_capital_m(bytes_of(p->text.data + start, p->token.end - start),
+                                       warning)) {
+            p->warning = warning;
+        }
     }
     buf_put(out, "-", negative ? 1 : 0);
     struct bytes text = bytes_str(sql_advance(p).text);

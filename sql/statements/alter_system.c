@@ -3,6 +3,7 @@
  * session settings. */
 #include <strings.h>
 
+#include "base/text/duration.h"
 #include "sql/session/sql_transaction.h"
 #include "sql/session/sql_variables.h"
 #include "sql/statements/definitions.h"
@@ -174,6 +175,11 @@ static void run(struct sql_execution *x)
         refuse_value(x->context, a, code);
     } else {
         sql_execution_set_cluster_setting(x, s->name, value != NULL ? canonical : NULL);
+    }
+    char warning[DURATION_WARNING_SIZE];
+    if (value != NULL && s->type == SETTING_DURATION && !sql_failed(x->context) &&
+        duration_warn_of_capital_m(bytes_str(a->value), warning)) {
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "%s", warning);
     }
 }
 

@@ -148,10 +148,11 @@ uint64_t sql_parse_period(struct sql_parser *p)
                                     "mon and y, such as 30d. 0 keeps rows for ever.");
         return 0;
     }
-    /* The token of a word is in lower case. */
+    /* The lexer puts a unit without quotes into lower case. */
     size_t start = token.position - 1;
-    struct bytes written =
-        has_unit ? bytes_of(p->text.data + start, p->previous_end - start) : bytes_str(token.text);
+    struct bytes written = token.kind != SQL_TOKEN_STRING && token.kind != SQL_TOKEN_QUOTED
+                               ? bytes_of(p->text.data + start, p->previous_end - start)
+                               : bytes_str(token.text);
     char *warning = sql_new(p->arena, DURATION_WARNING_SIZE, 1);
     if (!sql_failed(p->arena->context) && duration_warn_of_capital_m(written, warning)) {
         p->warning = warning;

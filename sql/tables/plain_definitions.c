@@ -9,6 +9,7 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
+#include "sql/tables/expiring_rows.h"
 #include "sql/tables/table_changes.h"
 #include "tsdb/catalog/alteration.h"
 
@@ -232,8 +233,10 @@ static bool loses_data(const struct table *t, const struct table_action *a)
             (t->retention_ms == 0 || a->retention_ms < t->retention_ms));
 }
 
-/* Leaves only the actions that change the table. Returns whether one of them loses data. */
-static bool try_actions(struct sql_execution *x, const struct table *t, struct sql_list *actions)
+/* Leaves only the actions that change the table. Returns whether one of them loses data.
+ * *expiring is as of expiring_rows_describe(). */
+static bool try_actions(struct sql_execution *x, const struct table *t, struct sql_list *actions,
+                        const char **expiring)
 {
     struct sql_list effective = {0};
     struct table *tried = NULL;
@@ -247,6 +250,7 @@ static bool try_actions(struct sql_execution *x, const struct table *t, struct s
             tried = next;
         }
     }
+    *expiring = tried != NULL ? expiring_rows_describe(x, t, tried) : NULL;
     table_unref(tried);
     *actions = effective;
     return destructive;
@@ -258,7 +262,8 @@ static bool define_actions(struct sql_execution *x, const struct table *t, struc
                            struct err *refusal)
 {
     struct sql_context *c = x->context;
-    bool destructive = try_actions(x, t, actions);
+    const char *expiring = NULL;
+    bool destructive = try_actions(x, t, actions, &expiring);
     bool has_steps = catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_3;
     struct sql_definition *steps = sql_new(x->arena, actions->count, sizeof *steps);
     for (uint32_t i = 0; i < actions->count && !sql_failed(c); i++) {
@@ -273,8 +278,12 @@ static bool define_actions(struct sql_execution *x, const struct table *t, struc
             i + 1 < actions->count ? &steps[i + 1] : NULL};
         buf_deinit(&body);
     }
-    return !has_steps || actions->count == 0 || sql_failed(c) ||
-           sql_transaction_define(x->transaction, c, steps, refusal) || sql_failed(c);
+    bool has_ended = !has_steps || actions->count == 0 || sql_failed(c) ||
+                     sql_transaction_define(x->transaction, c, steps, refusal) || sql_failed(c);
+    if (has_ended) {
+        expiring_rows_report(x, expiring);
+    }
+    return has_ended;
 }
 
 bool alter_plain_table(struct sql_execution *x, struct sql_named *named, struct alter_table *alter)

@@ -7,6 +7,7 @@
 #include "sql/changes/keys/key_checks.h"
 #include "sql/changes/relations/relation_steps.h"
 #include "sql/changes/row_changes.h"
+#include "sql/tables/expiring_rows.h"
 #include "sql/tables/table_changes.h"
 
 void sql_notify(const struct sql_execution *x, const char *format, ...)
@@ -223,6 +224,8 @@ const struct table *table_draft_put(struct table_draft *d)
     if (sql_failed(c)) {
         return NULL;
     }
+    const char *expiring =
+        d->before != NULL ? expiring_rows_describe(d->x, d->before, d->table) : NULL;
     const struct table *t =
         rewrites ? rewrite(d)
                  : sql_relation_put(d->x, d->before, table_ref(d->table), d->authority);
@@ -234,6 +237,7 @@ const struct table *table_draft_put(struct table_draft *d)
     if (sql_failed(c) || t == NULL) {
         return NULL;
     }
+    expiring_rows_report(d->x, expiring);
     if (d->notice != NULL) {
         sql_notify(d->x, "%s", d->notice);
     }

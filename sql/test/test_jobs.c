@@ -47,7 +47,7 @@ TEST(jobs, each_argument_that_protects_rows_is_honoured_or_reported)
         {ALTER("next_start => now()") SHOW_JOBS, "1\nf|NULL" WEEK},
         {ALTER("scheduled => true, schedule_interval => '1 month'"), WARNING "1"},
         {ALTER("config => jsonb_set(config, '{drop_after}', '\"36 hours\"')") SHOW_JOBS,
-         "1\nt|NULL|{\"drop_after\": \"1 day 12:00:00\"}"},
+         WARNING "1\nt|NULL|{\"drop_after\": \"1 day 12:00:00\"}"},
         {ALTER("config => '{\"drop_after\": 30}'"), "ERROR 22023"},
         {ALTER("config => '{\"drop_after\": null}'"), "ERROR 22023"},
         {ALTER("config => '{\"drop_created_before\": \"1 day\"}'"), "ERROR 22023"},

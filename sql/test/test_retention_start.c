@@ -30,7 +30,7 @@ TEST(retention_start, no_row_expires_before_it_even_after_a_restart)
     struct session_client *c = transfer_fixture_open(&f, 4);
     struct fixture *store = &f.session.node.store;
     PREPARE(c, TABLE);
-    EXPECT_RUN(c, POLICY("h", IN_MARCH), "t");
+    EXPECT_RUN(c, POLICY("h", IN_MARCH), WARNING "t");
     reach_time(&f, march_ms - 1);
     restart(store);
     EXPECT(!tsdb_retention_due(store->db, march_ms - 1));
@@ -69,7 +69,7 @@ TEST(retention_start, it_outlasts_other_changes_and_ends_with_the_retention)
         {STARTS, "m|retention_start=2024-03-01T00:00:00.000Z"},
         {"ALTER TABLE m SET RETENTIONS 0; ALTER TABLE m SET RETENTIONS 900y; " STARTS,
          "ALTER TABLE\nALTER TABLE"},
-        {POLICY("h", "initial_start => 'infinity'"), "t"},
+        {POLICY("h", "initial_start => 'infinity'"), WARNING "t"},
         {"ALTER TABLE h ALTER v TYPE text; " STARTS,
          "ALTER TABLE\nh|retention_start=9999-12-31T00:00:00.000Z"},
         {"CREATE TABLE o (n int) WITH (retention_start = '2030-01-01')", "ERROR 42P16"},
@@ -116,7 +116,7 @@ TEST(retention_start, a_start_or_a_schedule_that_is_not_kept_gives_a_warning)
     };
     struct transfer_fixture f;
     struct session_client *c = transfer_fixture_open(&f, 3);
-    PREPARE(c, TABLE);
+    PREPARE(c, TABLE "DELETE FROM h"); /* old rows get a warning of their own */
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         test_context("%s", cases[i][0]);
         EXPECT_RUN(c, cases[i][0], cases[i][1]);
