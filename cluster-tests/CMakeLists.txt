@@ -54,6 +54,19 @@ endforeach()
 # Each builds its release first, which takes minutes. The gate has time for only one of them.
 set_property(TEST cluster.upgrade cluster.upgrade.0_1 cluster.upgrade.0_2 cluster.upgrade.0_3
     cluster.upgrade.features cluster.upgrade.tiering APPEND PROPERTY LABELS nightly)
+set_property(TEST cluster.upgrade cluster.upgrade.0_1 cluster.upgrade.0_2 cluster.upgrade.features
+    cluster.upgrade.tiering APPEND PROPERTY LABELS nightly)
+# Wrong clocks, through libfaketime, which replaces the same calls as the sanitizers.
+# Repair builds release 0.4.0 first.
+if(NOT TIDEMARK_SANITIZE)
+    foreach(part Guard Repair)
+        tidemark_add_ctest(cluster.clocks.${part} cluster ${SECONDS_MAX}
+            ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts:${CMAKE_SOURCE_DIR}/bench"
+            /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/clocks.py" "${CMAKE_BINARY_DIR}/bin" ${part})
+    endforeach()
+    set_tests_properties(cluster.clocks.Repair PROPERTIES
+        RESOURCE_LOCK cluster SKIP_REGULAR_EXPRESSION "skipped: ")
+endif()
 # What the README shows first.
 tidemark_add_ctest(cluster.demo cluster 300
     python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/demo_keep.py" "${CMAKE_BINARY_DIR}/bin")

@@ -16,6 +16,7 @@ COMMITS = {
     "0.1.0": "5950fbd370029714768fe82936d407bccbf74fb0",
     "0.2.0": "660f9ecb2c6f19b469198fa4c8861de5909a246c",
     "0.3.0": "923b1d71b358feea7e2ceff96b4de7faf25b91ba",
+    "0.4.0": "647e5b0afcc8c61caa68672ebad3f3bf0f059238",
 }
 DISAGREEMENT = "checkpoints-differ|(part|manifest|object)-damaged"  # events in a log
 EXIT_NO_COMMIT = 3

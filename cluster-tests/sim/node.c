@@ -143,7 +143,8 @@ static void open_member(struct node *n)
         .cache_size_max = w->cache_size,
         .checkpoint_step = w->checkpoint_step,
         .seed = random_u64(&w->random),
-        .weaken = w->weaken,
+        /* With tiering the wall clock runs fast, which a node would take for a jump. */
+        .weaken = w->weaken | (w->tiering != NULL ? (unsigned)WEAKEN_CLOCK : 0),
         .weaken_state = w->weaken_state,
         .archive_dir = WORLD_ARCHIVE_DIR,
         .cluster_version_new = w->versions == WORLD_NEWEST ? CLUSTER_VERSION_MAX : 0,

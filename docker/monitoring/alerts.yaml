@@ -42,6 +42,35 @@ groups:
             Acknowledged writes may be missing. Follow "Two histories" in docs/lost-writes.md, then
             run "tidemark node acknowledge".
 
+      - alert: TidemarkClockHeld
+        expr: tidemark_clock_held_seconds > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: The clock of {{ $labels.instance }} has jumped ahead
+          description: >-
+            Expiry does not follow the clock. Correct it, or run "SELECT accept_clock()" if it is
+            right. See docs/reference/clocks.md.
+
+      - alert: TidemarkClockBehindLog
+        expr: tidemark_clock_behind_log_seconds > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: The last commit time of {{ $labels.instance }} is in the future
+          description: >-
+            New rows may be dropped as expired. Correct the clock, or repair the times as
+            docs/reference/clocks.md describes.
+
+      - alert: TidemarkClockSkew
+        expr: tidemark_clock_skew_seconds > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: The clock of {{ $labels.instance }} differs from the voters' median
+          description: >-
+            now() and rows without a time use this clock. Check NTP on all nodes.
+
       - alert: TidemarkFollowerStalled
         expr: tidemark_stalled == 1 unless tidemark_read_replica == 1
         for: 1m

@@ -70,6 +70,23 @@ tests:
         exp_samples:
           - {labels: '{alertname="TidemarkContradiction", instance="bad"}', value: 1}
 
+  # Clocks that stay wrong.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_clock_held_seconds{instance="bad"}', values: 0 7200 7200 7200}
+      - {series: 'tidemark_clock_held_seconds{instance="good"}', values: 0 7200 0 7200}
+      - {series: 'tidemark_clock_behind_log_seconds{instance="bad"}', values: 0 7200 7200 7200}
+      - {series: 'tidemark_clock_behind_log_seconds{instance="good"}', values: 0 7200 0 7200}
+      - {series: 'tidemark_clock_skew_seconds{instance="bad"}', values: 0 7200 7200 7200}
+      - {series: 'tidemark_clock_skew_seconds{instance="good"}', values: 0 7200 0 7200}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="TidemarkClockHeld", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkClockBehindLog", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkClockSkew", instance="bad"}', value: 1}
+
   # A follower that stays stalled.
   - interval: 1m
     input_series:

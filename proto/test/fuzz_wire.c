@@ -2,6 +2,7 @@
 /* Any bytes as a message and as a log entry: fields and commands lie inside
  * what was given, and what was read can be written and read again. */
 #include "base/check.h"
+#include "proto/clock_change.h"
 #include "proto/cluster_version.h"
 #include "proto/command.h"
 #include "proto/wire.h"
@@ -61,6 +62,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (cluster_version_read(command.body, &version, NULL) == ERR_OK) {
             CHECK(version >= CLUSTER_VERSION_MIN);
         }
+    }
+    struct clock_change change;
+    if (clock_change_of_entry(whole, &change)) {
+        CHECK(change.ahead_ms <= INT64_MAX / 1000);
+    }
+    c = cursor_of(whole);
+    for (struct empty_range range; clock_change_next_range(&c, &range);) {
+        CHECK(c.size < size);
     }
     return 0;
 }

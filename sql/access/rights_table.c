@@ -243,7 +243,8 @@ const struct sql_rule *sql_rule_of_statement(const char *words)
 
 const struct sql_rule *sql_rule_of_function(const struct sql_function *f)
 {
-    if (!starts_with(f->name, "pg_") && !starts_with(f->name, "tier_")) {
+    if (!starts_with(f->name, "pg_") && !starts_with(f->name, "tier_") &&
+        strcmp(f->name, "accept_clock") != 0) {
         return &ordinary;
     }
     const struct sql_rule *rule = find(functions, SQL_COUNT(functions), f->name);

@@ -78,9 +78,11 @@ void sql_execution_run_whole(struct sql_execution *x, const struct sql_query *qu
 static void run_query(struct sql_execution *x)
 {
     const struct sql_query *query = x->plan;
+    if (query->defines) {
+        warn_of_minutes(x);
+    }
     if (query->defines || query->locks_rows) { /* no row goes to the client before it is locked */
         if (!query->locks_rows || sql_execution_may_write(x)) {
-            warn_of_minutes(x);
             sql_execution_run_whole(x, query, true);
         }
         return;

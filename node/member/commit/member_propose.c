@@ -421,7 +421,9 @@ static void propose_here(struct member *m, const struct command *command, struct
         return;
     }
     member_audit_command(m, command, r);
-    member_clock_log_hold(m); /* the check for future rows needs the hold before the rows */
+    if (command_adds_rows(command->kind)) {
+        member_clock_log_hold(m); /* the check for future rows needs the hold before the rows */
+    }
     if (command->kind == COMMAND_ACCEPT_CLOCK) {
         accept_clock(m, *command, r);
     } else if (command->body.size > LIMIT_MESSAGE_SIZE_MAX) {
