@@ -53,6 +53,9 @@ bool lost_tail_inflict(struct node *n, const struct lost_tail *loss)
         return false;
     }
     uint64_t from = end - begin > loss->size ? end - loss->size : begin;
+    if (from < loss->offset_min && loss->offset_min < end) {
+        from = loss->offset_min;
+    }
     if (loss->kind == LOST_TAIL_ZEROED) {
         fake_disk_zero(n->disk, path, from, end - from);
     } else if (loss->kind == LOST_TAIL_TRUNCATED) {

@@ -10,8 +10,9 @@ enum lost_tail_kind { LOST_TAIL_ZEROED, LOST_TAIL_TRUNCATED, LOST_TAIL_GARBAGE, 
 
 struct lost_tail {
     enum lost_tail_kind kind;
-    uint64_t size;    /* bytes; at most the records of the newest segment are lost */
-    bool identifiers; /* the identifier area of that segment is zeroed too */
+    uint64_t size;       /* bytes; at most the records of the newest segment are lost */
+    bool identifiers;    /* the identifier area of that segment is zeroed too */
+    uint64_t offset_min; /* in that segment; the bytes before it stay */
 };
 
 /* The node is down. False: its log has no record. */

@@ -264,6 +264,7 @@ static void restart_while_a_table_is_closed(const struct world_options *options)
     (void)await(&s, s.a, "");
     connect_to(&s, s.a, s.nodes[2]);
     run(&s, s.a, "CHECKPOINT", "");
+    wait_for_rest(s.world); /* the statement waits only for the leader's checkpoint */
     restart_node(s.nodes[2]);
     wait_for_rest(s.world);
     run(&s, s.b, "COMMIT", "");

@@ -34,7 +34,11 @@ static void lose_tail(struct node *follower, bool power)
     uint64_t acked = w->counts.acked_writes;
     world_run_for(w, 80 * WORLD_MS);
     CHECK(w->counts.acked_writes > acked);
-    struct lost_tail loss = {LOST_TAIL_ZEROED, wal_lsn_end(log) - lsn, true};
+    struct lost_tail loss = {LOST_TAIL_ZEROED, wal_lsn_end(log) - lsn, true, 0};
+    /* The size counts from the last byte that is not zero, so it can reach into an older record. */
+    if (lsn / WORLD_SEGMENT_SIZE == wal_lsn_end(log) / WORLD_SEGMENT_SIZE) {
+        loss.offset_min = lsn % WORLD_SEGMENT_SIZE;
+    }
     node_crash(follower, false);
     if (power) {
         fake_disk_power_fail_keep_all(follower->disk);
@@ -197,8 +201,8 @@ static void play_log_short_of_checkpoint(void *arg)
     uint64_t checkpoint = storage_control(n->storage)->checkpoint_index;
     const struct wal *log = storage_wal(n->storage, STORAGE_RAFT);
     uint64_t first = wal_index_first(log);
-    struct lost_tail loss = {LOST_TAIL_ZEROED, wal_lsn_end(log) - wal_lsn_at(log, checkpoint),
-                             true};
+    struct lost_tail loss = {LOST_TAIL_ZEROED, wal_lsn_end(log) - wal_lsn_at(log, checkpoint), true,
+                             0};
     for (size_t i = 0; i < 3; i++) {
         node_crash(&w->nodes[i], false);
     }

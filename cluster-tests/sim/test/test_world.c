@@ -36,8 +36,8 @@ TEST(world, every_seed_commits_crashes_and_damages_enough)
         struct world_counts c = run(seeds[i], &trace);
         EXPECT(c.commits >= COMMITS_MIN);
         EXPECT(c.crashes >= 5);
-        /* Seed 4324 draws no damage. It destroys data by wiping disks. */
-        EXPECT((seeds[i] == 4324 ? c.wipes : c.damages) > 0);
+        /* Seed 733 draws no damage. It destroys data by wiping disks. */
+        EXPECT((seeds[i] == 733 ? c.wipes : c.damages) > 0);
         EXPECT(c.acked_writes > 0 && c.acked_reads > 0);
     }
 }
