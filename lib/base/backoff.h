@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-/* The pause after so many doublings. It never overflows. */
+/* Returns 'first' doubled 'doublings' times, but at most 'max'. Never overflows. */
 static inline uint64_t backoff_pause(uint64_t first, uint64_t max, unsigned doublings)
 {
     return doublings < 64 && first <= max >> doublings ? first << doublings : max;

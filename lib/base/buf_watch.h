@@ -13,7 +13,7 @@ struct buf_watcher {
     void (*ends)(struct buf *b);
 };
 
-/* Sets the watcher of this thread, which is borrowed. NULL, as at the start: none. */
+/* Sets this thread's watcher, which is borrowed. NULL, the default, means no watcher. */
 void buf_watch(const struct buf_watcher *watcher);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Byte comparisons, the doubling output buffer, and bounds-checked cursor reads. */
 #include "base/bytes.h"
 
 #include <stdarg.h>
@@ -24,7 +25,7 @@ int bytes_compare(struct bytes a, struct bytes b)
     return a.size < b.size ? -1 : a.size > b.size;
 }
 
-/* Equal to itself one byte further on, and the first is zero. */
+/* All bytes are zero if the first is zero and each byte equals the next. */
 bool bytes_is_zero(struct bytes b)
 {
     return b.size == 0 || (b.data[0] == 0 && memcmp(b.data, b.data + 1, b.size - 1) == 0);
@@ -85,7 +86,7 @@ void buf_reserve(struct buf *b, size_t more)
 
 uint8_t *buf_extend(struct buf *b, size_t size)
 {
-    buf_reserve(b, size == 0 ? 1 : size); /* an address also for nothing */
+    buf_reserve(b, size == 0 ? 1 : size); /* return a valid pointer even for size 0 */
     uint8_t *at = b->data + b->size;
     b->size += size;
     return at;
@@ -186,7 +187,7 @@ struct bytes cursor_take(struct cursor *c, size_t size)
     }
     struct bytes taken = {c->data, size};
     if (size != 0) {
-        c->data = c->data + size; /* no bytes may have no address */
+        c->data = c->data + size; /* an empty cursor may have a NULL pointer */
     }
     c->size -= size;
     return taken;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Bytes on disk and wire: little-endian, field by field, bounded.
+/* Encodes and decodes the little-endian fields of files and network messages.
  *
  *   struct bytes   borrowed, read-only view
  *   struct buf     owned, growing output
- *   struct cursor  input; the first read past the end makes it bad for good,
+ *   struct cursor  input; the first read past the end sets 'bad' permanently,
  *                  so a decoder reads all its fields and checks once
  *
  * Nothing here trusts a length: a cursor never reads outside its view. */
@@ -35,7 +35,7 @@ static inline struct bytes bytes_str(const char *s)
 bool bytes_equal(struct bytes a, struct bytes b);
 int bytes_compare(struct bytes a, struct bytes b); /* like memcmp, shorter first */
 bool bytes_is_zero(struct bytes b);
-int bytes_hex_digit(uint8_t c); /* of either case: 0 to 15; -1: it is none */
+int bytes_hex_digit(uint8_t c); /* 0 to 15, or -1 if c is not a hex digit of either case */
 
 static inline void bytes_put_u16(uint8_t *p, uint16_t v)
 {
@@ -89,14 +89,14 @@ void buf_put_u32(struct buf *b, uint32_t v);
 void buf_put_u64(struct buf *b, uint64_t v);
 void buf_put_varint(struct buf *b, uint64_t v);         /* LEB128, 1..10 bytes */
 void buf_put_blob(struct buf *b, struct bytes bytes);   /* varint size, then the bytes */
-void buf_put_str(struct buf *b, const char *s);         /* as a blob, without the zero */
-void buf_printf(struct buf *b, const char *format, ...) /* appends text, no zero */
+void buf_put_str(struct buf *b, const char *s);         /* as a blob, without the NUL */
+void buf_printf(struct buf *b, const char *format, ...) /* appends text without a NUL */
     ERR_FORMAT(2, 3);
 struct bytes buf_bytes(const struct buf *b);
 
 struct cursor {
     const uint8_t *data;
-    size_t size; /* what is left */
+    size_t size; /* unread bytes */
     bool bad;    /* a read went past the end, or a varint was too long */
 };
 
@@ -112,8 +112,9 @@ uint64_t cursor_u64(struct cursor *c);
 uint64_t cursor_varint(struct cursor *c);
 struct bytes cursor_take(struct cursor *c, size_t size); /* borrowed; empty when bad */
 struct bytes cursor_blob(struct cursor *c);
-/* A blob as text into dst, always terminated. Too long, or with a zero inside: bad. */
+/* Copies a blob into dst and always NUL-terminates it. Sets 'bad' if the blob is too long or
+ * contains a NUL. */
 void cursor_str(struct cursor *c, char *dst, size_t dst_size);
-bool cursor_done(const struct cursor *c); /* good, and nothing is left */
+bool cursor_done(const struct cursor *c); /* all bytes were read without error */
 
 #endif

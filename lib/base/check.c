@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Prints a failed assertion and aborts the process. */
 #include "base/check.h"
 
 #include <stdio.h>
@@ -11,8 +12,8 @@ void check_failed(const char *fact, const char *file, int line)
     check_panic(file, line, "check failed: %s", fact);
 }
 
-/* What nobody reads is not waited for: a node that lost one of its threads here would
- * go on without it. */
+/* Drops the message if nobody reads stderr. If this thread blocked on the write, the other
+ * threads would keep running after the failure. */
 void check_panic(const char *file, int line, const char *format, ...)
 {
     char why[LOG_LINE_SIZE_MAX];

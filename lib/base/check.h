@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checks that stay on in release builds: a bug stops the process, with the
- * place and the fact, before it can reach the disk or a peer.
+/* Assertions. A bug aborts the process, with its source location, before it can affect the disk
+ * or a peer.
  *
- * CHECK(x)       one fact that the code relies on; never input from outside
- * VERIFY(x)      the same for costly whole-structure facts; on in tests and
- *                simulation (TIDEMARK_VERIFY), off in release
- * PANIC(f, ...)  the process can't go on: says why and stops
+ *   CHECK(x)       always enabled; never use it to validate external input
+ *   VERIFY(x)      for costly invariants; enabled only in tests and simulation (TIDEMARK_VERIFY)
+ *   PANIC(f, ...)  prints why the process cannot continue, and aborts
  *
- * A check never has a side effect. */
+ * The condition of an assertion must have no side effects. */
 #ifndef TIDEMARK_BASE_CHECK_H
 #define TIDEMARK_BASE_CHECK_H
 

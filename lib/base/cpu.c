@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Detects the processor's vector instructions on first use, and caches the result. */
 #include "base/cpu.h"
 
 #include <stdatomic.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decides at run time whether loops may use the processor's wide vector instructions.
  *
- * Such a loop has a portable twin that gives the same bits. Only its own function is compiled for
+ * Such a loop has a portable version with identical results. Only its own function is compiled for
  * these instructions, so the program runs on every processor of its architecture.
  * TIDEMARK_VECTOR_INSTRUCTIONS=off in the environment selects the portable loops. Any thread. */
 #ifndef TIDEMARK_BASE_CPU_H
@@ -17,7 +17,7 @@
 #define CPU_VECTORS
 #endif
 
-/* Whether the processor has these instructions, and they are not turned off. */
+/* Whether the CPU_VECTORS instructions are available and enabled. */
 bool cpu_uses_vectors(void);
 /* For tests: overrides the environment. */
 void cpu_allow_vectors(bool allowed);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Three implementations of CRC-32C: slicing-by-8 tables, x86-64 and arm64. */
 #include "base/crc32c.h"
 
 #include <stdbool.h>
@@ -14,9 +15,9 @@
 #include <sys/auxv.h>
 #endif
 
-/* table[k][i] is the crc of byte i followed by k zero bytes. The crc is linear:
- * the entry of i is the sum of the entries of i's bits, so eight constants make
- * a row, and the compiler makes the table (read-only, no initialisation). */
+/* table[k][i] is the CRC of byte i followed by k zero bytes. A CRC is linear, so entry i is the
+ * XOR of the entries for the set bits of i. Eight constants therefore define a row, and the
+ * macros expand them at compile time. */
 #define BIT(i, n, entry) (((((unsigned)(i)) >> (n)) & 1U) * (entry))
 #define E1(i, a, b, c, d, e, f, g, h)                                                              \
     (BIT(i, 0, a) ^ BIT(i, 1, b) ^ BIT(i, 2, c) ^ BIT(i, 3, d) ^ BIT(i, 4, e) ^ BIT(i, 5, f) ^     \
@@ -71,10 +72,12 @@ static bool has_instruction(void)
     return __builtin_cpu_supports("sse4.2") != 0 && __builtin_cpu_supports("pclmul") != 0;
 }
 
-/* The instruction gives its result after three cycles and can begin in each: three
- * lanes side by side cost what one does. Behind a lane come one or two more, so its
- * crc is multiplied by x^(8 * size of those): as carry-less product with that power
- * less 33 (bits reversed), which the instruction reduces. */
+/* The crc32 instruction has a latency of three cycles, but one can start in every cycle. Three
+ * consecutive chunks (lanes) are therefore computed interleaved, in the time of one.
+ *
+ * To combine the results, the CRC of a lane that is followed by n bytes is multiplied by x^(8n).
+ * move_on() takes the carry-less product with the bit-reversed constant x^(8n - 33), and reduces
+ * it with the crc32 instruction. */
 enum { LANE_SIZE = 256 };
 static const uint64_t ONE_LANE_ON = 0xb9e02b86;
 static const uint64_t TWO_LANES_ON = 0xdd7e3b0c;
@@ -111,7 +114,7 @@ __attribute__((target("sse4.2,pclmul"))) static uint32_t crc32c_fast(uint32_t cr
         wide = _mm_crc32_u64(wide, bytes_get_u64(p));
     }
     uint32_t narrow = (uint32_t)wide;
-    if (size >= 4) { /* headers and identifiers end so */
+    if (size >= 4) { /* WAL headers and identifiers leave a remainder of 4 bytes */
         narrow = _mm_crc32_u32(narrow, bytes_get_u32(p));
         size -= 4;
         p += 4;

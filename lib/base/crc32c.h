@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* CRC-32C (Castagnoli polynomial, reflected; RFC 3720 B.4), with the processor's instruction
- * where it has one, else eight bytes at a time by table. */
+/* CRC-32C (Castagnoli polynomial, reflected; RFC 3720 B.4). Uses the processor's CRC instruction
+ * if available, and lookup tables otherwise. */
 #ifndef TIDEMARK_BASE_CRC32C_H
 #define TIDEMARK_BASE_CRC32C_H
 
@@ -13,7 +13,7 @@
  * crc32c(crc32c(0, "a", 1), "b", 1). */
 uint32_t crc32c(uint32_t crc, const void *data, size_t size);
 uint32_t crc32c_bytes(struct bytes b);
-/* The portable way, for tests against the fast one. */
+/* The table-driven implementation. Tests compare it with the hardware one. */
 uint32_t crc32c_portable(uint32_t crc, const void *data, size_t size);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The names of the error codes, and the formatting of error messages. */
 #include "base/err.h"
 
 #include <stdio.h>

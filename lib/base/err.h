@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Errors that carry a story.
+/* Error codes, and error messages that gain context on their way up.
  *
- * Everything that can fail because of the world (never because of a bug)
- * returns an enum err_code and takes a 'struct err *e' last. The bottom calls
- * err_set(), each layer above adds with err_wrap() what it was doing:
+ * A function that can fail for an external reason (never because of a bug) returns an enum
+ * err_code and takes 'struct err *e' as its last parameter. The function that detects the error
+ * calls err_set(). Each caller adds its context with err_wrap():
  *
  *   "segment at index 8: fdatasync: No space left on device"
  *
- * 'e' may be NULL when the caller needs the code alone. */
+ * 'e' may be NULL if the caller needs only the code. */
 #ifndef TIDEMARK_BASE_ERR_H
 #define TIDEMARK_BASE_ERR_H
 
@@ -18,15 +18,15 @@
 
 enum err_code {
     ERR_OK = 0,
-    ERR_INVALID,   /* the request or the input can't be right */
-    ERR_NOT_FOUND, /* what was named does not exist */
-    ERR_EXISTS,    /* what was to be made exists */
+    ERR_INVALID,   /* invalid request or input */
+    ERR_NOT_FOUND, /* the named object does not exist */
+    ERR_EXISTS,    /* the object to create already exists */
     ERR_RANGE,     /* a value outside its limits */
-    ERR_FULL,      /* a bounded thing has no room: try less, or later */
-    ERR_NO_SPACE,  /* the disk has no room */
+    ERR_FULL,      /* a capacity limit is reached; ask for less, or retry later */
+    ERR_NO_SPACE,  /* the disk is full */
     ERR_IO,        /* the disk or the network failed */
     ERR_CORRUPT,   /* bytes read do not match their checksum or format */
-    ERR_STATE,     /* not now: the state does not allow it */
+    ERR_STATE,     /* the operation is not allowed in the current state */
     ERR_NOT_LEADER,
     ERR_UNAVAILABLE,     /* no leader, no quorum, shutting down: retry elsewhere or later */
     ERR_UNKNOWN_OUTCOME, /* may have taken effect; retry with the same request id */
@@ -42,17 +42,17 @@ enum { ERR_TEXT_SIZE = 512 };
 
 struct err {
     enum err_code code;
-    char text[ERR_TEXT_SIZE]; /* always terminated; cut, never overrun */
+    char text[ERR_TEXT_SIZE]; /* always NUL-terminated; truncated if too long */
 };
 
 /* The name of a code, as logs and tests print it: "NOT_FOUND". */
 const char *err_name(enum err_code code);
 
-/* Starts the story. Returns 'code', so that it can end a function. */
+/* Sets the code and the message. Returns 'code', for use in a return statement. */
 enum err_code err_set(struct err *e, enum err_code code, const char *format, ...) ERR_FORMAT(3, 4);
 
-/* Puts "<format>: " before the story that is there. Returns e's code. 'e' must
- * hold an error; with e == NULL returns ERR_IO, so keep the code where that matters. */
+/* Prepends "<format>: " to the message and returns e->code. 'e' must hold an error. Returns
+ * ERR_IO if 'e' is NULL, so save the original code where it matters. */
 enum err_code err_wrap(struct err *e, const char *format, ...) ERR_FORMAT(2, 3);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Wraps libxxhash. */
 #include "base/hash.h"
 
 #include <inttypes.h>
@@ -27,8 +28,8 @@ struct hash128 hash128(struct bytes b)
     return from_xxh(XXH3_128bits(b.data, b.size));
 }
 
-/* The state and the hash of b, each of fixed size, are hashed again: no two
- * splits of the same bytes into links give the same input. */
+/* Hashes the state together with the hash of b. Both have a fixed size, so splitting the same
+ * bytes differently between calls gives a different input. */
 struct hash128 hash128_chain(struct hash128 state, struct bytes b)
 {
     struct hash128 link = hash128(b);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Content hashes (XXH3, libxxhash): names of parts, state hashes, hash of a
- * series key. Stable across machines and versions: they are in files. */
+/* XXH3 hashes for part names, state hashes and series keys. The values are stored in files, so
+ * they are stable across machines and versions. */
 #ifndef TIDEMARK_BASE_HASH_H
 #define TIDEMARK_BASE_HASH_H
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An arena shortens itself when a large block of it is freed and its free end exceeds
+/* Trims the glibc arenas of other threads.
+ *
+ * An arena shortens itself when a large block of it is freed and its free end exceeds
  * M_TRIM_THRESHOLD. realloc() works in the arena of its block, whichever thread calls it. So we keep
  * one small block, an anchor, in each arena. To trim, we lower the threshold for a moment, and
  * enlarge and shrink each anchor.
@@ -20,7 +22,7 @@ enum {
     ENLARGED_SIZE = 96 * 1024, /* freeing less than 64 KiB trims nothing */
 };
 
-/* Not from base/mem.h, which calls this module while it counts a block. */
+/* Anchors use malloc() directly, because base/mem.c calls this module during an allocation. */
 static struct anchor {
     void *block;
     uintptr_t region;

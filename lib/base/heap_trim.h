@@ -11,9 +11,9 @@
 
 enum { HEAP_KEPT_SIZE_MAX = 32 * 1024 * 1024 };
 
-/* Makes the arena of the calling thread known, also beyond the thread's end. */
+/* Registers the calling thread's arena for trimming. The registration outlives the thread. */
 void heap_trim_add_thread(void);
-/* Leaves M_TRIM_THRESHOLD at HEAP_KEPT_SIZE_MAX. */
+/* Trims the main arena and all registered ones. Leaves M_TRIM_THRESHOLD at HEAP_KEPT_SIZE_MAX. */
 void heap_trim(void);
 
 #endif

@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Allocates loans from mapped segments, and chooses the segments to revoke.
+ *
+ * A segment's generation and pin count share one atomic word, so pinning needs no lock. Revoking
+ * an unpinned segment increments its generation, which invalidates all its loans. */
 #include "base/idle_memory.h"
 
 #include <pthread.h>
@@ -12,16 +16,16 @@ enum {
     SEGMENTS_MAX = 4096, /* searches are linear, so more memory has larger segments */
     HINTS = 251,
     ALIGNMENT = 64,
-    PINNED_PART = 8, /* of the limit */
+    PINNED_PART = 8, /* "many pins" means that more than 1/8 of the limit is pinned */
     GENERATION_SHIFT = 32,
 };
 
-/* The mutex guards all plain fields. Nothing allocates from the heap while it is held. */
+/* The mutex guards all non-atomic fields. Nothing allocates from the heap while it is held. */
 struct segment {
-    _Atomic uint64_t state;     /* the generation, and below it the number of pins */
-    _Atomic uint64_t pass;      /* the newest that has used it, */
-    _Atomic uint64_t step;      /* and how far that had come */
-    _Atomic uint64_t pass_last; /* the last that had begun when any pass used it */
+    _Atomic uint64_t state;     /* high 32 bits: generation; low 32 bits: pin count */
+    _Atomic uint64_t pass;      /* the newest pass that has used the segment */
+    _Atomic uint64_t step;      /* the step of that pass at the time */
+    _Atomic uint64_t pass_last; /* idle.pass_last when the segment was last used */
     uint8_t *data;              /* NULL: this slot is free */
     uint64_t kind;
     size_t filled_size;
@@ -33,17 +37,17 @@ static struct {
     atomic_size_t segment_size;
     atomic_size_t ceiling;
     atomic_size_t size;
-    size_t slot_count;            /* the others were never used */
-    struct segment *hints[HINTS]; /* by kind: where its last loan was */
+    size_t slot_count;            /* segments[] from this index on were never used */
+    struct segment *hints[HINTS]; /* the segment of the latest loan, by kind % HINTS */
     struct segment segments[SEGMENTS_MAX];
     _Atomic uint64_t pass_last;
-    atomic_long pinned_count; /* of segments */
+    atomic_long pinned_count; /* pinned segments */
 } idle;
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 
 /* --- segments --- */
 
-/* Aligned for large pages. NULL: the system refuses. */
+/* Maps memory that is aligned for huge pages. Returns NULL on failure. */
 static uint8_t *map_aligned(size_t size)
 {
     uint8_t *start = mmap(NULL, size + MEM_LARGE_SIZE, PROT_READ | PROT_WRITE,
@@ -92,7 +96,7 @@ static void remove_segment(struct segment *s)
     idle.size -= idle.segment_size;
 }
 
-/* False: it is pinned. */
+/* Returns false if the segment is pinned. */
 static bool revoke_loans(struct segment *s)
 {
     uint64_t generation = s->state >> GENERATION_SHIFT;
@@ -111,7 +115,7 @@ static bool goes_before(const struct segment *a, const struct segment *b)
     return a->pass != b->pass ? a->pass < b->pass : a->step > b->step;
 }
 
-/* Empties a segment that was not used since that pass began. NULL: there is none. */
+/* Empties and returns an unpinned segment that was not used since 'pass' began, or returns NULL. */
 static struct segment *revoke_next(uint64_t pass)
 {
     for (size_t tries = 0; tries < idle.slot_count; tries++) {

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Every limit of the system, by name and unit, and how the limits depend on
- * each other. Reaching one is an error code of the function that meets it,
- * never a truncation, and has a test.
+/* The limits of the system, and assertions on how they depend on each other. A function that
+ * reaches a limit returns an error and never truncates. Each limit has a test.
  *
- * _SIZE is bytes, _COUNT or a plural is things, _MS is milliseconds. */
+ * _SIZE means bytes, _COUNT or a plural means items, and _MS means milliseconds. */
 #ifndef TIDEMARK_BASE_LIMITS_H
 #define TIDEMARK_BASE_LIMITS_H
 
@@ -13,11 +12,11 @@ enum {
 
     /* --- one change, one message --- */
 
-    /* Payload of one log record. A larger change is BEGIN, PART ..., END. */
+    /* Payload of one log record. A larger command is split into fragments. */
     LIMIT_ENTRY_SIZE_MAX = 1 * LIMIT_MIB,
-    /* What a record or a peer message adds around an entry, all headers together. */
+    /* All headers that a record or a peer message adds to an entry. */
     LIMIT_ENTRY_OVERHEAD_SIZE_MAX = 4 * LIMIT_KIB,
-    /* One request or answer of a client. */
+    /* One client request or response. */
     LIMIT_MESSAGE_SIZE_MAX = 4 * LIMIT_MIB,
     /* One frame between nodes: several entries, or one chunk of a snapshot. */
     LIMIT_FRAME_SIZE_MAX = 8 * LIMIT_MIB,
@@ -32,116 +31,121 @@ enum {
 
     /* --- schema and values --- */
 
-    LIMIT_NAME_SIZE_MAX = 63,         /* of a node or a user; not of the schema */
-    LIMIT_SCHEMA_NAME_SIZE_MAX = 255, /* database, table, column, tag */
-    LIMIT_COLUMNS_MAX = 4096,         /* of one table, the timestamp included, tags not */
-    LIMIT_TAGS_MAX = 512,             /* of one table, the primary ones included */
-    LIMIT_FILTER_VALUES_MAX = 65536,  /* of one tag that a scan may name */
+    LIMIT_NAME_SIZE_MAX = 63,         /* node and user names */
+    LIMIT_SCHEMA_NAME_SIZE_MAX = 255, /* database, table, column and tag names */
+    LIMIT_COLUMNS_MAX = 4096,         /* per table, including the timestamp but not the tags */
+    LIMIT_TAGS_MAX = 512,             /* per table, including primary tags */
+    LIMIT_FILTER_VALUES_MAX = 65536,  /* values per tag in a scan's filter */
     /* Cluster version 1 has lower limits (tsdb/catalog/schema_rules.h). */
     LIMIT_V1_SCHEMA_NAME_SIZE_MAX = 63,
     LIMIT_V1_TAGS_MAX = 128,
     LIMIT_V1_PRIMARY_TAGS_MAX = 32,
     LIMIT_STRING_SIZE_MAX = 64 * LIMIT_KIB, /* one string value, of a column or a tag */
-    /* Primary tags of one series together, as its key is stored. */
+    /* The encoded key of a series, which holds all its primary tags. */
     LIMIT_SERIES_KEY_SIZE_MAX = 256 * LIMIT_KIB,
 
-    LIMIT_WRITE_ROWS_MAX = 256 * LIMIT_KIB,        /* of one write request */
-    LIMIT_WRITE_MEMORY_SIZE_MAX = 128 * LIMIT_MIB, /* that its rows may take */
+    LIMIT_WRITE_ROWS_MAX = 256 * LIMIT_KIB,        /* per write request */
+    LIMIT_WRITE_MEMORY_SIZE_MAX = 128 * LIMIT_MIB, /* memory for the rows of one write */
     LIMIT_DATABASES_MAX = 1024,
-    LIMIT_DATABASE_SETTINGS_SIZE_MAX = 1024, /* names and values of the settings of one */
-    LIMIT_TABLES_MAX = 4096,                 /* of all databases */
+    LIMIT_DATABASE_SETTINGS_SIZE_MAX = 1024, /* all setting names and values of one database */
+    LIMIT_TABLES_MAX = 4096,                 /* in all databases together */
     LIMIT_CATALOG_COLUMNS_MAX = 256 * 1024,  /* columns and tags of all tables */
     /* The series of all tables at cluster version 1, and the bytes of their tags. Version 2 has
      * settings instead (tsdb/series/series_limits.h). */
     LIMIT_SERIES_MAX = 1024 * 1024,
     LIMIT_SERIES_SIZE_MAX = 256 * LIMIT_MIB,
     LIMIT_SERIES_SETTING_MAX = 500 * 1000 * 1000,
-    LIMIT_REMOVED_NODES_MAX = 4096, /* the last ones: their ids never come back */
+    LIMIT_REMOVED_NODES_MAX = 4096, /* ids of removed nodes that are remembered and refused */
 
     /* --- checkpoints --- */
 
-    LIMIT_BLOCK_ROWS_MAX = 4096,                /* rows of one series in one block */
-    LIMIT_BLOCK_SIZE_MAX = 272 * LIMIT_MIB,     /* one encoded block: it may be one row */
-    LIMIT_PARTS_PER_VGROUP = 8,                 /* more are merged, one VGroup at a time */
-    LIMIT_PARTS_APART = 1024,                   /* of a VGroup; more are merged across partitions */
-    LIMIT_PART_SIZE_SMALL = 4 * LIMIT_MIB,      /* below it, merged whatever its times are */
-    LIMIT_MERGE_SIZE_MAX = 1024 * LIMIT_MIB,    /* a larger part is not merged again */
+    LIMIT_BLOCK_ROWS_MAX = 4096,            /* rows of one series in one block */
+    LIMIT_BLOCK_SIZE_MAX = 272 * LIMIT_MIB, /* one encoded block: it may be one row */
+    LIMIT_PARTS_PER_VGROUP = 8,             /* more parts are compacted, one VGroup at a time */
+    LIMIT_PARTS_APART = 1024, /* parts per VGroup above which compaction crosses partitions */
+    /* A smaller part is compacted regardless of its time range. */
+    LIMIT_PART_SIZE_SMALL = 4 * LIMIT_MIB,
+    LIMIT_MERGE_SIZE_MAX = 1024 * LIMIT_MIB,    /* a larger part is not compacted again */
     LIMIT_MANIFEST_SIZE_MAX = 1024 * LIMIT_MIB, /* all replicated state but the rows */
 
     LIMIT_TOMBSTONES = 1024, /* deletes whose rows no checkpoint has removed yet */
-    /* Runs of neighbouring series that these name, all together. */
+    /* Ranges of consecutive series in all tombstones together. */
     LIMIT_TOMBSTONE_RUNS = 1024 * 1024,
 
     /* --- reading --- */
 
-    LIMIT_BUCKETS_SIZE_MAX = 256 * LIMIT_MIB, /* aggregates of one scan that are not given yet */
-    LIMIT_SORTED_SIZE_MAX = 64 * LIMIT_MIB,   /* rows of one scan that are put in order of time */
-    /* What all scans of a node hold that make aggregates or put rows in order of time. */
+    LIMIT_BUCKETS_SIZE_MAX = 256 * LIMIT_MIB, /* aggregates that a scan has not returned yet */
+    LIMIT_SORTED_SIZE_MAX = 64 * LIMIT_MIB,   /* rows that a scan sorts by time */
+    /* Total memory of a node's scans that aggregate or sort by time. */
     LIMIT_SCANS_SIZE_MAX = 1024 * LIMIT_MIB,
-    /* Set aside for each of them when it begins, out of half of that: the rest is for those that
-     * grow. Without it, it waits. */
+    /* Memory reserved when an aggregating or sorting scan starts. Reservations may use half of
+     * the total for scans, and the other half is left for growth. A scan waits for its
+     * reservation. */
     LIMIT_SCAN_SIZE_BEGIN = 8 * LIMIT_MIB,
     LIMIT_SCANS_WAITING = 512,
-    /* Scans that make their first batch at once: each leaves an answer behind, and what it read. */
+    /* Scans that may produce their first batch concurrently. Each then holds a response and the
+     * data that it has read. */
     LIMIT_SCANS_OPENING = 64,
-    /* Last rows of blocks that were read for the newest rows of series, kept for the next time. */
+    /* The cache of the last rows of blocks, which serves queries for the newest row of a series. */
     LIMIT_LAST_ROWS_SIZE_MAX = 64 * LIMIT_MIB,
     /* Pages of block indexes and decoded shared blocks, of all parts. */
     LIMIT_PART_CACHE_SIZE_MAX = 64 * LIMIT_MIB,
 
-    /* --- at most once (answers that the replicated state remembers) --- */
+    /* --- at-most-once writes (responses kept in the replicated state) --- */
 
     LIMIT_SESSIONS = 4096,
     LIMIT_SESSION_ANSWERS = 64, /* for each session */
 
     /* --- log --- */
 
-    /* Bytes that a log gives to a slow disk before it waits for them: with more at once, the disk
-     * would be silent for as long as one that hangs. A quick one gets up to 16 times as many. */
+    /* Bytes that a log writes to a slow disk before it waits for a sync. A larger batch could
+     * take so long that the disk would seem hung. A fast disk gets up to 16 times as much. */
     LIMIT_UNSYNCED_SIZE = 2 * LIMIT_MIB,
-    /* What a checkpoint may take of the disk besides its rows, a manifest as large as the last one
-     * and new series: deletes, tables and sessions that came since. */
+    /* Disk space that a checkpoint may need for new deletes, tables and sessions. Its rows, its
+     * new series and the size of the previous manifest are counted separately. */
     LIMIT_ROOM_MARGIN_SIZE = 1 * LIMIT_MIB,
     /* Entries that a leader has submitted and not yet seen committed. */
     LIMIT_UNCOMMITTED_ENTRIES = 1024,
-    /* Entries that are out to one peer, and of one append. */
+    /* Entries in flight to one peer, and entries in one AppendEntries message. */
     LIMIT_APPEND_ENTRIES_MAX = 4096,
-    /* Entries in memory that are not applied yet: a leader refuses more, a follower leaves more out. */
+    /* Unapplied entries in memory. At the limit, a leader refuses proposals and a follower
+     * ignores further entries. */
     LIMIT_UNAPPLIED_SIZE_MAX = 128 * LIMIT_MIB,
     /* Changes that wait while ts.wal.wal_level is changed. */
     LIMIT_HELD_COMMANDS = 65536,
     LIMIT_HELD_SIZE_MAX = 64 * LIMIT_MIB,
     /* Linearizable reads that wait for a leadership round. */
     LIMIT_READS_WAITING = 65536,
-    /* One file of a log; a power of two between these. */
+    /* The size of a log segment is a power of two in this range. */
     LIMIT_SEGMENT_SIZE_MIN = 4 * LIMIT_MIB,
     LIMIT_SEGMENT_SIZE_MAX = 1024 * LIMIT_MIB,
 
     /* --- repair of a damaged log --- */
 
-    /* One answer of a peer: entries, or at least one, and what its log holds. */
+    /* One repair response, with a description of the peer's log and the requested entries. At
+     * least one entry always fits. */
     LIMIT_REPAIR_ANSWER_SIZE_MAX = 4 * LIMIT_MIB,
-    LIMIT_REPAIR_ENTRIES = 1024, /* in one answer, and of one step of a repair */
-    LIMIT_REPAIR_RANGES = 64,    /* in one question */
-    LIMIT_REPAIR_WANTS = 64,     /* in one question; a run of entries each */
-    LIMIT_REPAIR_RUNS = 16384,   /* of equal slots, in one answer */
-    LIMIT_REPAIR_PEERS = 32,     /* that are asked at once */
+    LIMIT_REPAIR_ENTRIES = 1024, /* per response, and per repair step */
+    LIMIT_REPAIR_RANGES = 64,    /* index ranges per request */
+    LIMIT_REPAIR_WANTS = 64,     /* runs of entries to fetch per request */
+    LIMIT_REPAIR_RUNS = 16384,   /* runs of equal slots per response */
+    LIMIT_REPAIR_PEERS = 32,     /* peers queried at once */
     /* Entries that replace the end of a log in one step, in memory together. */
     LIMIT_REPAIR_REPLACE_SIZE_MAX = 256 * LIMIT_MIB,
 
-    /* --- connections (defaults of what their owners may set) --- */
+    /* --- connections (configurable defaults) --- */
 
-    LIMIT_CONNECTIONS = 1024,  /* of clients, on one port */
+    LIMIT_CONNECTIONS = 1024,  /* client connections per port */
     LIMIT_STREAMS = 1024,      /* calls under way on one connection */
-    LIMIT_CALLS = 65536,       /* of all clients, until the answer is sent */
-    LIMIT_CLIENT_CALLS = 4096, /* calls that one channel has out */
+    LIMIT_CALLS = 65536,       /* unanswered calls of all clients */
+    LIMIT_CLIENT_CALLS = 4096, /* outstanding calls per client channel */
     LIMIT_HEADERS_SIZE_MAX = 16 * LIMIT_KIB,
-    LIMIT_REQUESTS_SIZE = 256 * LIMIT_MIB,  /* requests held, all together */
-    LIMIT_ANSWERS_SIZE = 256 * LIMIT_MIB,   /* answers that the network has not taken */
-    LIMIT_PEER_QUEUE_SIZE = 32 * LIMIT_MIB, /* to one peer */
+    LIMIT_REQUESTS_SIZE = 256 * LIMIT_MIB,  /* all buffered requests together */
+    LIMIT_ANSWERS_SIZE = 256 * LIMIT_MIB,   /* responses that are not yet sent */
+    LIMIT_PEER_QUEUE_SIZE = 32 * LIMIT_MIB, /* the send queue of one peer */
     LIMIT_PEER_LINKS = 64,                  /* connections between nodes, in every state */
 
-    /* --- parts of one gathered write --- */
+    /* --- buffers of one vectored write --- */
 
     LIMIT_WRITE_PARTS_MAX = 4096
 };

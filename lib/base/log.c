@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats log lines, and writes them to stderr without blocking for long. */
 #include "base/log.h"
 
 #include <poll.h>
@@ -20,13 +21,13 @@ static const char *const level_names[] = {
     [LOG_ERROR] = "error",
 };
 
-/* A line under construction. What does not fit is cut, and the line says so. */
+/* A line under construction. A line that is too long is truncated and ends in cut_mark. */
 struct line {
-    char text[LOG_LINE_SIZE_MAX + 1]; /* the newline and the zero included */
+    char text[LOG_LINE_SIZE_MAX + 1]; /* including the newline and the NUL */
     size_t size;
 };
 
-/* The last bytes of a line are kept for the mark of a cut and the newline. */
+/* The last bytes of a line are reserved for this truncation mark and the newline. */
 static const char cut_mark[] = " ...";
 enum { ROOM = LOG_LINE_SIZE_MAX - (int)sizeof cut_mark };
 
@@ -55,7 +56,7 @@ static void line_printf(struct line *line, const char *format, ...)
     va_end(args);
 }
 
-/* One event is one line, whatever a name or a message from outside contains. */
+/* Keeps an event on one line, even if it quotes external text. */
 static void replace_control_characters(char *text)
 {
     for (char *c = text; *c != '\0'; c++) {
@@ -127,8 +128,8 @@ void log_line(const struct log *log, enum log_level level, const char *room, con
     }
 }
 
-/* A write waits for whoever reads the other end, and the node would wait with it. So it waits
- * this long once, and then not at all until there is room again. */
+/* A write to a full pipe would block the node. A line waits this long for stderr and is then
+ * dropped. Later lines are dropped without waiting until stderr is writable again. */
 enum { READER_PATIENCE_MS = 100 };
 
 void log_write_stderr(void *context, const char *line)

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lines for the operator, to standard error, one event each:
+/* The operator's log, with one line per event:
  *
  *   2026-01-31T12:00:00.123456Z warn node=n1 wal slot-damaged index=7 term=2 segment=...
  *
- * error: someone must act; warn: will degrade; info: a state changed; debug: off.
- * 'room' and 'verb' are words without blanks; 'format' gives key=value pairs
- * (NULL: none), values with blanks in double quotes.
+ * An error needs action, a warning announces degradation, and info reports a state change. Debug
+ * lines are off by default.
  *
- * Control characters become '?', so that no content can forge a line.
+ * 'room' (the component) and 'verb' (the event) contain no spaces. 'format' produces key=value
+ * pairs, and may be NULL. Put values with spaces in double quotes. Control characters become
+ * '?', so that no content can forge a line.
  *
- * A 'struct log' is passed by pointer; several threads may use one (a line is
- * one write). NULL logs nothing. */
+ * Threads may share a struct log, because each line is one write. A NULL log discards all lines. */
 #ifndef TIDEMARK_BASE_LOG_H
 #define TIDEMARK_BASE_LOG_H
 
@@ -19,12 +19,12 @@
 
 #include "base/err.h"
 
-enum { LOG_LINE_SIZE_MAX = 2048 }; /* a longer line is cut and ends in " ..." */
+enum { LOG_LINE_SIZE_MAX = 2048 }; /* a longer line is truncated and ends in " ..." */
 
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR };
 
 struct log {
-    enum log_level level;                           /* lines below it are left out */
+    enum log_level level;                           /* the lowest level that is written */
     char node[64];                                  /* "" leaves node= out */
     int64_t (*wall_us)(void *context);              /* time of a line */
     void (*write)(void *context, const char *line); /* takes one line with its newline */
@@ -35,8 +35,8 @@ struct log {
 void log_line(const struct log *log, enum log_level level, const char *room, const char *verb,
               const char *format, ...) ERR_FORMAT(5, 6);
 
-/* A 'write' for struct log: the line to standard error, or, while nobody reads there, nowhere;
- * how many were dropped is told with the next one. Ignores its context. */
+/* A 'write' callback that prints to stderr and ignores 'context'. It drops lines while stderr is
+ * not being read, and reports their number before the next line that it prints. */
 void log_write_stderr(void *context, const char *line);
 
 #define log_debug(log, ...) log_line(log, LOG_DEBUG, __VA_ARGS__)

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Splits the key=value pairs of a log line, and writes them as JSON into a fixed buffer. */
 #include "base/log_json.h"
 
 #include <stddef.h>
@@ -22,14 +23,14 @@ struct out {
     bool cut;
 };
 
-/* --- the words of a text line --- */
+/* --- parsing key=value pairs --- */
 
 static bool is_key_character(char c)
 {
     return ascii_is_lower(c) || ascii_is_digit(c) || c == '-' || c == '_';
 }
 
-/* Of "key=..."; 0: there is none. */
+/* Returns the length of the key if 'text' starts with "key=", otherwise 0. */
 static size_t key_size(const char *text)
 {
     size_t size = 0;
@@ -39,7 +40,7 @@ static size_t key_size(const char *text)
     return text[size] == '=' ? size : 0;
 }
 
-/* Behind a value: the end of the line, or another pair. */
+/* Whether a value can end here, because the line ends or another pair follows. */
 static bool is_between_pairs(const char *text)
 {
     return text[0] == '\0' || (text[0] == ' ' && key_size(text + 1) > 0);
@@ -93,7 +94,7 @@ static void put_string(struct out *o, const char *text, size_t size)
         struct bytes piece = json_text_escape(&rest, JSON_ESCAPES_LOG, room);
         (void)put(o, (const char *)piece.data, piece.size, 1);
     }
-    o->text[o->size++] = '"'; /* its place was spared */
+    o->text[o->size++] = '"'; /* each put() reserved a byte for this quote */
     CHECK(o->size <= ROOM);
 }
 
@@ -104,7 +105,7 @@ static void put_member(struct out *o, const char *key, size_t key_length, const 
     int length =
         snprintf(name, sizeof name, "%s\"%.*s\":", o->size > 1 ? "," : "", (int)key_length, key);
     CHECK(length > 0 && (size_t)length < sizeof name);
-    size_t least = number ? size : 2; /* a string can be cut, a number not */
+    size_t least = number ? size : 2; /* a string can be truncated, but a number cannot */
     if (!put(o, name, (size_t)length, least)) {
         return;
     }
@@ -120,7 +121,7 @@ static void put_word(struct out *o, const char *key, const char *value)
     put_member(o, key, strlen(key), value, strlen(value), false);
 }
 
-/* Words that are no pair (none of ours are) become "text". */
+/* Text that is not a key=value pair becomes a member named "text". */
 static void put_pairs(struct out *o, const char *at)
 {
     while (*at != '\0' && !o->cut) {

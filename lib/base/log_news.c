@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Remembers the hashes of recent log messages, replacing the oldest first. */
 #include "base/log_news.h"
 
 #include <stddef.h>

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What would be logged every second for as long as a state lasts is logged when it is news: who
- * writes a line asks first whether the same was written within the last hour.
+/* Limits a repeated log message to once an hour. The caller checks here before it writes the
+ * line.
  *
- * As many are remembered as there is room for, the latest: with more of them at a time, some come
- * more often. */
+ * Only the latest LOG_NEWS_MAX messages are remembered. If more are repeating, some appear more
+ * often. */
 #ifndef TIDEMARK_BASE_LOG_NEWS_H
 #define TIDEMARK_BASE_LOG_NEWS_H
 
@@ -12,7 +12,7 @@
 
 enum { LOG_NEWS_MAX = 32 };
 
-/* All 0: nothing was written. */
+/* The recently logged messages. Zero-initialize it. */
 struct log_news {
     struct {
         uint64_t hash;
@@ -20,8 +20,8 @@ struct log_news {
     } said[LOG_NEWS_MAX];
 };
 
-/* True: the caller writes 'text' about 'subject' (an id, an index) now, and is told false for an
- * hour. 'now_ms' is of a clock that never goes back. */
+/* Returns true if the caller should log 'text' about 'subject', such as an id or an index. The
+ * same pair then returns false for an hour. 'now_ms' is monotonic. */
 bool log_news_take(struct log_news *n, uint64_t now_ms, uint64_t subject, const char *text);
 
 #endif

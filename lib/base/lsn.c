@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses and prints PostgreSQL's text form of an LSN. */
 #include "base/lsn.h"
 
 #include <inttypes.h>

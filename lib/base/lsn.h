@@ -13,7 +13,7 @@
 
 enum { LSN_TEXT_SIZE = 18 };
 
-/* False: the text is no LSN. *index is then unchanged. */
+/* Returns false and leaves *index unchanged if the text is not an LSN. */
 bool lsn_parse(struct bytes text, uint64_t *index);
 /* Returns dst. */
 const char *lsn_print(uint64_t index, char dst[LSN_TEXT_SIZE]);

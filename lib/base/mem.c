@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Wraps malloc() to count the bytes in use and to abort when memory runs out. */
 #include "base/mem.h"
 
 #include <malloc.h>
@@ -21,7 +22,7 @@ enum {
     PRIVATE_COUNTERS = 32,
     SHARED_COUNTERS = 16,
     COUNTERS = PRIVATE_COUNTERS + SHARED_COUNTERS,
-    CACHED_SIZE_MAX = 1024, /* of the blocks that the C library keeps for each thread */
+    CACHED_SIZE_MAX = 1024, /* the largest block in glibc's per-thread cache */
     CACHE_LINE_SIZE = 128,
     UNANNOUNCED_SIZE_MAX = 256 * 1024,
 };
@@ -59,7 +60,8 @@ static void discount(void *p)
     count(0 - malloc_usable_size(p));
 }
 
-/* Before an allocation. Small ones are added up, because reading all counters is slow. */
+/* Revokes idle memory before an allocation. Small allocations are batched, because reading all
+ * counters is slow. */
 static void announce(size_t size)
 {
     unannounced_size += size;
@@ -93,7 +95,7 @@ void *mem_zalloc(size_t size)
         announce(size);
         return must(calloc(1, size), size);
     }
-    /* calloc() passes by the thread's cache and takes a lock, up to glibc 2.40. */
+    /* calloc() bypasses the thread's cache and takes a lock, up to glibc 2.40. */
     return memset(mem_alloc(size), 0, size);
 }
 
@@ -104,7 +106,8 @@ void *mem_array(size_t count_items, size_t item_size)
     return mem_zalloc(count_items * item_size);
 }
 
-/* An alignment at most doubles a block. So all alignments take at most that part of a ulimit. */
+/* Whether a ulimit is too tight for huge-page alignment. Alignment at most doubles a block, so
+ * the padding of all blocks stays within 1/ALIGNED_PART of the limit. */
 static bool is_limited(int resource)
 {
     enum { ALIGNED_PART = 5, AMPLE_MIB_MIN = 2048 };
@@ -121,7 +124,7 @@ void *mem_large(size_t size)
     bool limited = is_limited(RLIMIT_AS) || is_limited(RLIMIT_DATA);
     announce(size);
     void *p = must(aligned_alloc(limited ? SMALL_PAGE_SIZE : MEM_LARGE_SIZE, size), size);
-    /* A wish: without large pages the memory is the same, and slower to get. */
+    /* Only a hint. Without huge pages the memory is merely slower to fault in. */
     (void)madvise(p, size, MADV_HUGEPAGE);
     return p;
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Memory. These never return NULL: a node without memory can't keep its
- * promises, so the process stops and says how much it asked for (the replicas
- * carry on). Sizes that come from outside are bounded before they get here. */
+/* Memory allocation with accounting.
+ *
+ * No function returns NULL. If memory runs out, the process prints the requested size and
+ * aborts, and the other replicas carry on. Callers must bound sizes that come from external
+ * input. */
 #ifndef TIDEMARK_BASE_MEM_H
 #define TIDEMARK_BASE_MEM_H
 
@@ -11,13 +13,14 @@
 
 enum { MEM_LARGE_SIZE = 2 * 1024 * 1024 };
 
-/* All return memory that the caller owns, to be given to mem_free(). */
+/* The caller owns the returned memory and frees it with mem_free(). */
 MUST_CHECK void *mem_alloc(size_t size);                    /* not cleared */
 MUST_CHECK void *mem_zalloc(size_t size);                   /* cleared */
 MUST_CHECK void *mem_array(size_t count, size_t item_size); /* cleared */
-/* For what is filled soon and given back as one: 'size' is a multiple of MEM_LARGE_SIZE,
- * and so is the address (under a ulimit of memory: of 4096). The system may back it with large
- * pages, which take far less time; mem_free() returns them to it at once. Not cleared. */
+/* Allocates an uncleared block that will be filled soon and freed as a whole. 'size' must be a
+ * multiple of MEM_LARGE_SIZE. The block is aligned to MEM_LARGE_SIZE, or to 4096 under a tight
+ * memory ulimit. The kernel may back it with huge pages, which are much faster to fault in.
+ * mem_free() returns them to the kernel at once. */
 MUST_CHECK void *mem_large(size_t size);
 MUST_CHECK void *mem_resize(void *p, size_t size);
 MUST_CHECK char *mem_strdup(const char *s);
@@ -29,8 +32,8 @@ void mem_free(void *p); /* NULL is fine */
 /* Grows an array to hold at least 'count_min' items, by doubling. */
 MUST_CHECK void *mem_grow(void *p, size_t *capacity, size_t count_min, size_t item_size);
 
-/* For a program that takes and frees buffers of a megabyte all the time: some tens
- * of megabytes of freed memory are kept for the next ones. Once, at the start. */
+/* Makes the allocator keep some tens of megabytes of freed memory for reuse. This helps a
+ * program that constantly allocates and frees megabyte buffers. Call it once at startup. */
 void mem_keep_freed(void);
 /* Returns the freed memory of all threads to the system, including what mem_keep_freed() keeps.
  * Call it now and then, after mem_keep_freed(). Any thread. It may take some milliseconds, in
@@ -39,8 +42,8 @@ void mem_give_back(void);
 
 /* Bytes now held through this module, for limits and status; approximate. */
 size_t mem_in_use(void);
-/* For tests: from now on the system has no memory for more than so many bytes held
- * at once. SIZE_MAX, as at the start: no limit but the system's own. */
+/* For tests: simulates running out of memory once more than 'size' bytes are in use. The
+ * default, SIZE_MAX, sets no limit. */
 void mem_set_limit(size_t size);
 
 #endif

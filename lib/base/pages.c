@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Aligns memory ranges to pages and calls madvise(). */
 #include "base/pages.h"
 
 #include <malloc.h>
@@ -8,7 +9,7 @@
 
 #include "base/mem.h"
 
-enum { PAGE_SIZE_MAX = 64 * 1024 }; /* of the supported processors */
+enum { PAGE_SIZE_MAX = 64 * 1024 }; /* the largest page size of the supported processors */
 
 /* Applies to the whole pages within the range. The memory works without the advice, too. */
 static void advise(void *start, size_t size, int advice)

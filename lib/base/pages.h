@@ -5,12 +5,12 @@
 
 #include <stddef.h>
 
-/* For a table that is filled at random places: large pages need fewer faults and TLB entries. */
+/* Requests huge pages for a randomly accessed table, to save page faults and TLB entries. */
 void pages_prefer_large(void *start, size_t size);
-/* The same for a whole allocation that mem_resize() may grow. Advice on only a part of its mapping
- * would split the mapping, and growing would then copy the contents. */
+/* Requests huge pages for a whole allocation that mem_resize() may grow. Advice on only a part
+ * of its mapping would split the mapping, and growing would then copy the contents. */
 void pages_prefer_large_for_block(void *block, size_t size);
-/* For memory whose contents are obsolete, but which other threads may still read.
+/* Releases pages whose contents are obsolete, but which other threads may still read.
  * Afterwards each aligned word of the range reads as before, or as zero. */
 void pages_discard(void *start, size_t size);
 

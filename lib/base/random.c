@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The splitmix64 generator, and the reduction of its output to a range. */
 #include "base/random.h"
 
 #include "base/check.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Replaces the characters that are special in roff with escape sequences. */
 #include "base/roff.h"
 
 static const char *const escapes[128] = {

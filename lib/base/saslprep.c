@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maps and checks a password with libidn's tables, then normalizes it to NFKC with utf8proc. */
 #include "base/saslprep.h"
 
 #include <stringprep.h>
@@ -7,7 +8,7 @@
 #include "base/mem.h"
 #include "base/secret.h"
 
-enum { EXPANSION_MAX = 18 }; /* characters into which NFKC turns one */
+enum { EXPANSION_MAX = 18 }; /* NFKC expands one character to at most this many */
 
 /* A table of RFC 3454 is sorted, and ends with zeros. A single character may have no 'end'. */
 static bool is_in(const Stringprep_table_element *table, utf8proc_int32_t character)
@@ -99,7 +100,7 @@ struct buf saslprep(struct bytes password, enum saslprep_rules rules)
     size_t capacity = (password.size * EXPANSION_MAX) + 1;
     utf8proc_int32_t *normal = mem_array(capacity, sizeof *normal);
     struct buf mapped = {0};
-    buf_reserve(&mapped, password.size + 1); /* a buffer that grows would leave copies behind */
+    buf_reserve(&mapped, password.size + 1); /* reallocation would leave copies of the password */
     utf8proc_ssize_t size = 0;
     if (map_characters(password, rules, &mapped)) {
         size = utf8proc_decompose(mapped.data, (utf8proc_ssize_t)mapped.size, normal,

@@ -11,8 +11,8 @@
 
 enum saslprep_rules {
     SASLPREP_STANDARD,
-    /* Those of release 0.2.0, whose verifiers are still stored. They have no rule for right-to-left
-     * text, and allow the newer characters except emoji. */
+    /* The rules of release 0.2.0, whose verifiers may still be stored. They do not check
+     * right-to-left text, and allow characters newer than Unicode 3.2 except emoji. */
     SASLPREP_LEGACY,
 };
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Derives SCRAM keys from passwords, and builds and validates the four messages of a login. */
 #include "base/scram.h"
 
 #include <inttypes.h>
@@ -45,7 +46,7 @@ static struct bytes take_attribute(struct cursor *c, char name)
     return take_until(c, ',');
 }
 
-/* The number of bytes, or 0 if the text is not base64 of 1 to 'size_max' bytes. */
+/* Decodes base64 into dst. Returns the size, or 0 unless the text encodes 1 to 'size_max' bytes. */
 static size_t decode(struct bytes text, uint8_t *dst, size_t size_max)
 {
     struct buf b = {0};
@@ -62,7 +63,7 @@ static bool decode_hash(struct bytes text, struct secret_hash *out)
     return decode(text, out->bytes, SECRET_HASH_SIZE) == SECRET_HASH_SIZE;
 }
 
-/* 0: it is no number. */
+/* Returns 0 if the text is not a number of at most nine digits. */
 static uint32_t read_count(struct bytes text)
 {
     uint64_t count = 0;
@@ -200,8 +201,8 @@ static struct secret_hash mask(const struct scram *s, struct secret_hash value)
     return value;
 }
 
-/* With "y" a client says that it would bind, but saw no offer. If there was one, somebody between
- * the two has removed it. */
+/* Validates the client's channel binding flag. "y" means that the client supports binding but
+ * saw no offer. If the server made an offer, an attacker has removed it. */
 static bool is_binding_flag(const struct scram *s, struct bytes flag)
 {
     if (s->binds) {

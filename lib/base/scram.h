@@ -20,7 +20,7 @@
 #define SCRAM_MECHANISM_PLUS SCRAM_MECHANISM "-PLUS"
 
 enum {
-    SCRAM_ITERATIONS = 4096, /* of a new verifier, and the least that is accepted */
+    SCRAM_ITERATIONS = 4096, /* used for new verifiers; also the accepted minimum */
     SCRAM_ITERATIONS_MAX = 100000,
     SCRAM_SALT_SIZE = 16,
     SCRAM_SALT_SIZE_MAX = 48,
@@ -36,20 +36,20 @@ struct scram_verifier {
     struct secret_hash server_key;
 };
 
-/* --- verifiers. Those that take a password need milliseconds: keep them off the event loop --- */
+/* --- verifiers. Hashing a password takes milliseconds, so keep it off the event loop --- */
 
 /* Makes a verifier with a new salt. Text in the form of a verifier is taken as that verifier, so
  * a client can hash a password itself. ERR_INVALID, ERR_RANGE; no message quotes the password. */
 MUST_CHECK enum err_code scram_verifier_make(struct bytes password, struct scram_verifier *out,
                                              struct err *e);
-/* Also if the verifier was made with SASLPREP_LEGACY. */
+/* Checks a password. Verifiers made with SASLPREP_LEGACY work too. */
 bool scram_verifier_accepts(const struct scram_verifier *v, struct bytes password);
 /* A verifier for a user that does not exist. It accepts no password, takes as long as a real one,
  * and has the same salt whenever 'seed' and 'name' are the same. */
 struct scram_verifier scram_verifier_mock(const struct secret_hash *seed, struct bytes name);
 
 void scram_verifier_put(const struct scram_verifier *v, struct buf *text);
-/* ERR_INVALID, ERR_RANGE. */
+/* Parses the text form of a verifier. Fails with ERR_INVALID or ERR_RANGE. */
 MUST_CHECK enum err_code scram_verifier_read(struct bytes text, struct scram_verifier *out,
                                              struct err *e);
 
@@ -59,13 +59,13 @@ MUST_CHECK enum err_code scram_verifier_read(struct bytes text, struct scram_ver
 /* The state of either side. It starts as zeros. */
 struct scram {
     struct scram_verifier verifier;
-    struct buf nonce;      /* a test may set its own part before the first step */
+    struct buf nonce;      /* a test may preset this side's part of the nonce */
     struct buf transcript; /* the AuthMessage so far */
     struct buf binding;    /* server: in base64, what the client must send as 'c' */
     /* A server sets these before the first step. */
-    struct bytes end_point; /* borrowed; the hash of its certificate. Empty: it offers no binding */
-    bool binds;             /* the client has chosen SCRAM_MECHANISM_PLUS */
-    enum saslprep_rules rules; /* a client may set them before the first step */
+    struct bytes end_point;    /* borrowed certificate hash; empty to offer no channel binding */
+    bool binds;                /* the client has chosen SCRAM_MECHANISM_PLUS */
+    enum saslprep_rules rules; /* a client may set this before the first step */
 };
 
 void scram_deinit(struct scram *s);

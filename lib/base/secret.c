@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Wraps OpenSSL's random numbers, hashes and base64. */
 #include "base/secret.h"
 
 #include <limits.h>
@@ -9,8 +10,8 @@
 #include "base/openssl.h"
 #include "base/text/ascii.h"
 
-/* With EVP_sha256(), each digest would look the algorithm up under a lock. Every request with a
- * login computes one. */
+/* Fetched once. With EVP_sha256(), each digest would look up the algorithm under a lock, and
+ * every authenticated request computes a digest. */
 static EVP_MD *sha256_fetched;
 
 static void fetch_sha256(void)
@@ -33,7 +34,7 @@ static int size_of(struct bytes b)
     return (int)b.size;
 }
 
-/* OpenSSL gives a meaning of its own to NULL. */
+/* Never returns NULL, which OpenSSL treats differently from empty input. */
 static const uint8_t *data_of(struct bytes b)
 {
     return b.size > 0 ? b.data : (const uint8_t *)"";
@@ -111,7 +112,8 @@ static bool is_base64_digit(uint8_t c)
 
 bool secret_read_base64(struct bytes text, struct buf *out)
 {
-    /* OpenSSL skips blanks, accepts '=' anywhere and counts the padding as data. */
+    /* Validate first, because OpenSSL skips blanks, accepts '=' anywhere and counts padding as
+     * data. */
     size_t digits = 0;
     while (digits < text.size && is_base64_digit(text.data[digits])) {
         digits++;

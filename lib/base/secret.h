@@ -12,7 +12,7 @@
 
 enum {
     SECRET_HASH_SIZE = 32,
-    SECRET_TOKEN_SIZE = 4 + 64 + 1, /* with its zero */
+    SECRET_TOKEN_SIZE = 4 + 64 + 1, /* including the NUL */
 };
 
 struct secret_hash {
@@ -24,7 +24,7 @@ struct secret_hash secret_sha256(struct bytes data);
 struct secret_hash secret_hmac(struct bytes key, struct bytes data); /* with SHA-256 */
 /* PBKDF2 with HMAC-SHA-256. 'iterations' is at least 1. */
 struct secret_hash secret_pbkdf2(struct bytes password, struct bytes salt, uint32_t iterations);
-/* The time that it takes depends only on the sizes. */
+/* Constant-time comparison. Its duration depends only on the sizes. */
 bool secret_equal(struct bytes a, struct bytes b);
 /* Overwrites memory with zeros in a way that the compiler cannot remove. */
 void secret_wipe(void *p, size_t size);

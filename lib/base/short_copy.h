@@ -7,7 +7,8 @@
 
 #include "base/bytes.h"
 
-/* For any size. Returns the end of the copy. Up to 32 bytes take a few moves that may overlap. */
+/* Copies text of any size and returns the end of the copy. Up to 32 bytes are copied with a few
+ * overlapping fixed-size moves. */
 __attribute__((always_inline)) static inline uint8_t *short_copy(uint8_t *to, struct bytes text)
 {
     const uint8_t *from = text.data;

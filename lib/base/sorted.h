@@ -21,7 +21,7 @@ struct sorted_by {
     size_t key_offset;
 };
 
-/* Does not compile if the field has another type. */
+/* Describes the sort key. Does not compile unless the field is a uint64_t. */
 #define SORTED_BY(type, field)                                                                     \
     ((struct sorted_by){sizeof(type),                                                              \
                         _Generic(((type *)0)->field, uint64_t: offsetof(type, field))})

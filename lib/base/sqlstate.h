@@ -117,7 +117,7 @@ enum { SQLSTATE_SIZE = 6 }; /* with the terminator */
 #define SQLSTATE_INTERNAL_ERROR "XX000"
 #define SQLSTATE_DATA_CORRUPTED "XX001"
 
-/* Related codes start alike. */
+/* A class is the common prefix of related codes. */
 #define SQLSTATE_CLASS_DATA_EXCEPTION "22"
 #define SQLSTATE_CLASS_INTEGRITY_CONSTRAINT_VIOLATION "23"
 #define SQLSTATE_CLASS_INVALID_AUTHORIZATION "28"

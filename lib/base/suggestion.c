@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Ranks words by their restricted Damerau-Levenshtein distance. */
 #include "base/suggestion.h"
 
 #include <limits.h>
@@ -16,7 +17,7 @@ unsigned suggestion_distance(const char *a, const char *b)
     if (a_size > SUGGESTION_WORD_SIZE_MAX || b_size > SUGGESTION_WORD_SIZE_MAX) {
         return UINT_MAX;
     }
-    /* rows[i % 3][j]: from the first i letters of a to the first j of b. */
+    /* rows[i % 3][j] is the distance between the first i letters of a and the first j of b. */
     unsigned rows[3][SUGGESTION_WORD_SIZE_MAX + 1];
     for (size_t j = 0; j <= b_size; j++) {
         rows[0][j] = (unsigned)j;
@@ -42,7 +43,7 @@ const char *suggestion_find(const char *word, const char *const *words, size_t c
     unsigned best_distance = (unsigned)(strlen(word) / 3 + 1);
     for (size_t i = 0; i < count; i++) {
         unsigned distance = suggestion_distance(word, words[i]);
-        /* A word may be short for the one that begins with it. */
+        /* An abbreviation of three or more letters counts as one edit. */
         if (strlen(word) >= 3 && strncmp(words[i], word, strlen(word)) == 0) {
             distance = smaller(distance, 1);
         }

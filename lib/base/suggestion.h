@@ -5,13 +5,12 @@
 
 #include <stddef.h>
 
-enum { SUGGESTION_WORD_SIZE_MAX = 64 }; /* longer words are like nothing */
+enum { SUGGESTION_WORD_SIZE_MAX = 64 }; /* longer words have the distance UINT_MAX */
 
-/* Letters to add, remove, change or swap with their neighbour to get from one to
- * the other. */
+/* The edit distance, which counts insertions, deletions, substitutions and adjacent swaps. */
 unsigned suggestion_distance(const char *a, const char *b);
 
-/* The nearest of the words, NULL when none is near enough to be meant. */
+/* Returns the closest of 'words', or NULL if none is a plausible match. */
 const char *suggestion_find(const char *word, const char *const *words, size_t count);
 
 #endif

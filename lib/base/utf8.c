@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Checks UTF-8 byte sequences, with a word-at-a-time fast path for ASCII. */
 #include "base/utf8.h"
 
 #include <string.h>
 
-/* Size of the sequence that 'first' starts, and the range of its second byte,
- * which keeps out forms that are too long, surrogates and what lies above U+10FFFF. */
+/* Returns the size of the sequence that 'first' starts, and the valid range of its second byte.
+ * That range excludes overlong forms, surrogates and values above U+10FFFF. */
 static size_t sequence_size(uint8_t first, uint8_t *second_min, uint8_t *second_max)
 {
     *second_min = 0x80;
@@ -61,7 +62,7 @@ static size_t skip_ascii(const uint8_t *p, size_t size)
     return i;
 }
 
-/* For 16 bytes or more. It has no branch on their values. */
+/* Requires at least 16 bytes. Does not branch on the data. */
 static bool is_ascii(struct bytes text)
 {
     uint64_t words[2];
@@ -91,7 +92,7 @@ bool utf8_is_valid(struct bytes text)
     return true;
 }
 
-/* Characters, where a character is what is not the middle of one. */
+/* Each character has exactly one byte that is not a continuation byte. */
 size_t utf8_count(struct bytes text)
 {
     size_t count = 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is UTF-8 (RFC 3629) and what is not. */
+/* UTF-8 validation (RFC 3629) and character counting. */
 #ifndef TIDEMARK_BASE_UTF8_H
 #define TIDEMARK_BASE_UTF8_H
 
@@ -8,12 +8,11 @@
 
 #include "base/bytes.h"
 
-/* The bytes of the sequence at the front of 'text', 1 to 4; 0: there is none, or it
- * is too long for its value, a surrogate, or beyond U+10FFFF. */
+/* Returns the size of the first character, 1 to 4 bytes. Returns 0 if the text is empty, or the
+ * sequence is malformed, overlong, a surrogate or above U+10FFFF. */
 size_t utf8_size(struct bytes text);
-/* Whether all of it is. */
 bool utf8_is_valid(struct bytes text);
-/* The characters of a valid text. */
+/* Counts the characters of valid UTF-8. */
 size_t utf8_count(struct bytes text);
 
 /* Whether a valid text has more characters than a limit. 0 is no limit. */

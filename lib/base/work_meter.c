@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The thread-local state and the slow path of the work meter. */
 #include "base/work_meter.h"
 
 _Thread_local int64_t work_meter_left;

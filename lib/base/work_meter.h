@@ -9,12 +9,12 @@
 
 enum { WORK_METER_PERIOD = 256 * 1024 }; /* about a millisecond */
 
-/* Sets what this thread calls after each period of work. It need not return. NULL, as at the
- * start: nothing. */
+/* Sets the callback that this thread runs after each period of work. The callback need not
+ * return. NULL, the default, disables it. */
 void work_meter_watch(void (*check)(void));
 
 extern _Thread_local int64_t work_meter_left; /* private to work_meter_charge() */
-void work_meter_end_period(void);             /* the same */
+void work_meter_end_period(void);             /* private to work_meter_charge() */
 
 static inline void work_meter_charge(size_t work)
 {

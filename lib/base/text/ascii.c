@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Case-insensitive comparison of ASCII words, and parsing of booleans. */
 #include "base/text/ascii.h"
 
 static bool is_plain_space(int c)

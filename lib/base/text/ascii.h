@@ -64,7 +64,8 @@ struct bytes ascii_trim_spaces(struct bytes text); /* only the character ' ' */
 bool ascii_equal(struct bytes a, struct bytes b);
 bool ascii_is_word(struct bytes text, const char *word);
 bool ascii_starts_with(struct bytes text, const char *prefix);
-/* Reads true, t, yes, on or 1, and their opposites. False: it is none, and *out is unchanged. */
+/* Parses true, t, yes, on, 1 and their opposites. For other text, returns false and leaves *out
+ * unchanged. */
 bool ascii_read_bool(struct bytes text, bool *out);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts dates arithmetically, in the 400-year cycles (eras) of the Gregorian calendar. */
 #include "base/text/calendar.h"
 
 #include <stdbool.h>

@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Fast number formatting. Integers are converted eight digits at a time in a 64-bit word.
+ *
+ * A double takes the first of three paths that applies. A value with at most four digits on
+ * either side of the point is printed as a scaled integer. A value in [1e-4, 1e15) uses
+ * shortest_digits(). Other values use snprintf(), with more digits until the text round-trips. */
 #include "base/text/digits.h"
 
 #include <float.h>
@@ -56,7 +61,7 @@ static inline uint64_t spread_digits(uint32_t number)
     return high | (twos - (high * 10)) << 8;
 }
 
-/* Prints a number below 10^8, and writes eight bytes. */
+/* Prints a number below 10^8 without leading zeros. Always stores eight bytes. */
 static inline size_t put_leading(uint32_t number, uint8_t *text)
 {
     uint64_t digits = spread_digits(number);
@@ -151,8 +156,9 @@ static size_t put_shortest(double real, uint8_t *text)
     return whole + decimals + (decimals > 0 ? 1 : 0);
 }
 
-/* Most measurements have few digits. Returns the size times 10^4 if that is such a number, and
- * otherwise -1. A quotient is what its decimal reads as. */
+/* Returns the magnitude 'size' times 10^4 if it is below 9999 and has at most four decimals, as
+ * most measurements do. Otherwise returns -1. The test is exact, because the division rounds to
+ * the same double as parsing the decimal would. */
 static inline int32_t scale_short(double size)
 {
     int32_t scaled = (int32_t)(((size < 9999 ? size : 0) * 1e4) + 0.5);
@@ -253,8 +259,9 @@ void digits_of_short_doubles(const double *reals, size_t count, struct digits_sh
     }
 }
 
-/* Tries 6 to 9 digits, for which the products are exact. In this range no such decimal is so close
- * to the midpoint of two floats that rounding it to a double first changes the float. */
+/* Prints a float without an exponent, or returns 0. Tries 6 to 9 digits, for which size * scale
+ * is exact. Double rounding is harmless in this range, because no such decimal is close enough
+ * to the midpoint of two floats. */
 static size_t put_plain_float(double real, enum digits_form form, uint8_t *text)
 {
     double size = fabs(real);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decimal numbers as text. Integers and the usual floats are printed without printf(), because
- * large results consist of them.
+/* Parses and prints decimal numbers. Integers and common floats are printed without printf(),
+ * because they dominate large results.
  *
- * The digits_of_ functions write to DIGITS_SIZE bytes, and return the size of the text, which has
- * no terminator. */
+ * The digits_of_ functions need a buffer of DIGITS_SIZE bytes. They return the length of the
+ * text and write no terminator. */
 #ifndef TIDEMARK_BASE_TEXT_DIGITS_H
 #define TIDEMARK_BASE_TEXT_DIGITS_H
 
@@ -11,10 +11,10 @@
 
 enum { DIGITS_SIZE = 32 };
 
-/* Takes the digits off the front of *text. False: there are none, or their number exceeds 'max'.
- * Nothing is changed then. */
+/* Parses and consumes the leading digits of *text. Returns false and changes nothing if there
+ * are no digits or the value exceeds 'max'. */
 bool digits_take(struct bytes *text, uint64_t max, uint64_t *out);
-/* The same for a text that must have only digits. */
+/* Like digits_take(), but the whole text must be digits. */
 bool digits_read(struct bytes text, uint64_t max, uint64_t *out);
 
 /* Writes exactly the last 'count' digits of the number. */
@@ -38,19 +38,20 @@ enum digits_form {
 
 /* With 'narrow', 'real' holds a float. */
 size_t digits_of_real(double real, bool narrow, enum digits_form form, uint8_t *text);
-/* The fast part of that for a double. Returns 0 unless the value is zero or from 1e-4 to 1e15. */
+/* The fast path of digits_of_real() for doubles. Returns 0 unless the magnitude is zero or in
+ * [1e-4, 1e15). */
 size_t digits_of_plain_double(double real, uint8_t *text);
 
 struct digits_short {
     uint8_t text[7];
-    uint8_t size; /* 0: the value is not short */
+    uint8_t size; /* 0 if the value was not printed */
 };
 
-/* Prints those values whose text fits, and has at most four digits on either side of the point. It
- * takes far less time than printing each alone, because it uses vector instructions. */
+/* Prints each value that fits a struct digits_short and has at most four digits on either side
+ * of the point. Vector instructions make this much faster than printing the values one by one. */
 void digits_of_short_doubles(const double *reals, size_t count, struct digits_short *out);
 
-/* The general form as a string. Returns dst. */
+/* Prints DIGITS_GENERAL with a terminating NUL. Returns dst. */
 const char *digits_print_real(double real, bool narrow, char dst[DIGITS_SIZE]);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The table of time units, and a parser that sums nanoseconds and rounds to milliseconds. */
 #include "base/text/duration.h"
 
 #include <inttypes.h>
@@ -15,10 +16,10 @@ __extension__ typedef unsigned __int128 wide;
 
 enum { NUMBER_SIZE_MAX = 127, MINUTES = 2, MILLISECONDS = 4 };
 
-/* Those up to the milliseconds are printed. */
+/* Printing uses only the entries up to MILLISECONDS. */
 static const struct {
     const char *name;
-    const char *word; /* also with an s at the end */
+    const char *word; /* the plural is accepted too */
     uint64_t ns;
 } units[] = {
     {"d", "day", DAY},
@@ -36,7 +37,7 @@ static const struct {
     {"ns", "nanosecond", 1},
 };
 
-/* 0: there is no such unit. */
+/* Returns 0 for an unknown unit. */
 static uint64_t unit_ns(struct bytes name)
 {
     bool plural = name.size > 1 && ascii_lower(name.data[name.size - 1]) == 's';
@@ -68,7 +69,7 @@ static bool take_number(struct cursor *in, long double *number)
     return end > copy && *number >= 0 && *number <= (long double)UINT64_MAX;
 }
 
-/* Returns the nanoseconds of the unit that comes next. 0: none does. */
+/* Consumes a unit and returns its nanoseconds. Returns 0 if no valid unit follows. */
 static uint64_t take_unit(struct cursor *in, bool capital_m)
 {
     size_t size = 0;
@@ -103,7 +104,7 @@ bool duration_take(struct bytes *text, struct duration_rules rules, uint64_t *ms
         }
         uint64_t whole = (uint64_t)number;
         sum += ((wide)whole * ns) + (uint64_t)llroundl((number - whole) * ns);
-        sum += sum == 0 && number > 0 ? 1 : 0; /* zero often means "no limit" */
+        sum += sum == 0 && number > 0 ? 1 : 0; /* stay above 0, which often means "no limit" */
         total_ms = (sum + (rules.nearest ? MS / 2 : MS - 1)) / MS;
         if (total_ms > rules.ms_max) {
             return false;

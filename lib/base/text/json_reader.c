@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A non-recursive JSON scanner. It builds no tree, so iteration rescans each value. */
 #include "base/text/json_reader.h"
 
 #include <utf8proc.h>
@@ -67,7 +68,7 @@ static bool skip_number(struct scanner *s)
     return skip_digits(s);
 }
 
-/* The four digits after \u; -1: they are not there. */
+/* Reads the four hex digits after \u. Returns -1 if they are invalid. */
 static int32_t read_unit(struct scanner *s)
 {
     int32_t unit = 0;

@@ -6,33 +6,33 @@
 
 #include "base/bytes.h"
 
-enum { JSON_READER_DEPTH_MAX = 400 }; /* arrays and objects inside each other */
+enum { JSON_READER_DEPTH_MAX = 400 }; /* nesting of arrays and objects */
 
 enum json_fault {
     JSON_FINE,
     JSON_SYNTAX,
     JSON_TOO_DEEP,
-    JSON_ZERO,           /* of json_reader_unquote(): \u0000 */
-    JSON_LONE_SURROGATE, /* the same */
+    JSON_ZERO,           /* json_reader_unquote() found \u0000 */
+    JSON_LONE_SURROGATE, /* json_reader_unquote() found an unpaired surrogate */
 };
 
 /* Whether the text is one value. Sets '*offset' to the number of bytes that were read. */
 enum json_fault json_reader_check(struct bytes text, size_t *offset);
-/* The value without the blanks around it. Its first character says what it is. */
+/* Strips the whitespace around a value, so that its first character shows its type. */
 struct bytes json_reader_trim(struct bytes text);
 
-/* Goes through an array or an object. Starts as {.text = trimmed value}. */
+/* An iterator over an array or object. Initialize it as {.text = trimmed value}. */
 struct json_members {
     struct bytes text;
     size_t at;
-    struct bytes key; /* of an object's member, in its quotes */
+    struct bytes key; /* objects only; includes the quotes */
     struct bytes value;
 };
 
 bool json_reader_next(struct json_members *m);
-/* Appends the characters of a string. Fails for an escape that no text can hold. */
+/* Appends the unescaped content of a string. Fails for \u0000 and for unpaired surrogates. */
 enum json_fault json_reader_unquote(struct bytes string, struct buf *out);
-/* Whether a string, such as a key, stands for this text. */
+/* Whether a quoted JSON string, such as a key, equals 'text' after unescaping. */
 bool json_reader_is(struct bytes string, const char *text);
 
 #endif

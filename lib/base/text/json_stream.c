@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A single-pass, non-recursive parser for JSON records that resynchronizes after a bad record. */
 #include "base/text/json_stream.h"
 
 #include <inttypes.h>
@@ -13,11 +14,12 @@ enum fault { FAULT_SYNTAX, FAULT_DEPTH, FAULT_MEMBERS };
 /* An object or array that is open. */
 struct level {
     uint8_t closing;
-    bool lists;      /* it is an object outside all arrays */
-    uint32_t member; /* whose value it is, or NOT_LISTED */
+    bool lists;      /* its members are recorded; true for objects outside all arrays */
+    uint32_t member; /* index of the member that has this level as its value, or NOT_LISTED */
 };
 
-/* Reads one record. Its functions return where they have ended, or NULL after a fault. */
+/* The state for parsing one record. The parsing functions return the next position, or NULL on
+ * an error. */
 struct parser {
     const uint8_t *end;
     struct json_record *record;
@@ -73,7 +75,7 @@ static inline const uint8_t *find_special(const uint8_t *at, const uint8_t *end)
     return at;
 }
 
-/* From the backslash on. 0: it is no escape. */
+/* Returns the size of the escape whose backslash is at 'at', or 0 if it is invalid. */
 static size_t escape_size(const uint8_t *at, const uint8_t *end)
 {
     static const char letters[] = "\"\\/bfnrt";
@@ -102,7 +104,7 @@ static inline const uint8_t *skip_string(struct parser *p, const uint8_t *at, en
     return at < p->end && *at == '"' ? at + 1 : fail(p, at, "a closing quote");
 }
 
-/* NULL: there is none. */
+/* Returns NULL if there is no digit. */
 static inline const uint8_t *skip_digits(const uint8_t *at, const uint8_t *end)
 {
     const uint8_t *first = at;
@@ -153,7 +155,7 @@ static inline const uint8_t *skip_scalar(struct parser *p, const uint8_t *at, en
 
 /* --- a record --- */
 
-/* Up to the value. */
+/* Reads a key and its colon. Returns the start of the value. */
 static inline const uint8_t *read_key(struct parser *p, const uint8_t *at, struct bytes *key)
 {
     if (at == p->end || *at != '"') {
@@ -276,7 +278,7 @@ void json_record_deinit(struct json_record *r)
     mem_free(r->members);
 }
 
-/* Counts the lines on the way. */
+/* Moves to offset 'end' and updates the line number. */
 static void advance(struct json_stream *s, size_t end)
 {
     for (; s->at < end; s->at++) {
@@ -304,7 +306,8 @@ static void skip_separators(struct json_stream *s)
     }
 }
 
-/* Whether the line that starts at 'at' starts another record than the one at the stream's place. */
+/* Whether the line at 'at' starts with a "{" that is indented no further than the current
+ * record. */
 static bool starts_record(const struct json_stream *s, size_t at)
 {
     size_t last = at + (s->at - s->line_start);
@@ -414,7 +417,7 @@ enum json_step json_stream_next(struct json_stream *s, struct json_record *r, st
     }
     s->record_count++;
     const uint8_t *start = s->text.data + s->at;
-    struct parser p; /* clearing its levels would take as long as reading a short record */
+    struct parser p; /* not zeroed, as that would take as long as parsing a short record */
     p.end = s->text.data + s->text.size;
     p.record = r;
     p.has_newline = false;
@@ -425,7 +428,7 @@ enum json_step json_stream_next(struct json_stream *s, struct json_record *r, st
     size_t end = closed != NULL ? (size_t)(closed - s->text.data) : find_bad_end(s);
     r->text = bytes_of(start, end - s->at);
     if (closed == NULL) {
-        /* A word or an escape that is cut has its fault at its start. */
+        /* A truncated keyword or escape is reported at its start, a few bytes before the end. */
         r->is_cut = end == s->text.size || (size_t)(p.end - p.fault_at) < sizeof "\\u0000";
         describe_fault(*s, &p, end, e);
     } else if (r->text.size > JSON_RECORD_SIZE_MAX) {

@@ -16,11 +16,11 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 
-/* Of one record. */
+/* Limits per record. */
 enum {
     JSON_RECORD_SIZE_MAX = LIMIT_MIB,
     JSON_RECORD_DEPTH_MAX = 32,
-    JSON_RECORD_MEMBERS_MAX = 2 * LIMIT_COLUMNS_MAX, /* without those inside arrays */
+    JSON_RECORD_MEMBERS_MAX = 2 * LIMIT_COLUMNS_MAX, /* not counting members inside arrays */
 };
 
 enum json_kind {
@@ -35,13 +35,13 @@ enum json_kind {
 };
 
 struct json_member {
-    struct bytes key;   /* in its quotes */
+    struct bytes key;   /* including the quotes */
     struct bytes value; /* as written */
     enum json_kind kind;
-    uint32_t end; /* the index after the members of this object, which follow it */
+    uint32_t end; /* the index after this member's nested members, which directly follow it */
 };
 
-/* It may be copied, in order to go back. */
+/* The read position. Copy the struct to rewind later. */
 struct json_stream {
     struct bytes text;
     size_t at;
@@ -51,12 +51,12 @@ struct json_stream {
     bool in_array;
 };
 
-/* A struct of zeros is ready. */
+/* One parsed record. Zero-initialize it. */
 struct json_record {
     struct bytes text;
     uint64_t number; /* from 1 */
-    uint64_t line;   /* where it starts, from 1 */
-    bool is_cut;     /* a bad record that more text could change */
+    uint64_t line;   /* the record's first line, from 1 */
+    bool is_cut;     /* the record is bad, but may only be incomplete */
     struct json_member *members;
     size_t member_count;
     size_t member_capacity;
@@ -65,13 +65,13 @@ struct json_record {
 enum json_step { JSON_STEP_RECORD, JSON_STEP_BAD, JSON_STEP_END };
 
 struct json_stream json_stream_of(struct bytes text);
-/* Goes on in a text that starts with the bytes that the stream has not read yet. */
+/* Continues with a new buffer, which must start with the stream's unread bytes. */
 void json_stream_continue(struct json_stream *s, struct bytes text);
 /* After JSON_STEP_BAD, 'e' has the reason. An array that is not closed is a last bad record. */
 enum json_step json_stream_next(struct json_stream *s, struct json_record *r, struct err *e);
 void json_record_deinit(struct json_record *r);
 
-/* Whether the whole text is a number, and then its kind. */
+/* Whether the whole text is a JSON number. If so, *kind is its kind. */
 bool json_stream_is_number(struct bytes text, enum json_kind *kind);
 
 #endif

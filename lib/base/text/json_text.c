@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Table-driven JSON escaping that copies runs of plain ASCII in one piece. */
 #include "base/text/json_text.h"
 
 #include <stdio.h>
@@ -9,14 +10,14 @@
 static const struct {
     const char *lettered; /* the characters that are written as a backslash and a letter */
     const char *letters;
-    const char *invalid; /* replaces a byte that is not UTF-8; NULL: bytes from DEL on stay */
+    const char *invalid; /* replaces invalid UTF-8; if NULL, bytes >= 0x7f are copied unchecked */
 } styles[] = {
     [JSON_ESCAPES_USUAL] = {"\"\\\n\t", "\"\\nt", "\xef\xbf\xbd"},
     [JSON_ESCAPES_POSTGRES] = {"\"\\\b\f\n\r\t", "\"\\bfnrt", NULL},
     [JSON_ESCAPES_LOG] = {"\"\\", "\"\\", "?"},
 };
 
-/* How many bytes stand in a string as they are, whatever the escapes. */
+/* Returns the number of leading bytes that need no escaping in any style. */
 static size_t plain_size(struct bytes text)
 {
     size_t i = 0;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Tracks the nesting of a JSON document, to insert its separators and line breaks. */
 #include "base/text/json_writer.h"
 
 #include "base/check.h"

@@ -19,7 +19,7 @@
 enum json_layout {
     JSON_COMPACT, /* {"a":1,"b":[2,3]} */
     JSON_SPACED,  /* {"a": 1, "b": [2, 3]} */
-    JSON_LINES,   /* the same, but each item of the two outer levels has a line of its own */
+    JSON_LINES,   /* like JSON_SPACED, with one line per item in the two outer levels */
 };
 
 struct json_writer {
@@ -28,7 +28,7 @@ struct json_writer {
     enum json_escapes escapes;
     /* Private, and zero at the start: */
     unsigned depth;
-    bool has_items; /* the innermost level has */
+    bool has_items; /* the innermost level is not empty */
     bool after_key;
     bool is_array[JSON_READER_DEPTH_MAX + 1];
 };
@@ -39,7 +39,7 @@ struct json_writer json_resume(struct buf *out, bool is_array);
 
 void json_begin_object(struct json_writer *j);
 void json_begin_array(struct json_writer *j);
-void json_end(struct json_writer *j); /* of the innermost object or array */
+void json_end(struct json_writer *j); /* closes the innermost object or array */
 void json_key(struct json_writer *j, const char *key);
 void json_key_text(struct json_writer *j, struct bytes key);
 
@@ -49,7 +49,7 @@ void json_text(struct json_writer *j, struct bytes text);
 void json_str(struct json_writer *j, const char *text);
 void json_int(struct json_writer *j, int64_t v);
 void json_uint(struct json_writer *j, uint64_t v);
-/* A number that is printed already. NaN and the infinities become strings. */
+/* Writes a preformatted number. NaN and the infinities become strings. */
 void json_number(struct json_writer *j, const char *text);
 void json_bool(struct json_writer *j, bool v);
 void json_null(struct json_writer *j);

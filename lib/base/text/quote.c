@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Escapes quotes, and encodes and decodes hexadecimal. */
 #include "base/text/quote.h"
 
 void quote_put(struct buf *out, struct bytes text, uint8_t quote, uint8_t escape)

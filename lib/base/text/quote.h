@@ -16,7 +16,8 @@ void quote_put_logged(struct buf *out, struct bytes text);
 
 /* The prefix, and then two lower-case digits for each byte. */
 void quote_put_hex(struct buf *out, const char *prefix, struct bytes data);
-/* Reads \x and pairs of digits. False: it is another text, of which a part may be appended. */
+/* Decodes \x followed by pairs of hex digits. Returns false for other text, possibly after
+ * appending some bytes. */
 bool quote_read_hex(struct bytes text, struct buf *out);
 
 #endif

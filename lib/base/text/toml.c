@@ -19,12 +19,12 @@ struct name {
 };
 
 struct toml {
-    struct toml_entry *entries; /* owned, TOML_KEYS_MAX of them */
-    struct name *keys;          /* owned, of the entries */
+    struct toml_entry *entries; /* owned; capacity TOML_KEYS_MAX */
+    struct name *keys;          /* owned; the key of each entry */
     size_t count;
-    struct name *tables; /* owned, TABLES_MAX: headers seen */
+    struct name *tables; /* owned; the table headers seen, at most TABLES_MAX */
     size_t table_count;
-    char *strings; /* owned: no value is longer than its text, quotes included */
+    char *strings; /* owned; all decoded strings, which are never longer than the input */
     size_t string_size;
     size_t string_capacity;
 };
@@ -61,7 +61,7 @@ static void newline(struct parser *p)
     p->line_start = p->at;
 }
 
-/* Characters, not bytes: what an editor shows. */
+/* Returns the column of offset 'at' in characters, as an editor shows it. */
 static unsigned column_of(const struct parser *p, size_t at)
 {
     unsigned column = 1;
@@ -125,7 +125,7 @@ static enum err_code skip_comment(struct parser *p)
     return ERR_OK;
 }
 
-/* True when a line ended here. */
+/* Consumes LF or CRLF. Returns false if neither follows. */
 static bool take_newline(struct parser *p)
 {
     if (peek(p) == '\r' && peek_at(p, 1) == '\n') {
@@ -220,7 +220,7 @@ static enum err_code take_escape(struct parser *p)
     return ERR_OK;
 }
 
-/* A basic or literal string of one line. *out points into the strings of the result. */
+/* Parses a single-line basic or literal string. *out points into p->out->strings. */
 static enum err_code take_string(struct parser *p, const char **out)
 {
     int quote = peek(p);
@@ -311,7 +311,7 @@ static enum err_code take_key_part(struct parser *p, char key[TOML_KEY_SIZE_MAX 
                : fail_at(p, start, "the key has more than %d bytes", TOML_KEY_SIZE_MAX);
 }
 
-/* Appended to what 'key' holds already. */
+/* Parses a dotted key and appends it to 'key'. */
 static enum err_code take_key(struct parser *p, char key[TOML_KEY_SIZE_MAX + 1])
 {
     for (;;) {
@@ -328,7 +328,7 @@ static enum err_code take_key(struct parser *p, char key[TOML_KEY_SIZE_MAX + 1])
     }
 }
 
-/* 'outer' is a table that would hold 'inner'. */
+/* Whether the key 'inner' is nested under the table 'outer'. */
 static bool is_inside(const char *inner, const char *outer)
 {
     size_t size = strlen(outer);
@@ -369,7 +369,7 @@ static enum err_code take_end(struct parser *p, int bracket, bool *ended)
     return ERR_OK;
 }
 
-/* '*items' is the entry's, also on failure. */
+/* Parses an array of strings. The entry owns 'items', even on failure. */
 static enum err_code take_items(struct parser *p, const char **items, size_t *count)
 {
     bool ended = false;
@@ -695,7 +695,7 @@ void toml_close(struct toml *t)
     }
     for (size_t i = 0; i < t->count; i++) {
         if (t->entries[i].items != NULL) {
-            /* The view is const, the array is ours. */
+            /* The parser owns this array. It is const only for callers. */
             mem_free((void *)(uintptr_t)t->entries[i].items);
         }
     }

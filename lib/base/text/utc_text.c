@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats timestamps without strftime(), which is not safe in a signal handler. */
 #include "base/text/utc_text.h"
 
 #include <inttypes.h>
