@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Resolves untrusted paths one component at a time with openat(), or passes them to an object
+ * store. */
 #include "io/confined_dir.h"
 
 #include <errno.h>
@@ -13,12 +15,12 @@
 
 enum { FILE_MODE = 0666, DIR_MODE = 0777, DIR_FLAGS = O_RDONLY | O_DIRECTORY | O_CLOEXEC };
 
-/* The last name of a path, in its open directory. */
+/* The last component of a path, with a descriptor of its parent directory. */
 struct place {
     struct confined_dir dir;
-    int parent; /* -1: not open */
+    int parent; /* directory descriptor; -1 if not open */
     char name[IO_NAME_MAX + 1];
-    char shown[IO_PATH_MAX]; /* the whole path */
+    char shown[IO_PATH_MAX]; /* the full path, for messages */
 };
 
 static void leave(struct place *p)
@@ -56,7 +58,7 @@ static enum err_code sync_descriptor(int fd, const char *shown, struct err *e)
     return fsync(fd) == 0 || errno == EINVAL ? ERR_OK : io_posix_fail(e, shown, "fsync");
 }
 
-/* Moves into the directory of the place's name. */
+/* Opens the directory p->name as the new p->parent. With 'makes', creates it if it is missing. */
 static enum err_code descend(struct place *p, bool makes, struct err *e)
 {
     CHECK(p->parent >= 0);
@@ -116,7 +118,7 @@ static bool has_parent_step(const char *path)
     return false;
 }
 
-/* The place needs leave(), also after a failure. */
+/* Resolves 'path' into *p. The caller must call leave(p), even after a failure. */
 static enum err_code find(struct confined_dir d, const char *path, bool makes, struct place *p,
                           struct err *e)
 {
@@ -139,7 +141,7 @@ static enum err_code find(struct confined_dir d, const char *path, bool makes, s
     return p->parent >= 0 ? walk(p, path, makes, e) : io_posix_fail(e, p->shown, "open");
 }
 
-/* The place is left. */
+/* Resolves and opens 'path'. The caller need not call leave(p). */
 static enum err_code open_path(struct confined_dir d, const char *path, int flags, struct place *p,
                                int *fd, struct err *e)
 {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Buffers input into fixed-size pieces and chains their hashes. */
 #include "io/content_hash.h"
 
 void content_hash_deinit(struct content_hash *h)
@@ -9,7 +10,7 @@ void content_hash_deinit(struct content_hash *h)
 
 void content_hash_add(struct content_hash *h, struct bytes b)
 {
-    while (h->piece.size == 0 && b.size >= CONTENT_PIECE_SIZE) { /* needs no copy */
+    while (h->piece.size == 0 && b.size >= CONTENT_PIECE_SIZE) { /* hash full pieces in place */
         h->state = hash128_chain(h->state, bytes_of(b.data, CONTENT_PIECE_SIZE));
         b = bytes_of(b.data + CONTENT_PIECE_SIZE, b.size - CONTENT_PIECE_SIZE);
     }

@@ -17,9 +17,9 @@ struct content_hash {
     struct buf piece; /* not yet hashed */
 };
 
-void content_hash_deinit(struct content_hash *h); /* one of zeros is empty and ready */
+void content_hash_deinit(struct content_hash *h); /* a zeroed struct is ready for use */
 void content_hash_add(struct content_hash *h, struct bytes b);
-/* Of all that was added; nothing may be added after. */
+/* Returns the hash of all data added. Nothing may be added afterwards. */
 struct hash128 content_hash_end(struct content_hash *h);
 
 /* Appends to a file that has 'size' bytes, and adds the data to the hash. It starts the write-back as
@@ -27,8 +27,8 @@ struct hash128 content_hash_end(struct content_hash *h);
 MUST_CHECK enum err_code content_hash_append(struct content_hash *h, struct file *file,
                                              uint64_t size, struct bytes data, struct err *e);
 
-/* Of a whole file, which may take minutes: ERR_CANCELLED soon after another thread has set *stop.
- * NULL: nobody will. */
+/* Hashes a whole file, which may take minutes. Returns ERR_CANCELLED soon after another thread
+ * sets *stop. 'stop' may be NULL. */
 MUST_CHECK enum err_code content_hash_file(struct file *file, uint64_t size,
                                            const atomic_bool *stop, struct hash128 *out,
                                            struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The handler for fatal signals. Its log lines and the addresses of loaded code are prepared at
+ * installation, so the handler only fills in values and writes them. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier): dl_iterate_phdr */
 #endif
@@ -39,14 +41,14 @@ static const struct {
 
 enum { SIGNAL_COUNT = sizeof signals / sizeof signals[0] };
 
-/* The code of the program or of a library. */
+/* An executable segment of the program or of a shared library. */
 struct module {
     uintptr_t base, start, end;
     char name[MODULE_NAME_SIZE];
 };
 
-/* A handler has no argument for its state. Only fatal_signal_install() writes this. The patterns
- * are log lines of the time 0, with a GAP for each value. */
+/* Global, because a signal handler has no context argument. Only fatal_signal_install() writes
+ * it. The patterns are log lines with timestamp 0 and a GAP character in place of each value. */
 static struct {
     char signal_pattern[PATTERN_SIZE];
     char backtrace_pattern[PATTERN_SIZE];
@@ -97,7 +99,8 @@ static void put_time(struct line *l)
     put(l, text, strlen(text) - 1); /* the pattern has the Z */
 }
 
-/* The values fill the last gaps, because the name of the node comes first and may have one too. */
+/* Writes 'pattern' with the current time and 'values' filled in. Only the last 'count' GAP
+ * characters are replaced, because the node name before them may contain that character. */
 static void write_line(const char *pattern, const char *const *values, size_t count)
 {
     static const char time_zero[] = "1970-01-01T00:00:00.000000";
@@ -156,14 +159,14 @@ static void on_signal(int number, siginfo_t *info, void *context)
     while (index + 1 < SIGNAL_COUNT && signals[index].number != number) {
         index++;
     }
-    /* The backtrace has its own line, because a corrupt stack can end the process within it. */
+    /* The signal is logged first, because unwinding a corrupt stack can kill the process. */
     const char *values[] = {signals[index].name, statement_kind != NULL ? statement_kind : "none"};
     write_line(prepared.signal_pattern, values, 2);
     write_backtrace();
     if ((prepared.earlier[index].sa_flags & SA_SIGINFO) != 0) {
         prepared.earlier[index].sa_sigaction(number, info, context);
     }
-    /* The signal is blocked until the handler returns, so a core file shows the original place. */
+    /* The signal is blocked until the handler returns, so a core file shows the original fault. */
     struct sigaction usual = {.sa_handler = SIG_DFL};
     (void)sigaction(number, &usual, NULL);
     (void)raise(number);
@@ -245,7 +248,7 @@ void *fatal_signal_stack_open(void)
     int rv = sigaltstack(NULL, &stack);
     CHECK(rv == 0);
     if ((stack.ss_flags & SS_DISABLE) == 0) {
-        return NULL; /* a sanitizer has set one, and will unmap it */
+        return NULL; /* a sanitizer has installed its own signal stack */
     }
     stack = (stack_t){.ss_sp = mem_alloc(STACK_SIZE), .ss_size = STACK_SIZE};
     rv = sigaltstack(&stack, NULL);

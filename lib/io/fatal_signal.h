@@ -15,8 +15,8 @@
 /* Call it once, before there are other threads. It copies what it needs of 'log'. */
 void fatal_signal_install(const struct log *log);
 
-/* The kind of statement that the calling thread runs: a string that is never freed and needs no
- * quoting, or NULL for none. */
+/* Sets the kind of statement that this thread is running, for the crash report. 'kind' is NULL,
+ * or a string that is never freed and needs no quoting. */
 void fatal_signal_set_statement(const char *kind);
 const char *fatal_signal_statement(void);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Checks arguments and dispatches to an io implementation. Also reads and replaces whole files. */
 #include "io/io.h"
 
 #include <inttypes.h>
@@ -7,7 +8,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 
-enum { PIECE_SIZE = 4096 }; /* of a file whose size is not known */
+enum { PIECE_SIZE = 4096 }; /* read size for a file of unknown length */
 
 struct io io_watched(struct io *real, atomic_uint *pulse)
 {
@@ -29,7 +30,7 @@ static enum err_code ended(atomic_uint *pulse, enum err_code code)
     return code;
 }
 
-/* Of a call that opens a file. */
+/* Completes a call that opens a file. The file inherits the io's progress counter. */
 static enum err_code opened(const struct io *io, enum err_code code, struct file *file)
 {
     CHECK((code == ERR_OK) == (file != NULL));
@@ -135,7 +136,7 @@ enum err_code io_space(struct io *io, const char *path, uint64_t *free_size, str
     return ended(io->pulse, io->ops->space(real_of(io), path, free_size, e));
 }
 
-/* A directory can be opened for reading too: no call of its own is needed. */
+/* Works for directories too, because they can be opened for reading. */
 enum err_code io_exists(struct io *io, const char *path, bool *exists, struct err *e)
 {
     struct file *file = NULL;
@@ -282,7 +283,7 @@ enum err_code io_join(char dst[IO_PATH_MAX], const char *dir, const char *name, 
     return ERR_OK;
 }
 
-/* Pipes and files of /proc say that they have 0 bytes, whatever comes out of them. */
+/* Reads until EOF, for pipes and /proc files, which report a size of 0. */
 static enum err_code read_to_end(struct file *file, size_t size_max, struct buf *out, struct err *e)
 {
     size_t total = 0;
@@ -337,7 +338,7 @@ enum err_code io_read_file(struct io *io, const char *path, size_t size_max, str
     return code;
 }
 
-/* No sync gets more to write than others on the same disk can wait for. */
+/* Writes and syncs in pieces, so that one large sync does not stall other users of the disk. */
 static enum err_code write_durably(struct file *file, struct bytes content, struct err *e)
 {
     enum err_code code = ERR_OK;
@@ -356,7 +357,7 @@ static enum err_code write_durably(struct file *file, struct bytes content, stru
     return code;
 }
 
-/* The content, durable, under a name that nobody looks for. */
+/* Writes and syncs the temporary file of io_replace_file(). */
 static enum err_code write_temporary(struct io *io, const char *path, struct bytes content,
                                      struct err *e)
 {
@@ -365,7 +366,7 @@ static enum err_code write_temporary(struct io *io, const char *path, struct byt
     if (code != ERR_OK) {
         return code;
     }
-    code = file_resize(file, 0, e); /* an earlier attempt may have left it */
+    code = file_resize(file, 0, e); /* an earlier attempt may have left data in the file */
     if (code == ERR_OK) {
         code = write_durably(file, content, e);
     }

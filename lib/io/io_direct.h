@@ -7,8 +7,9 @@
 
 enum { IO_DIRECT_ALIGNMENT = 4096 };
 
-/* While it is on, the offset, size and address of each write must be multiples of the alignment. The
- * file still needs its sync. False: this file or file system cannot do it, and nothing changed. */
+/* Turns O_DIRECT on or off. While it is on, the offset, size and address of each write must be
+ * multiples of IO_DIRECT_ALIGNMENT. The file must still be synced. Returns false and changes
+ * nothing if the file does not support direct I/O. */
 bool file_set_direct(struct file *f, bool on);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements struct io with Linux system calls, and maps errno to error codes. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier): pwritev2, F_OFD_SETLK */
 #endif
@@ -130,7 +131,7 @@ static enum err_code posix_sync_all(struct file *f, struct err *e)
     return fsync(p->fd) == 0 ? ERR_OK : fail(e, p->path, "fsync");
 }
 
-/* Drops the first 'done' bytes of the vector; returns what is left of it. */
+/* Drops the first 'done' bytes of the vector. Returns the number of remaining elements. */
 static size_t advance(struct iovec *vector, size_t count, size_t done)
 {
     size_t gone = 0;
@@ -146,24 +147,24 @@ static size_t advance(struct iovec *vector, size_t count, size_t done)
     return count - gone;
 }
 
-/* 'how': 0, RWF_DSYNC or RWF_SYNC. A system that does not know these refuses them before
- * it writes anything: there the bytes are written, then synced. */
+/* 'how' is 0, RWF_DSYNC or RWF_SYNC. A kernel without these flags rejects them before it writes
+ * anything. The fallback is a plain write followed by a sync. */
 static enum err_code write_vector(struct posix_file *p, uint64_t *offset, struct iovec *vector,
                                   size_t count, int how, struct err *e)
 {
     int flags = how;
-    count = advance(vector, count, 0); /* empty parts in front */
+    count = advance(vector, count, 0); /* skip leading empty parts */
     while (count > 0) {
         ssize_t n = pwritev2(p->fd, vector, (int)count, (off_t)*offset, flags);
         if (n < 0 && errno == EINTR && flags == 0) {
-            continue; /* one that syncs is not retried, see posix_sync() */
+            continue; /* a syncing write is never retried; see posix_sync() */
         }
         if (n < 0 && errno == EOPNOTSUPP && flags != 0) {
             flags = 0;
             continue;
         }
         if (n == 0) {
-            errno = EIO; /* no progress and no reason: never again without end */
+            errno = EIO; /* retrying a write that makes no progress could loop forever */
         }
         if (n <= 0) {
             return fail_at(e, p->path, "pwrite", *offset);
@@ -228,10 +229,10 @@ static enum err_code posix_resize(struct file *f, uint64_t size, struct err *e)
     return result == 0 ? ERR_OK : fail(e, p->path, "ftruncate");
 }
 
-/* Only whole pages are given up: those that the range touches. */
+/* Widens the range to page boundaries, because the kernel drops only whole pages. */
 static void posix_forget(struct file *f, uint64_t offset, uint64_t size)
 {
-    enum { PAGE = 64 * 1024 }; /* at least that of any system we run on */
+    enum { PAGE = 64 * 1024 }; /* the largest supported page size */
     uint64_t begin = offset - offset % PAGE;
     uint64_t end = offset + size + PAGE - (offset + size) % PAGE;
     (void)posix_fadvise(posix_file(f)->fd, (off_t)begin, (off_t)(end - begin), POSIX_FADV_DONTNEED);
@@ -240,7 +241,7 @@ static void posix_forget(struct file *f, uint64_t offset, uint64_t size)
 static void posix_close(struct file *f)
 {
     struct posix_file *p = posix_file(f);
-    /* Closing promises nothing; what had to be durable was synced. */
+    /* Errors of close() do not matter, because data that must be durable was already synced. */
     (void)close(p->fd);
     mem_free(p->path);
     mem_free(p);
@@ -390,7 +391,7 @@ static enum err_code posix_list(struct io *io, const char *path, struct io_name 
     return dir != NULL ? io_posix_list(dir, path, names, count, e) : fail(e, path, "opendir");
 }
 
-/* File systems that are made once and only read have no such call: squashfs, erofs, isofs. */
+/* Read-only file systems such as squashfs, erofs and isofs reject a directory sync with EINVAL. */
 static enum err_code fail_sync_dir(struct err *e, const char *path)
 {
     return errno == EINVAL
@@ -410,16 +411,16 @@ static enum err_code posix_sync_dir(struct io *io, const char *path, struct err 
     return code;
 }
 
-/* The lock file holds the holder's process id, for the message to the next one. */
+/* Stores our process id in the lock file, for the error message of a competing process. */
 static void write_pid(int fd)
 {
     char text[32];
     int size = snprintf(text, sizeof text, "%ld\n", (long)getpid());
     CHECK(size > 0);
-    /* A full disk must not keep a node from starting: the lock holds without it. */
+    /* A full disk must not keep a node from starting. The lock works without the process id. */
     bool written = ftruncate(fd, 0) == 0 && pwrite(fd, text, (size_t)size, 0) == size;
     if (!written && ftruncate(fd, 0) != 0) {
-        return; /* the message will name a wrong process, no more */
+        return; /* at worst, the error message names the wrong process */
     }
 }
 
@@ -434,8 +435,8 @@ static enum err_code fail_held(int fd, const char *path, struct err *e)
     return err_set(e, ERR_STATE, "%s: held by process %ld", path, pid);
 }
 
-/* A lock of the open file description: it ends with the file or the process,
- * however that ends, and a second open in the same process is refused too. */
+/* Takes an open file description (OFD) lock. It is released when the file is closed or the
+ * process dies. It also conflicts with a second open in the same process. */
 static enum err_code take_lock(const char *path, bool write, struct file **out, struct err *e)
 {
     int fd = open_retried(path, write ? O_RDWR | O_CREAT : O_RDONLY);
@@ -478,12 +479,12 @@ static enum err_code posix_space(struct io *io, const char *path, uint64_t *free
         return fail(e, path, "statvfs");
     }
     /* ramfs, and FUSE without statfs, report no size at all. A full one still fails its writes. */
-    const uint64_t unknown_size = UINT64_C(1) << 50; /* leaves room for sums */
+    const uint64_t unknown_size = UINT64_C(1) << 50; /* huge, but safe to add without overflow */
     *free_size = st.f_blocks == 0 ? unknown_size : (uint64_t)st.f_bavail * (uint64_t)st.f_frsize;
     return ERR_OK;
 }
 
-/* --- time and chance --- */
+/* --- clocks and entropy --- */
 
 static int64_t clock_us(clockid_t clock)
 {
@@ -552,7 +553,7 @@ static const struct io_ops posix_ops = {
 
 struct io *io_posix(void)
 {
-    static struct io io = {.ops = &posix_ops}; /* no state: only the table of functions */
+    static struct io io = {.ops = &posix_ops};
     return &io;
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The real world: POSIX files, CLOCK_MONOTONIC, getrandom(). Short writes and
- * EINTR are handled here; fdatasync is never retried. */
+/* The production io, which uses POSIX files, clock_gettime() and getrandom(). It handles short
+ * writes and EINTR, but never retries a sync. */
 #ifndef TIDEMARK_IO_IO_POSIX_H
 #define TIDEMARK_IO_IO_POSIX_H
 
@@ -8,8 +8,8 @@
 
 /* The process's one POSIX io; it has no state of its own and is never freed. */
 struct io *io_posix(void);
-/* First thing in main(): who was started without standard input, output or error gets
- * /dev/null for it. Else the next file or socket would stand in its place. */
+/* Opens /dev/null for each of stdin, stdout and stderr that is closed. Call it first in main(),
+ * or the next file or socket could get one of those descriptors. */
 void io_posix_fill_standard(void);
 
 #endif

@@ -9,9 +9,9 @@
 
 /* "PATH: CALL: No such file or directory", from errno. */
 enum err_code io_posix_fail(struct err *e, const char *path, const char *call);
-/* Takes the descriptor. 'path' is for messages. */
+/* Wraps 'fd' in a file and takes ownership of it. 'path' is for messages. */
 struct file *io_posix_file(int fd, const char *path);
-/* As io_list(). Takes 'dir'. */
+/* Like io_list(), for an open directory. Closes 'dir'. */
 enum err_code io_posix_list(DIR *dir, const char *path, struct io_name **names, size_t *count,
                             struct err *e);
 

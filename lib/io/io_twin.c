@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates the two copies of a record, chooses the newest, and rewrites them in a crash-safe
+ * order. */
 #include "io/io_twin.h"
 
 #include <inttypes.h>
@@ -23,23 +25,23 @@ struct io_twin {
     enum state state;
     uint32_t magic;
     uint32_t format;
-    uint64_t sequence;          /* of the payload; 1 for the first */
+    uint64_t sequence;          /* version of the payload, starting at 1 */
     struct buf payload;         /* what both copies hold */
     struct buf image;           /* scratch: header, payload, zeros */
     unsigned bad_copies;        /* found at open */
     struct file *files[COPIES]; /* owned */
 };
 
-/* What one copy turned out to be. */
+/* The result of validating one copy. WHOLE means intact. */
 enum verdict { MISSING, UNREADABLE, BAD, NEWER_FORMAT, WHOLE };
 
 struct copy {
     enum verdict verdict;
-    uint32_t format;      /* when WHOLE */
-    uint64_t sequence;    /* when WHOLE */
-    struct bytes payload; /* when WHOLE; borrowed from 'image' */
+    uint32_t format;      /* valid if the verdict is WHOLE */
+    uint64_t sequence;    /* valid if the verdict is WHOLE */
+    struct bytes payload; /* valid if the verdict is WHOLE; points into 'image' */
     struct buf image;
-    struct err why; /* when not WHOLE */
+    struct err why; /* the reason if the verdict is not WHOLE */
 };
 
 static void check_invariants(const struct io_twin *t)
@@ -63,7 +65,7 @@ static uint32_t copy_crc(const uint8_t *header, struct bytes payload)
     return crc32c(crc32c(0, header, OFFSET_CRC), payload.data, payload.size);
 }
 
-/* A copy of 'size' bytes: zeros fill what the payload leaves. */
+/* Encodes the header and the payload, zero-padded to 'size' bytes. */
 static void encode(const struct io_twin *t, size_t size, struct buf *image)
 {
     CHECK(size >= IO_TWIN_HEADER_SIZE + t->payload.size);
@@ -98,7 +100,7 @@ static enum verdict judge(struct copy *copy, uint32_t magic)
         (void)err_set(&copy->why, ERR_CORRUPT, "checksum does not match");
         return BAD;
     }
-    /* The checksum holds: what follows was written so, and is no damage. */
+    /* The checksum matches, so any unexpected field below was really written that way. */
     if (magic_found != magic) {
         (void)err_set(&copy->why, ERR_CORRUPT, "magic %08" PRIx32 ", expected %08" PRIx32,
                       magic_found, magic);
@@ -136,8 +138,8 @@ static enum err_code copy_path(char dst[IO_PATH_MAX], const struct place *place,
     return io_join(dst, place->dir, file_name, e);
 }
 
-/* What is on disk now. A read error is a verdict too: the other copy may serve.
- * Fails only for reasons that say nothing about the copy. */
+/* Reads and validates one copy. A read error gives the verdict UNREADABLE instead of failing,
+ * because the other copy may be intact. Fails only for errors unrelated to the copy's content. */
 static enum err_code copy_read(const struct place *place, size_t index, struct copy *copy,
                                struct err *e)
 {
@@ -185,8 +187,8 @@ static struct io_twin *twin_new(uint32_t magic, uint64_t sequence, struct bytes 
     return t;
 }
 
-/* Opens both files, made where missing, and makes the payload durable in both,
- * in full size, copy 'first' before the other. */
+/* Opens or creates both files, and writes and syncs each at its full size. Copy 'first' is
+ * written first. */
 static enum err_code establish(struct io_twin *t, const struct place *place, size_t first,
                                struct err *e)
 {
@@ -219,7 +221,7 @@ static const struct copy *newest_whole(const struct copy copies[COPIES])
     return newest;
 }
 
-/* Decides what the two copies mean together. Sets *newest only on ERR_OK. */
+/* Chooses the authoritative copy. *newest is valid only on ERR_OK. */
 static enum err_code choose(const struct copy copies[COPIES], const struct copy **newest,
                             struct err *e)
 {
@@ -265,9 +267,8 @@ static void copies_deinit(struct copy copies[COPIES])
     }
 }
 
-/* The newest whole copy goes first: it may be in the page cache only, and then
- * the other one is still the one on disk. Only when it is durable may the other
- * be overwritten. */
+/* Rewrites the newest intact copy first. It may exist only in the page cache, in which case the
+ * other copy is the only durable one and must not be overwritten yet. */
 static enum err_code open_newest(const struct place *place, const struct copy copies[COPIES],
                                  struct io_twin **out, struct err *e)
 {
@@ -329,7 +330,7 @@ enum err_code io_twin_read(struct io *io, const char *dir, const char *name, uin
     return code;
 }
 
-/* What a creation that crashed can have left has sequence 1 at most. */
+/* Fails if the twin is in use. An interrupted creation leaves a sequence of at most 1. */
 static enum err_code check_unused(const struct place *place, struct err *e)
 {
     struct copy copies[COPIES] = {{.verdict = MISSING}, {.verdict = MISSING}};
@@ -368,7 +369,7 @@ enum err_code io_twin_create(struct io *io, const char *dir, const char *name, u
     return code;
 }
 
-/* Copy 0 is durable before copy 1 is touched: at every moment one is whole. */
+/* Copy 0 is synced before copy 1 is touched, so one copy is always intact. */
 enum err_code io_twin_write(struct io_twin *t, struct bytes payload, struct err *e)
 {
     CHECK(payload.size <= IO_TWIN_SIZE - IO_TWIN_HEADER_SIZE);
@@ -384,7 +385,7 @@ enum err_code io_twin_write(struct io_twin *t, struct bytes payload, struct err 
     t->payload = next;
     t->sequence++;
 
-    /* Behind the area of the old payload there are zeros already. */
+    /* The bytes after the old payload are already zero. */
     size_t size = IO_TWIN_HEADER_SIZE + (size_before > payload.size ? size_before : payload.size);
     for (size_t i = 0; i < COPIES; i++) {
         enum err_code code = write_copy(t, i, size, e);

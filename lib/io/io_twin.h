@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A small record kept in two checksummed copies, "NAME.0" and "NAME.1".
+/* A twin is a small record stored in two checksummed copies, "NAME.0" and "NAME.1".
  *
  *   copy:  magic u32 | format u32 | sequence u64 | size u32 | crc32c u32 | payload
  *
- * A change goes to copy 0, synced, and only then to copy 1, synced: at every
- * moment one of them is whole, and the newest whole one is the truth. Copies
- * are written in place (fixed area of IO_TWIN_SIZE bytes, zeros behind the payload),
- * so that no directory entry can be lost. Both bad is never guessed around.
+ * An update writes and syncs copy 0 before it touches copy 1, so a crash leaves at least one
+ * copy intact. The newest intact copy is authoritative. It is an error if both are corrupt. Each
+ * copy is zero-padded to IO_TWIN_SIZE bytes and overwritten in place, so no directory entry can
+ * be lost.
  *
- * All formats have the same layout. A program checks the format before it
- * writes anything, so an owner raises it to keep older programs away.
+ * All formats have the same layout. A program checks the format before it writes anything, so
+ * raising the format locks out older programs.
  *
  * A twin belongs to one thread. */
 #ifndef TIDEMARK_IO_IO_TWIN_H
@@ -21,27 +21,30 @@ enum { IO_TWIN_SIZE = 64 * 1024, IO_TWIN_HEADER_SIZE = 24, IO_TWIN_FORMAT_MAX = 
 
 struct io_twin;
 
-/* Opens both copies, reads them, and writes the newest whole one to both again
- * (synced), so that nothing that was read can still be lost. 'magic' tells the
- * kinds of twin apart.
- * ERR_NOT_FOUND: neither file exists (use io_twin_create()).
- * ERR_CORRUPT: files exist, no copy is whole; ERR_IO when a read failed, too.
- * ERR_UNSUPPORTED: one copy has a newer format. */
+/* Opens a twin. Rewrites and syncs both files from the newest intact copy, so that the content
+ * that was read is durable. 'magic' identifies the kind of record.
+ *
+ *   ERR_NOT_FOUND    neither file exists; use io_twin_create()
+ *   ERR_CORRUPT      no copy is intact
+ *   ERR_IO           no copy is intact, and a read failed
+ *   ERR_UNSUPPORTED  a copy has a newer format */
 MUST_CHECK enum err_code io_twin_open(struct io *io, const char *dir, const char *name,
                                       uint32_t magic, struct io_twin **out, struct err *e);
-/* What io_twin_open() would take, for a look from outside: nothing is written, so a crash may
- * still take it back. Appends the payload; the same errors. */
+/* Appends the payload that io_twin_open() would choose, with the same errors. Writes nothing, so
+ * the payload may not be durable yet. */
 MUST_CHECK enum err_code io_twin_read(struct io *io, const char *dir, const char *name,
                                       uint32_t magic, struct buf *payload, struct err *e);
-/* Makes both copies, durable with their names. Not atomic: the caller makes a
- * directory's twins before it makes what says that the directory is in use.
- * What an earlier attempt left is overwritten; ERR_EXISTS for a twin that was
- * ever written to, because that would erase what its owner promised. */
+/* Creates both copies, and syncs them and their directory. This is not atomic, so create a
+ * directory's twins before the file that marks the directory as in use.
+ *
+ * Overwrites the remains of an earlier attempt. Returns ERR_EXISTS if the twin was updated after
+ * its creation, because its state must not be erased. */
 MUST_CHECK enum err_code io_twin_create(struct io *io, const char *dir, const char *name,
                                         uint32_t magic, struct bytes payload, struct io_twin **out,
                                         struct err *e);
-/* Durable in both copies on return. After an error the twin refuses further
- * writes (ERR_STATE): the process has to stop. At most IO_TWIN_SIZE - IO_TWIN_HEADER_SIZE bytes. */
+/* Replaces the payload durably in both copies. It may have at most IO_TWIN_SIZE -
+ * IO_TWIN_HEADER_SIZE bytes. After an error, further writes fail with ERR_STATE and the process
+ * must stop. */
 MUST_CHECK enum err_code io_twin_write(struct io_twin *t, struct bytes payload, struct err *e);
 /* A new twin has format 1. */
 uint32_t io_twin_format(const struct io_twin *t);

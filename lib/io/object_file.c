@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maps file reads to ranged GET requests with read-ahead, and appends to a multipart upload. */
 #include "io/object_file.h"
 
 #include <stdio.h>
@@ -7,18 +8,19 @@
 #include "base/mem.h"
 
 enum { WINDOW_SIZE_MIN = 64 * 1024, WINDOW_GROWTH = 8 };
-/* S3 takes 10,000 parts, so they must grow at last. But R2 takes only parts of one size. */
+/* S3 allows only 10,000 parts, so the parts of a huge object must grow. Cloudflare R2 requires
+ * equal parts, so the growth starts late. */
 enum { EQUAL_PART_COUNT = 5000, PARTS_PER_SIZE = 500 };
 
 struct object_file {
-    struct file file; /* first */
+    struct file file; /* must be the first member */
     struct object_store *store;
     char *url;
     struct object_info info;
-    struct buf window; /* what was fetched last, or what is not sent yet */
+    struct buf window; /* reader: the last range fetched; writer: unsent data */
     size_t window_size;
-    uint64_t window_offset;      /* of a reader */
-    struct object_upload upload; /* of a writer */
+    uint64_t window_offset;      /* reader only: the offset of 'window' in the object */
+    struct object_upload upload; /* writer only */
     bool is_ended;               /* a writer has synced or failed */
 };
 

@@ -8,17 +8,20 @@
 
 enum { OBJECT_PART_SIZE = 8 * 1024 * 1024 };
 
-/* For reading. Requests grow from 64 KiB to OBJECT_PART_SIZE, so a broken connection costs at most
- * that much. A read gives ERR_STATE if the object was replaced meanwhile. The caller owns *out. */
+/* Opens an object for reading. Requests grow from 64 KiB to OBJECT_PART_SIZE, so a broken
+ * connection wastes at most that much. A read returns ERR_STATE if the object was replaced
+ * meanwhile. The caller owns *out. */
 MUST_CHECK enum err_code object_file_open(struct object_store *s, const char *url,
                                           struct file **out, struct err *e);
 
-/* For appending. The object appears with file_sync(), after which the file can only be closed.
- * Closing it earlier discards it. An object of more than 'part_size' bytes is sent in parts of that
- * size, which doubles after 5,000 parts and then after every 500. The caller owns the result. */
+/* Creates an object for appending. It appears at file_sync(), after which the file can only be
+ * closed. Closing without a sync discards it. An object larger than 'part_size' is uploaded in
+ * parts of that size. The part size doubles after 5,000 parts and then after every 500. The
+ * caller owns the result. */
 struct file *object_file_create(struct object_store *s, const char *url, size_t part_size);
 
-/* As io_list(), for the names directly below a URL. A place without objects is empty. */
+/* Like io_list(), for the names directly below a URL. A prefix without objects gives an empty
+ * list. */
 MUST_CHECK enum err_code object_file_list(struct object_store *s, const char *url,
                                           struct io_name **names, size_t *count, struct err *e);
 

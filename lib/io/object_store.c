@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Adds URL checks, retries with backoff and pagination to an object store implementation. */
 #include "io/object_store.h"
 
 #include <stdlib.h>
@@ -19,7 +20,7 @@ struct request {
     struct object_store *store;
     const char *url;
     uint64_t started_us;
-    uint64_t pause_ms; /* the last one */
+    uint64_t pause_ms; /* the latest backoff delay */
     enum err_code code;
     struct err err;
 };
@@ -36,7 +37,7 @@ bool object_store_is_cancelled(const struct object_store *s)
     return s->patience.is_cancelled != NULL && s->patience.is_cancelled(s->patience.context);
 }
 
-/* False: the request is refused. */
+/* Initializes a request. Returns false if the URL is invalid or not allowed. */
 static bool begin(struct request *r, struct object_store *s, const char *url)
 {
     struct object_url parts;
@@ -51,7 +52,8 @@ static bool begin(struct request *r, struct object_store *s, const char *url)
     return r->code == ERR_OK;
 }
 
-/* Takes the result of an attempt, and waits if there is to be another. */
+/* Records the result of an attempt. Returns true, after a backoff delay, if it should be
+ * retried. */
 static bool retries(struct request *r, enum err_code code)
 {
     CHECK(code != ERR_IO && code != ERR_CORRUPT);

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An object store, as S3 is one. s3/s3_store.h is the real one, and testkit has a fake.
+/* The interface to an S3-like store. s3/s3_store.h implements it, and testkit has a fake.
  *
  * Objects are named by URLs (object_url.h). An object appears complete or not at all. An
  * implementation makes single attempts. The functions here check the URL and repeat an attempt that
  * ends with ERR_UNAVAILABLE, with the same bytes.
  *
  *   ERR_UNAVAILABLE  no answer, or a server error. The request may take effect, even much later.
- *   ERR_PERMISSION   the credentials or the place are refused
+ *   ERR_PERMISSION   the credentials or the location are refused
  *   ERR_NOT_FOUND    the bucket exists, but the object does not
  *   ERR_INVALID      a bad URL, a missing bucket, or another request that cannot succeed
- *   ERR_CANCELLED    the owner has asked for it
+ *   ERR_CANCELLED    patience.is_cancelled() returned true
  *
  * No function returns ERR_IO or ERR_CORRUPT, so an outage is never taken for damage.
  * Calls block. A store belongs to one thread at a time. */
@@ -29,23 +29,24 @@ struct object_entry {
     char *name; /* the URL without the prefix that was listed */
     bool is_dir;
     uint64_t size;
-    int64_t time_s;       /* of its upload, by the store's clock */
+    int64_t time_s;       /* upload time, by the store's clock */
     bool is_archived;     /* its storage class needs a restore before the object can be read */
     bool may_be_archived; /* its class archives idle objects, and only a read tells which */
 };
 
-/* Starts as zeros. */
+/* A list of objects. Zero-initialize it. */
 struct object_listing {
     struct object_entry *items;
     size_t count;
     size_t capacity;
 };
 
-/* An object that is sent in parts. Starts with only the URL. */
+/* A multipart upload. Initialize only 'url'. */
 struct object_upload {
     const char *url; /* borrowed */
     uint32_t part_count;
-    struct buf id; /* empty until it has begun; this and the receipts are the implementation's */
+    /* Empty before OBJECT_BEGIN. Only the implementation interprets 'id' and 'receipts'. */
+    struct buf id;
     struct buf receipts;
 };
 
@@ -77,26 +78,27 @@ struct object_store_ops {
     void (*close)(struct object_store *s);
 };
 
-/* The functions may be NULL. */
+/* The retry policy. The callbacks may be NULL. */
 struct object_patience {
-    /* How long a request is repeated, but at least 8 s while it is throttled. 0: it is tried once. */
+    /* How long to retry a request. Throttled requests get at least 8 s. 0 disables retries. */
     uint64_t retry_ms;
-    bool (*is_cancelled)(void *context); /* is asked only while a request is slow or waits */
-    void (*retrying)(void *context, const struct err *why); /* once for each request */
+    bool (*is_cancelled)(void *context); /* polled only while a request is slow or waiting */
+    /* Called before a request's first retry. */
+    void (*retrying)(void *context, const struct err *why);
     void *context;
 };
 
-/* An implementation embeds this first. */
+/* An implementation embeds this struct as its first member. */
 struct object_store {
     const struct object_store_ops *ops;
     struct io *io;
-    const char *allowed; /* borrowed; as for object_url_is_within(); NULL: every place */
+    const char *allowed; /* borrowed; the places for object_url_is_within(); NULL allows all */
     struct object_patience patience;
     bool is_down;      /* the retries ran out, so requests are tried once until one is answered */
     bool is_throttled; /* the store has answered the last attempt by asking for fewer requests */
 };
 
-/* Opens a store for each user of it. Any thread. Opening makes no connection. */
+/* A factory that gives each caller its own store. Any thread. Opening makes no connection. */
 struct object_stores {
     struct object_store *(*open)(const struct object_stores *self);
 };
@@ -107,7 +109,7 @@ bool object_store_is_cancelled(const struct object_store *s);
 /* Creates or replaces the object. */
 MUST_CHECK enum err_code object_store_put(struct object_store *s, const char *url,
                                           struct bytes content, struct err *e);
-/* Appends the bytes of the range that exist. */
+/* Appends the range to 'out', up to the end of the object. */
 MUST_CHECK enum err_code object_store_get(struct object_store *s, const char *url,
                                           struct object_range range, struct buf *out,
                                           struct object_info *info, struct err *e);
@@ -116,10 +118,11 @@ MUST_CHECK enum err_code object_store_get(struct object_store *s, const char *ur
 MUST_CHECK enum err_code object_store_list(struct object_store *s, const char *prefix,
                                            bool is_recursive, struct object_listing *out,
                                            struct err *e);
-/* A missing object is no error. */
+/* Succeeds even if the object does not exist. */
 MUST_CHECK enum err_code object_store_remove(struct object_store *s, const char *url,
                                              struct err *e);
-/* Every part but the last needs 5 MiB. object_file.h takes the steps in their order. */
+/* Runs one step of a multipart upload. Every part but the last must have at least 5 MiB.
+ * object_file.h runs the steps in the right order. */
 MUST_CHECK enum err_code object_store_upload(struct object_store *s, struct object_upload *u,
                                              enum object_upload_step step, struct bytes part,
                                              struct err *e);

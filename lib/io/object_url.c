@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates bucket names and keys, and matches URLs against the allowed prefixes. */
 #include "io/object_url.h"
 
 #include <stdio.h>

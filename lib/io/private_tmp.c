@@ -43,7 +43,7 @@ bool private_tmp_contains(struct bytes mounts, const char *path)
         }
         const char *source = strsep(&rest, " ");
         const char *mount_point = strsep(&rest, " ");
-        /* The deepest mount counts, and of several at one point the last. */
+        /* The deepest mount wins. Among mounts on the same directory, the last one wins. */
         if (source != NULL && mount_point != NULL && is_below(path, mount_point) &&
             strlen(mount_point) >= longest) {
             longest = strlen(mount_point);

@@ -7,12 +7,12 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-/* Whether the absolute and canonical 'path' lies on such a mount. 'mounts' is the text of
+/* Whether the absolute, canonical 'path' is on a PrivateTmp mount. 'mounts' is the text of
  * /proc/self/mountinfo. */
 bool private_tmp_contains(struct bytes mounts, const char *path);
 
-/* ERR_INVALID: this process would lose the files that it writes below 'path'. The path need not
- * exist yet. An empty path and the URL of a bucket pass. */
+/* Returns ERR_INVALID if 'path' is on a PrivateTmp mount, where its files would be lost. The
+ * path need not exist yet. An empty path and an S3 URL are accepted. */
 MUST_CHECK enum err_code private_tmp_refuse(const char *path, struct err *e);
 
 #endif

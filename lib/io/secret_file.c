@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Extracts and validates the single line of a password or token file. */
 #include "io/secret_file.h"
 
 #include <string.h>
@@ -12,7 +13,7 @@ static bool has_byte(struct bytes b, uint8_t byte)
     return memchr(b.data, byte, b.size) != NULL;
 }
 
-/* Blanks before the first line end stay. */
+/* Strips trailing blank lines, but keeps the trailing spaces of the secret's own line. */
 static size_t size_without_blank_lines(struct bytes text)
 {
     size_t size = text.size;

@@ -10,8 +10,8 @@
 
 enum { SECRET_FILE_SIZE_MAX = 1024 };
 
-/* ERR_INVALID: the content is not such a line. Other errors are those of io_read_file(). The path
- * may name a pipe. */
+/* Reads the secret from a file or a pipe. Returns ERR_INVALID unless the content is one line of
+ * UTF-8. Other errors come from io_read_file(). */
 MUST_CHECK enum err_code secret_file_read(struct io *io, const char *path,
                                           char dst[SECRET_FILE_SIZE_MAX + 1], struct err *e);
 MUST_CHECK enum err_code secret_file_parse(struct bytes content, char dst[SECRET_FILE_SIZE_MAX + 1],

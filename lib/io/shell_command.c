@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Quotes the placeholders of a shell command, spawns it, and polls for its output and exit. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier): pipe2, closefrom in posix_spawn */
 #endif
@@ -18,7 +19,7 @@
 
 enum { OUTPUT_SIZE = 160, POLL_MS = 50, EXIT_OWN_MAX = 125 };
 
-/* --- the text --- */
+/* --- placeholder expansion --- */
 
 /* 'quote' is the quote that is open at this point of the command, or 0. */
 static void put_literal(struct buf *out, const char *text, char quote)
@@ -36,7 +37,7 @@ static void put_literal(struct buf *out, const char *text, char quote)
     }
 }
 
-/* A plain word stays as it is, so it also works inside a nested command. */
+/* A word without special characters is not quoted, so it also works inside a nested command. */
 static void put_word(struct buf *out, const char *text, char quote)
 {
     static const char plain[] =
@@ -74,10 +75,10 @@ void shell_command_expand(const struct shell_command *c, struct buf *out)
 
 struct child {
     pid_t pid;
-    int output_fd; /* -1: it has ended */
+    int output_fd; /* -1 after EOF */
     char output[OUTPUT_SIZE + 1];
     size_t output_size;
-    struct buf *kept; /* takes the standard output in place of 'output'; may be NULL */
+    struct buf *kept; /* if not NULL, receives stdout instead of 'output' */
     size_t kept_size_max;
     bool has_overflowed;
 };
@@ -144,7 +145,7 @@ static void keep_output(struct child *child, uint8_t byte)
     child->output[child->output_size++] = (char)(is_space ? ' ' : byte > '~' ? '?' : byte);
 }
 
-/* Waits for output for that long. False: none came. */
+/* Reads output, waiting up to 'wait_ms'. Returns false if there was none. */
 static bool read_output(struct child *child, int wait_ms)
 {
     struct pollfd p = {.fd = child->output_fd, .events = POLLIN};
@@ -169,7 +170,8 @@ static bool read_output(struct child *child, int wait_ms)
     return got > 0;
 }
 
-/* The end of the output is not awaited, because a process in the background may keep it open. */
+/* Waits for the child to exit. Does not wait for EOF, because a background process may keep the
+ * pipe open. */
 static enum err_code await(const struct shell_command *c, struct child *child, int *status)
 {
     uint64_t started_us = io_monotonic_us(io_posix());
@@ -211,7 +213,7 @@ static enum err_code describe(struct child *child, int status, struct err *e)
 
 static enum err_code run(const struct shell_command *c, struct child child, struct err *e)
 {
-    enum { LAST_READS_MAX = 17 }; /* empty a full pipe */
+    enum { LAST_READS_MAX = 17 }; /* enough reads to drain a full 64 KiB pipe */
     int status = 0;
     enum err_code code = start(c, &child, e);
     if (code != ERR_OK) {

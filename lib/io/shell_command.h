@@ -17,20 +17,24 @@ struct shell_command {
     const char *text;
     const char *path;
     const char *name;
-    uint64_t limit_ms;       /* the process group is killed after it; 0: no limit */
-    const atomic_bool *stop; /* it is also killed once this is set; may be NULL */
+    uint64_t limit_ms;       /* kill the process group after this time; 0 for no limit */
+    const atomic_bool *stop; /* kill the process group when this is set; may be NULL */
 };
 
-/* Appends the text after the replacements, and a zero byte. */
+/* Appends the command with its placeholders expanded, and a NUL. */
 void shell_command_expand(const struct shell_command *c, struct buf *out);
 
-/* The error says how the command ended, and has the end of its output in printable ASCII.
- * ERR_NOT_FOUND: it exited with 1 to 125, which is a command's own "no". ERR_IO: it could not be
- * run, or a signal ended it. ERR_DEADLINE and ERR_CANCELLED: it was killed. */
+/* Runs the command. An error message describes how it ended, and quotes the end of its output in
+ * printable ASCII.
+ *
+ *   ERR_NOT_FOUND  the command itself reported failure, with exit code 1 to 125
+ *   ERR_IO         it could not be run, or a signal ended it
+ *   ERR_DEADLINE   it was killed after limit_ms
+ *   ERR_CANCELLED  it was killed because *stop was set */
 MUST_CHECK enum err_code shell_command_run(const struct shell_command *c, struct err *e);
-/* Runs a command that prints a secret, and appends its standard output. The text is taken without
- * replacements. Its error output is discarded, and no error quotes either output. The errors are
- * those above, and ERR_RANGE: it has printed more than 'size_max' bytes. */
+/* Runs a command that prints a secret, and appends its stdout to 'out'. Placeholders are not
+ * expanded. Stderr is discarded, and no error message quotes any output. Fails like
+ * shell_command_run(), or with ERR_RANGE for more than 'size_max' bytes of output. */
 MUST_CHECK enum err_code shell_command_read(const struct shell_command *c, size_t size_max,
                                             struct buf *out, struct err *e);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds and parses TZif files and POSIX TZ rules, and looks up UTC offsets in them. */
 #include "io/time_zone.h"
 
 #include <stdbool.h>
@@ -29,8 +30,8 @@ struct rule_day {
 struct rule {
     bool present;
     bool has_summer;
-    int32_t standard_s, summer_s; /* offsets */
-    struct rule_day start, end;   /* of summer time */
+    int32_t standard_s, summer_s; /* UTC offsets, positive to the east */
+    struct rule_day start, end;   /* when summer time starts and ends */
     struct time_zone_label standard, summer;
 };
 
@@ -97,7 +98,7 @@ static void set_abbreviation(struct time_zone_label *label, struct bytes text)
     }
 }
 
-/* Of a name such as SystemV/EST, the label has the last part. */
+/* Parses a zone abbreviation. For a name such as SystemV/EST, only the last part is kept. */
 static bool take_abbreviation(struct cursor *c, struct time_zone_label *label)
 {
     size_t size = c->size;
@@ -137,7 +138,7 @@ static struct rule_day take_rule_day(struct cursor *c)
     return d;
 }
 
-/* What follows the name of standard time. Offsets count westwards. */
+/* Parses the rest of a rule after the standard-time name. Its offsets are positive to the west. */
 static void take_offsets(struct cursor *c, struct rule *rule)
 {
     rule->standard_s = -take_clock(c, 24);
@@ -157,7 +158,7 @@ static void take_offsets(struct cursor *c, struct rule *rule)
     rule->end = take_rule_day(c);
 }
 
-/* In a file the rule stands between two line ends, and may be empty. */
+/* Parses the TZif footer, which is a possibly empty rule between two newlines. */
 static bool take_rule(struct cursor *c, struct rule *rule)
 {
     if (!take(c, '\n')) {
@@ -213,7 +214,7 @@ static struct time_zone_period rule_period(const struct rule *rule, int64_t utc_
 /* --- the TZif file --- */
 
 struct block {
-    uint8_t version; /* 0 for the first */
+    uint8_t version; /* 0 for TZif version 1 */
     size_t time_size;
     uint32_t leap_count;
     struct bytes times, type_of_time, types, characters;
@@ -295,7 +296,8 @@ static struct time_zone *make_zone(const char *name, size_t count)
 
 /* --- names --- */
 
-/* Without a dot, no name leads out of the directory. "localtime" is a link that does. */
+/* Rejects names that could lead outside the zoneinfo directory: any name with a dot, and the
+ * link "localtime". */
 static bool name_is_safe(const char *name)
 {
     size_t size = 0;
@@ -308,7 +310,8 @@ static bool name_is_safe(const char *name)
     return size > 0 && size <= TIME_ZONE_NAME_SIZE_MAX && strcasecmp(name, "localtime") != 0;
 }
 
-/* Appends to 'path' its entry that is called 'word' in any letter case. */
+/* Looks up 'word' in the directory 'path', ignoring case, and appends the entry's name to
+ * 'path'. */
 static bool enter(struct io *io, char path[IO_PATH_MAX], struct bytes word)
 {
     struct io_name *names = NULL;
@@ -403,7 +406,7 @@ static bool find_entry(struct bytes index, struct bytes name, struct index_entry
     return false;
 }
 
-/* The directory also holds subdirectories and text files, which are no zones. */
+/* Returns false for anything but a TZif file, such as a subdirectory or a text file. */
 static bool read_zone_file(struct io *io, const char *path, struct buf *file)
 {
     struct err ignored = {0};
@@ -436,7 +439,7 @@ static bool read_entry(struct io *io, struct bytes index, struct index_entry ent
     return false;
 }
 
-/* Sets 'path' by the name as the index spells it. */
+/* Reads a zone through tzdata.zi. Sets 'path' with the index's spelling of the name. */
 static bool read_by_index(struct io *io, const char *name, char path[IO_PATH_MAX], struct buf *file)
 {
     struct buf index = {0};
@@ -506,7 +509,7 @@ enum err_code time_zone_parse(const char *name, struct bytes file, struct time_z
     struct block block = {0};
     struct rule rule = {0};
     bool good = take_block(&c, 4, &block);
-    if (good && block.version != 0) { /* the same again with 64-bit times, then the rule */
+    if (good && block.version != 0) { /* version 2+ adds a 64-bit block and a rule */
         good = take_block(&c, 8, &block) && take_rule(&c, &rule);
     }
     if (good && block.leap_count > 0) {
@@ -666,7 +669,7 @@ struct time_zone_utc time_zone_to_utc(const struct time_zone *z, int64_t local_s
     CHECK(local_s >= -TIME_ZONE_SECONDS_MAX);
     CHECK(local_s <= TIME_ZONE_SECONDS_MAX);
     struct time_zone_utc found = {TIME_ZONE_SKIPPED, local_s, local_s};
-    int64_t previous_s = INT64_MIN; /* the reading by the previous period's offset */
+    int64_t previous_s = INT64_MIN; /* local_s converted with the previous period's offset */
     for (int64_t start_s = local_s - OFFSET_MAX_S; start_s <= local_s + OFFSET_MAX_S;) {
         struct time_zone_period period = period_at(z, start_s);
         int64_t utc_s = local_s - period.offset_s;

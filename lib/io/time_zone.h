@@ -33,18 +33,18 @@ struct time_zone;
  * owns *out. ERR_NOT_FOUND: there is no such zone, or tzdata is not installed. */
 MUST_CHECK enum err_code time_zone_open(struct io *io, const char *name, struct time_zone **out,
                                         struct err *e);
-/* The same from the bytes of a TZif file. ERR_CORRUPT; ERR_UNSUPPORTED: the file
- * counts leap seconds. */
+/* Creates a zone from the bytes of a TZif file. Returns ERR_CORRUPT for a malformed file, and
+ * ERR_UNSUPPORTED for a file with leap seconds. */
 MUST_CHECK enum err_code time_zone_parse(const char *name, struct bytes file,
                                          struct time_zone **out, struct err *e);
 /* A zone that is always 'offset_s' east of Greenwich, by at most 26 hours. */
 struct time_zone *time_zone_fixed(const char *name, int32_t offset_s);
 /* A zone from a POSIX TZ rule, whose offsets count westwards: "UTC+3", "<+03>-03" or
  * "CET-1CEST,M3.5.0,M10.5.0/3". Summer time without dates follows today's rule of the United
- * States. The zone's name is the rule in capitals. NULL: the text is no rule. */
+ * States. The zone's name is the rule in capitals. Returns NULL for an invalid rule. */
 struct time_zone *time_zone_of_rule(const char *text);
-/* Renames a zone to an abbreviation. If the zone has ever used the abbreviation, it keeps only
- * the offsets that the abbreviation stood for, each until the next one. */
+/* Turns a zone into the zone of an abbreviation, such as MSK, and renames it. If the zone ever
+ * used the abbreviation, all clock changes to other abbreviations are removed. */
 void time_zone_narrow(struct time_zone *z, const char *abbreviation);
 void time_zone_close(struct time_zone *z); /* NULL is fine */
 
@@ -68,8 +68,8 @@ struct time_zone_label time_zone_label(const struct time_zone *z, int64_t utc_s)
 
 /* A span of time without a clock change. The next span may have the same offset. */
 struct time_zone_period {
-    int64_t start_s; /* INT64_MIN: since ever */
-    int64_t end_s;   /* exclusive; INT64_MAX: for ever */
+    int64_t start_s; /* INT64_MIN if unbounded */
+    int64_t end_s;   /* exclusive; INT64_MAX if unbounded */
     int32_t offset_s;
     struct time_zone_label label;
 };
