@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The conflict table of the lock modes, and the encoding of a lock. */
 #include "locks/lock.h"
 
 #include "base/check.h"

@@ -12,16 +12,16 @@
 
 enum {
     LOCK_LIMIT_REQUEST = 16384,  /* locks in one request */
-    LOCK_LIMIT_SESSION = 100000, /* that one session holds */
-    LOCK_LIMIT_CLUSTER = 500000, /* that all sessions hold or wait for */
+    LOCK_LIMIT_SESSION = 100000, /* locks held by one session */
+    LOCK_LIMIT_CLUSTER = 500000, /* locks held or awaited by all sessions */
     LOCK_ENCODED_SIZE = 14,
 };
 
 enum lock_space {
     LOCK_SPACE_ADVISORY,      /* scope: the database's OID; key: the bigint */
-    LOCK_SPACE_ADVISORY_PAIR, /* the same; key: the first integer in the upper half */
+    LOCK_SPACE_ADVISORY_PAIR, /* scope: the database's OID; key: first << 32 | second */
     LOCK_SPACE_TABLE,         /* scope: 0; key: the table's id */
-    LOCK_SPACE_ROW,           /* scope: the table's id; key: the row's */
+    LOCK_SPACE_ROW,           /* scope: the table's id; key: the row's id */
     LOCK_SPACE_KEY,           /* scope: the table's id; key: a hash of a constraint and a value */
     LOCK_SPACE_NAME,          /* scope: 0; key: a hash of a database and the name of a relation */
     LOCK_SPACE_COUNT
@@ -51,7 +51,7 @@ struct lock {
 enum lock_policy {
     LOCK_WAIT,
     LOCK_NOWAIT, /* the request fails with LOCK_BUSY */
-    LOCK_SKIP,   /* the request goes on without it */
+    LOCK_SKIP,   /* the request skips that lock */
 };
 
 /* The locks are taken in their order, and may repeat. A request that fails takes none. */
@@ -65,25 +65,24 @@ struct lock_request {
 enum lock_outcome {
     LOCK_GRANTED,
     LOCK_BUSY,
-    LOCK_DEADLOCK, /* its wait would have closed a cycle */
-    LOCK_FULL,     /* LOCK_LIMIT_CLUSTER */
+    LOCK_DEADLOCK, /* waiting would have caused a deadlock */
+    LOCK_FULL,     /* LOCK_LIMIT_CLUSTER is reached */
 };
 
 struct lock_response {
     enum lock_outcome outcome;
-    size_t position; /* BUSY, DEADLOCK: of the lock in the request */
-    /* GRANTED: the state at this log index has all that earlier holders of conflicting locks have
-     * committed. */
+    size_t position; /* BUSY, DEADLOCK: index of the failed lock in the request */
+    /* GRANTED: a log index that includes all commits of earlier holders of conflicting locks. */
     uint64_t index;
 };
 
-/* Sets of modes have one bit for each. */
+/* These two return a bit mask of modes. */
 unsigned lock_conflicts(unsigned mode);
 unsigned lock_modes_of(unsigned space);
 bool lock_is_valid(struct lock lock);
 /* Whether 'mode' conflicts with all that 'other' conflicts with. */
 bool lock_covers(unsigned mode, unsigned other);
-/* As pg_locks has them: "advisory", "RowExclusiveLock". */
+/* The names that pg_locks shows, such as "advisory" and "RowExclusiveLock". */
 const char *lock_space_name(unsigned space);
 const char *lock_mode_name(unsigned mode);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Acquires and renews this node's lease, sends lock requests, and matches responses to calls. */
 #include "locks/lock_client.h"
 
 #include "base/check.h"
@@ -15,19 +16,19 @@ static const unsigned allowed[] = {
 
 struct lock_client {
     struct lock_client_host host;
-    uint64_t leader; /* as the node knows it; 0: none */
+    uint64_t leader; /* the known leader, or 0 */
     struct lock_client_stats stats;
     uint64_t call_token;
-    TAILQ_HEAD(, lock_call) calls; /* open; they are sent unless the state is TAKING */
+    TAILQ_HEAD(, lock_call) calls; /* open calls; held back while the state is TAKING */
     struct lock_map calls_by_token;
 
     enum state state;
     uint64_t server; /* the node that was asked for the lease */
     uint64_t token;
     uint64_t confirmed_ms;
-    uint64_t timeout_ms;  /* 0: none */
-    uint64_t ping_ms;     /* when the next one is due */
-    uint64_t flush_token; /* of a FLUSH that has no answer yet; 0: none */
+    uint64_t timeout_ms;  /* 0 if the lease never expires */
+    uint64_t ping_ms;     /* when the next ping is due */
+    uint64_t flush_token; /* token of an unanswered FLUSH record, or 0 */
     struct lock_stream stream;
 };
 
@@ -73,13 +74,14 @@ static void remove_call(struct lock_client *c, struct lock_call *call)
     TAILQ_REMOVE(&c->calls, call, in_order);
 }
 
-/* False: the answer does not fit its call. */
+/* Completes the call that 'answer' belongs to. Returns false if the answer is inconsistent with
+ * it. */
 static bool take_answer(struct lock_client *c, const struct lock_record *answer)
 {
     struct lock_call *call =
         lock_map_find(&c->calls_by_token, (struct lock_map_key){0, answer->token});
     if (call == NULL) {
-        return true; /* cancelled */
+        return true; /* the call was cancelled */
     }
     const struct lock_request *request = &call->request;
     bool names_lock = answer->code == LOCK_BUSY || answer->code == LOCK_DEADLOCK;
@@ -119,7 +121,7 @@ static void lose(struct lock_client *c, const char *why)
     }
 }
 
-/* If the message is lost, the leader ends the lease after its timeout. */
+/* Gives up the lease and tells the leader. If the message is lost, the lease times out there. */
 static void leave(struct lock_client *c, const char *why)
 {
     const struct lock_message message = {
@@ -211,7 +213,8 @@ static bool take_records(struct lock_client *c)
     return input == LOCK_STREAM_EMPTY;
 }
 
-/* The time comes first: after a pause, grants may wait here whose lease has ended. */
+/* Checks for expiry first. After a process pause, queued messages may hold grants for a lease
+ * that has already ended. */
 void lock_client_receive(struct lock_client *c, uint64_t node, const struct lock_message *message,
                          uint64_t now_ms)
 {

@@ -2,15 +2,15 @@
 /* Searches the graph of waits for cycles, breadth first.
  *
  * A waiter waits for the holders that it conflicts with, and for the conflicting waiters before it
- * in its queue. The graph has no cycle before a new wait, so every cycle leads through that one. */
+ * in its queue. The graph has no cycle before a new wait, so every cycle leads through that wait. */
 #include "base/check.h"
 #include "locks/lock_table_state.h"
 
 struct search {
     struct table_owner *start;
     uint64_t number;
-    struct table_owner *last; /* of those to be visited */
-    bool found;               /* the notes of 'start' then lead backward through the cycle */
+    struct table_owner *last; /* tail of the queue of owners to visit */
+    bool found; /* if set, search.waiter links lead from 'start' backward through the cycle */
 };
 
 static void reach(struct search *s, struct table_owner *waiter, struct table_owner *blocker,
@@ -39,7 +39,8 @@ static void reach_holders(struct search *s, struct table_owner *waiter)
     }
 }
 
-/* It stops at a waiter that itself waits for all the rest, so a long queue costs little. */
+/* Visits the conflicting waiters ahead of 'waiter' in its queue. Stops at a waiter that itself
+ * waits for all the remaining ones, which keeps long queues cheap. */
 static void reach_earlier_waiters(struct search *s, struct table_owner *waiter)
 {
     for (struct table_owner *earlier = TAILQ_PREV(waiter, table_owners, in_queue); earlier != NULL;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the rows of a lock listing. */
 #include "locks/lock_list.h"
 
 #include "base/check.h"

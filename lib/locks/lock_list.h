@@ -15,9 +15,9 @@ enum { LOCK_LIST_SIZE_MAX = 4 * 1024 * 1024 };
 struct lock_row {
     struct lock lock;
     bool granted;
-    bool is_local; /* its session is on the node that has asked */
+    bool is_local; /* the session runs on the node that requested the list */
     uint32_t session;
-    struct bytes node; /* the name; borrowed */
+    struct bytes node; /* node name; borrowed */
 };
 
 /* 'list' must be empty. */
@@ -26,7 +26,7 @@ void lock_list_add(struct buf *list, const struct lock_row *row);
 
 /* Reads the start of a list, and returns whether it is complete. */
 bool lock_list_open(struct cursor *list);
-/* False: the end. list->bad tells whether it is malformed. */
+/* Reads the next row. Returns false at the end, or with list->bad set for malformed input. */
 bool lock_list_next(struct cursor *list, struct lock_row *out);
 
 #endif

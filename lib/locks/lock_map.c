@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A chained hash table that doubles when full and halves when less than one eighth full. */
 #include "locks/lock_map.h"
 
 #include "base/check.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A hash table of entries that are embedded in their owners' structs, by a key of two words.
- * A map of zeros is empty and ready. One thread. */
+/* An intrusive hash table with 128-bit keys. A zeroed map is empty and ready for use. Not
+ * thread-safe. */
 #ifndef TIDEMARK_LOCKS_LOCK_MAP_H
 #define TIDEMARK_LOCKS_LOCK_MAP_H
 
@@ -17,7 +17,7 @@ struct lock_map_entry {
 };
 
 struct lock_map {
-    uint64_t seed; /* so that a client cannot choose keys that collide; set while it is empty */
+    uint64_t seed; /* keeps clients from choosing colliding keys; set it while the map is empty */
     struct lock_map_entry **buckets;
     size_t bucket_count; /* 0, or a power of two */
     size_t count;

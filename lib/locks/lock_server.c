@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Tracks each node's lease on the leader, and passes the node's requests to the lock table. */
 #include "locks/lock_server.h"
 
 #include <sys/queue.h>
@@ -24,23 +25,25 @@ struct link {
     enum state state;
     uint64_t node;
     uint64_t token;
-    uint64_t lease; /* that has locks in the table; unless LIVE, it is still to be ended */
+    /* The lease that owns the node's locks, or 0. Unless the link is LIVE, the log must still
+     * end it. */
+    uint64_t lease;
     uint64_t timeout_ms;
     uint64_t heard_ms;
-    uint64_t stamp_ms; /* the node's */
+    uint64_t stamp_ms; /* the latest timestamp received, by the node's clock */
     bool reply_due;
     struct lock_stream stream;
-    uint64_t flush_wanted, flush_asked; /* tokens */
+    uint64_t flush_wanted, flush_asked; /* tokens of the latest FLUSH needed and sent */
     uint64_t index_granted, index_announced;
 };
 
-/* A request that will not wait for locks, while it waits for the releases of other nodes. */
+/* A NOWAIT or SKIP request that is postponed until other nodes have flushed their releases. */
 struct deferred {
     TAILQ_ENTRY(deferred) entry;
     struct lock_owner owner;
     uint64_t token;
     enum lock_policy policy;
-    uint32_t links; /* that have not flushed */
+    uint32_t links; /* bit mask of the links that have not flushed yet */
     uint64_t flush_token;
     size_t count;
     struct lock locks[];
@@ -85,7 +88,7 @@ static size_t position_of_lease(const struct lock_server *s, uint64_t lease)
     return i;
 }
 
-/* NULL: all are in use. */
+/* Returns NULL if all links are in use. */
 static struct link *add_link(struct lock_server *s, uint64_t node)
 {
     size_t i = s->link_count < LINKS_MAX ? s->link_count++ : 0;
@@ -99,7 +102,8 @@ static struct link *add_link(struct lock_server *s, uint64_t node)
     return &s->links[i];
 }
 
-/* The link of the message's token, which may be new. NULL: it has none. */
+/* Returns the link for the message's token. A PING without a lease starts a link for a new
+ * token. Returns NULL for any other unknown token, or if no link is free. */
 static struct link *link_of_message(struct lock_server *s, uint64_t node,
                                     const struct lock_message *message)
 {
@@ -107,7 +111,7 @@ static struct link *link_of_message(struct lock_server *s, uint64_t node,
     if (l != NULL && l->token == message->token) {
         return l;
     }
-    /* The tokens of another process are far away. */
+    /* A slightly lower token marks a delayed message. A restarted node uses a distant token. */
     bool is_late = l != NULL && l->state != ENDED && l->token - message->token <= UINT32_MAX;
     if (message->kind != LOCK_MESSAGE_PING || message->lease != 0 || is_late) {
         return NULL;
@@ -150,7 +154,7 @@ static void on_answer(void *context, const struct lock_answer *answer)
     l->index_granted = record.index > l->index_granted ? record.index : l->index_granted;
 }
 
-/* Takes it. */
+/* Submits the request to the lock table and frees it. */
 static void run_request(struct lock_server *s, struct deferred *d)
 {
     lock_table_acquire(s->table, d->owner, d->token,
@@ -158,7 +162,7 @@ static void run_request(struct lock_server *s, struct deferred *d)
     mem_free(d);
 }
 
-/* The releases of this link, up to that token, have all arrived. */
+/* Notes that link 'l' has flushed up to 'flush_token', and runs the requests that are now ready. */
 static void run_deferred(struct lock_server *s, const struct link *l, uint64_t flush_token)
 {
     for (struct deferred *d = TAILQ_FIRST(&s->deferred), *next; d != NULL; d = next) {
@@ -188,7 +192,8 @@ struct rivals {
     struct deferred *request;
 };
 
-/* The releases of the request's own node have come before it, in the same stream. */
+/* Makes the request wait for a flush from the conflicting owner's node. The requester's own node
+ * needs no flush, because its releases precede the request in the same stream. */
 static void note_rival(void *context, const struct lock_listing *rival)
 {
     const struct rivals *r = context;
@@ -363,12 +368,13 @@ bool lock_server_next_order(const struct lock_server *s, struct lock_lease_order
     return false;
 }
 
-/* A TAKE serves whichever token the link has by now, because no node has heard of that lease. */
+/* A new lease goes to the link's current token, even if an earlier token asked for it. This is
+ * safe because no node knows the lease yet. */
 void lock_server_applied(struct lock_server *s, struct lock_lease_order order, uint64_t index)
 {
     struct link *l = find_link(s, order.node);
     if (l == NULL) {
-        return; /* the link had no lease and went to another node; the new lease has no locks */
+        return; /* the link was reused for another node; the new lease has no locks */
     }
     CHECK(l->state != LIVE);
     CHECK(order.lease == 0 || order.lease == l->lease);

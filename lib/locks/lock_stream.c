@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Go-back-N retransmission with cumulative acknowledgements. Data after a gap is discarded. */
 #include "locks/lock_stream.h"
 
-enum { KEPT_SIZE_MAX = 64 * 1024 }; /* of an empty buffer */
+enum { KEPT_SIZE_MAX = 64 * 1024 }; /* a larger buffer is freed when it becomes empty */
 
 void lock_stream_deinit(struct lock_stream *s)
 {

@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Grants, queues and releases locks.
+ *
+ * A request takes its locks in order, and waits in at most one queue at a time. When its wait
+ * ends, the owner moves to the 'ready' list. continue_ready() then resumes the request, so that
+ * serving a queue never recurses. */
 #include "locks/lock_table.h"
 
 #include "base/check.h"
@@ -13,12 +18,12 @@ struct lock_table {
     struct lock_map holds;
     struct lock_map owners;
     struct table_owners all;
-    struct table_owners ready; /* their wait is over, and their request goes on */
+    struct table_owners ready; /* owners whose wait has ended and whose request must be resumed */
     size_t requested_count;    /* locks in open requests */
     uint64_t search_count;
     struct lock_table_stats stats;
     uint64_t floor;
-    uint64_t *released; /* RELEASE_SLOTS log indexes */
+    uint64_t *released; /* the highest log index of a release, by hash of object and mode */
 };
 
 static uint64_t higher(uint64_t a, uint64_t b)
@@ -83,7 +88,7 @@ static unsigned modes_held(const struct lock_table *t, const struct table_object
     return hold != NULL ? hold->modes : 0;
 }
 
-/* What the holders have, without one that has the modes 'own'. */
+/* Returns the modes held on 'x', not counting one owner that holds the modes 'own'. */
 static unsigned modes_of_others(const struct table_object *x, unsigned own)
 {
     unsigned modes = 0;
@@ -131,7 +136,7 @@ static uint64_t index_of_grant(const struct lock_table *t, struct lock lock)
 
 /* --- queues --- */
 
-/* The owner has the next lock of its request. 'takes': it did not hold it before. */
+/* Grants the next lock of the owner's request. 'takes' is false if the owner already holds it. */
 static void grant(struct lock_table *t, struct table_object *x, struct table_owner *o, bool takes)
 {
     struct table_request *r = &o->request;
@@ -202,8 +207,9 @@ static void remove_lock(struct lock_table *t, struct table_owner *o, struct lock
     }
 }
 
-/* Whether an owner with the modes 'own' must wait for 'mode'. Its place is before *behind, the
- * first waiter that it blocks, or else at the end. */
+/* Whether an owner that holds the modes 'own' must wait for 'mode'. Sets *behind to the first
+ * waiter that the owner blocks, before which it must be queued, or to NULL for the end of the
+ * queue. */
 static bool must_wait(const struct table_object *x, unsigned own, unsigned mode,
                       struct table_owner **behind)
 {
@@ -216,7 +222,7 @@ static bool must_wait(const struct table_object *x, unsigned own, unsigned mode,
     return (lock_conflicts(mode) & modes) != 0;
 }
 
-/* False: the wait closes a cycle. */
+/* Queues the owner for its next lock. Returns false if that causes a deadlock. */
 static bool join_queue(struct lock_table *t, struct table_object *x, struct table_owner *o,
                        struct table_owner *behind)
 {
@@ -231,7 +237,7 @@ static bool join_queue(struct lock_table *t, struct table_object *x, struct tabl
     t->stats.waiting_count++;
     t->stats.waits++;
     if (LIST_EMPTY(&o->holds)) {
-        return true; /* nobody waits for it */
+        return true; /* an owner without locks cannot close a cycle */
     }
     if (lock_cycles_is_deadlocked(o, ++t->search_count)) {
         t->stats.deadlocks++;
@@ -254,7 +260,7 @@ static void close_request(struct lock_table *t, struct table_owner *o)
     o->request = (struct table_request){0};
 }
 
-/* The owner must not be among the ready ones. */
+/* Releases the locks that the open request has taken. The owner must not be in the 'ready' list. */
 static void undo_request(struct lock_table *t, struct table_owner *o)
 {
     const struct table_request *r = &o->request;
@@ -313,7 +319,8 @@ static void continue_request(struct lock_table *t, struct table_owner *o)
     finish_request(t, o, LOCK_GRANTED);
 }
 
-/* Every public function that changes the table ends with this. */
+/* Resumes the requests whose wait has ended. Public functions call it after they change any
+ * lock. */
 static void continue_ready(struct lock_table *t)
 {
     struct table_owner *o;
@@ -323,8 +330,8 @@ static void continue_ready(struct lock_table *t)
     }
 }
 
-/* No owner may be ready. Those that match leave their queues first, so that none of them gets a
- * lock that another of them gives back. */
+/* Removes all owners, or the owners of 'lease'. They leave their queues first, so that none is
+ * granted a lock that another one releases. The 'ready' list must be empty. */
 static void remove_owners(struct lock_table *t, bool all, uint64_t lease)
 {
     struct table_owner *o;
@@ -446,7 +453,7 @@ void lock_table_raise_floor(struct lock_table *t, uint64_t index)
     t->floor = higher(t->floor, index);
 }
 
-/* --- looking --- */
+/* --- listing and statistics --- */
 
 static void visit_hold(const struct table_hold *hold, lock_visitor *visit, void *context)
 {

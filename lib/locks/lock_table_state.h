@@ -13,53 +13,54 @@
 #include "locks/lock_table.h"
 
 struct table_hold {
-    struct lock_map_entry entry; /* first */
+    struct lock_map_entry entry; /* must be the first member */
     LIST_ENTRY(table_hold) of_object;
     LIST_ENTRY(table_hold) of_owner;
     struct table_object *object;
     struct table_owner *owner;
-    unsigned modes; /* not empty */
+    unsigned modes; /* bit mask of held modes; never 0 */
 };
 
 TAILQ_HEAD(table_owners, table_owner);
 
 struct table_object {
-    struct lock_map_entry entry; /* first */
+    struct lock_map_entry entry; /* must be the first member */
     LIST_HEAD(, table_hold) holds;
     struct table_owners queue;
     uint32_t holder_counts[LOCK_MODE_COUNT];
 };
 
 struct table_request {
-    struct lock *locks; /* NULL: none is open. Its allocation also holds the two arrays. */
+    /* NULL if no request is open; also owns the memory of the next two arrays. */
+    struct lock *locks;
     bool *granted;
-    bool *taken; /* by this request, so a failure gives them back */
+    bool *taken; /* locks newly acquired by this request, which a failure releases */
     size_t count;
-    size_t position; /* of the next lock */
+    size_t position; /* index of the next lock to acquire */
     enum lock_policy policy;
     uint64_t token;
     uint64_t index;
 };
 
-/* The notes of the last search for a cycle that has reached an owner. */
+/* An owner's state in the latest cycle search that reached it. */
 struct table_search {
     uint64_t number;
-    struct table_owner *next;   /* to be visited */
-    struct table_owner *waiter; /* from which it was reached */
-    bool by_queue;              /* that one waits only because of the queue's order */
+    struct table_owner *next;   /* the next owner to visit */
+    struct table_owner *waiter; /* the owner from which this one was reached */
+    bool by_queue;              /* 'waiter' waits for this owner only because of the queue order */
 };
 
 struct table_owner {
-    struct lock_map_entry entry; /* first */
+    struct lock_map_entry entry; /* must be the first member */
     struct lock_owner id;
     TAILQ_ENTRY(table_owner) of_table;
     LIST_HEAD(, table_hold) holds;
     struct table_request request;
 
-    struct table_object *awaited;      /* NULL: it does not wait */
-    TAILQ_ENTRY(table_owner) in_queue; /* of that object, or of the table's ready owners */
-    unsigned mode;                     /* that it waits for */
-    bool passes;                       /* it waits only for the holders */
+    struct table_object *awaited;      /* the object that the owner waits for, or NULL */
+    TAILQ_ENTRY(table_owner) in_queue; /* in awaited->queue, or in the table's 'ready' list */
+    unsigned mode;                     /* the awaited mode */
+    bool passes;                       /* the owner skips the queue and waits only for holders */
     struct table_search search;
 };
 
@@ -67,8 +68,8 @@ struct table_owner {
 
 /* Whether 'start' waits for itself through holders alone. */
 bool lock_cycles_is_deadlocked(struct table_owner *start, uint64_t number);
-/* For a 'start' that is not deadlocked: a waiter that must pass its queue to break a cycle through
- * 'start'. NULL: there is no cycle. */
+/* Returns a waiter that must skip its queue to break a cycle through 'start', or NULL if there
+ * is no cycle. 'start' must not be deadlocked. */
 struct table_owner *lock_cycles_find_passer(struct table_owner *start, uint64_t number);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes, decodes and validates the messages and records of the lock protocol. */
 #include "locks/lock_wire.h"
 
 #include "base/check.h"

@@ -6,7 +6,7 @@
  *   record:   size u32 | kind u8 | code u8 | session varint | token varint | position varint
  *             | index varint | rest
  *
- * Messages may be lost, repeated or reordered. The data of those with one token forms a stream of
+ * Messages may be lost, repeated or reordered. The data sent under one token forms a stream of
  * records in each direction (lock_stream.h). Fields that a kind does not use are 0. */
 #ifndef TIDEMARK_LOCKS_LOCK_WIRE_H
 #define TIDEMARK_LOCKS_LOCK_WIRE_H
@@ -18,7 +18,7 @@ enum lock_message_kind {
     LOCK_MESSAGE_CALL = 1,
     LOCK_MESSAGE_PING,  /* a CALL that needs a REPLY; without a lease, it asks for one */
     LOCK_MESSAGE_LEAVE, /* the node has given up the lease */
-    LOCK_MESSAGE_LIST,  /* has only a token of its own */
+    LOCK_MESSAGE_LIST,  /* asks for a LISTING; uses only 'token', unrelated to any lease */
     /* From the leader. */
     LOCK_MESSAGE_REPLY,
     LOCK_MESSAGE_ENDED,   /* the token has no lease any more */
@@ -30,29 +30,29 @@ struct lock_message {
     uint64_t token; /* rises with each lease that a process asks for */
     uint64_t lease;
     uint64_t stamp_ms;   /* the node's clock; a REPLY has the highest that the leader has seen */
-    uint64_t timeout_ms; /* REPLY: the node keeps the lease for so long after that; 0: for ever */
-    uint64_t received;   /* bytes of the other direction's stream */
-    uint64_t offset;     /* of the data in this direction's */
+    uint64_t timeout_ms; /* REPLY: the lease is valid this long after stamp_ms; 0 for no limit */
+    uint64_t received;   /* acknowledges this many bytes of the peer's stream */
+    uint64_t offset;     /* position of 'data' in the sender's stream */
     struct bytes data;   /* borrowed */
 };
 
 void lock_message_put(struct buf *out, const struct lock_message *message);
-/* False: it is malformed. */
+/* Returns false if the message is malformed. */
 bool lock_message_read(struct bytes in, struct lock_message *out);
 
 enum lock_record_kind {
     /* To the leader. */
     LOCK_RECORD_ACQUIRE = 1, /* session, token, code: the policy, rest: locks */
     LOCK_RECORD_RELEASE, /* session, index, rest: locks; it also cancels the session's request */
-    LOCK_RECORD_FLUSHED, /* token of a FLUSH: all releases up to then come before this */
+    LOCK_RECORD_FLUSHED, /* token of the FLUSH that it answers; follows all pending releases */
     /* From the leader. */
     LOCK_RECORD_ANSWER, /* token, code: the outcome, position, index, rest: 0 or 1 for each lock */
-    LOCK_RECORD_FLUSH,  /* token */
+    LOCK_RECORD_FLUSH,  /* token; asks the node to send its pending releases */
 };
 
 enum {
     LOCK_RECORD_HEAD_SIZE = 4,
-    LOCK_RECORD_SIZE_MAX = 64 + LOCK_LIMIT_REQUEST * LOCK_ENCODED_SIZE, /* after the head */
+    LOCK_RECORD_SIZE_MAX = 64 + LOCK_LIMIT_REQUEST * LOCK_ENCODED_SIZE, /* without the size field */
 };
 
 struct lock_record {
@@ -65,10 +65,11 @@ struct lock_record {
     struct bytes rest; /* borrowed */
 };
 
-/* The locks follow record->rest. At most LOCK_LIMIT_REQUEST of them. */
+/* Encodes a record, with at most LOCK_LIMIT_REQUEST locks appended to record->rest. */
 void lock_record_put(struct buf *out, const struct lock_record *record, const struct lock *locks,
                      size_t count);
-/* 'in' is a record without its head. False: it is malformed. The code and the locks are checked. */
+/* Decodes a record without its size field. Returns false if the layout, code or locks are
+ * invalid. */
 bool lock_record_read(struct bytes in, struct lock_record *out);
 
 #endif
