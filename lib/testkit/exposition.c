@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A line-by-line parser that checks each metric family and histogram as it ends. */
 #include "testkit/exposition.h"
 
 #include <math.h>
@@ -12,27 +13,27 @@
 
 enum { NAME_SIZE = 128, SERIES_SIZE = 256 };
 
-/* What was seen of the family that the lines are in, and of the histogram's series. */
+/* The parser's state, with the current metric family and histogram series. */
 struct reader {
     const char *text;
-    const char *line; /* the current one */
+    const char *line; /* start of the current line */
     char *why;
     char help[NAME_SIZE]; /* family of the last HELP */
-    char name[NAME_SIZE]; /* and of the last TYPE */
+    char name[NAME_SIZE]; /* family of the last TYPE */
     char type[NAME_SIZE];
     unsigned samples;
-    char labels[SERIES_SIZE]; /* of the buckets being read, without le */
-    double le, count;         /* of the last bucket */
+    char labels[SERIES_SIZE]; /* labels of the current histogram, without le */
+    double le, count;         /* upper bound and value of the last bucket */
     bool in_buckets;
 };
 
 /* One sample: name{labels} value. */
 struct sample {
     char name[NAME_SIZE];
-    char labels[SERIES_SIZE]; /* without le, each with a comma behind it */
+    char labels[SERIES_SIZE]; /* without le; each is followed by a comma */
     char le[NAME_SIZE];
     double value;
-    size_t series_size; /* name and labels as they stand */
+    size_t series_size; /* length of the name and labels in the input */
 };
 
 static bool bad(struct reader *r, const char *format, ...) ERR_FORMAT(2, 3);
@@ -48,7 +49,7 @@ static bool bad(struct reader *r, const char *format, ...)
     return false;
 }
 
-/* A name at *p, which moves behind it. */
+/* Copies the name at *p to dst, and advances *p past it. */
 static bool take_name(const char **p, char dst[NAME_SIZE])
 {
     static const char first[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_";
@@ -71,7 +72,7 @@ static bool take_char(const char **p, char wanted)
     return true;
 }
 
-/* "value" at *p, as it stands between the quotes. */
+/* Copies the quoted value at *p to dst without unescaping it, and advances *p past it. */
 static bool take_value(const char **p, char dst[NAME_SIZE])
 {
     const char *end = *p + 1;
@@ -140,7 +141,7 @@ static bool ends_with(const char *text, const char *end)
     return size >= strlen(end) && strcmp(text + size - strlen(end), end) == 0;
 }
 
-/* Whether 'part' stands at the start of a line before the current one. */
+/* Whether an earlier line starts with 'part'. */
 static bool stood_before(const struct reader *r, const char *part, size_t size)
 {
     for (const char *line = r->text; line < r->line; line = strchr(line, '\n') + 1) {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A strict reader of the text format of Prometheus (0.0.4), to judge what a node
- * exports. Besides the syntax it wants: HELP and TYPE before the samples of each family,
- * no family and no series twice, counters (and only they) that end in _total, and
- * histograms whose buckets rise to their count. */
+/* Validates a node's metrics in the Prometheus text format (0.0.4).
+ *
+ * Besides the syntax, it checks four rules. HELP and TYPE precede the samples of each family. No
+ * family or series appears twice. Counters, and only counters, end in _total. Histogram buckets
+ * are cumulative and end at the count. */
 #ifndef TIDEMARK_TESTKIT_EXPOSITION_H
 #define TIDEMARK_TESTKIT_EXPOSITION_H
 
@@ -11,9 +12,10 @@
 
 enum { EXPOSITION_WHY_SIZE = 256 };
 
-/* False: 'why' says what is wrong, and in which line. */
+/* Returns false for invalid text, with the problem and the offending line in 'why'. */
 bool exposition_is_good(const char *text, char why[EXPOSITION_WHY_SIZE]);
-/* The value of a series as it stands there: name{label="value"}. NaN: it is not there. */
+/* Returns the value of a series, spelled exactly as in the text: name{label="value"}. Returns
+ * NaN if the series is absent. */
 double exposition_value(const char *text, const char *series);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Records a file's unsynced writes, and applies them sector by sector at a sync or power
+ * failure. */
 #include "testkit/fake_content.h"
 
 #include <string.h>
@@ -121,7 +123,7 @@ uint64_t fake_content_choices(const struct fake_content *c)
     return count;
 }
 
-/* One choice of a piece reaches 'image'. */
+/* Applies one sector, or the size change, of a piece to 'image'. */
 static void apply_choice(struct sparse *image, const struct piece *piece, uint64_t choice)
 {
     if (piece->sector_count == 0) {
@@ -149,7 +151,8 @@ static void apply_piece(struct sparse *image, const struct piece *piece)
     }
 }
 
-/* Where the layers differ in pending pieces alone, the cache's page is right. */
+/* Syncs a piece by sharing the cache's pages with the platter. Valid only if c->diverged is
+ * false. */
 static void share_piece(struct fake_content *c, const struct piece *piece)
 {
     if (piece->sector_count == 0) {

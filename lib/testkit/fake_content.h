@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The bytes of one file of a fake disk, in two layers; internal to it.
+/* The contents of one file on the fake disk, in two layers. Internal to the fake disk.
  *
  *   cache     what processes see
- *   platter   what a power failure leaves
+ *   platter   what survives a power failure
  *
- * Between them wait the unsynced writes and resizes, in order ("pieces"). A sync
- * moves them to the platter; a power failure moves what a chooser keeps.
+ * Unsynced writes and resizes wait in an ordered list of "pieces". A sync applies all of them to
+ * the platter. At a power failure, a chooser decides what is applied.
  *
- * A piece offers one choice per sector, and one more for the file's new size if
- * it grew; a resize is one choice. */
+ * A "choice" is one decision to keep or lose. A write has one choice per sector, and one for the
+ * new size if it extended the file. A resize is one choice. */
 #ifndef TIDEMARK_TESTKIT_FAKE_CONTENT_H
 #define TIDEMARK_TESTKIT_FAKE_CONTENT_H
 
@@ -24,11 +24,11 @@ struct piece {
     uint64_t sector_first;
     uint64_t sector_count; /* 0: a resize */
     uint8_t *data;         /* owned, whole sectors; NULL: zeros */
-    uint64_t size_before;  /* of the file */
+    uint64_t size_before;  /* file size before the operation */
     uint64_t size_after;
 };
 
-/* Embedded; all zero is an empty one. */
+/* A zeroed struct is an empty file. */
 struct fake_content {
     struct sparse cache;
     struct sparse platter;
@@ -37,34 +37,34 @@ struct fake_content {
     size_t piece_capacity;
     uint64_t sectors_pending;
     bool diverged;         /* the layers differ where no piece is pending */
-    uint64_t *bad_sectors; /* fail to read until written */
+    uint64_t *bad_sectors; /* sectors that fail to read until they are rewritten */
     size_t bad_count;
     size_t bad_capacity;
 };
 
 void fake_content_deinit(struct fake_content *c);
-/* dst is empty before. */
+/* dst must be empty. */
 void fake_content_init_copy(struct fake_content *dst, const struct fake_content *src);
 
 void fake_content_write(struct fake_content *c, uint64_t offset, struct bytes data);
 void fake_content_resize(struct fake_content *c, uint64_t size);
 /* All pending pieces reach the platter. */
 void fake_content_sync(struct fake_content *c);
-/* The first 'kept' choices reach the platter, all others are forgotten, though
- * the cache still shows them: what a failed fsync leaves. */
+/* Simulates a failed fsync. The first 'kept' choices reach the platter. The others are lost,
+ * although the cache still shows them. */
 void fake_content_sync_failed(struct fake_content *c, uint64_t kept);
 /* The oldest pieces reach the platter until at most 'sectors_max' are pending. */
 void fake_content_write_back(struct fake_content *c, uint64_t sectors_max);
-/* The cache forgets what no piece is pending for, and shows the platter there. */
+/* Drops clean pages, so that the cache shows the platter plus the pending pieces. */
 void fake_content_evict(struct fake_content *c);
 
 uint64_t fake_content_choices(const struct fake_content *c);
-/* The kept choices reach the platter, and the cache becomes the same. 'file' is
- * handed to the chooser. */
+/* Applies the choices that 'chooser' keeps to the platter, and resets the cache from it. 'file'
+ * is passed to the chooser. */
 void fake_content_power_fail(struct fake_content *c, size_t file,
                              const struct fake_disk_chooser *chooser);
 
-/* Changes both layers, and no piece. */
+/* Overwrites the cache and the platter directly. Pending pieces are unchanged. */
 void fake_content_damage(struct fake_content *c, uint64_t offset, struct bytes data);
 void fake_content_damage_size(struct fake_content *c, uint64_t size);
 void fake_content_add_bad_sectors(struct fake_content *c, uint64_t offset, uint64_t size);

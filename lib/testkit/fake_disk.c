@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The test's controls for a fake disk: crashes, faults, snapshots and corruption. */
 #include "testkit/fake_disk.h"
 
 #include <stdio.h>
@@ -70,15 +71,16 @@ void fake_disk_power_fail_by(struct fake_disk *d, const struct fake_disk_chooser
 /* How one random power failure treats one file. */
 struct random_loss {
     struct random *random;
-    size_t file;            /* of the last question */
-    uint64_t kept_of_8;     /* chance of each sector */
-    uint64_t prefix;        /* so many are kept before chance decides */
-    uint64_t names_of_8;    /* chance of each name change */
-    bool names_lost;        /* of all directories, once one was lost: a journal */
-    bool names_are_journal; /* changes of names survive as one prefix */
+    size_t file;            /* the file of the previous choice */
+    uint64_t kept_of_8;     /* chance that a sector is kept, in eighths */
+    uint64_t prefix;        /* leading choices that are always kept */
+    uint64_t names_of_8;    /* chance that a directory change is kept, in eighths */
+    bool names_lost;        /* some directory change has been lost */
+    bool names_are_journal; /* after one lost change, all later changes in any directory are lost */
 };
 
-/* Mostly all or nothing, as when a file's pages went out together or not. */
+/* Draws a probability in eighths. It is often 0 or 8, as a file's pages tend to be flushed
+ * together. */
 static uint64_t random_eighths(struct random *r)
 {
     static const uint64_t eighths[] = {0, 0, 8, 8, 1, 4, 4, 7};
@@ -149,7 +151,7 @@ void fake_disk_power_fail_keep_all(struct fake_disk *d)
 }
 
 struct listed_loss {
-    const bool *keep; /* the next answer */
+    const bool *keep; /* the decision for the next choice */
     uint64_t names_left;
 };
 
@@ -215,7 +217,7 @@ void fake_disk_fail(struct fake_disk *d, struct fake_disk_fault rule)
     CHECK(strlen(filter) < sizeof d->faults[i].filter);
     d->faults[i] = (struct fault){.rule = rule, .armed = true};
     (void)snprintf(d->faults[i].filter, sizeof d->faults[i].filter, "%s", filter);
-    d->faults[i].rule.path = NULL; /* was the caller's */
+    d->faults[i].rule.path = NULL; /* do not keep the caller's pointer */
 }
 
 void fake_disk_fail_next(struct fake_disk *d, enum fake_disk_call call, enum err_code code)
@@ -391,7 +393,7 @@ void fake_disk_truncate(struct fake_disk *d, const char *path, uint64_t size)
 void fake_disk_remove(struct fake_disk *d, const char *path)
 {
     char name[IO_NAME_MAX + 1];
-    (void)content_of(d, path); /* is a file */
+    (void)content_of(d, path); /* panics unless 'path' is a file */
     struct inode *dir = disk_state_find_parent(&d->state, path, name);
     disk_state_remove(&d->state, dir, name);
     disk_state_sync_dir(&d->state, dir);

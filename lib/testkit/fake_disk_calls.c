@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements struct io for the fake disk. Each operation first checks for an injected fault. */
 #include "testkit/fake_disk_calls.h"
 
 #include <inttypes.h>
@@ -8,7 +9,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 
-/* As the system calls are named in messages of the real io. */
+/* The system call names for error messages, to match io_posix.c. */
 static const char *const call_names[FAKE_DISK_CALL_COUNT] = {
     [FAKE_DISK_OPEN] = "open",      [FAKE_DISK_READ] = "pread",    [FAKE_DISK_WRITE] = "pwrite",
     [FAKE_DISK_SYNC] = "fdatasync", [FAKE_DISK_SIZE] = "fstat",    [FAKE_DISK_RESIZE] = "ftruncate",
@@ -81,8 +82,8 @@ static enum err_code begin_file(struct fake_file *f, enum fake_disk_call call,
     return code;
 }
 
-/* As begin(), for calls of which a fault leaves nothing or everything: true if
- * the call has an effect, *code says what it returns. */
+/* Like begin(), for all-or-nothing calls. Returns whether the call takes effect, and sets *code
+ * to its result. */
 static bool begin_whole(struct fake_disk *d, enum fake_disk_call call, const char *path,
                         enum err_code *code, struct err *e)
 {
@@ -97,7 +98,7 @@ static bool begin_whole(struct fake_disk *d, enum fake_disk_call call, const cha
 
 /* --- one file --- */
 
-/* See fake_disk_misread(). */
+/* Flips a bit in the data read, if fake_disk_misread() has selected this read. */
 static void spoil(struct fake_disk *d, const struct fake_content *content, uint64_t offset,
                   uint8_t *dst, size_t size)
 {
@@ -287,7 +288,7 @@ static void fake_forget(struct file *file, uint64_t offset, uint64_t size)
     (void)size;
     if (f->inode != NULL && !f->inode->is_dir) {
         fake_content_evict(
-            &f->inode->content); /* of the whole file: a cache may do that any time */
+            &f->inode->content); /* ignores the range, as a real cache may evict any page */
     }
 }
 
@@ -337,7 +338,7 @@ static struct fake_file *attach(struct fake_disk *d, struct inode *inode, const 
 
 /* --- names --- */
 
-/* The file of a path, made if the flags say so. */
+/* Looks up a file, and creates it if 'flags' has IO_CREATE. */
 static enum err_code find_or_make(struct fake_disk *d, const char *path, unsigned flags,
                                   enum fake_disk_call call, struct inode **out, struct err *e)
 {
@@ -373,7 +374,7 @@ static enum err_code fake_open(struct io *io, const char *path, unsigned flags, 
     if (code != ERR_OK) {
         return code;
     }
-    if (injected != ERR_OK) { /* made, but the caller is not told */
+    if (injected != ERR_OK) { /* the file may have been created, but the call fails */
         return fail(e, injected, path, FAKE_DISK_OPEN, "injected");
     }
     *out = &attach(d, inode, path, flags)->file;
@@ -566,7 +567,7 @@ static enum err_code fake_space(struct io *io, const char *path, uint64_t *free_
     return ERR_OK;
 }
 
-/* --- time and chance --- */
+/* --- clocks and entropy --- */
 
 static uint64_t fake_monotonic_us(struct io *io)
 {

@@ -30,22 +30,22 @@ struct fake_file {
 struct fake_disk {
     struct io io;
     struct disk_state state;
-    struct fake_file *files; /* all that are not closed */
+    struct fake_file *files; /* list of open files */
     size_t file_count;
     struct fault faults[FAKE_DISK_FAULTS_MAX];
     uint64_t faults_seen;
     struct {
-        const struct fake_content *content; /* of the file */
+        const struct fake_content *content; /* the affected file */
         uint64_t offset;
-        uint64_t nth; /* read of that byte from now on; 0: none */
+        uint64_t nth; /* which future read of that byte is wrong; 0 for none */
     } misread;
     uint64_t calls;
     uint64_t calls_of[FAKE_DISK_CALL_COUNT];
-    uint64_t calls_max;             /* further ones fail */
-    void (*watcher)(void *context); /* NULL: nobody watches */
+    uint64_t calls_max;             /* calls beyond this number fail */
+    void (*watcher)(void *context); /* may be NULL */
     void *watcher_context;
     uint64_t capacity_pages; /* UINT64_MAX: no limit */
-    uint64_t write_back_max; /* sectors of one file */
+    uint64_t write_back_max; /* unsynced sectors allowed per file */
     uint64_t monotonic_us;
     int64_t wall_us;
     struct random entropy;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maintains the fake disk's reference-counted inodes, and decides which directory changes are
+ * durable. */
 #include "testkit/fake_disk_state.h"
 
 #include <stdio.h>
@@ -96,8 +98,8 @@ static void list_remove(struct disk_state *s, const struct inode *inode)
     memmove(s->inodes + at, s->inodes + at + 1, (s->inode_count - at) * sizeof *s->inodes);
 }
 
-/* Directories nest: those that lose their last name wait in a list, so that
- * freeing one never calls itself. */
+/* Drops a reference. An unreferenced inode is queued for reap(), so that freeing a directory
+ * tree needs no recursion. */
 static void drop(struct disk_state *s, struct inode *inode)
 {
     CHECK(inode->refs > 0);
@@ -168,7 +170,7 @@ static void forget_changes(struct disk_state *s)
 void disk_state_deinit(struct disk_state *s)
 {
     forget_changes(s);
-    /* Between the two layers directories may hold each other: cut all first. */
+    /* Directories can form reference cycles across the two layers, so drop all entries first. */
     for (size_t i = 0; i < s->inode_count; i++) {
         drop_entries(s, &s->inodes[i]->names_cache);
         drop_entries(s, &s->inodes[i]->names_platter);
@@ -231,7 +233,7 @@ void disk_state_init_copy(struct disk_state *dst, const struct disk_state *src)
     *dst = (struct disk_state){0};
     for (size_t i = 0; i < src->inode_count; i++) {
         struct inode *inode = inode_new(dst, src->inodes[i]->is_dir);
-        inode_ref(inode); /* held until all is in place */
+        inode_ref(inode); /* temporary reference, dropped below */
         fake_content_init_copy(&inode->content, &src->inodes[i]->content);
         inode->links = src->inodes[i]->links;
     }
@@ -242,7 +244,8 @@ void disk_state_init_copy(struct disk_state *dst, const struct disk_state *src)
     }
     copy_changes(dst, src);
     dst->root = counterpart_ref(dst, src, src->root);
-    /* Backwards, because what only an open file held goes away here. */
+    /* Iterate backwards, because inodes that only an open file referenced are removed from the
+     * array. */
     for (size_t i = dst->inode_count; i > 0; i--) {
         disk_state_unref(dst, dst->inodes[i - 1]);
     }
@@ -305,11 +308,11 @@ struct inode *disk_state_find_parent(const struct disk_state *s, const char *pat
     return dir;
 }
 
-/* One directory on the way down, and which of its entries is looked at. */
+/* One level of a depth-first walk: a directory and its next entry. */
 struct level {
     const struct inode *dir;
     size_t next;
-    size_t path_size; /* of the path to it */
+    size_t path_size; /* length of the directory's path */
 };
 
 bool disk_state_platter_path(const struct disk_state *s, const struct inode *inode,
@@ -457,8 +460,8 @@ static void add_dir(struct inode **dirs, size_t *count, struct inode *dir)
     }
 }
 
-/* A rename between two directories is one step: syncing one of them takes along
- * what came before it in the other. */
+/* A rename between two directories is atomic. Syncing either directory therefore also applies
+ * the changes that preceded the rename in the other. */
 void disk_state_sync_dir(struct disk_state *s, struct inode *dir)
 {
     struct inode **dirs = mem_array(2 * s->change_count + 1, sizeof *dirs);
@@ -499,7 +502,8 @@ uint64_t disk_state_pages_taken(const struct disk_state *s)
     return pages;
 }
 
-/* A change that is lost takes along all later ones of its directories. */
+/* Decides which name changes survive. After a lost change, all later changes of its directories
+ * are lost too. */
 static void choose_names(struct disk_state *s, const struct fake_disk_chooser *chooser)
 {
     struct inode **lost = mem_array(2 * s->change_count + 1, sizeof(struct inode *));
@@ -525,8 +529,8 @@ void disk_state_power_fail(struct disk_state *s, const struct fake_disk_chooser 
     }
     choose_names(s, chooser);
 
-    /* The platter's names become the cache's. Held, so that none goes away
-     * between losing its old name and getting its new one. */
+    /* Rebuild the cached entries from the platter. A temporary reference keeps each inode alive
+     * meanwhile. */
     size_t count = s->inode_count;
     struct inode **held = mem_array(count, sizeof *held);
     for (size_t i = 0; i < count; i++) {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a fake disk holds: its files and its directories, whose names too are in
- * two layers. Internal to the fake disk; tests use fake_disk.h.
+/* The inodes and directories of a fake disk. Internal; tests use fake_disk.h.
  *
- * Between cache and platter wait, in order, the unsynced changes of names of the
- * whole disk. Syncing a directory moves its changes; of a power failure a change
- * survives if the chooser keeps it and no earlier one of its directory was lost. */
+ * Like file contents, directory entries have a cache layer and a platter layer. The unsynced
+ * changes of all directories wait in one ordered list. Syncing a directory applies its changes
+ * to the platter. A change survives a power failure if the chooser keeps it and no earlier
+ * change of its directory was lost. */
 #ifndef TIDEMARK_TESTKIT_FAKE_DISK_STATE_H
 #define TIDEMARK_TESTKIT_FAKE_DISK_STATE_H
 
@@ -29,14 +29,14 @@ struct entries {
 };
 
 struct inode {
-    size_t refs;    /* entries in either layer, name changes, open files, the root */
-    size_t links;   /* entries in the cache */
+    size_t refs;  /* references from entries of both layers, name changes, open files and 'root' */
+    size_t links; /* entries in the cache */
     size_t handles; /* open files */
     bool is_dir;
     bool locked;
 
-    struct fake_content content; /* of a file */
-    struct entries names_cache;  /* of a directory */
+    struct fake_content content; /* files only */
+    struct entries names_cache;  /* directories only */
     struct entries names_platter;
     struct inode *next_dead;
 };
@@ -60,7 +60,7 @@ struct disk_state {
     struct name_change *changes;
     size_t change_count;
     size_t change_capacity;
-    /* Told of each change of names that reached the platter; may be NULL. */
+    /* Called for each name change that reaches the platter. May be NULL. */
     void (*applied)(void *context, const struct name_change *change);
     void *applied_context;
 };
@@ -78,7 +78,7 @@ struct inode *disk_state_find(const struct disk_state *s, const char *path);
  * 'name'; NULL if there is no such directory. */
 struct inode *disk_state_find_parent(const struct disk_state *s, const char *path,
                                      char name[IO_NAME_MAX + 1]);
-/* Where the platter has an inode; false: nowhere. The root is "". */
+/* Finds the inode's path on the platter, which is "" for the root. Returns false if it has none. */
 bool disk_state_platter_path(const struct disk_state *s, const struct inode *inode,
                              char path[IO_PATH_MAX]);
 struct inode *disk_state_entry(const struct inode *dir, const char *name);

@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A discrete-event simulation of TCP-like links.
+ *
+ * Packets and timers wait in a heap, ordered by time. An arriving packet changes the host's view
+ * of the link and queues an event. The process's view changes only when that event is delivered. */
 #include "testkit/fake_net.h"
 
 #include <string.h>
@@ -9,50 +13,50 @@
 
 enum { MILLION = 1000000 };
 
-/* What travels or waits in the heap. */
+/* The kinds of packets and timers in the heap. */
 enum item_kind {
     ITEM_MESSAGE,
     ITEM_CONNECT, /* asks for a link */
-    ITEM_ACCEPT,  /* grants it */
+    ITEM_ACCEPT,  /* accepts a CONNECT */
     ITEM_REFUSE,  /* nobody listens */
     ITEM_END,     /* the sender has no such link (any more) */
-    ITEM_TIMEOUT, /* of a connect; 'from' waits for 'to' */
-    ITEM_BREAK    /* of a link that holds messages; 'epoch' is the lane's mark */
+    ITEM_TIMEOUT, /* timer of a connection attempt by 'from' */
+    ITEM_BREAK    /* timer of a blocked direction; 'epoch' holds its held_mark */
 };
 
 struct item {
     uint64_t time_us;
-    uint64_t order; /* among those of one time */
+    uint64_t order; /* tie-breaker for equal times */
     enum item_kind kind;
     size_t from;
     size_t to;
     uint64_t epoch;
-    uint8_t *data; /* owned; of a message */
+    uint8_t *data; /* owned; ITEM_MESSAGE only */
     size_t size;
 };
 
-/* A queue of items or events, oldest first. */
+/* A queue of items, oldest first. */
 struct queue {
     struct item **items;
     size_t count;
     size_t capacity;
 };
 
-/* One node's side of its link to one peer. The host (its kernel) may be ahead of
- * the process, which acts on what it was told. */
+/* One node's side of a link. The host's kernel may know of changes that the process has not yet
+ * received as events. */
 struct side {
-    uint64_t epoch;   /* of the host; 0: down */
-    uint64_t told;    /* of the process; 0: down */
-    uint64_t attempt; /* epoch asked for, 0: none */
+    uint64_t epoch;   /* the link as the host sees it; 0 if down */
+    uint64_t told;    /* the link as the process sees it; 0 if down */
+    uint64_t attempt; /* epoch of the pending connection attempt, or 0 */
 };
 
 /* One direction between two nodes. */
 struct lane {
     bool blocked;
-    uint64_t last_us;   /* nothing arrived or will arrive later than this */
-    uint64_t floor_us;  /* messages don't arrive before this */
+    uint64_t last_us;   /* the latest arrival time scheduled so far */
+    uint64_t floor_us;  /* arrival of the last control packet, which messages cannot overtake */
     struct queue held;  /* waits until the direction is open */
-    uint64_t held_mark; /* of the break timer that counts */
+    uint64_t held_mark; /* identifies the current ITEM_BREAK timer */
 };
 
 struct node {
@@ -76,11 +80,11 @@ struct fake_net {
     struct item **heap; /* by time, then order */
     size_t heap_count;
     size_t heap_capacity;
-    struct ready_event *ready; /* [ready_first, ready_count): happened, to be told */
+    struct ready_event *ready; /* undelivered events, at [ready_first, ready_count) */
     size_t ready_first;
     size_t ready_count;
     size_t ready_capacity;
-    uint8_t *told; /* data of the last event told */
+    uint8_t *told; /* data of the last delivered event */
     uint64_t now_us;
     uint64_t order_next;
     uint64_t epoch_last;
@@ -132,7 +136,7 @@ static struct item *heap_pop(struct fake_net *net)
     return top;
 }
 
-/* --- places --- */
+/* --- accessors --- */
 
 static struct side *side_of(const struct fake_net *net, size_t node, size_t peer)
 {
@@ -155,7 +159,7 @@ static void advance(struct fake_net *net, uint64_t now_us)
 
 /* --- events --- */
 
-/* Takes 'data'. */
+/* Queues an event for delivery. Takes ownership of 'data'. */
 static void tell(struct fake_net *net, struct fake_net_event event, uint8_t *data)
 {
     net->ready = mem_grow(net->ready, &net->ready_capacity, net->ready_count + 1,
@@ -181,7 +185,7 @@ static void side_down(struct fake_net *net, size_t node, size_t peer)
 
 static void side_up(struct fake_net *net, size_t node, size_t peer, uint64_t epoch)
 {
-    side_down(net, node, peer); /* an older link */
+    side_down(net, node, peer); /* closes any older link */
     side_of(net, node, peer)->epoch = epoch;
     tell_side(net, FAKE_NET_UP, node, peer, epoch);
 }
@@ -212,7 +216,7 @@ static void item_free(struct fake_net *net, struct item *item)
     mem_free(item);
 }
 
-/* Gives the item its time of arrival. What is no message is never overtaken. */
+/* Schedules the item's arrival. Control packets are never reordered with other items. */
 static void travel(struct fake_net *net, struct item *item)
 {
     struct lane *lane = lane_of(net, item->from, item->to);
@@ -240,7 +244,7 @@ static void queue_push(struct queue *queue, struct item *item)
     queue->items[queue->count++] = item;
 }
 
-/* Kept until the direction is open; after break_us the link is given up. */
+/* Holds an item until its direction is unblocked. The link breaks after break_us. */
 static void hold(struct fake_net *net, struct item *item)
 {
     struct lane *lane = lane_of(net, item->from, item->to);
@@ -270,7 +274,7 @@ static void drop_held(struct fake_net *net, size_t from, size_t to)
     mem_free(held.items);
 }
 
-/* --- arrivals; each takes its item --- */
+/* --- arrivals --- */
 
 static void arrive_message(struct fake_net *net, struct item *item)
 {
@@ -303,7 +307,7 @@ static void arrive_connect(struct fake_net *net, const struct item *item)
 static void arrive_accept(struct fake_net *net, const struct item *item)
 {
     struct side *side = side_of(net, item->to, item->from);
-    if (side->attempt != item->epoch) { /* given up, or the process is gone */
+    if (side->attempt != item->epoch) { /* the attempt was abandoned, or the process died */
         send_control(net, ITEM_END, item->to, item->from, item->epoch);
         return;
     }
@@ -313,7 +317,7 @@ static void arrive_accept(struct fake_net *net, const struct item *item)
     }
 }
 
-/* A connect came to nothing; that matters only while no link is up. */
+/* Ends a failed connection attempt. The process gets an event only if no link is up. */
 static void end_attempt(struct fake_net *net, size_t node, size_t peer, uint64_t epoch,
                         enum fake_net_event_kind kind)
 {
@@ -337,7 +341,7 @@ static void break_link(struct fake_net *net, const struct item *timer)
 {
     struct lane *lane = lane_of(net, timer->from, timer->to);
     if (lane->held.count == 0 || lane->held_mark != timer->epoch) {
-        return; /* it went on in the meantime */
+        return; /* the timer is obsolete, as the held items were released */
     }
     drop_held(net, timer->from, timer->to);
     side_down(net, timer->from, timer->to);
@@ -349,7 +353,7 @@ static bool can_pass(const struct fake_net *net, const struct item *item)
     return !lane_of(net, item->from, item->to)->blocked && !net->nodes[item->to].host_down;
 }
 
-/* Takes the item. */
+/* Processes an item that is due, and takes ownership of it. */
 static void arrive(struct fake_net *net, struct item *item)
 {
     bool travels = item->kind != ITEM_TIMEOUT && item->kind != ITEM_BREAK;
@@ -358,7 +362,7 @@ static void arrive(struct fake_net *net, struct item *item)
         if (waits) {
             hold(net, item);
         } else {
-            item_free(net, item); /* the one who asked will time out */
+            item_free(net, item); /* the connection attempt will time out */
         }
         return;
     }
@@ -388,7 +392,7 @@ static void arrive(struct fake_net *net, struct item *item)
     item_free(net, item);
 }
 
-/* Older than all that is still under way, so it arrives before that, at once. */
+/* Delivers the held items at once, because they are older than all items still in flight. */
 static void release_held(struct fake_net *net, size_t from, size_t to)
 {
     struct queue held = queue_take(&lane_of(net, from, to)->held);
@@ -398,7 +402,7 @@ static void release_held(struct fake_net *net, size_t from, size_t to)
     mem_free(held.items);
 }
 
-/* --- life --- */
+/* --- creation and options --- */
 
 struct fake_net *fake_net_create(size_t node_count, uint64_t seed,
                                  const struct fake_net_options *options)
@@ -450,7 +454,7 @@ void fake_net_set_options(struct fake_net *net, const struct fake_net_options *o
 
 /* --- links --- */
 
-/* The host closes: its peer learns of it. */
+/* Closes the link on the node's host and notifies the peer. */
 static void end_side(struct fake_net *net, size_t node, size_t peer)
 {
     struct side *side = side_of(net, node, peer);
@@ -508,7 +512,7 @@ bool fake_net_send(struct fake_net *net, size_t from, size_t to, struct bytes da
         return false;
     }
     net->counts.sent++;
-    if (side->told != side->epoch) { /* it will learn that this link is gone */
+    if (side->told != side->epoch) { /* the link is gone, but the process does not know yet */
         net->counts.stale++;
         return true;
     }
@@ -534,7 +538,7 @@ static bool take_ready(struct fake_net *net, struct ready_event *out)
             continue;
         }
         *out = net->ready[i];
-        /* What was skipped stays in front, in order. */
+        /* The skipped events stay at the front, in order. */
         memmove(&net->ready[net->ready_first + 1], &net->ready[net->ready_first],
                 (i - net->ready_first) * sizeof net->ready[0]);
         net->ready_first++;
@@ -547,7 +551,8 @@ static bool take_ready(struct fake_net *net, struct ready_event *out)
     return false;
 }
 
-/* The process learns of an event. False: it has closed that link itself. */
+/* Updates the process's view for an event. Returns false if the process has already closed that
+ * link. */
 static bool hear(struct fake_net *net, const struct fake_net_event *event)
 {
     struct side *side = side_of(net, event->node, event->peer);
@@ -607,7 +612,7 @@ uint64_t fake_net_next_us(const struct fake_net *net)
 void fake_net_block(struct fake_net *net, size_t from, size_t to, bool blocked, uint64_t now_us)
 {
     advance(net, now_us);
-    (void)side_of(net, from, to); /* checks the numbers */
+    (void)side_of(net, from, to); /* validates the node numbers */
     lane_of(net, from, to)->blocked = blocked;
     if (!blocked && !net->nodes[to].host_down) {
         release_held(net, from, to);
@@ -632,7 +637,7 @@ void fake_net_heal(struct fake_net *net, uint64_t now_us)
     fake_net_partition(net, together, now_us);
 }
 
-/* Events of a process that is gone are told to nobody. */
+/* Discards the undelivered events of a killed process. */
 static void forget_ready(struct fake_net *net, size_t node)
 {
     size_t kept = net->ready_first;
@@ -670,7 +675,8 @@ void fake_net_start(struct fake_net *net, size_t node, uint64_t now_us)
     advance(net, now_us);
     net->nodes[node] = (struct node){.alive = true};
     for (size_t peer = 0; peer < net->node_count; peer++) {
-        /* What the peers' hosts still try to send meets no link of theirs. */
+        /* Deliver what was held while the host was down. Those stale messages reset their
+         * senders' links. */
         if (peer != node && !lane_of(net, peer, node)->blocked) {
             release_held(net, peer, node);
         }

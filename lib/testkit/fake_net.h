@@ -1,23 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A network of nodes 0, 1, 2 ... in virtual time, the same for the same seed.
+/* A deterministic simulated network of nodes 0, 1, 2, ... in virtual time.
  *
- * Between two nodes there is at most one link. Each side has its own view of it,
- * and learns of changes by events:
+ * Two nodes have at most one link. Each side has its own view of the link, and learns of changes
+ * through events:
  *
- *   connect ──► UP at the other side, then UP here
- *           ──► REFUSED      its process is dead (its host says so)
- *           ──► UNREACHABLE  nobody answered in time
- *   UP ──► MESSAGE ... ──► DOWN   closed by the other side, its process died,
- *                                 or nothing came through for break_us
+ *   connect ──► UP at the peer, then UP here
+ *           ──► REFUSED      the peer's host is up, but its process is dead
+ *           ──► UNREACHABLE  the attempt timed out
+ *   UP ──► MESSAGE ... ──► DOWN   the peer closed the link or died,
+ *                                 or the link was blocked for break_us
  *
- * Every link has an epoch. What was sent on an earlier one is never delivered on
- * a later one; a message that meets no link of its epoch is answered as TCP
- * does, and takes down the sender's side.
+ * Every link has an epoch, and a message is delivered only on the link of its epoch. If that
+ * link is gone, the sender's side goes down, as after a TCP reset.
  *
- * Messages come in order on one link when 'fifo' is set, else each with its own
- * delay, and perhaps twice. In both cases some may be lost alone (as when a full
- * queue drops them). A blocked direction holds what is sent, as TCP does, until
- * it is opened or the link breaks. UP and DOWN are never overtaken.
+ * With 'fifo', messages arrive in order. Otherwise they may be reordered or duplicated. In both
+ * modes single messages may be lost, as when a full queue drops them. A blocked direction holds
+ * its messages until it is unblocked or the link breaks. Messages never overtake UP or DOWN.
  *
  *   while (fake_net_deliver(net, now_us, &event)) { ... }
  *   now_us = fake_net_next_us(net);
@@ -38,14 +36,14 @@ struct fake_net;
 
 struct fake_net_options {
     bool fifo;
-    uint64_t delay_min_us; /* of each message, one way */
+    uint64_t delay_min_us; /* one-way delay of each message */
     uint64_t delay_max_us;
-    uint64_t slow_max_us; /* of the few that are slow */
+    uint64_t slow_max_us; /* maximum extra delay of a slow message */
     uint32_t slow_per_million;
     uint32_t loss_per_million;
-    uint32_t duplicate_per_million; /* not with fifo */
+    uint32_t duplicate_per_million; /* must be 0 with 'fifo' */
     uint64_t connect_timeout_us;
-    uint64_t break_us; /* a link with held messages goes down after it */
+    uint64_t break_us; /* a link goes down after holding messages for this long */
 };
 
 enum fake_net_event_kind {
@@ -61,15 +59,15 @@ struct fake_net_event {
     size_t node; /* who gets the event */
     size_t peer; /* at the other end */
     uint64_t epoch;
-    struct bytes data; /* of a message; borrowed until the next fake_net_deliver() */
+    struct bytes data; /* MESSAGE only; valid until the next fake_net_deliver() */
 };
 
 struct fake_net_counts {
     uint64_t sent;       /* accepted by fake_net_send() */
     uint64_t delivered;  /* duplicates included */
-    uint64_t lost;       /* by chance */
-    uint64_t duplicated; /* by chance */
-    uint64_t stale;      /* of a link that was gone */
+    uint64_t lost;       /* randomly dropped */
+    uint64_t duplicated; /* randomly duplicated */
+    uint64_t stale;      /* dropped because their link was gone */
     uint64_t ups;
     uint64_t downs;
 };
@@ -78,17 +76,17 @@ struct fake_net_counts {
 struct fake_net *fake_net_create(size_t node_count, uint64_t seed,
                                  const struct fake_net_options *options);
 void fake_net_destroy(struct fake_net *net);
-/* For what is sent from now on. */
+/* The new options apply to messages sent from now on. */
 void fake_net_set_options(struct fake_net *net, const struct fake_net_options *options);
 
 /* --- links --- */
 
-/* Nothing happens if the link is up here or being set up from here. */
+/* Starts a connection attempt, unless 'from' already has a link or an attempt to 'to'. */
 void fake_net_connect(struct fake_net *net, size_t from, size_t to, uint64_t now_us);
 /* Ends from's side at once, without an event there. What was sent still arrives. */
 void fake_net_close(struct fake_net *net, size_t from, size_t to, uint64_t now_us);
 bool fake_net_is_up(const struct fake_net *net, size_t node, size_t peer); /* node's view */
-/* Copies 'data'. False: the link is down here, nothing is sent. */
+/* Sends a copy of 'data'. Returns false and sends nothing if 'from' knows that the link is down. */
 bool fake_net_send(struct fake_net *net, size_t from, size_t to, struct bytes data,
                    uint64_t now_us);
 
@@ -96,7 +94,7 @@ bool fake_net_send(struct fake_net *net, size_t from, size_t to, struct bytes da
 
 /* The next event that is due at 'now_us' (which never goes back), in order. */
 bool fake_net_deliver(struct fake_net *net, uint64_t now_us, struct fake_net_event *event);
-/* When there is something to do again; UINT64_MAX: never, unless something is sent. */
+/* Returns when fake_net_deliver() next has work, or UINT64_MAX if nothing is pending. */
 uint64_t fake_net_next_us(const struct fake_net *net);
 
 /* --- faults --- */
@@ -107,12 +105,12 @@ void fake_net_block(struct fake_net *net, size_t from, size_t to, bool blocked,
 void fake_net_partition(struct fake_net *net, const unsigned *group_of_node, uint64_t now_us);
 void fake_net_heal(struct fake_net *net, uint64_t now_us); /* opens every direction */
 
-/* The process of a node ends: its links go down, at the peers by an event (what
- * it had sent still arrives), and connections are refused. With 'host_too' nobody
- * is told and nobody answers. */
+/* Kills a node's process. Its peers receive the messages that it has already sent and then DOWN,
+ * and new connections are refused. With 'host_too', the peers are not notified and attempts time
+ * out. */
 void fake_net_kill(struct fake_net *net, size_t node, bool host_too, uint64_t now_us);
 void fake_net_start(struct fake_net *net, size_t node, uint64_t now_us);
-/* A stopped process: its links stay, its events wait until it goes on. */
+/* Pauses or resumes a process. Its links stay up, and its events wait until it resumes. */
 void fake_net_pause(struct fake_net *net, size_t node, bool paused);
 /* Breaks a link as a reset does: DOWN at both sides, messages in flight are lost. */
 void fake_net_reset(struct fake_net *net, size_t a, size_t b, uint64_t now_us);

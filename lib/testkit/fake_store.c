@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements the object store operations on sorted arrays, and injects their faults. */
 #include "testkit/fake_store.h"
 
 #include <inttypes.h>
@@ -10,7 +11,7 @@
 enum { PAGE_COUNT = 3 };
 
 struct handle {
-    struct object_store store; /* first */
+    struct object_store store; /* must be the first member */
     struct fake_store *fake;
 };
 
@@ -100,7 +101,7 @@ static void announce(struct fake_store *f, enum fake_store_request kind, const c
     }
 }
 
-/* Counts an attempt, and returns its result unless it has another error. */
+/* Counts an attempt and decides whether it fails. *fate tells whether the request takes effect. */
 static enum err_code attempt(struct fake_store *f, enum fake_store_fate *fate, struct err *e)
 {
     uint64_t number = f->attempt_count++;

@@ -20,8 +20,8 @@ enum fake_store_fate {
 
 enum fake_store_request { FAKE_STORE_PUT, FAKE_STORE_GET, FAKE_STORE_LIST, FAKE_STORE_REMOVE };
 
-/* How many of 1,000 requests meet each fault. A put that replaces an object is never lost or
- * damaged, because nothing could survive that. */
+/* Fault rates per 1,000 requests. A put that replaces an object is never silently lost or
+ * damaged, because no client could tolerate that. */
 struct fake_store_faults {
     unsigned timeouts;     /* ERR_UNAVAILABLE, with any fate */
     unsigned lost_puts;    /* acknowledged, and nothing is stored */
@@ -31,7 +31,7 @@ struct fake_store_faults {
 
 /* Either function may be NULL. They may look at the store, but not change its objects. */
 struct fake_store_watch {
-    /* Before each attempt, other than those of an upload in parts. */
+    /* Called before each attempt, except for the steps of a multipart upload. */
     void (*request)(void *context, enum fake_store_request kind, const char *url);
     /* A request has removed an object that existed, or has given it other content. */
     void (*destroyed)(void *context, const char *url);
@@ -44,7 +44,7 @@ struct fake_object {
     int64_t time_s;
     bool is_archived;    /* set by a test: it is listed, but cannot be read */
     bool hides_archival; /* set by a test: a listing says only that it may be archived */
-    bool is_removal;     /* of a delayed request */
+    bool is_removal;     /* in 'delayed': the request is a removal */
 };
 
 struct fake_objects {
@@ -54,29 +54,30 @@ struct fake_objects {
 };
 
 struct fake_store {
-    struct object_stores stores; /* first */
-    struct fake_store *self;     /* for the constant pointer to those */
+    struct object_stores stores; /* must be the first member */
+    struct fake_store *self;     /* gives mutable access through a const pointer to 'stores' */
     struct fake_disk *disk;
     struct fake_objects objects; /* sorted by URL */
     struct fake_objects delayed;
-    struct fake_objects uploads; /* that are open, named by their ids */
+    struct fake_objects uploads; /* open multipart uploads, keyed by upload id */
     uint64_t attempt_count;
-    uint64_t failure_first; /* the numbers of the attempts that fail */
+    uint64_t failure_first; /* the number of the first attempt that fails */
     uint64_t failure_count;
-    enum fake_store_fate fate; /* of the first of them; the others are dropped */
+    enum fake_store_fate fate; /* applies to the first failing attempt; later ones are dropped */
     struct fake_store_faults faults;
     struct random random;
-    uint64_t fault_count; /* that were drawn */
-    /* So many of the next reads of a part's objects get a wrong bit, each another one. */
+    uint64_t fault_count; /* random faults injected so far */
+    /* This many of the next reads return a flipped bit, each at another position. Reads of
+     * identity objects are exempt. */
     uint64_t garbled_count;
     bool lists_stale;
-    struct fake_objects stale; /* what listings show then */
+    struct fake_objects stale; /* what listings show while lists_stale is set */
     struct fake_store_watch watch;
 };
 
 void fake_store_init(struct fake_store *f, struct fake_disk *disk); /* borrows the disk */
 void fake_store_deinit(struct fake_store *f);
-/* The caller owns the handle, which has no patience yet. */
+/* Opens a handle with retries disabled. The caller owns it. */
 struct object_store *fake_store_open(struct fake_store *f);
 
 /* After 'skip_count' more attempts, 'count' of them fail. 0 ends an outage. */
@@ -85,9 +86,10 @@ void fake_store_fail(struct fake_store *f, uint64_t skip_count, uint64_t count,
 void fake_store_set_faults(struct fake_store *f, struct fake_store_faults faults);
 /* All delayed requests take effect, in their order. */
 void fake_store_deliver(struct fake_store *f);
-/* Only the one at that position of 'delayed' does. */
+/* Applies only the request at 'position' in f->delayed. */
 void fake_store_deliver_one(struct fake_store *f, size_t position);
-/* True: from now on listings show the objects of this moment. False: they are current again. */
+/* With 'is_stale', freezes listings at the current objects. Otherwise makes listings current
+ * again. */
 void fake_store_list_stale(struct fake_store *f, bool is_stale);
 /* Flips a bit of the object or truncates it. */
 void fake_store_damage(struct fake_store *f, struct fake_object *o);

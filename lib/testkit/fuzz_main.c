@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs a fuzz target without libFuzzer: over every kept input, and over a fixed
- * set of mutations of each (cut short, bytes changed, a large number anywhere), so
- * that every build and every compiler has the target in its tests.
- *
- * No input may take more than 16 MB of memory: a length is bounded by what there is
- * to read before memory is taken for it (DF11 of docs/internals/safety-tests.md).
+/* Runs a fuzz target without libFuzzer, so that every build and compiler can test it.
  *
  *   fuzz_x FILE-OR-DIRECTORY...
  *
- * Ends with failure when there was no input: then nothing was tested. */
+ * Each corpus file is run unchanged and with a fixed set of mutations: truncations, changed
+ * bytes, and a large number at each offset. The program fails if there is no input.
+ *
+ * A run may allocate at most 16 MB. This checks that decoders bound a length by the remaining
+ * input before they allocate for it (DF11 of docs/internals/safety-tests.md). */
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -78,8 +77,8 @@ static void run_mutations(uint8_t *data, size_t size, struct counts *counts)
     }
 }
 
-/* At every place, in case a length stands there. Not in long inputs: those are many
- * messages like the ones of short inputs. */
+/* Tries a large number at every offset, in case a length is stored there. Skips long inputs,
+ * which only repeat the kinds of messages in the short ones. */
 static void run_large_numbers(uint8_t *data, size_t size, struct counts *counts)
 {
     static const uint8_t large[] = {0xff, 0xff, 0xff, 0x7f}; /* 2^31 - 1; as a varint 2^28 - 1 */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Sends a test's HTTP request over a blocking loopback socket. */
 #include "testkit/http_ask.h"
 
 #include <arpa/inet.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One HTTP/1.1 request to a port of 127.0.0.1, by a client that is none of ours: it
- * sends what it is told, waits, and keeps all that comes. Blocks; 20 seconds at most. */
+/* A minimal HTTP/1.1 client for tests, independent of the production HTTP code. It sends one
+ * request to 127.0.0.1 and reads until the connection closes. Each socket operation blocks for
+ * at most 20 seconds. */
 #ifndef TIDEMARK_TESTKIT_HTTP_ASK_H
 #define TIDEMARK_TESTKIT_HTTP_ASK_H
 
@@ -8,15 +9,15 @@
 
 #include "base/bytes.h"
 
-/* 'what' is "GET /readyz?verbose". Returns the status, 0: nobody answered. 'answer' gets
- * headers and body as text with a zero behind it. */
+/* 'what' is a method and a target, such as "GET /readyz?verbose". Returns the status code, or 0
+ * without a response. 'answer' receives the headers and the body, followed by a NUL. */
 int http_ask(uint16_t port, const char *what, struct buf *answer);
-/* The same with a body. */
+/* Like http_ask(), with a request body. */
 int http_send(uint16_t port, const char *what, struct bytes body, struct buf *answer);
-/* The same with other headers than "Host: localhost". Each of them ends with CR LF. */
+/* Like http_send(), but 'headers' replaces "Host: localhost". Each header must end with CR LF. */
 int http_send_headers(uint16_t port, const char *what, const char *headers, struct bytes body,
                       struct buf *answer);
-/* Where the body begins in such an answer. */
+/* Returns the start of the body in a response. */
 const char *http_ask_body(const struct buf *answer);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Routes calls to a fake disk or the real one, and mirrors the fake disk's synced state into
+ * real files. */
 #include "testkit/lossy_io.h"
 
 #include <poll.h>
@@ -14,9 +16,9 @@
 struct lossy_io {
     struct io io;
     struct io *real;        /* borrowed */
-    struct fake_disk *disk; /* what is below 'dir' */
+    struct fake_disk *disk; /* holds the tree below 'dir' */
     char *dir;
-    char *scratch; /* real path of a file that is being made */
+    char *scratch; /* real temporary path, used by make_real() */
     char fault[IO_PATH_MAX];
     bool limited; /* the fake disk has a limit of space */
     uint64_t boot_id;
@@ -49,7 +51,7 @@ static void leave(struct lossy_io *l)
     CHECK(pthread_mutex_unlock(&l->mutex) == 0);
 }
 
-/* What the file beside the directory asks for. */
+/* The faults that "DIR.fault" requests. */
 struct asked {
     bool eio;
     bool limited;
@@ -80,7 +82,7 @@ static void limit_room(struct lossy_io *l)
 {
     struct asked asked = ask(l);
     if (asked.limited != l->limited) {
-        /* A capacity of 0 would be none. */
+        /* A capacity of 0 means no limit. */
         uint64_t capacity = fake_disk_used(l->disk) + asked.room;
         fake_disk_set_capacity(l->disk, asked.limited ? capacity : 0);
         l->limited = asked.limited;
@@ -97,7 +99,7 @@ static const char *inner_path(const struct lossy_io *l, const char *path)
     return path[size] == '\0' ? "/" : path + size;
 }
 
-/* --- the real tree; a failure here ends the process, as a disk's would --- */
+/* --- updates of the real tree; any failure aborts the process --- */
 
 static void must(enum err_code code, const struct err *e)
 {
@@ -106,7 +108,7 @@ static void must(enum err_code code, const struct err *e)
     }
 }
 
-/* Where the platter has an inode, in the real tree. */
+/* Builds the real path of an inode. Returns false if the inode has no durable name. */
 static bool real_path(const struct lossy_io *l, const struct inode *inode, char path[IO_PATH_MAX])
 {
     char below[IO_PATH_MAX];
@@ -130,7 +132,7 @@ static void write_range(struct file *real, const struct sparse *platter, uint64_
     buf_deinit(&range);
 }
 
-/* Paths, and perhaps the inodes that belong there; grows while it is gone through. */
+/* A work list of paths, with optional inodes, for walking a tree without recursion. */
 struct work {
     struct work_item {
         char *path; /* owned */
@@ -166,8 +168,9 @@ static void write_real_file(const struct lossy_io *l, const struct inode *inode,
     file_close(real);
 }
 
-/* Made elsewhere and moved into place: what was synced before its name must
- * never be seen in part. A directory comes with all that the platter has in it. */
+/* Creates the real copy of a file or directory tree from the platter. It is built at a temporary
+ * path and then renamed, because data that was synced before its name must never appear
+ * incomplete. */
 static void make_real(const struct lossy_io *l, const struct inode *inode, const char *path)
 {
     struct err e;
@@ -189,8 +192,8 @@ static void make_real(const struct lossy_io *l, const struct inode *inode, const
     must(io_rename(l->real, l->scratch, path, &e), &e);
 }
 
-/* A directory with all that is in it: its names were removed first, but that
- * need not have reached the platter. */
+/* Removes a real file or directory tree. A directory may still have entries, whose removal was
+ * never synced. */
 static void remove_real(const struct lossy_io *l, const char *path)
 {
     struct err e;
@@ -232,7 +235,7 @@ static bool real_entry(const struct lossy_io *l, const struct inode *dir, const 
     return true;
 }
 
-/* A change of names reached the platter: the same in the real tree. */
+/* Applies a name change that has reached the platter to the real tree. */
 static void mirror_change(void *context, const struct name_change *change)
 {
     const struct lossy_io *l = context;
@@ -268,7 +271,7 @@ static void mirror_pieces(const struct lossy_io *l, const struct inode *inode,
     struct file *real = NULL;
     char path[IO_PATH_MAX];
     if (count == 0 || !real_path(l, inode, path)) {
-        return; /* its bytes follow with its name */
+        return; /* make_real() copies the data once the name is durable */
     }
     must(io_open(l->real, path, IO_WRITE, &real, &e), &e);
     for (size_t i = 0; i < count; i++) {
@@ -465,7 +468,7 @@ static enum err_code lossy_list(struct io *io, const char *path, struct io_name 
     return code;
 }
 
-/* --- what stays real --- */
+/* --- calls that use the real io --- */
 
 static enum err_code lossy_lock_read(struct io *io, const char *path, struct file **out,
                                      struct err *e)
@@ -533,7 +536,7 @@ static const struct io_ops lossy_ops = {
     .boot_id = lossy_boot_id,
 };
 
-/* --- life --- */
+/* --- opening and closing --- */
 
 static enum err_code load_file(struct lossy_io *l, const char *path, struct err *e)
 {

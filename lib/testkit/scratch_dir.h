@@ -12,7 +12,7 @@ struct scratch_dir {
 };
 
 void scratch_dir_init(struct scratch_dir *d);
-void scratch_dir_deinit(struct scratch_dir *d); /* removes all that it holds */
+void scratch_dir_deinit(struct scratch_dir *d); /* deletes the directory and its contents */
 
 /* Names are relative to the root. Results are valid until the next call. */
 const char *scratch_dir_path(struct scratch_dir *d, const char *name);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Manages the page table of a sparse array, and copies a shared page on its first write. */
 #include "testkit/sparse.h"
 
 #include <string.h>
@@ -11,7 +12,7 @@ struct sparse_page {
     uint8_t data[SPARSE_PAGE_SIZE];
 };
 
-/* Stands for every page that was written and is zero; never counted or changed. */
+/* The shared page for written zeros. It is never modified or reference-counted. */
 static const struct sparse_page zero_page;
 
 static struct sparse_page *zero(void)
@@ -24,7 +25,8 @@ static struct sparse_page *slot(const struct sparse *s, uint64_t page)
     return page < s->page_count ? s->pages[page] : NULL;
 }
 
-/* Puts 'next', whose reference is taken, in a slot that exists. */
+/* Stores 'next' in an existing slot, taking over the caller's reference, and releases the old
+ * page. */
 static void set_slot(struct sparse *s, uint64_t page, struct sparse_page *next)
 {
     CHECK(page < s->page_count);
@@ -50,7 +52,7 @@ static void ensure_slots(struct sparse *s, uint64_t count)
     s->page_count = (size_t)count;
 }
 
-/* The page of a slot, alone there, to be written. */
+/* Returns a page's data for writing. Copies the page first if it is shared. */
 static uint8_t *own_page(struct sparse *s, uint64_t page)
 {
     struct sparse_page *now = slot(s, page);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Registers tests with CUnit, formats failed assertions, and runs death tests in a child
+ * process. */
 #include "testkit/test.h"
 
 #include <CUnit/Basic.h>
@@ -19,12 +21,11 @@ enum {
     MEM_SHOWN = 16, /* bytes shown on each side of a difference */
 };
 
-/* The one piece of global state in the project's C code besides CUnit's own:
- * constructors run before main() and have nothing else to hand their test to. */
+/* The registered tests. The list is global because constructors fill it before main(). */
 static struct test_case *tests;
 static struct test_case **tests_end = &tests;
-static unsigned assertion_count;       /* of the running test */
-static char context[CONTEXT_SIZE + 1]; /* what every failure of it starts with */
+static unsigned assertion_count;       /* assertions made by the running test */
+static char context[CONTEXT_SIZE + 1]; /* prefix of the running test's failure messages */
 
 void test_register(struct test_case *test)
 {
@@ -195,7 +196,8 @@ void test_mem(const void *value, const void *want, size_t size, const char *text
                       text, at, size, first, is_text, not_text);
 }
 
-/* In the child: stderr goes to the pipe, nothing else leaves the process. */
+/* Runs in the child, with stderr redirected to the pipe. _exit() skips the parent's exit
+ * handlers. */
 static void run_child(void (*run)(void *arg), void *arg, const int pipe_fds[2])
 {
     close(pipe_fds[0]);
@@ -206,7 +208,7 @@ static void run_child(void (*run)(void *arg), void *arg, const int pipe_fds[2])
     _exit(0);
 }
 
-/* Reads to the end, keeps what fits, terminates it. */
+/* Reads until EOF, and stores as much as fits in 'out' with a terminating NUL. */
 static void read_all(int fd, char *out, size_t out_size)
 {
     size_t used = 0;
@@ -224,7 +226,7 @@ static void read_all(int fd, char *out, size_t out_size)
     out[used] = '\0';
 }
 
-/* The exit status of the child, -1: there is none. */
+/* Runs 'run(arg)' in a child process. Returns its wait status, or -1 if it could not be run. */
 static int run_apart(void (*run)(void *arg), void *arg, char *output, size_t output_size)
 {
     int pipe_fds[2];
@@ -254,7 +256,7 @@ static bool is_abort(int status)
 bool test_aborts(void (*run)(void *arg), void *arg, char *output, size_t output_size)
 {
     int status = run_apart(run, arg, output, output_size);
-    CHECK(is_abort(status) || status == 0); /* nothing else is an answer */
+    CHECK(is_abort(status) || status == 0); /* any other exit is a bug in the test */
     return status != 0;
 }
 

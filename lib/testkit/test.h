@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Tests, as they read in every room. CUnit runs and counts them; this header
+/* The unit test macros of all components. CUnit runs the tests; this header
  * makes them register themselves and show the values that differ.
  *
  *   TEST(wal_segment, failed_sync_breaks_the_segment_for_good)
@@ -12,8 +12,8 @@
  * REQUIRE*  records a failure and leaves the test at once (by longjmp: what the
  *           test holds is lost, so use it where going on would crash)
  *
- * Values come first, what they should be second. A test that asserts nothing
- * fails. The program takes the tests to run: unit_wal [test_X.c | suite[.name] ...].
+ * The actual value comes first, the expected one second. A test that asserts nothing
+ * fails. The executable takes names to run: unit_wal [test_X.c | suite[.name] ...].
  * Only the thread that runs the test may assert. */
 #ifndef TIDEMARK_TESTKIT_TEST_H
 #define TIDEMARK_TESTKIT_TEST_H
@@ -57,7 +57,7 @@ struct test_place {
 #define TEST_HERE(fatal) ((struct test_place){__FILE__, __LINE__, (fatal)})
 
 #define EXPECT(fact) test_true((fact), #fact, TEST_HERE(false))
-#ifdef __clang_analyzer__ /* it can't see that a failed REQUIRE does not return */
+#ifdef __clang_analyzer__ /* the analyzer cannot see that a failed REQUIRE does not return */
 #define REQUIRE(fact) ((fact) ? (void)0 : __builtin_trap())
 #else
 #define REQUIRE(fact) test_true((fact), #fact, TEST_HERE(true))
@@ -74,23 +74,23 @@ struct test_place {
 #define EXPECT_INT(value, want) test_int((value), (want), #value, TEST_HERE(false))
 #define REQUIRE_INT(value, want) test_int((value), (want), #value, TEST_HERE(true))
 
-/* The same bits, so that 0.0 and -0.0 differ and a NaN equals itself. */
+/* Compares the bits, so that 0.0 and -0.0 differ and a NaN equals itself. */
 #define EXPECT_DOUBLE(value, want) test_double((value), (want), #value, TEST_HERE(false))
 
 #define EXPECT_STR(value, want) test_str((value), (want), #value, TEST_HERE(false))
 #define EXPECT_CONTAINS(value, part) test_contains((value), (part), #value, TEST_HERE(false))
 #define EXPECT_MEM(value, want, size) test_mem((value), (want), (size), #value, TEST_HERE(false))
 
-/* Runs 'run(arg)' in a child process, which must stop by abort() after writing
- * 'message' (part of it) to stderr: how a CHECK is tested. */
+/* Tests a CHECK. Runs 'run(arg)' in a child process, which must abort() with 'message' somewhere
+ * in its stderr. */
 #define EXPECT_DIES(run, arg, message) test_dies((run), (arg), (message), #run, TEST_HERE(false))
 
-/* The same for a test that judges itself: whether it stopped by abort(); 'output' is
- * what it wrote to stderr, cut. */
+/* Runs 'run(arg)' in a child process and returns whether it aborted. 'output' receives its
+ * stderr, truncated to fit. */
 bool test_aborts(void (*run)(void *arg), void *arg, char *output, size_t output_size);
 
-/* Whether a sanitizer watches this program: it is many times as slow then, lays out
- * memory in its own way, and stops the process where the program would. */
+/* Whether AddressSanitizer or ThreadSanitizer is enabled. The program is then much slower and
+ * has another memory layout, and the sanitizer may stop it before its own checks do. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 enum { TEST_SANITIZED = 1 };
 #elif defined(__has_feature)
@@ -99,16 +99,17 @@ enum { TEST_SANITIZED = __has_feature(address_sanitizer) || __has_feature(thread
 enum { TEST_SANITIZED = 0 };
 #endif
 
-/* TIDEMARK_ROUNDS=full: the long suites play all that they have, else a part of it. */
+/* Whether TIDEMARK_ROUNDS=full is set. Long suites then run all their cases instead of a subset. */
 bool test_is_full(void);
 
-/* What failures from here to the end of the test start with: the seed of a
- * random test, the case of a loop. */
+/* Sets a prefix for the current test's further failure messages, such as a seed or a loop's
+ * case. */
 void test_context(const char *format, ...) ERR_FORMAT(1, 2);
 /* Prints why the test cannot run here. It then need not assert anything. */
 void test_skip(const char *reason);
 
-/* All that the file holds, as a string, cut at 'size'. Closes the file. */
+/* Reads the file from its start into dst, NUL-terminated and truncated to 'size'. Closes the
+ * file. */
 void test_read_back(FILE *file, char *dst, size_t size);
 
 /* Called by the macros. */
