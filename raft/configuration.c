@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Serializes cluster configurations, and validates single-server membership changes. */
 #include "raft/configuration.h"
 
 #include <inttypes.h>
@@ -154,7 +155,7 @@ bool configuration_equal(const struct configuration *a, const struct configurati
     return true;
 }
 
-/* One server more: at the end, and not a voter before it holds the log. */
+/* A new server must be appended at the end. It cannot be a voter, because it has no log yet. */
 static enum err_code check_added(const struct configuration *from, const struct configuration *to,
                                  struct err *e)
 {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Allocation and atomic reference counting of log entries. */
 #include "raft/entry.h"
 
 #include <limits.h>
@@ -28,7 +29,7 @@ struct entry *entry_new(enum entry_type type, uint64_t index, uint64_t term, str
 struct entry *entry_ref(struct entry *e)
 {
     CHECK(e != NULL);
-    /* The caller holds a reference, so nothing needs to be ordered by this one. */
+    /* Relaxed ordering suffices, because the caller already holds a reference. */
     unsigned before = atomic_fetch_add_explicit(&e->references, 1, memory_order_relaxed);
     CHECK(before > 0);
     return e;
@@ -39,10 +40,10 @@ void entry_unref(struct entry *e)
     if (e == NULL) {
         return;
     }
-    /* Release: what this thread read or wrote is done. Acquire: whoever frees sees it. */
+    /* Acquire-release ordering makes all accesses of other threads happen before the free. */
     unsigned before = atomic_fetch_sub_explicit(&e->references, 1, memory_order_acq_rel);
     CHECK(before > 0);
-    CHECK(before < UINT_MAX / 2); /* a freed entry given back again */
+    CHECK(before < UINT_MAX / 2); /* detects the release of a freed entry */
     if (before == 1) {
         mem_free(e);
     }

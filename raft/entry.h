@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One entry of the Raft log in memory: immutable, counted, shared by the cache,
- * the log lane and the apply lane without a copy. Counts are atomic; the rest
- * is written before the entry is shared. */
+/* A Raft log entry in memory. It is reference-counted, so the cache and the threads that write
+ * and apply the log can share it. The count is atomic. All other fields are immutable once the
+ * entry is shared. */
 #ifndef TIDEMARK_RAFT_ENTRY_H
 #define TIDEMARK_RAFT_ENTRY_H
 
@@ -21,13 +21,14 @@ struct entry {
     enum entry_type type;
     uint64_t index;
     uint64_t term;
-    uint64_t vgroups; /* a bit for each that a write in it has rows of; 0: none, or not known */
+    uint64_t vgroups; /* bit mask of the VGroups that the entry writes to; 0 if none or unknown */
     uint32_t size;
     uint8_t payload[];
 };
 
-/* One reference, the caller's, who may set 'vgroups' before it is shared. The payload is copied; 'payload.data' may be
- * NULL to get an entry whose payload the caller fills before sharing it. */
+/* Creates an entry with a copy of 'payload' and one reference, which the caller owns. If
+ * payload.data is NULL, the caller fills the payload before sharing the entry. 'vgroups' may
+ * also be set until then. */
 struct entry *entry_new(enum entry_type type, uint64_t index, uint64_t term, struct bytes payload);
 struct entry *entry_ref(struct entry *e);
 void entry_unref(struct entry *e); /* NULL is fine */

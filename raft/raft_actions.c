@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Manages the memory of an action list, including the entries and messages that it owns. */
 #include "raft/raft_actions.h"
 
 #include <string.h>

@@ -5,9 +5,10 @@
 
 #include "raft/replica.h"
 
-/* A cleared item at the end. Valid until the next one is put. */
+/* Appends a zeroed action. The pointer is valid until the next append. */
 struct action *raft_actions_put(struct actions *a, enum action_type type);
-/* Takes references of its own; sets count, index (first) and term (last). */
+/* Attaches entries to the action, with new references. Sets a->count, a->index from the first
+ * entry, and a->term from the last. */
 void raft_actions_entries(struct action *a, struct entry *const *entries, size_t count);
 void raft_actions_configuration(struct action *a, const struct configuration *c);
 

@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Membership changes on the leader.
+ *
+ * A requested change first starts a round of pings. It is proposed once majorities of the old
+ * and the new voters have responded and any new voter has caught up. Otherwise it fails at a
+ * deadline. */
 #include <inttypes.h>
 
 #include "base/check.h"
@@ -48,8 +53,9 @@ void raft_change_fail(struct replica *r, const char *reason)
     raft_actions_put(r->actions, ACTION_CHANGE_FAILED)->reason = reason;
 }
 
-/* The majorities of safety-rules.md B5, among those who answered since the step was
- * asked for. What they hold counts as libraft knows it: durable there. */
+/* Rule B5 of safety-rules.md. Counts the servers that have responded since the change was
+ * requested and have durably stored the current configuration. They must be a majority of both
+ * the old and the new voters. */
 static bool has_majorities(const struct replica *r)
 {
     const struct configuration *from = raft_history_last(&r->history);

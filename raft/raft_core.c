@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds libraft's configurations and payload-free entry arrays with its allocator. */
 #include "raft/raft_core.h"
 
 #include <inttypes.h>

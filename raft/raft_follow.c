@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Tracks how stale the applied state is, casts the votes that libraft cannot, and reports
+ * snapshots and checkpoints to libraft. */
 #include <inttypes.h>
 #include <limits.h>
 
@@ -6,10 +8,10 @@
 #include "raft/raft_actions.h"
 #include "raft/raft_replica.h"
 
-/* --- how old the state is that is applied here --- */
+/* --- staleness of the applied state --- */
 
-/* libraft has timeouts, and a leader speaks, more often than that: what comes after such a gap may
- * have waited as long. */
+/* Timers and heartbeats normally arrive well within two election timeouts. After a longer gap,
+ * queued messages may be just as old, so a ping round must complete before they prove freshness. */
 void raft_follow_gap(struct replica *r, uint64_t since_ms, uint64_t now_ms)
 {
     struct raft_round *round = &r->current.round;
@@ -21,7 +23,7 @@ void raft_follow_gap(struct replica *r, uint64_t since_ms, uint64_t now_ms)
     round->running = false;
     raft_round_begin(round, r->round_number, r->commit, now_ms);
     raft_round_answer(round, round->number, r->options.id);
-    round->asked_ms = 0; /* not yet */
+    round->asked_ms = 0; /* no ping has been sent yet */
 }
 
 void raft_follow_heard(struct replica *r, uint64_t leader)
@@ -42,7 +44,8 @@ void raft_follow_committed(struct replica *r, uint64_t term, uint64_t index)
     CHECK(term == raft_current_term(&r->core));
     struct raft_current *c = &r->current;
     r->commit_heard = index > r->commit_heard ? index : r->commit_heard;
-    /* Under load the first one counts, or none would ever be reached. */
+    /* Keep the earlier target until it is applied. Under load, a moving target would never be
+     * reached. */
     if (c->next_index == 0 && !c->round.running) {
         c->next_index = index;
         c->next_term = term;
@@ -50,8 +53,9 @@ void raft_follow_committed(struct replica *r, uint64_t term, uint64_t index)
     }
 }
 
-/* Another may lead since long ago, and what a leader said then may be read only now. A leader asks
- * the voters, a follower its leader: what comes behind the answer was said after the gap. */
+/* Advances the ping round after a gap, during which another leader may have been elected. A
+ * leader needs responses from a majority of the voters, and a follower from its leader. Messages
+ * that follow a response were sent after the gap. */
 static void settle_gap(struct replica *r)
 {
     struct raft_round *round = &r->current.round;
@@ -69,8 +73,9 @@ static void settle_gap(struct replica *r)
     }
 }
 
-/* A leader knows all that was acknowledged before it only once an entry of its own term is
- * committed: until then its commit index says nothing of how old a state is, ours or its own. */
+/* Updates the time at which the applied state was last known to be current. A leader's commit
+ * index covers all acknowledged writes only once an entry of its own term is committed. An
+ * earlier commit index proves nothing, on the leader or on a follower. */
 void raft_follow_current(struct replica *r)
 {
     struct raft_current *c = &r->current;
@@ -99,8 +104,8 @@ uint64_t replica_age_ms(const struct replica *r, uint64_t now_ms)
     return r->current.known ? now_ms - r->current.ms : UINT64_MAX;
 }
 
-/* --- votes that libraft does not give: our own where no other is asked for (G16), and that of a
- * server that doesn't know that it has one (safety-rules.md B5) --- */
+/* --- votes that libraft does not cast: a sole voter's vote for itself (G16), and the vote of a
+ * server that does not yet know of its promotion (safety-rules.md B5) --- */
 
 bool raft_follow_is_settled(const struct replica *r)
 {
@@ -126,8 +131,8 @@ static void reply_to_vote(struct replica *r, const struct raft_request_vote *req
     raft_send_packet(r, request->candidate_id, &p);
 }
 
-/* libraft has no way to be told of a vote, but it starts from one: it is closed,
- * and begins again from what is durable here, which is all there is. */
+/* Restarts libraft with a new term and vote, because it accepts a vote only at startup. Nothing
+ * is lost, because the whole log is durable at this point. */
 static void start_anew(struct replica *r, uint64_t term, uint64_t voted_for)
 {
     CHECK(r->core.state == RAFT_FOLLOWER);
@@ -221,7 +226,7 @@ enum err_code raft_follow_installed(struct replica *r, const struct event *event
     return ERR_OK;
 }
 
-/* libraft forgets entries <= cut, exactly as our log does. */
+/* Reports a checkpoint to libraft. Both libraft and r->log drop the entries up to 'cut'. */
 static void tell_checkpoint(struct replica *r, const struct event *event, uint64_t cut)
 {
     const struct configuration *c = raft_history_at(&r->history, event->index);
@@ -257,7 +262,7 @@ enum err_code raft_follow_checkpoint(struct replica *r, const struct event *even
                        event->cut);
     }
     if (!r->installing && event->index > r->applied && event->index <= r->apply_given) {
-        r->applied = event->index; /* what a checkpoint holds is applied */
+        r->applied = event->index; /* a checkpoint implies that its entries are applied */
     }
     struct raft_guard_checkpoint check = {
         .index = event->index,
@@ -268,7 +273,7 @@ enum err_code raft_follow_checkpoint(struct replica *r, const struct event *even
         .installing = r->installing,
     };
     if (!raft_guard_checkpoint(&r->guards, &r->log, &check)) {
-        return ERR_OK; /* overtaken by an install, or by a newer checkpoint */
+        return ERR_OK; /* superseded by a snapshot install or a newer checkpoint */
     }
     const struct configuration *ours = raft_history_at(&r->history, event->index);
     if (event->configuration != NULL && event->configuration->index != ours->index) {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The guards around libraft. The comment on each one describes the defect that it avoids. */
 #include "raft/raft_guard.h"
 
 #include <string.h>
@@ -16,10 +17,9 @@ bool raft_guard_is_on(const struct raft_guards *g, enum raft_guard_number number
 #endif
 }
 
-/* libraft answers with its own, newer term and leaves last_log_index as the
- * stack had it. If the asker has since become leader of that very term it takes
- * the number as what we hold, and commits with it. The answer here says the
- * term and claims nothing. */
+/* libraft replies with its own newer term, but leaves last_log_index uninitialized. If the
+ * sender has since become the leader of that term, it uses the garbage as our match index and
+ * may commit on it. Our reply carries the term and acknowledges nothing. */
 bool raft_guard_stale_term(const struct raft_guards *g, const struct raft_packet *p, uint64_t term,
                            struct raft_packet *reply)
 {
@@ -65,9 +65,9 @@ bool raft_guard_rejection(const struct raft_guards *g, struct raft_append_entrie
     return true;
 }
 
-/* libraft books every change of an append under the index of the first new
- * entry: the change is then never marked committed, and not rolled back when it
- * is truncated. Alone in its piece, it is the first. */
+/* libraft records each configuration entry of an append under the index of the first new entry.
+ * The configuration is then never marked committed, nor rolled back on truncation. Passing it in
+ * an append of its own makes it the first entry. */
 size_t raft_guard_piece(const struct raft_guards *g, struct entry *const *entries, size_t count,
                         size_t from)
 {
@@ -107,9 +107,8 @@ bool raft_guard_checkpoint(const struct raft_guards *g, const struct raft_log *l
     return raft_log_term(log, c->index, &term) && term == c->term;
 }
 
-/* libraft reads candidate_state before it looks whether it is a candidate. And
- * it asserts that no pre-vote is granted by a server more than one term ahead:
- * a peer that says so is not one of ours. */
+/* libraft reads candidate_state before it checks that it is a candidate. It also asserts that no
+ * pre-vote is granted by a server more than one term ahead, which only a faulty peer would do. */
 bool raft_guard_vote(const struct raft_guards *g, const struct raft_request_vote_result *result,
                      bool candidate, uint64_t term)
 {
@@ -124,7 +123,8 @@ bool raft_guard_vote(const struct raft_guards *g, const struct raft_request_vote
     return !(result->vote_granted && result->term > term + 1);
 }
 
-/* libraft ignores the message and forgets to free what it owns. The leader asks again. */
+/* During an install, libraft ignores another snapshot message and leaks its buffers. Dropping
+ * the message is safe, because the leader repeats it. */
 bool raft_guard_install(const struct raft_guards *g, bool installing)
 {
     CHECK(g != NULL);
@@ -148,10 +148,10 @@ bool raft_guard_submit(const struct raft_guards *g, struct entry *const *entries
     return true;
 }
 
-/* libraft asks for the snapshot again at each rejected heartbeat, and sends no
- * heartbeat meanwhile: a transfer longer than a tick would start for ever and
- * the peer would hear from nobody. Repeated after 'repeat_ms', in case the
- * message was lost. */
+/* libraft requests the snapshot again at each rejected heartbeat, and sends no heartbeats
+ * meanwhile. A transfer that takes longer than a tick would restart forever, and the peer would
+ * not hear from its leader. The request is let through after 'repeat_ms', in case the message
+ * was lost. */
 bool raft_guard_snapshot(const struct raft_guards *g, const struct raft_guard_transfer *t,
                          uint64_t now_ms, unsigned repeat_ms)
 {
@@ -173,9 +173,9 @@ void raft_guard_neutral(struct raft_packet *out, uint64_t peer, uint64_t term)
     out->core.append_entries.term = term;
 }
 
-/* After a voter became a spare its last contact holds raft_timeout() in the
- * past: the node would do nothing but time out. And an early timeout puts every
- * peer that has not answered since the last one back to probing. */
+/* After a voter becomes a spare, its last contact time keeps raft_timeout() in the past, so the
+ * leader would spin on timeouts. An early timeout also resets each peer that has not responded
+ * since the previous timeout to probing. */
 uint64_t raft_guard_timeout(const struct raft_guards *g, uint64_t timeout_ms, uint64_t last_ms,
                             unsigned heartbeat_ms)
 {
@@ -188,9 +188,9 @@ uint64_t raft_guard_timeout(const struct raft_guards *g, uint64_t timeout_ms, ui
     return timeout_ms;
 }
 
-/* libraft sends the go-ahead as soon as the peer has acknowledged what it held
- * when an answer came, even if more was appended since; the peer ignores it and
- * libraft never repeats it. */
+/* libraft can send TimeoutNow when the peer has acknowledged an older end of the log, although
+ * more entries were appended since. The peer then ignores the message, and libraft never repeats
+ * it. */
 bool raft_guard_hand_over(const struct raft_guards *g, uint64_t match, uint64_t last)
 {
     CHECK(match <= last);
@@ -198,9 +198,9 @@ bool raft_guard_hand_over(const struct raft_guards *g, uint64_t match, uint64_t 
     return match == last || !raft_guard_is_on(g, RAFT_G10);
 }
 
-/* Entries of one term come from one leader: if ours of that term is wrong at
- * the rejected index, the leader may have none of them. What is committed is
- * never wrong. */
+/* All entries of a term come from one leader. If our entry at the rejected index conflicts, the
+ * current leader may have no entry of that term, so the hint skips the whole term. It never
+ * drops below the commit index, because committed entries cannot conflict. */
 void raft_guard_hint(const struct raft_guards *g, struct raft_append_entries_result *result,
                      const struct raft_log *log, uint64_t commit)
 {
@@ -218,8 +218,9 @@ void raft_guard_hint(const struct raft_guards *g, struct raft_append_entries_res
     }
 }
 
-/* Entry 1 is taken as following nothing; after a cut libraft finds no entry at
- * 1 and appends it at the end. What it holds is committed and cut, so nothing is lost. */
+/* libraft accepts an append with prev_log_index 0 without a check. After prefix truncation it
+ * finds no entry 1, and appends that entry at the end of the log. Dropping the message is safe,
+ * because the truncated entries are committed. */
 bool raft_guard_prefix(const struct raft_guards *g, const struct raft_append_entries *append,
                        uint64_t log_first)
 {
@@ -229,10 +230,10 @@ bool raft_guard_prefix(const struct raft_guards *g, const struct raft_append_ent
            raft_guard_is_on(g, RAFT_G12);
 }
 
-/* libraft answers a pre-vote with the asker's term. If the server with the best
- * log is behind in terms, those that deny it for its low term never tell it, and
- * deny each other for their logs: nobody leads again. A candidate takes a higher
- * term from a denial, and asks for the one after it. */
+/* libraft replies to a pre-vote with the requester's term. If the server with the best log has a
+ * low term, the others deny it without revealing their term. They deny each other because of
+ * their logs, so no leader is ever elected. With our term in the denial, the candidate adopts
+ * that term and campaigns for the next one. */
 void raft_guard_denial(const struct raft_guards *g, struct raft_request_vote_result *result,
                        uint64_t term)
 {
@@ -244,10 +245,10 @@ void raft_guard_denial(const struct raft_guards *g, struct raft_request_vote_res
     }
 }
 
-/* libraft remembers which snapshot it asked for. After the next checkpoint its
- * heartbeats name the new one, and it takes the peer's refusals of that for old
- * ones, until its timeout for the transfer. Asking again early costs nothing: G8
- * turns it into "see that a transfer runs". */
+/* libraft remembers which snapshot it has offered. After the next checkpoint its heartbeats
+ * refer to the new snapshot, and it ignores the peer's rejections as stale until the install
+ * timeout. A short timeout is harmless, because with G8 a repeated offer only ensures that a
+ * transfer is running. */
 unsigned raft_guard_install_timeout(const struct raft_guards *g, unsigned election_ms)
 {
     enum { LIBRAFT_DEFAULT_MS = 30000 };
@@ -256,12 +257,12 @@ unsigned raft_guard_install_timeout(const struct raft_guards *g, unsigned electi
     return raft_guard_is_on(g, RAFT_G14) ? election_ms : LIBRAFT_DEFAULT_MS;
 }
 
-/* A candidate that loses votes again at each timeout, in a higher term, and if it
- * was once told to take over it still says that the leader is gone. A node that
- * nobody answers (removed without knowing it, or cut off one way) so deposes
- * leader after leader. Each try begins with a pre-vote instead; the right to
- * disturb is for one try. Both fields are libraft's own, and this is the state in
- * which it begins every other election. */
+/* A losing candidate starts a real election in a higher term at each timeout. After a TimeoutNow
+ * it also keeps disrupt_leader set. A node that gets no replies (removed without knowing it, or
+ * behind a one-way partition) would thus depose every leader.
+ *
+ * Instead, each retry starts with a pre-vote and without disrupt_leader. Both fields are private
+ * to libraft, and these are the values with which it starts any other election. */
 void raft_guard_candidate(const struct raft_guards *g, struct raft *core)
 {
     CHECK(core != NULL);
@@ -272,9 +273,9 @@ void raft_guard_candidate(const struct raft_guards *g, struct raft *core)
     }
 }
 
-/* Entries leave before they are durable here: after a crash others can hold some that this log
- * lost. If it went on in the same term, other entries would get their index and term, and whoever
- * holds the lost ones would take them for these. */
+/* A leader sends entries before they are durable locally, so after a crash its peers may have
+ * entries that it has lost. If it continued in the same term, new entries would reuse their
+ * index and term, and the peers would not notice the difference. */
 bool raft_guard_alone(const struct raft_guards *g, const struct configuration *c, uint64_t id)
 {
     CHECK(c != NULL);

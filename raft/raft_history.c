@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps the log's configurations in an array ordered by index. */
 #include "raft/raft_history.h"
 
 #include <string.h>

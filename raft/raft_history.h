@@ -17,16 +17,16 @@ struct raft_history {
 void raft_history_init(struct raft_history *h, const struct configuration *base);
 void raft_history_deinit(struct raft_history *h);
 
-/* The index is above all others. Copied. */
+/* Appends a copy of 'c', whose index must be above all others. */
 void raft_history_push(struct raft_history *h, const struct configuration *c);
-/* Forgets those of index >= 'index'. True if one was forgotten. */
+/* Removes the configurations at or above 'index'. Returns whether there were any. */
 bool raft_history_truncate(struct raft_history *h, uint64_t index);
-/* The newest at or below 'index' becomes the base. */
+/* Makes the configuration in force at 'index' the base, and drops the older ones. */
 void raft_history_cut(struct raft_history *h, uint64_t index);
 void raft_history_reset(struct raft_history *h, const struct configuration *base);
 
 const struct configuration *raft_history_last(const struct raft_history *h);
-/* The newest at or below 'index': the base at least. */
+/* Returns the configuration in force at 'index', which may be the base. */
 const struct configuration *raft_history_at(const struct raft_history *h, uint64_t index);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The leader's work: proposals, the barrier entry of a new term, linearizable reads and
+ * leadership transfer. */
 #include <inttypes.h>
 
 #include "base/check.h"
@@ -33,7 +35,7 @@ bool raft_lead_ready(const struct replica *r)
     return r->lead_index != 0 && raft_commit_index(&r->core) >= r->lead_index;
 }
 
-/* Gives the entries to libraft; they have the index and term that come next. */
+/* Submits entries to libraft. They must already have the next indexes and the current term. */
 int raft_lead_propose(struct replica *r, struct entry *const *entries, size_t count)
 {
     CHECK(count > 0);
@@ -101,8 +103,8 @@ enum err_code raft_lead_submit(struct replica *r, struct event *event, struct er
     return rv == 0 ? ERR_OK : err_set(e, ERR_STATE, "the consensus core refuses the entries");
 }
 
-/* libraft makes the barrier itself if its log goes on past what it knows as
- * committed; else nothing of this term would ever be committed by itself. */
+/* Starts leading, and ensures that the new term has an entry to commit. libraft appends a
+ * barrier itself only if its log extends past its commit index. */
 void raft_lead_begin(struct replica *r)
 {
     uint64_t term = raft_current_term(&r->core);
@@ -243,7 +245,8 @@ bool raft_lead_has_majority(const struct replica *r, const struct raft_round *ro
     return configuration_has_majority(raft_history_last(&r->history), round->ids, round->id_count);
 }
 
-/* Who serves a read itself can't before it knows that 'index' is committed. */
+/* Sends the commit index to the peers with pending reads. A follower cannot serve its read until
+ * it knows that 'index' is committed. */
 static void tell_readers(struct replica *r, uint64_t index)
 {
     CHECK(r->leading);
@@ -253,7 +256,8 @@ static void tell_readers(struct replica *r, uint64_t index)
         if (peer->reads) {
             raft_send_commit(r, peer, index);
         }
-        peer->reads = peer->reads && r->reads.waiting_count > 0; /* one of those may be its */
+        /* It may have another read queued. */
+        peer->reads = peer->reads && r->reads.waiting_count > 0;
     }
 }
 
@@ -290,7 +294,7 @@ static void settle_reads(struct replica *r)
 
 /* --- transfer --- */
 
-/* The other voter that holds most of our log and was heard lately; 0: none. */
+/* Returns the recently heard voter with the highest match index, other than this node, or 0. */
 static uint64_t best_target(const struct replica *r)
 {
     const struct configuration *c = raft_history_last(&r->history);
@@ -341,9 +345,9 @@ enum err_code raft_lead_transfer(struct replica *r, uint64_t target, struct err 
     return ERR_OK;
 }
 
-/* No entry is taken while a transfer is wanted, so the target catches up; then
- * libraft tells it to begin. That message may be lost: libraft gives up after an
- * election timeout, and it starts again here. */
+/* Advances a leadership transfer. Proposals are refused meanwhile, so the target catches up, and
+ * libraft then sends it TimeoutNow. If that message is lost, libraft gives up after an election
+ * timeout and this function retries. */
 static void settle_transfer(struct replica *r)
 {
     if (!r->transfer.wanted) {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Stores the log's terms as runs, and its recent entries in a growing ring buffer. */
 #include "raft/raft_log.h"
 
 #include "base/check.h"
@@ -78,7 +79,7 @@ static void grow_slots(struct raft_log *l)
     l->slot_capacity = capacity;
 }
 
-/* The next entry has this term. */
+/* Starts a new run if the next entry's term differs from the last one. */
 static void continue_runs(struct raft_log *l, uint64_t term)
 {
     CHECK(term > 0);

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a replica knows of its log: the term of every index that the log keeps,
- * and the entries themselves as far as memory goes.
+ * and the entries themselves for the most recent indexes.
  *
  *   first ........................ cache_first ................. last
  *     term known, entry on disk        term known, entry in memory
  *
  * Terms are kept as runs (one per term), so a long log costs a few words.
- * Entries leave memory from the front, only those at or below the index that
- * the owner calls free to go (durable and applied); the rest is pinned.
+ * Entries are evicted oldest first, and only once they are durable and applied.
  *
  * Belongs to one replica; no threads. */
 #ifndef TIDEMARK_RAFT_RAFT_LOG_H
@@ -26,7 +25,7 @@ struct raft_log_run {
 
 struct raft_log {
     uint64_t first;       /* lowest index kept; last + 1 when the log is empty */
-    uint64_t term_before; /* of the entry before it, 0: not known */
+    uint64_t term_before; /* term of entry first - 1; 0 if unknown */
     uint64_t last;
     uint64_t cache_first;      /* lowest index in memory; last + 1 when there is none */
     struct raft_log_run *runs; /* oldest first */
@@ -34,23 +33,24 @@ struct raft_log {
     size_t run_capacity;
     struct entry **slots; /* a ring; index i is in slots[i % slot_capacity] */
     size_t slot_capacity; /* a power of two, or 0 */
-    size_t bytes;         /* of the entries in memory */
+    size_t bytes;         /* memory used by the cached entries */
 };
 
 void raft_log_init(struct raft_log *l, uint64_t first);
 void raft_log_deinit(struct raft_log *l);
 
-/* Entries up to 'last', all of one term, that are on disk alone. None is in memory yet. */
+/* Extends the log to 'last' with entries of one term that are only on disk. The cache must be
+ * empty. */
 void raft_log_extend(struct raft_log *l, uint64_t last, uint64_t term);
-/* Takes its own reference. The index is last + 1, the term not below the last one. */
+/* Appends and references an entry. Its index must be last + 1, and its term must not decrease. */
 void raft_log_append(struct raft_log *l, struct entry *e);
 void raft_log_truncate(struct raft_log *l, uint64_t index); /* forgets entries >= index */
 void raft_log_cut(struct raft_log *l, uint64_t index);      /* forgets entries <= index */
 void raft_log_reset(struct raft_log *l, uint64_t first);    /* forgets all; the next is 'first' */
 
-/* Also of first - 1, if it was known when the log was cut there. */
+/* Gets the term of 'index', or returns false. Also works for first - 1 if term_before is known. */
 bool raft_log_term(const struct raft_log *l, uint64_t index, uint64_t *term);
-/* The lowest index kept that has the term of 'index'. 'index' is kept. */
+/* Returns the lowest index in the log with the same term as 'index', which must be in the log. */
 uint64_t raft_log_term_first(const struct raft_log *l, uint64_t index);
 struct entry *raft_log_entry(const struct raft_log *l, uint64_t index); /* NULL: not in memory */
 size_t raft_log_cached(const struct raft_log *l);

@@ -66,9 +66,10 @@ enum err_code raft_loss_peer_linked(struct replica *r, uint64_t id, struct err *
     return ERR_OK;
 }
 
-/* A rejection at or below the match index is usually just late. One that arrives over a later link
- * than the acknowledgement is not. libraft cannot lower a match index, but each new term starts
- * all of them at zero. */
+/* A rejection at or below the match index is usually just a delayed message. If it arrives on a
+ * newer connection than the acknowledgement, the peer has really lost entries. libraft cannot
+ * lower a match index, so a synthetic reply of a higher term makes this leader step down. The
+ * next term starts with all match indexes at zero. */
 bool raft_loss_peer_lost(struct replica *r, uint64_t id, uint64_t rejected)
 {
     CHECK(r->core.state == RAFT_LEADER);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts between protobuf and libraft's message structs, with a range check on each decoded
+ * field. */
 #include "raft/raft_message.h"
 
 #include <inttypes.h>
@@ -10,10 +12,11 @@
 #include "proto/tidemark/peer/v1/raft.pb-c.h"
 #include "proto/unpack_budget.h"
 
-/* Higher ones can't be reached; below, +1 can't overflow anywhere. */
+/* The highest accepted term or index. No cluster can reach it, and adding to it cannot overflow. */
 static const uint64_t number_max = UINT64_MAX / 2;
 
-/* What unpacking an entry takes beside its payload: struct, pointer, bookkeeping. */
+/* Allowances for protobuf-c's memory per entry and per message, and for an entry's wire
+ * overhead. */
 enum { UNPACKED_ENTRY_SIZE = 512, UNPACKED_FIXED_SIZE = 64 * LIMIT_KIB, ENTRY_FRAMING_SIZE = 40 };
 
 _Static_assert(LIMIT_ENTRY_SIZE_MAX + LIMIT_ENTRY_OVERHEAD_SIZE_MAX <= LIMIT_FRAME_SIZE_MAX,
@@ -364,7 +367,7 @@ static void encode_append_entries(const struct raft_packet *p, struct buf *out)
         entries[i].term = entry->term;
         entries[i].type = entry->type;
         entries[i].vgroups = entry->vgroups;
-        /* protobuf-c only reads it. */
+        /* Casting away const is safe, because protobuf-c only reads the payload. */
         entries[i].payload.data = (uint8_t *)(uintptr_t)entry->payload;
         entries[i].payload.len = entry->size;
         entries[i].crc = crc32c(0, entry->payload, entry->size);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What replicas say to each other: tidemark.peer.v1.RaftMessage, checked before
- * libraft sees a field of it.
+/* Encodes and validates the messages between replicas (tidemark.peer.v1.RaftMessage).
  *
- * libraft trusts what it is given (a term of 0 or a falling one aborts the
- * process), so decoding refuses every message that no correct replica sends. */
+ * libraft trusts its input. For example, it aborts on a zero or decreasing term. Decoding
+ * therefore rejects every message that no correct replica would send. */
 #ifndef TIDEMARK_RAFT_RAFT_MESSAGE_H
 #define TIDEMARK_RAFT_RAFT_MESSAGE_H
 
@@ -26,31 +25,31 @@ enum {
 
 enum raft_message_kind {
     RAFT_MESSAGE_CORE, /* for libraft: 'core' */
-    RAFT_MESSAGE_PING, /* leadership round: who still has 'term' answers */
+    RAFT_MESSAGE_PING, /* leadership check; a peer responds if it is still in 'term' */
     RAFT_MESSAGE_PONG,
 };
 
 struct raft_packet {
     enum raft_message_kind kind;
-    /* CORE. Pointers inside are NULL: append_entries.entries, install_snapshot.conf
-     * and .data are 'entries' and 'configuration' below. */
+    /* CORE only. Its pointers are NULL. The entries of an append and the configuration of a
+     * snapshot are in the fields below. */
     struct raft_message core;
     struct entry **entries;             /* append: owned references, index and term set */
     size_t count;                       /* equals append_entries.n_entries */
-    struct configuration configuration; /* install */
+    struct configuration configuration; /* InstallSnapshot only */
     uint64_t term;                      /* PING, PONG */
     uint64_t round;
 };
 
-/* 'sender' becomes core.server_id. ERR_CORRUPT: nothing is held. Else the
- * caller ends with raft_packet_deinit(). */
+/* Decodes a message and sets core.server_id to 'sender'. On success the caller must call
+ * raft_packet_deinit(). After ERR_CORRUPT there is nothing to free. */
 MUST_CHECK enum err_code raft_packet_decode(struct bytes b, uint64_t sender,
                                             struct raft_packet *out, struct err *e);
 void raft_packet_deinit(struct raft_packet *p);
 
 /* Appends the encoding. 'entries' of an append are borrowed. */
 void raft_packet_encode(const struct raft_packet *p, struct buf *out);
-/* What an entry adds to an encoded append, at most. */
+/* An upper bound on the bytes that an entry adds to an encoded append. */
 size_t raft_packet_entry_size(const struct entry *e);
 
 #endif

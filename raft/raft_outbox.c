@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A bounded queue of messages, each tagged with the hard state write that it waits for. */
 #include "raft/raft_outbox.h"
 
 #include <string.h>

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Messages that wait for hard state (safety-rules.md B1).
+/* Holds back messages until the hard state is durable (safety-rules.md B1).
  *
- * A message may say what a term or vote that is not on disk yet implies; a
- * crash would forget the promise after others relied on it. So while a hard
- * state is out, every message waits for the newest one asked for when it was
- * made, and leaves in the order of making. */
+ * A message may depend on a term or vote that is not on disk yet. A crash could then forget a
+ * vote on which other nodes rely. Each message therefore waits for the latest hard state write
+ * that was requested before it. Messages keep their order. */
 #ifndef TIDEMARK_RAFT_RAFT_OUTBOX_H
 #define TIDEMARK_RAFT_RAFT_OUTBOX_H
 
@@ -17,24 +16,26 @@ struct raft_outbox_item {
 };
 
 struct raft_outbox {
-    uint64_t asked;                 /* hard states asked for */
-    uint64_t durable;               /* of them, on disk */
+    uint64_t asked;                 /* hard state writes requested */
+    uint64_t durable;               /* hard state writes completed */
     struct raft_outbox_item *items; /* oldest first */
     size_t count;
     size_t capacity;
     size_t bytes;
-    bool leaks; /* a test took the rule out: nothing waits */
+    bool leaks; /* a test has disabled rule B1, so no message waits */
 };
 
 void raft_outbox_deinit(struct raft_outbox *o);
-/* Takes the message. Becomes an ACTION_SEND now or later. A full outbox loses it, as a network may. */
+/* Takes ownership of the message, and emits an ACTION_SEND now or later. A full outbox drops the
+ * message, as a network may. */
 void raft_outbox_send(struct raft_outbox *o, uint64_t peer, struct buf *message,
                       struct actions *actions);
 void raft_outbox_hard_state(struct raft_outbox *o, uint64_t term, uint64_t voted_for,
                             struct actions *actions);
-/* The oldest hard state that was out is durable. ERR_STATE: none was out. */
+/* Completes the oldest pending hard state write and sends its messages. Returns ERR_STATE if
+ * none is pending. */
 MUST_CHECK enum err_code raft_outbox_durable(struct raft_outbox *o, struct actions *actions,
                                              struct err *e);
-bool raft_outbox_waits(const struct raft_outbox *o); /* a hard state is out */
+bool raft_outbox_waits(const struct raft_outbox *o); /* whether a hard state write is pending */
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Collects the responses of a ping round, and batches reads into rounds. */
 #include "raft/raft_reads.h"
 
 #include "base/check.h"
@@ -15,8 +16,8 @@ void raft_round_answer(struct raft_round *r, uint64_t number, uint64_t id)
 {
     CHECK(id != 0);
     CHECK(r->id_count <= LIMIT_NODES_MAX);
-    /* A full list means that the cluster changed under the round: its servers
-     * of before are counted, and the round is asked again. */
+    /* The list can overflow only if the membership changes during the round. The earlier
+     * responses then stay, and further ones are ignored. */
     if (!r->running || number != r->number || raft_round_has(r, id) ||
         r->id_count == LIMIT_NODES_MAX) {
         return;

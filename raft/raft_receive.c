@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes incoming Raft messages, applies the guards, and passes them to libraft. */
 #include <string.h>
 
 #include "base/check.h"
@@ -17,7 +18,8 @@ static void step_message(struct replica *r, struct raft_message *m)
     CHECK(rv == 0 || r->stopped);
 }
 
-/* Two leaders of one term: nothing that libraft could do is right. */
+/* Stops the replica if another node claims to lead our own term, which cannot be resolved
+ * safely. */
 static bool is_second_leader(struct replica *r, uint64_t term)
 {
     CHECK(term > 0);
@@ -41,9 +43,9 @@ static bool reply_to_stale(struct replica *r, const struct raft_packet *p)
     return true;
 }
 
-/* Part of G3. A change about to be appended after an entry that we share with
- * the leader: the changes we hold before it are committed, else the leader could
- * not have made another. libraft must know, or it rolls back too far. */
+/* Part of G3. Runs before a configuration entry is appended after an entry that matches the
+ * leader's. Our earlier configurations must be committed, or the leader could not have proposed
+ * another. libraft must be told so, or a later truncation would roll back too far. */
 static void tell_older_changes(struct replica *r, const struct raft_append_entries *append,
                                const struct entry *change)
 {
@@ -129,8 +131,9 @@ static bool is_reserved(const struct entry *entry)
            (entry->size > 0 && entry->payload[0] == COMMAND_CHECKPOINT);
 }
 
-/* How many of the entries are taken now. Memory is freed by applying; but if all that is known to
- * be committed is applied, only more entries can commit those that fill it. */
+/* Returns how many of the packet's entries fit into memory and on disk. The memory limit applies
+ * only while committed entries wait to be applied. Otherwise further entries may be needed to
+ * commit those that fill the memory. */
 static size_t entries_with_room(const struct replica *r, const struct raft_packet *p,
                                 const struct replica_room *room)
 {
@@ -149,8 +152,8 @@ static size_t entries_with_room(const struct replica *r, const struct raft_packe
     return p->count;
 }
 
-/* No room: the append counts as a shorter one or a heartbeat, and the rest is sent
- * again later. */
+/* Drops the entries that do not fit. The message becomes a shorter append or a heartbeat, and
+ * the leader resends the rest later. */
 static void leave_out_entries(const struct replica *r, struct raft_packet *p,
                               const struct replica_room *room)
 {
@@ -164,10 +167,10 @@ static void leave_out_entries(const struct replica *r, struct raft_packet *p,
     CHECK(p->entries != NULL || p->count == 0);
 }
 
-/* A checkpoint has taken the place of what this append follows: a repair got it, beside
- * consensus. The leader knows that we had acknowledged it, so to libraft a rejection is an old
- * one, and the same is sent for ever. What the checkpoint holds is committed, the leader has it
- * too, so the append counts from there. */
+/* Rebases an append that starts inside our snapshot onto the snapshot's index. This happens
+ * after log repair has installed a snapshot outside Raft. We have already acknowledged the
+ * preceding entry, so the leader would ignore a rejection as stale and resend forever. Skipping
+ * is safe, because the snapshot's entries are committed and the leader has them too. */
 static void skip_checkpoint(const struct replica *r, struct raft_packet *p)
 {
     struct raft_append_entries *append = &p->core.append_entries;
@@ -267,7 +270,7 @@ static void receive_install(struct replica *r, const struct raft_packet *p)
         r->install.term = p->core.install_snapshot.last_term;
         r->install.configuration = p->configuration;
     }
-    /* libraft owns both from here: it frees them, or hands them back with an update. */
+    /* libraft takes ownership of 'conf' and 'data'. It frees them or returns them in an update. */
     struct raft_message m = p->core;
     raft_core_configuration(&p->configuration, &m.install_snapshot.conf);
     m.install_snapshot.data.base = raft_malloc(1);
@@ -302,8 +305,9 @@ static void receive_request_vote(struct replica *r, struct raft_packet *p)
         raft_follow_vote(r, p)) {
         return;
     }
-    /* libraft stays loyal to a lost leader until its own random timer fires, so an election would
-     * wait for the slowest timer of a majority. The flag lifts only that refusal. */
+    /* libraft refuses votes while it has a leader, even a lost one, until its own random timer
+     * fires. An election would thus wait for the slowest timer of a majority. disrupt_leader
+     * lifts only that refusal. */
     if (r->core.state == RAFT_FOLLOWER && !raft_succession_hears_leader(r)) {
         p->core.request_vote.disrupt_leader = true;
     }

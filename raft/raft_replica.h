@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The inside of a replica, shared by the files that make it up:
+/* The private state of a replica, shared by these files:
  *
- *   replica.c       start, events in, time, what is looked at from outside
- *   raft_update.c   one raft_step() and all that follows from it
- *   raft_receive.c  messages in, through the guards
- *   raft_send.c     messages out: filled, split, fed from disk
- *   raft_lead.c     what a leader does: submit, barrier, reads, transfer
- *   raft_loss.c     nodes that have lost entries: the election floor, contradictions, lost acks
- *   raft_change.c   membership steps
- *   raft_follow.c   what a follower does: the unaware voter's vote, installs
+ *   replica.c          startup, event dispatch, timers and status
+ *   raft_update.c      one raft_step() and its effects
+ *   raft_receive.c     incoming messages and their guards
+ *   raft_send.c        outgoing messages, and catching up lagging peers
+ *   raft_lead.c        proposals, the barrier, reads and leadership transfer
+ *   raft_loss.c        nodes that have lost entries
+ *   raft_change.c      membership changes
+ *   raft_follow.c      staleness, special votes and snapshots
  *   raft_succession.c  when to campaign after a leader is lost
  *
- * Rule of the house: raft_step() is called by raft_update_step() alone, and all
- * that depends on its outcome runs later, in raft_settle(). */
+ * Only raft_update_step() calls raft_step(). Work that depends on the outcome runs later, in
+ * raft_settle(). */
 #ifndef TIDEMARK_RAFT_RAFT_REPLICA_H
 #define TIDEMARK_RAFT_RAFT_REPLICA_H
 
@@ -29,46 +29,48 @@
 #include "raft/replica.h"
 
 enum {
-    RAFT_APPEND_SIZE = 1 * LIMIT_MIB, /* of one append, if the options don't say */
-    RAFT_FEED_ENTRIES = 256,          /* of one piece for a lagging peer */
-    RAFT_FEED_SIZE = 256 * LIMIT_KIB, /* of one, unless one entry is larger */
-    RAFT_FEED_GROWTH_MAX = 4,         /* times that, for a peer that stores pieces quickly */
-    RAFT_APPLY_ENTRIES = 512,         /* of one ACTION_APPLY */
-    /* Entries that a server may lack when it is promoted: what a leader has open at any time. */
+    RAFT_APPEND_SIZE = 1 * LIMIT_MIB, /* default size limit of one append */
+    RAFT_FEED_ENTRIES = 256,          /* entries per catch-up batch */
+    RAFT_FEED_SIZE = 256 * LIMIT_KIB, /* bytes per catch-up batch, unless one entry is larger */
+    RAFT_FEED_GROWTH_MAX = 4,         /* maximum factor by which batches grow for a fast peer */
+    RAFT_APPLY_ENTRIES = 512,         /* entries per ACTION_APPLY */
+    /* How far a server may lag when it is promoted. A leader may have this many uncommitted
+     * entries. */
     RAFT_CATCH_UP_DISTANCE = LIMIT_UNCOMMITTED_ENTRIES,
-    RAFT_CHANGE_ELECTIONS = 4,   /* election timeouts that a step waits for its majorities */
+    RAFT_CHANGE_ELECTIONS = 4,   /* election timeouts that a membership change may wait */
     RAFT_TRANSFER_ELECTIONS = 2, /* election timeouts that a transfer may take */
     RAFT_GONE_ELECTIONS = 10,    /* election timeouts between two elections without a pre-vote */
-    RAFT_ELECTION_MS = 500,      /* with which a cluster is founded: its network allows that */
-    RAFT_VOTE_MS = 8000,         /* in which the slowest disk that works has stored a vote */
-    RAFT_ANNOUNCE_MS = 2,        /* how long a commit index waits for an append that carries it */
+    RAFT_ELECTION_MS = 500, /* the election timeout at bootstrap, which the network must allow */
+    RAFT_VOTE_MS = 8000,    /* time that the slowest working disk may need to store a vote */
+    RAFT_ANNOUNCE_MS = 2,   /* how long a commit index waits for an append that carries it */
 };
 
-/* Committed entries that a peer lacks, from memory or disk. The next piece goes when the
- * peer has stored the last one: writes go on between them. Pieces grow while that is quick: else
- * a peer would get no more than one small piece for each sync of its disk, and never catch up. */
+/* A "feed" sends a lagging peer its missing committed entries, from memory or disk. The next
+ * batch is sent when the peer has stored the previous one, so that new writes continue in
+ * between. Batches grow while the peer stores them quickly. With one small batch per disk sync,
+ * it would never catch up. */
 struct raft_feed {
     bool active;
-    uint64_t begin;    /* where it began */
+    uint64_t begin;    /* first index of the feed */
     uint64_t next;     /* first entry not sent yet */
     uint64_t end;      /* last entry that libraft wanted to send */
-    uint64_t token;    /* of the read that is out, 0: none */
-    uint64_t moved_ms; /* when the last piece was sent or asked for */
-    unsigned growth;   /* 1 to RAFT_FEED_GROWTH_MAX */
+    uint64_t token;    /* token of the pending disk read, or 0 */
+    uint64_t moved_ms; /* when the last batch was sent or requested from disk */
+    unsigned growth;   /* batch size factor, 1 to RAFT_FEED_GROWTH_MAX */
 };
 
 struct raft_peer {
     uint64_t id;
-    uint64_t heard_ms;          /* last message of any kind; 0: never */
-    uint64_t sent_ms;           /* last append of any kind */
-    uint64_t sent_index;        /* last entry of that append, or the one before it */
-    uint64_t sent_commit;       /* up to where it knows from us what is committed */
-    uint64_t announce_ms;       /* when a later commit gets a message of its own; 0: none is due */
-    bool reads;                 /* it waits for the index of a read */
-    uint64_t neutral_ms;        /* last one that is answered at once, whatever the disk does */
-    uint64_t match_before_link; /* what it had acknowledged to us before its link came up */
+    uint64_t heard_ms;    /* last message of any kind; 0: never */
+    uint64_t sent_ms;     /* last append of any kind */
+    uint64_t sent_index;  /* last index of that append; prev_log_index if it was empty */
+    uint64_t sent_commit; /* the commit index that the peer has learned from us */
+    uint64_t announce_ms; /* when to send the commit index in a message of its own, or 0 */
+    bool reads;           /* the peer waits for a read index */
+    uint64_t neutral_ms;  /* last neutral heartbeat, which the peer answers without disk I/O */
+    uint64_t match_before_link; /* the peer's match index when its current connection came up */
     struct raft_feed feed;
-    struct raft_guard_transfer transfer; /* of our snapshot */
+    struct raft_guard_transfer transfer; /* the transfer of our snapshot to the peer */
 };
 
 /* An ACTION_APPEND that is not durable yet. */
@@ -76,11 +78,11 @@ struct raft_append_out {
     uint64_t token;
     uint64_t last; /* index and term of its last entry, as written */
     uint64_t term;
-    uint64_t valid; /* last index of it that was not replaced since */
+    uint64_t valid; /* its last index that has not been truncated since */
 };
 
 struct raft_snapshot {
-    uint64_t index; /* 0: none */
+    uint64_t index; /* 0 if there is no snapshot */
     uint64_t term;
     struct configuration configuration;
 };
@@ -94,7 +96,7 @@ struct raft_transfer {
 struct raft_change {
     bool wanted;
     struct configuration to;
-    struct raft_round round; /* began after the step was asked for */
+    struct raft_round round; /* the ping round started for this change */
     uint64_t deadline_ms;
 };
 
@@ -106,26 +108,27 @@ enum raft_turn {
     RAFT_TURN_RETRY,  /* a worse candidate has asked for our vote */
 };
 
-/* safety-rules.md I */
+/* The state for campaigning early after a leader is lost (safety-rules.md I). A "turn" is such a
+ * scheduled campaign. */
 struct raft_succession {
-    uint64_t leader;   /* the last one heard, in whatever term; 0: none yet */
-    uint64_t heard_ms; /* when */
+    uint64_t leader;   /* the last leader heard in any term, or 0 */
+    uint64_t heard_ms; /* when that leader was last heard */
     bool dead;         /* its process was reported dead since */
     enum raft_turn turn;
-    uint64_t term;        /* the turn is void in any other */
-    uint64_t earliest_ms; /* of the turn */
+    uint64_t term;        /* the turn is valid only in this term */
+    uint64_t earliest_ms; /* the earliest time for the turn */
     unsigned retries_left;
-    uint64_t took_over_ms; /* when it last campaigned without a pre-vote; 0: never */
+    uint64_t took_over_ms; /* when this node last campaigned without a pre-vote, or 0 */
 };
 
-/* Until when the state applied here is known to have all that was acknowledged. */
+/* The latest time at which the applied state is known to have included all acknowledged writes. */
 struct raft_current {
     bool known;
     uint64_t ms;
-    uint64_t next_index; /* with this entry also until next_ms; 0: nothing is to come */
-    uint64_t next_term;  /* of who said that it is committed */
+    uint64_t next_index; /* applying this index advances 'ms' to 'next_ms'; 0 if none */
+    uint64_t next_term;  /* term of the leader that reported next_index as committed */
     uint64_t next_ms;
-    struct raft_round round; /* runs after a gap, until something newer is known */
+    struct raft_round round; /* the ping round that confirms the leader after a long pause */
 };
 
 struct replica {
@@ -133,14 +136,15 @@ struct replica {
     struct raft_guards guards;
     struct raft core;
     struct random random; /* seeds libraft each time it starts */
-    uint64_t starts;      /* of libraft: 1, and one more for each vote that it could not give */
-    uint64_t steps;       /* of libraft, to see whether one was made */
+    uint64_t starts;      /* libraft starts, including restarts to record a vote */
+    uint64_t steps;       /* calls of raft_step(), for detecting progress */
     uint64_t now_ms;
-    uint64_t timeout_ms;     /* when libraft last had a TIMEOUT */
-    unsigned election_ms;    /* libraft's: after elections in vain longer than in the options */
-    unsigned late_votes;     /* elections that ended before the votes came, since one led */
+    uint64_t timeout_ms;  /* when libraft last had a TIMEOUT */
+    unsigned election_ms; /* libraft's election timeout, which grows after failed elections */
+    /* Elections since the last leader that timed out before their votes arrived. */
+    unsigned late_votes;
     bool stopped;            /* ACTION_STOP was given: every event is refused */
-    struct actions *actions; /* of the step that runs */
+    struct actions *actions; /* output of the event being processed */
 
     struct raft_log log;
     struct raft_history history;
@@ -148,10 +152,10 @@ struct replica {
     struct raft_append_out *appends; /* oldest first */
     size_t append_count;
     size_t append_capacity;
-    uint64_t token;   /* the last one given out */
-    uint64_t durable; /* last entry on disk that libraft knows of; the log from first to here */
-    uint64_t commit;  /* highest seen; libraft forgets it when it starts anew */
-    uint64_t commit_heard;  /* highest that a leader told */
+    uint64_t token;         /* the last token issued */
+    uint64_t durable;       /* the log is durable up to this index, as reported to libraft */
+    uint64_t commit;        /* highest commit index seen; survives a restart of libraft */
+    uint64_t commit_heard;  /* highest commit index reported by a leader */
     uint64_t commit_stated; /* replica_state.commit_stated */
     uint64_t apply_given;   /* last entry handed out in ACTION_APPLY */
     uint64_t applied;
@@ -160,22 +164,22 @@ struct replica {
     struct raft_snapshot install;
 
     struct raft_outbox outbox;
-    uint64_t hard_term; /* asked for last */
+    uint64_t hard_term; /* the term of the latest ACTION_HARD_STATE */
     uint64_t hard_vote;
-    struct raft_peer peers[LIMIT_NODES_MAX]; /* of the configuration in force, and lately heard */
+    struct raft_peer peers[LIMIT_NODES_MAX]; /* members; removed ones are dropped lazily */
     size_t peer_count;
 
-    /* What ACTION_ROLE said last. */
+    /* The values of the last ACTION_ROLE. */
     enum replica_role role;
     uint64_t role_term;
     uint64_t role_leader;
 
     uint64_t leader_heard_ms; /* follower: last message of a leader of our term; 0: none yet */
-    uint64_t leader_id;       /* and who that was */
+    uint64_t leader_id;       /* the sender of that message */
     struct raft_succession succession;
     struct raft_current current;
 
-    bool leading; /* libraft says leader, and we have noted it */
+    bool leading; /* raft_lead_begin() has run for this leadership */
     uint64_t lead_term;
     uint64_t lead_index; /* our first entry of this term; 0: not appended yet */
     uint64_t round_number;
@@ -186,32 +190,32 @@ struct replica {
 
 /* --- replica.c --- */
 struct raft_peer *raft_peer_find(struct replica *r, uint64_t id); /* NULL: none */
-struct raft_peer *raft_peer_get(struct replica *r, uint64_t id);  /* made at need; NULL: no room */
+struct raft_peer *raft_peer_get(struct replica *r, uint64_t id);  /* adds only members, else NULL */
 void raft_stop(struct replica *r, const char *reason);
-bool raft_term_at(const struct replica *r, uint64_t index, uint64_t *term); /* the snapshot's too */
-/* An election ended, and nothing was committed by it: the next one is given more time. */
+bool raft_term_at(const struct replica *r, uint64_t index, uint64_t *term); /* or the snapshot's */
+/* Lengthens the election timeout, up to 'limit_ms', after an election that led to no commit. */
 void raft_elect_longer(struct replica *r, unsigned limit_ms);
 
 /* --- raft_update.c --- */
 
-/* Entries of ours that stand behind an event, so that ENTRIES of the update
- * can be found again. */
+/* A libraft event together with our entries, which have the payloads for the entries that
+ * libraft's update refers to. */
 struct raft_input {
     struct raft_event event;
     struct entry *const *entries;
     size_t count;
-    struct raft_core_entries *core; /* token owner; NULL: none */
+    struct raft_core_entries *core; /* owns the batch token; may be NULL */
 };
 
-/* Runs one step and performs what it says: hard state, log, install, messages.
- * Returns libraft's refusal (RAFT_NOTLEADER ...), 0, or -1 after raft_stop(). */
+/* Runs raft_step() and emits the resulting actions for hard state, log, snapshots and messages.
+ * Returns 0, a libraft error such as RAFT_NOTLEADER, or -1 after raft_stop(). */
 int raft_update_step(struct replica *r, struct raft_input *input);
-/* libraft's START, from the log, history and snapshot that the replica holds, and this hard
- * state, which is asked for if it is a new one. */
+/* Starts libraft from the replica's log, configurations and snapshot, with the given term and
+ * vote. Requests a hard state write if they are new. */
 int raft_update_start(struct replica *r, uint64_t term, uint64_t voted_for);
-/* Reports entry 'index' of the history to libraft as committed. */
+/* Reports configuration 'c' to libraft as committed. */
 void raft_update_tell(struct replica *r, const struct configuration *c);
-/* All that follows from where libraft now is; runs after every event. */
+/* Does all work that depends on libraft's new state. Runs after every event. */
 void raft_settle(struct replica *r);
 
 /* --- raft_receive.c --- */
@@ -224,7 +228,7 @@ void raft_send_core(struct replica *r, const struct raft_message *m);
 void raft_send_commit(struct replica *r, struct raft_peer *peer, uint64_t index);
 /* Sends the commit index to a peer that has lacked it for RAFT_ANNOUNCE_MS. */
 void raft_send_announce(struct replica *r, struct raft_peer *peer);
-/* Goes on feeding the peer, if it is fed. */
+/* Sends the next catch-up batch if the peer has an active feed. */
 void raft_send_feed(struct replica *r, struct raft_peer *peer);
 enum err_code raft_send_log_read(struct replica *r, const struct event *event, struct err *e);
 
@@ -234,7 +238,7 @@ enum err_code raft_lead_read(struct replica *r, const struct event *event, struc
 enum err_code raft_lead_commit_wanted(struct replica *r, const struct event *event, struct err *e);
 enum err_code raft_lead_transfer(struct replica *r, uint64_t target, struct err *e);
 int raft_lead_propose(struct replica *r, struct entry *const *entries, size_t count);
-bool raft_lead_ready(const struct replica *r); /* reads and changes may go */
+bool raft_lead_ready(const struct replica *r); /* reads and membership changes are allowed */
 void raft_lead_begin(struct replica *r);
 void raft_lead_end(struct replica *r);
 void raft_lead_settle(struct replica *r);
@@ -252,9 +256,10 @@ bool raft_loss_may_campaign(const struct replica *r);
 /* Rule A12. True: 'leader' has 'term' at an index where we have committed another term, and the
  * replica has stopped. */
 bool raft_loss_contradicts(struct replica *r, uint64_t leader, uint64_t index, uint64_t term);
-/* Rule A13. */
+/* Rule A13. Records the peer's match index when a new connection to it comes up. */
 enum err_code raft_loss_peer_linked(struct replica *r, uint64_t id, struct err *e);
-/* Leader. True: the peer rejects what it acknowledged before, and this node has stepped down. */
+/* Leader only. If the peer rejects an index that it acknowledged on an earlier connection, steps
+ * down and returns true. */
 bool raft_loss_peer_lost(struct replica *r, uint64_t id, uint64_t rejected);
 
 /* --- raft_change.c --- */
@@ -263,26 +268,28 @@ void raft_change_settle(struct replica *r);
 void raft_change_fail(struct replica *r, const char *reason);
 
 /* --- raft_succession.c --- */
-void raft_succession_heard(struct replica *r); /* a message of r->leader_id */
+void raft_succession_heard(struct replica *r); /* call for each message from r->leader_id */
 /* The leader of our term has spoken within an election timeout, and is not known to be dead. */
 bool raft_succession_hears_leader(const struct replica *r);
 enum err_code raft_succession_leader_gone(struct replica *r, uint64_t id, struct err *e);
-/* After libraft has answered the request. */
+/* Call after libraft has answered a vote request. */
 void raft_succession_asked(struct replica *r, const struct raft_request_vote *request);
 void raft_succession_settle(struct replica *r);
 uint64_t raft_succession_deadline(const struct replica *r); /* UINT64_MAX: none */
 
 /* --- raft_follow.c --- */
-/* All of our log is durable: nobody stands for election before. */
+/* Whether the whole log is durable and no snapshot is being installed. Campaigning requires
+ * this. */
 bool raft_follow_is_settled(const struct replica *r);
-/* True: a follower that alone votes. It leads now, unless its disk isn't ready; libraft must not
- * be told to (G16). */
+/* Returns true if this follower is the sole voter, in which case libraft must not start the
+ * election (G16). The node becomes leader in a new term if its log is durable. */
 bool raft_follow_alone(struct replica *r);
-void raft_follow_heard(struct replica *r, uint64_t leader); /* a message of a leader of our term */
-/* It says: committed up to that index. */
+/* Records a message from the leader of our term. */
+void raft_follow_heard(struct replica *r, uint64_t leader);
+/* Records that the leader of 'term' has reported 'index' as committed. */
 void raft_follow_committed(struct replica *r, uint64_t term, uint64_t index);
-void raft_follow_current(struct replica *r); /* after every event */
-/* Nothing was done, or heard, since then. */
+void raft_follow_current(struct replica *r); /* updates r->current; call after every event */
+/* Starts a ping round if nothing has happened since 'since_ms' for over two election timeouts. */
 void raft_follow_gap(struct replica *r, uint64_t since_ms, uint64_t now_ms);
 /* True: the request is answered here (safety-rules.md B5), libraft must not see it. */
 bool raft_follow_vote(struct replica *r, const struct raft_packet *p);

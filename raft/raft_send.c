@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Sends libraft's messages. It adds the payloads to appends, splits large appends, and catches
+ * up lagging peers in batches (struct raft_feed). */
 #include <inttypes.h>
 #include <string.h>
 
@@ -26,7 +28,7 @@ static void note_append(struct replica *r, struct raft_peer *peer, uint64_t inde
     peer->sent_commit = commit > peer->sent_commit ? commit : peer->sent_commit;
 }
 
-/* Entries that are at hand, as appends below the size of a frame. */
+/* Sends entries in appends of at most options.append_size bytes. A larger entry is sent alone. */
 static void send_entries(struct replica *r, struct raft_peer *peer, struct entry **entries,
                          size_t count)
 {
@@ -53,7 +55,7 @@ static void send_entries(struct replica *r, struct raft_peer *peer, struct entry
         uint64_t term = 0;
         if (entries[from]->index > 1) {
             if (!raft_term_at(r, entries[from]->index - 1, &term)) {
-                return; /* cut meanwhile: libraft will send a snapshot */
+                return; /* truncated meanwhile; libraft will send a snapshot */
             }
             p.core.append_entries.prev_log_term = term;
         }
@@ -84,7 +86,7 @@ static void send_cached(struct replica *r, struct raft_peer *peer, uint64_t firs
     mem_free((void *)entries);
 }
 
-/* One heartbeat is enough within this time. */
+/* Whether a heartbeat is redundant, because an append was sent within half a heartbeat interval. */
 static bool is_surplus(const struct replica *r, const struct raft_peer *peer)
 {
     CHECK(r->now_ms >= peer->sent_ms);
@@ -103,7 +105,8 @@ static void put_neutral(struct replica *r, struct raft_peer *peer)
     peer->neutral_ms = r->now_ms;
 }
 
-/* Says who leads, to a peer for which anything else would come too early. */
+/* Sends a neutral heartbeat, unless it is redundant. This is for a peer that would reject a
+ * normal one. */
 static void send_neutral(struct replica *r, struct raft_peer *peer)
 {
     CHECK(raft_state(&r->core) == RAFT_LEADER);
@@ -113,7 +116,8 @@ static void send_neutral(struct replica *r, struct raft_peer *peer)
     }
 }
 
-/* libraft says it with the next entries or heartbeat, and that can take many seconds. */
+/* libraft sends the commit index only with the next append or heartbeat, which can be seconds
+ * away. */
 void raft_send_commit(struct replica *r, struct raft_peer *peer, uint64_t index)
 {
     CHECK(raft_state(&r->core) == RAFT_LEADER);
@@ -149,8 +153,9 @@ void raft_send_announce(struct replica *r, struct raft_peer *peer)
     }
 }
 
-/* Entries are answered once they are durable, and while they flow libraft sends nothing else:
- * it would take a peer whose disk stalls for dead, and step down. */
+/* Sends a neutral heartbeat once per interval while entries are flowing. A peer acknowledges
+ * entries only after syncing them, and libraft sends nothing else meanwhile. It would therefore
+ * consider a peer with a stalled disk dead, and could step down. */
 static void ask_for_life(struct replica *r, struct raft_peer *peer)
 {
     CHECK(r->now_ms >= peer->neutral_ms);
@@ -168,7 +173,7 @@ static size_t piece_size(const struct replica *r, unsigned growth)
     return r->options.append_size < size ? r->options.append_size : size;
 }
 
-/* The last entry of a piece that begins with 'first': it is one append. */
+/* Returns the last index of the catch-up batch that starts at 'first'. A batch is one append. */
 static uint64_t piece_end(const struct replica *r, uint64_t first, uint64_t last, unsigned growth)
 {
     CHECK(is_cached(r, first, last));
@@ -201,7 +206,8 @@ static void read_piece(struct replica *r, struct raft_peer *peer)
     a->id = peer->id;
 }
 
-/* The peer has stored the last piece. */
+/* Doubles the batch size if the peer stored the last batch within a heartbeat interval, and
+ * resets it otherwise. */
 static void grow(const struct replica *r, struct raft_feed *feed)
 {
     CHECK(feed->growth > 0);
@@ -241,14 +247,14 @@ void raft_send_feed(struct replica *r, struct raft_peer *peer)
     }
 }
 
-/* Long enough for an answer to what was sent or asked for last. */
+/* Whether the acknowledgement or disk read of the last batch is overdue. */
 static bool has_waited(const struct replica *r, const struct raft_feed *feed)
 {
     CHECK(r->now_ms >= feed->moved_ms);
     return r->now_ms - feed->moved_ms >= 2 * (uint64_t)r->options.heartbeat_ms;
 }
 
-/* libraft wants 'peer' to have [first, last], which is more than is sent at once. */
+/* Starts or extends a feed for the entries [first, last] that libraft wants to send. */
 static void feed_request(struct replica *r, struct raft_peer *peer, uint64_t first, uint64_t last)
 {
     struct raft_feed *feed = &peer->feed;
@@ -256,7 +262,7 @@ static void feed_request(struct replica *r, struct raft_peer *peer, uint64_t fir
     CHECK(last <= r->log.last);
     bool again = feed->active && first < feed->next && !has_waited(r, feed);
     if (again) {
-        /* libraft probes at each heartbeat; what it asks for is on its way. */
+        /* libraft repeats its probe at each heartbeat. These entries are already in flight. */
         feed->end = last > feed->end ? last : feed->end;
         return;
     }
@@ -280,7 +286,7 @@ enum err_code raft_send_log_read(struct replica *r, const struct event *event, s
         }
     }
     if (peer == NULL || raft_state(&r->core) != RAFT_LEADER) {
-        return ERR_OK; /* asked for in another life: an older term, or another start of the feed */
+        return ERR_OK; /* the read belongs to an earlier term or an abandoned feed */
     }
     peer->feed.token = 0;
     if (event->count == 0) {
@@ -305,7 +311,8 @@ enum err_code raft_send_log_read(struct replica *r, const struct event *event, s
     return ERR_OK;
 }
 
-/* The parts of a large transaction would overflow the queue to a peer. */
+/* Whether the entries exceed one frame, like the fragments of a large transaction. Sending them
+ * at once could overflow the peer's queue. */
 static bool is_burst(const struct replica *r, uint64_t first, uint64_t last)
 {
     CHECK(is_cached(r, first, last));
@@ -316,8 +323,9 @@ static bool is_burst(const struct replica *r, uint64_t first, uint64_t last)
     return size > LIMIT_FRAME_SIZE_MAX;
 }
 
-/* New entries go out as they come. What a peer lacks of the committed ones can be all
- * that memory holds: sent at once, it would keep everything else waiting. */
+/* Whether the entries must go through a feed. New entries are normally sent at once. A backlog
+ * of committed entries can be as large as the cache, and sending it at once would delay all
+ * other traffic. */
 static bool is_fed(const struct replica *r, const struct raft_peer *peer, uint64_t first,
                    uint64_t last)
 {
@@ -337,7 +345,8 @@ static void send_append(struct replica *r, const struct raft_message *m)
     }
     CHECK(raft_state(&r->core) == RAFT_LEADER);
     if (peer->feed.active && peer->feed.token == 0 && has_waited(r, &peer->feed)) {
-        /* A piece was lost. What comes next is refused, and tells libraft from where on. */
+        /* A batch was lost. The peer will reject the next append, which tells libraft where to
+         * resume. */
         peer->feed = (struct raft_feed){0};
     }
     uint64_t first = append->prev_log_index + 1;
@@ -353,7 +362,7 @@ static void send_append(struct replica *r, const struct raft_message *m)
         return;
     }
     if (peer->feed.active) {
-        /* What it names is not with the peer yet: the peer would refuse it. */
+        /* The peer would reject this heartbeat, because it does not have prev_log_index yet. */
         send_neutral(r, peer);
         return;
     }
@@ -367,7 +376,7 @@ static void send_append(struct replica *r, const struct raft_message *m)
     note_append(r, peer, append->prev_log_index, append->leader_commit);
 }
 
-/* libraft's request is taken as "see that this peer gets our snapshot" (G8). */
+/* Offers our snapshot to the peer, unless a recent offer is still being transferred (G8). */
 static void send_install(struct replica *r, const struct raft_message *m)
 {
     struct raft_peer *peer = raft_peer_get(r, m->server_id);

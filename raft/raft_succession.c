@@ -6,15 +6,15 @@
  * may have the shorter log, and two nodes may still split the vote. The better candidate then
  * campaigns at once. libraft's timers keep running, and take over when all of this has failed.
  *
- * This file decides only when an election begins. Votes follow the term and the log as ever. */
+ * This file decides only when an election begins. The rules for voting are unchanged. */
 #include <inttypes.h>
 
 #include "base/check.h"
 #include "raft/raft_replica.h"
 
 enum {
-    DEAD_TURN_MS_MAX = 50, /* between the turns after a leader's death */
-    RETRIES_MAX = 4,       /* of failed elections, until a leader is heard again */
+    DEAD_TURN_MS_MAX = 50, /* maximum spacing of turns after a leader's death */
+    RETRIES_MAX = 4,       /* early retries of failed elections, until a leader is heard again */
 };
 
 /* --- turns --- */
@@ -33,7 +33,8 @@ static unsigned place_of(const struct replica *r, uint64_t id)
     return place;
 }
 
-/* A heartbeat interval allows for a round trip and a sync. A request for a vote goes one way. */
+/* The spacing of turns is half a heartbeat interval. A full interval covers a round trip and a
+ * sync, but a vote request only needs to travel one way. */
 static uint64_t turn_ms(const struct replica *r)
 {
     CHECK(r->options.heartbeat_ms > 0);
@@ -56,8 +57,9 @@ static void plan(struct replica *r, enum raft_turn turn, uint64_t wait_ms)
     r->succession.earliest_ms = r->now_ms + wait_ms;
 }
 
-/* The timeouts can change while a leader is silent, so this is not stored. The first voter waits
- * one turn too: the others may have heard the leader a little later. */
+/* Returns when this node's turn is due. It is recomputed because the timeouts can change
+ * meanwhile. Even the first voter waits one turn, as the others may have heard the leader
+ * slightly later. */
 static uint64_t due_ms(const struct replica *r)
 {
     const struct raft_succession *s = &r->succession;
@@ -74,7 +76,7 @@ uint64_t raft_succession_deadline(const struct replica *r)
 {
     CHECK(!r->stopped);
     uint64_t due = r->succession.turn == RAFT_TURN_NONE ? 0 : due_ms(r);
-    return due > r->now_ms ? due : UINT64_MAX; /* a turn that has come waits for the disk */
+    return due > r->now_ms ? due : UINT64_MAX; /* an overdue turn waits for a sync, not a timer */
 }
 
 /* --- what is known of the leader --- */
@@ -172,9 +174,10 @@ void raft_succession_asked(struct replica *r, const struct raft_request_vote *re
             retry(r, 1);
         }
     } else if (ahead > 0) {
-        /* An election that can succeed goes first: that of a third node which has our vote, or
-         * this one if the candidate needs neither the lost leader nor us. Otherwise the candidate
-         * has had its turn. */
+        /* Our log is better, so plan a campaign, but do not disturb an election that can
+         * succeed. If we have voted for a third node, wait for its result. With more than four
+         * voters, the candidate can win without us and the lost leader, so give it one more
+         * turn. Otherwise its turn is over. */
         bool may_win = configuration_voters(raft_history_last(&r->history)) > 4;
         unsigned turns_over = place_of(r, request->candidate_id) < place ? 1 : 0;
         if (r->leader_id != 0 || r->hard_vote == 0) {
@@ -189,8 +192,9 @@ void raft_succession_asked(struct replica *r, const struct raft_request_vote *re
 
 /* --- campaigning --- */
 
-/* Says in the leader's name what it would say to hand over: begin at once, and
- * disturb whoever still believes in me. Votes go by term and log as ever. */
+/* Injects a TimeoutNow message in the dead leader's name. The election then starts without a
+ * pre-vote, and nodes that still follow that leader vote too. The usual term and log checks
+ * apply. */
 static void take_over(struct replica *r, uint64_t last_term)
 {
     CHECK(r->leader_id != 0);
@@ -228,7 +232,8 @@ static void ask_for_pre_votes(struct replica *r)
     CHECK(rv == 0 || r->stopped);
 }
 
-/* A live leader whose port is closed must not lose one term after the other. */
+/* Limits how often the pre-vote is skipped. A live leader whose port refuses connections looks
+ * dead, and must not be deposed again and again. */
 static bool may_take_over(const struct replica *r)
 {
     const struct raft_succession *s = &r->succession;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs raft_step(), and turns libraft's updates into log changes and actions. */
 #include <inttypes.h>
 #include <limits.h>
 #include <string.h>
@@ -8,8 +9,8 @@
 #include "raft/raft_actions.h"
 #include "raft/raft_replica.h"
 
-/* Settling ends when libraft has nothing new to say; each round of it either
- * applies, or changes the role, so a few are enough. */
+/* Bounds the loop in raft_settle(). It repeats only after applying entries or changing the role,
+ * so a few rounds suffice. */
 enum { SETTLE_ROUNDS_MAX = 64 };
 
 static void check_invariants(const struct replica *r)
@@ -94,8 +95,8 @@ static void append_entries(struct replica *r, struct entry *const *entries, size
     a->token = r->token;
 }
 
-/* RAFT_UPDATE_ENTRIES: some of the entries behind the event, from some point on,
- * or the barrier that libraft makes when it wins an election. */
+/* Handles RAFT_UPDATE_ENTRIES. The new entries are a suffix of the input's entries, or the
+ * barrier that libraft creates when it wins an election. */
 static void perform_entries(struct replica *r, const struct raft_input *input,
                             const struct raft_update *u)
 {
@@ -146,7 +147,7 @@ static void perform_install(struct replica *r, struct raft_update *u)
     raft_actions_configuration(a, &r->install.configuration);
 }
 
-/* Asks for the hard state, unless it is the one that was asked for last. */
+/* Requests a hard state write, unless the term and the vote are unchanged. */
 static void promise(struct replica *r, uint64_t term, uint64_t vote)
 {
     CHECK(term > r->hard_term ||
@@ -164,7 +165,7 @@ static void promise(struct replica *r, uint64_t term, uint64_t vote)
     raft_outbox_hard_state(&r->outbox, term, vote, r->actions);
 }
 
-/* In libraft's order: what a message says must be asked for before it. */
+/* Emits the actions for an update. Writes come first, because the messages depend on them. */
 static void perform(struct replica *r, const struct raft_input *input, struct raft_update *u)
 {
     CHECK(r->actions != NULL);
@@ -208,7 +209,7 @@ int raft_update_step(struct replica *r, struct raft_input *input)
     bool received = input->event.type == RAFT_RECEIVE;
     if (input->core != NULL && received &&
         (rv != 0 || (update.flags & (RAFT_UPDATE_ENTRIES)) == 0)) {
-        input->core->token = NULL; /* freed by libraft, or lost with a node that stops */
+        input->core->token = NULL; /* libraft has freed it, or the replica is stopping */
     }
     if (rv != 0 && is_refusal(rv)) {
         return rv;
@@ -254,7 +255,7 @@ int raft_update_start(struct replica *r, uint64_t term, uint64_t voted_for)
     int rv = raft_init(&r->core, NULL, NULL, r->options.id, address);
     CHECK(rv == 0);
     r->starts++;
-    r->core.tracer = NULL; /* the default one prints to one static buffer */
+    r->core.tracer = NULL; /* the default tracer prints to a shared static buffer */
     raft_seed(&r->core, (unsigned)random_below(&r->random, UINT_MAX));
     raft_set_pre_vote(&r->core, true);
     raft_set_heartbeat_timeout(&r->core, r->options.heartbeat_ms);
@@ -302,8 +303,8 @@ void raft_update_tell(struct replica *r, const struct configuration *c)
     CHECK(rv == 0 || r->stopped);
 }
 
-/* Up to what is committed *and* durable here: both leader and follower can hear
- * of a commit before their own write is done. */
+/* Emits ACTION_APPLY for the entries that are both committed and locally durable. Even a leader
+ * can learn of a commit before its own write has finished. */
 static void apply_committed(struct replica *r)
 {
     CHECK(r->actions != NULL);

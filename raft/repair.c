@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The state machine of log repair. It collects the peers' responses, gets a verdict from
+ * repair_judge.h, and carries it out one disk change at a time. */
 #include "raft/repair_internal.h"
 
 #include "base/check.h"
@@ -8,7 +10,8 @@
 
 /* ---- asking and waiting ---- */
 
-/* What was enough before may be enough again; to insist is not repeated at once. */
+/* Repeats the request at the previous effort, except that EFFORT_INSIST falls back to
+ * EFFORT_ALL. */
 static void ask_again(struct repair *r, uint64_t now_ms, struct repair_actions *actions)
 {
     CHECK(r->change == CHANGE_NONE);
@@ -34,7 +37,7 @@ static void start_waiting(struct repair *r, const struct judge *j, struct repair
     a->text = mem_strdup(text);
 }
 
-/* ---- doing ---- */
+/* ---- acting on a verdict ---- */
 
 /* Gives the entries fetched to an action. */
 static void give_entries(struct repair *r, struct repair_action *a)
@@ -55,8 +58,9 @@ static uint64_t term_to_persist(const struct repair *r)
         CHECK(r->entry_count > 0);
         return r->entries[r->entry_count - 1]->term; /* terms don't fall in a log */
     }
-    /* Above every term named, so that nobody named counts on what we lose; and
-     * above our own, in which a leader may remember our acknowledgement. */
+    /* The new term must exceed the terms in the verdict, so that none of those peers relies on
+     * the entries that we drop. It must also exceed our own term, whose leader may remember our
+     * acknowledgement. */
     uint64_t own = WEAK(DROP_OWN) ? 0 : r->term;
     return (r->verdict.term > own ? r->verdict.term : own) + 1;
 }
@@ -80,7 +84,7 @@ static void change(struct repair *r, enum change what, struct repair_actions *ac
     }
     if (what == CHANGE_FILL || what == CHANGE_REPLACE) {
         give_entries(r, a);
-        a->index = a->entries[0]->index; /* a replacement begins at the log's end */
+        a->index = a->entries[0]->index; /* may be below verdict.index, to close a gap */
     }
     r->change = what;
     r->idle = 0;
@@ -99,8 +103,8 @@ static void change_log(struct repair *r, struct repair_actions *actions)
     change(r, changes[r->verdict.kind], actions);
 }
 
-/* A drop or replacement needs a higher term; a fill only one that is not below
- * what it puts into the log. */
+/* Raises the stored term if needed, and otherwise changes the log at once. A drop or replacement
+ * always needs a higher term. A fill needs at least the term of its entries. */
 static void persist_first(struct repair *r, struct repair_actions *actions)
 {
     CHECK(r->change == CHANGE_NONE);
@@ -126,7 +130,7 @@ static void finish(struct repair *r, uint64_t now_ms, struct repair_actions *act
     (void)repair_add_action(actions, REPAIR_DONE);
 }
 
-/* Acts on what a rule allows. False: what it needs can't be fetched now. */
+/* Starts to carry out the verdict. Returns false if its entries cannot be fetched now. */
 static bool act(struct repair *r, uint64_t now_ms, struct repair_actions *actions)
 {
     switch (r->verdict.kind) {
@@ -146,13 +150,13 @@ static bool act(struct repair *r, uint64_t now_ms, struct repair_actions *action
     return false;
 }
 
-/* No rule applies to what was said: ask for more, or wait. */
+/* No rule applies to the responses, so repeat the request with more effort, or wait. */
 static void ask_more(struct repair *r, const struct judge *j, uint64_t now_ms,
                      struct repair_actions *actions)
 {
     CHECK(r->verdict.kind == VERDICT_WAIT);
     CHECK(r->effort <= EFFORT_INSIST);
-    bool late = r->state == WAITING; /* an answer that came late changes the text at most */
+    bool late = r->state == WAITING; /* a late response only updates the waiting text */
     bool more = !late && repair_is_connected(r);
     if (more && r->effort == EFFORT_NEAR) {
         repair_ask_all(r, EFFORT_ALL, now_ms, actions);
@@ -164,7 +168,7 @@ static void ask_more(struct repair *r, const struct judge *j, uint64_t now_ms,
     }
 }
 
-/* What can be done with the answers that are there? */
+/* Chooses the next step from the responses received so far. */
 static void go_on(struct repair *r, uint64_t now_ms, struct repair_actions *actions)
 {
     CHECK(r->change == CHANGE_NONE);
@@ -187,7 +191,7 @@ static void go_on(struct repair *r, uint64_t now_ms, struct repair_actions *acti
     }
 }
 
-/* The log has changed in a way that the answers don't fit any more. */
+/* Finishes or sends a new request, after a log change has made the responses obsolete. */
 static void start_over(struct repair *r, uint64_t now_ms, struct repair_actions *actions)
 {
     CHECK(r->change == CHANGE_NONE);
@@ -319,7 +323,7 @@ static void on_installed(struct repair *r, const struct repair_event *event,
     repair_base_configuration(r, event->configuration, event->index);
     repair_read_log(r);
     while (!r->end_unknown && r->configurations[r->configuration_count - 1].index > r->last) {
-        r->configuration_count--; /* the log was void: what it named is gone with it */
+        r->configuration_count--; /* this configuration's entry was discarded with the log */
     }
     r->replace_too_long = false;
     r->status.snapshots++;
@@ -388,7 +392,7 @@ static void on_tick(struct repair *r, uint64_t now_ms, struct repair_actions *ac
     go_on(r, now_ms, actions);
 }
 
-/* ---- life ---- */
+/* ---- the interface ---- */
 
 struct repair *repair_start(const struct repair_options *options, uint64_t now_ms,
                             struct repair_actions *actions)

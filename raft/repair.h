@@ -1,47 +1,45 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Repair before joining (safety-rules.md C): decides, hole by hole, what a damaged
- * Raft log takes from its peers, what is proved uncommitted and may be
- * dropped, and what it must wait for. A pure function like replica.h:
- * events in, actions out.
+/* Repairs a corrupt Raft log before the node starts Raft (safety-rules.md C).
+ *
+ * For each hole, the repair fetches the entry from a peer, drops it if it is provably
+ * uncommitted, or waits. Like replica.h, it is a state machine that takes events and returns
+ * actions. The code calls a request a "question" and a response an "answer".
  *
  *   repair_start ──► WAITING ◄──► ASKING ──► FETCHING ──► CHANGING ──► DONE
  *                       ▲            ▲           │            │
  *                       │            └───────────┴────────────┘ holes are left
- *                       └── nobody can tell yet: says for what, asks again
+ *                       └── no rule applies: report what is missing, and retry later
  *
- * ASKING     a question is out to every peer: what do you hold at and beside
- *            our holes (then, if that is not enough, in your whole log, and
- *            having promised a term above ours)?
- * FETCHING   the answers say which entries (index, term) belong in our log;
- *            they are fetched by that identity from whoever has them whole.
- *            So an answer that was overtaken can't bring in a wrong entry.
- * CHANGING   one action that changes disk is out: the caller runs it, then
- *            gives the event that ends it. At most one is out.
+ *   ASKING    Every peer is asked for its slots at and next to our holes. If that is not enough,
+ *             it is asked to store a term above ours and to describe its whole log.
+ *   FETCHING  The responses determine which entries belong in our log. They are fetched by index
+ *             and term from any peer, so an outdated response cannot bring in a wrong entry.
+ *   CHANGING  The caller runs one action that changes the disk, and reports its completion.
  *
- * Nothing is kept but the log, the stored term and 'term_began': after a crash
- * at any moment the repair starts again from them.
+ * The only durable state is the log, the stored term and 'term_began'. After a crash at any
+ * point, the repair restarts from these.
  *
- * What the caller keeps (safety-rules.md C2): before repair_start() and before
- * repair_answer() may raise our term, hard state holds 'term_began' = the term
- * stored then; a restart into repair reuses it; it is cleared, durably, after
- * REPAIR_DONE and before anything is acknowledged or voted.
+ * The caller maintains 'term_began' in the hard state (C2). It saves the current term there
+ * before repair_start(), and before repair_answer() can raise the term. A restarted repair
+ * reuses the value. The caller clears it durably after REPAIR_DONE, before the node acknowledges
+ * an entry or votes.
  *
- * Configurations. The rule that needs voters (C2.3, and C3 without a leader)
- * holds in every configuration that is in force at or after the lowest index
- * it would change. Two cases go beyond the list that the caller gives:
- *   - A leader may have counted us under the configuration after the last that
- *     we know: it stood behind our end, or in a slot that is lost. One such
- *     step away from a configuration its *majorities* overlap, half of an even
- *     number does not. So with more than two voters, and whenever a lost slot
- *     can be a membership entry, a majority of others must answer.
- *     Of two voters, which have no such majority, the other one must, and every
- *     standby but the read replicas: one of them may have become the third.
- *   - Two steps away: the first one was committed before the second was made,
- *     so one of that majority holds it. Where a lost slot of ours can be a
- *     membership entry (unknown, or damaged and of type change or unknown type),
- *     the rule must hold as well in each later configuration that a counted
- *     answer names, and an answerer that lost such a slot itself doesn't count.
- * A cluster of two voters with such a slot therefore waits for the other rules. */
+ * Configurations. A rule that counts voters (C2.3, and C3 without a leader) must hold in every
+ * configuration in force at or after the lowest index that it changes. It must also cover
+ * configurations that this node does not know:
+ *
+ *   - A leader may have counted our acknowledgement under the next configuration, whose entry lies
+ *     after our log's end or in a lost slot. Majorities of adjacent configurations overlap, but
+ *     half of an even number of voters need not. So with more than two voters, or if a lost slot
+ *     may be a membership change, the other voters that respond must be a majority. With two
+ *     voters, the other voter and all standbys except read replicas must respond, because a
+ *     standby may have become the third voter.
+ *   - A second change is made only after the first is committed, so some node of that majority has
+ *     the first. If a lost slot of ours may be a membership change (it is unknown, or damaged with
+ *     type ENTRY_CHANGE or no known type), the rule must also hold in each later configuration that
+ *     a counted peer reports. A peer that has lost such a slot itself is not counted.
+ *
+ * A cluster of two voters with such a slot therefore has to wait for another rule to apply. */
 #ifndef TIDEMARK_RAFT_REPAIR_H
 #define TIDEMARK_RAFT_REPAIR_H
 
@@ -51,37 +49,39 @@ struct repair;
 
 enum slot_kind { SLOT_NEVER_HAD, SLOT_WHOLE, SLOT_DAMAGED, SLOT_UNKNOWN, SLOT_CUT };
 
-/* One index of a log, as its owner sees it. CUT: at or below the owner's cut. */
+/* The state of one log index. WHOLE is intact. DAMAGED is corrupt with a known term, and UNKNOWN
+ * without one. CUT was removed by prefix truncation. */
 struct slot {
     enum slot_kind kind;
-    uint64_t term;        /* WHOLE, DAMAGED; CUT at first - 1: of the cut, 0 if not known */
-    enum entry_type type; /* WHOLE, DAMAGED; 0: not known */
+    uint64_t term;        /* for WHOLE, DAMAGED, and the CUT slot at first - 1; 0 if unknown */
+    enum entry_type type; /* for WHOLE and DAMAGED; 0 if unknown */
 };
 
-/* Read access to our own log's identities, as wal.h gives them; of a running
- * node as consensus sees it, entries that are not synced yet included. */
+/* Read access to the slots of our own log, as in wal.h. On a running node it shows the replica's
+ * view, which includes unsynced entries. */
 struct log_view {
     void *context;
-    uint64_t (*first)(void *context);                 /* lower ones are cut away; 1: none is */
-    uint64_t (*last)(void *context);                  /* first - 1 when nothing is held */
-    bool (*end_unknown)(void *context);               /* the log may have gone on after last */
+    uint64_t (*first)(void *context);                 /* lowest index that is not truncated */
+    uint64_t (*last)(void *context);                  /* first - 1 if the log is empty */
+    bool (*end_unknown)(void *context);               /* entries after 'last' may have been lost */
     struct slot (*at)(void *context, uint64_t index); /* first - 1 .. last */
 };
 
 struct repair_options {
     uint64_t id;
-    uint64_t seed;           /* of question ids: drawn at each start, so that none comes again */
-    uint64_t term_began;     /* term stored when this repair began, kept durably (C2) */
-    uint64_t term;           /* stored now */
+    uint64_t seed;       /* for request ids; must be new at each start, so that ids never repeat */
+    uint64_t term_began; /* term stored when this repair began, kept durably (C2) */
+    uint64_t term;       /* the currently stored term */
     uint64_t snapshot_index; /* our own durable checkpoint; 0: none */
     uint64_t snapshot_term;
-    /* That of our checkpoint and every one in the log after it, oldest first;
-     * copied. From here on they are kept up to date inside. */
+    /* The configurations of our checkpoint and of the log after it, oldest first. The repair
+     * copies them and maintains its copy. */
     const struct configuration *configurations;
     size_t configuration_count;
     struct log_view log;
-    uint64_t ask_interval_ms; /* an answer is waited for so long; asked again after it, then after
-                                 twice that, up to 16 times, unless who can be reached changes */
+    /* The response timeout, and the first retry delay. The delay doubles up to 16 times this
+     * value, and is reset when another peer connects. */
+    uint64_t ask_interval_ms;
 };
 
 enum repair_event_type {
@@ -89,9 +89,10 @@ enum repair_event_type {
     REPAIR_MESSAGE,   /* payload of PeerMessage.repair_answer from 'id' */
     REPAIR_PERSISTED, /* REPAIR_PERSIST_TERM is durable; 'term' is what is stored now */
     REPAIR_FILLED,    /* the log changed as REPAIR_FILL, REPLACE or DROP asked, durably */
-    REPAIR_INSTALLED, /* a snapshot is installed as REPAIR_SNAPSHOT asked: (index, term) and its
-                         'configuration'. index 0: it could not be fetched */
-    REPAIR_PEERS,     /* who can be reached changed */
+    /* REPAIR_SNAPSHOT has installed the snapshot with 'index', 'term' and 'configuration'. Index
+     * 0 means that the fetch failed. */
+    REPAIR_INSTALLED,
+    REPAIR_PEERS, /* the set of connected peers has changed */
 };
 
 struct repair_event {
@@ -107,20 +108,23 @@ struct repair_event {
 };
 
 enum repair_action_type {
-    REPAIR_ASK,          /* 'message' (PeerMessage.repair_question) to peer 'id'; may be lost */
-    REPAIR_FILL,         /* wal_repair() with 'entries', then FILLED */
-    REPAIR_REPLACE,      /* wal_replace() from 'index' on with 'entries', then FILLED */
-    REPAIR_PERSIST_TERM, /* hard state: term at least 'term', no vote if raised, then PERSISTED.
-                            Comes before a FILL, REPLACE or DROP that relies on it */
-    REPAIR_DROP,         /* wal_drop(index), sync, then FILLED. 'index' may be last + 1: then only
-                            an unknown end goes */
-    REPAIR_SNAPSHOT,     /* peer 'id' holds 'index' (of 'term') in a snapshot: fetch that or a later
-                            one, store a term that is not below its, install it by
-                            repair_keeps_later(), then INSTALLED (C5). Our own, if it is at that
-                            index: then only the log below it goes */
-    REPAIR_WAITS,        /* nothing to do now: 'text' says for which entries and nodes (C4).
-                            Given again only when it changed */
-    REPAIR_DONE,         /* no holes left: start the replica from disk */
+    REPAIR_ASK,     /* 'message' (PeerMessage.repair_question) to peer 'id'; may be lost */
+    REPAIR_FILL,    /* wal_repair() with 'entries', then FILLED */
+    REPAIR_REPLACE, /* wal_replace() from 'index' on with 'entries', then FILLED */
+    /* Store a term of at least 'term', clearing the vote if the term rises, then report
+     * PERSISTED. This precedes any FILL, REPLACE or DROP that relies on the term. */
+    REPAIR_PERSIST_TERM,
+    /* Call wal_drop(index) and sync, then report FILLED. An 'index' of last + 1 only discards an
+     * unknown end. */
+    REPAIR_DROP,
+    /* Fetch peer 'id's snapshot at ('index', 'term') or a later one (C5). Store a term at least
+     * as high as the snapshot's, install it as repair_keeps_later() decides, then report
+     * INSTALLED. If our own checkpoint has that index, only truncate the log below it. */
+    REPAIR_SNAPSHOT,
+    /* The repair is blocked, and 'text' names the entries and nodes that it needs (C4). Repeated
+     * only when the text changes. */
+    REPAIR_WAITS,
+    REPAIR_DONE, /* no holes left: start the replica from disk */
 };
 
 struct repair_action {
@@ -128,11 +132,11 @@ struct repair_action {
     uint64_t id;
     uint64_t index;
     uint64_t term;
-    const char *rule; /* FILL, REPLACE, DROP, SNAPSHOT: by which rule, for the log line */
+    const char *rule; /* FILL, REPLACE, DROP, SNAPSHOT: the rule's label, for logging */
     struct buf message;
-    struct entry **entries; /* references are the receiver's: see repair_actions_reset() */
+    struct entry **entries; /* owned references; see repair_actions_reset() */
     size_t count;
-    char *text; /* mem_free() */
+    char *text; /* owned; freed with mem_free() */
 };
 
 struct repair_actions {
@@ -146,18 +150,17 @@ struct repair_actions {
 void repair_actions_reset(struct repair_actions *a);
 void repair_actions_deinit(struct repair_actions *a);
 
-/* Whether there is something to repair: a hole above the checkpoint, an unknown
- * end, or no checkpoint under the log's first entry. */
+/* Whether the log needs repair, because it has a hole above the checkpoint, an unknown end, or a
+ * gap between the checkpoint and its first entry. */
 bool repair_is_needed(const struct log_view *log, uint64_t snapshot_index);
 
-/* C5: a snapshot of (index, term) is being installed for a repair. True: only
- * what is at or below 'index' goes (wal_cut(), also when the log ends before
- * 'index' and its end is unknown, which stays so). False: the log is void or
- * contradicted (wal_reset()). */
+/* C5: whether the entries after a repair's snapshot at (index, term) are kept. If so, call
+ * wal_cut(). That includes a log with an unknown end before 'index', whose end stays unknown.
+ * Otherwise the log is obsolete or conflicts with the snapshot, so call wal_reset(). */
 bool repair_keeps_later(const struct log_view *log, uint64_t index, uint64_t term);
 
-/* repair_is_needed() must hold. Peers are told by REPAIR_PEERS. The log view
- * must stay valid until repair_close(). */
+/* Starts a repair, which requires repair_is_needed(). Report the connected peers with
+ * REPAIR_PEERS. The log view must stay valid until repair_close(). */
 struct repair *repair_start(const struct repair_options *options, uint64_t now_ms,
                             struct repair_actions *actions);
 
@@ -167,21 +170,21 @@ MUST_CHECK enum err_code repair_step(struct repair *r, const struct repair_event
 uint64_t repair_deadline_ms(const struct repair *r); /* UINT64_MAX: none */
 void repair_close(struct repair *r);                 /* NULL is fine */
 
-/* Our own checkpoint is at 'snapshot_index' by now. True: it was being written when the repair
- * began, and may hold what is waited for: close the repair, and start again from disk. False also
- * while a change is out: to be asked again after it. */
+/* Whether our own checkpoint, now at 'snapshot_index', has advanced since the repair began. It
+ * may cover the missing entries, so close the repair and restart from disk. Returns false while
+ * a disk change is pending, so check again afterwards. */
 bool repair_is_overtaken(const struct repair *r, uint64_t snapshot_index);
 
 struct repair_status {
-    uint64_t holes;                                /* left */
-    uint64_t filled, dropped, replaced, snapshots; /* slots filled, times done; since the start */
+    uint64_t holes;                                /* holes remaining */
+    uint64_t filled, dropped, replaced, snapshots; /* slots filled; the others count operations */
     uint64_t index_waiting;                        /* first index waited for, 0: none */
 };
 
 struct repair_status repair_status(const struct repair *r);
 
-/* --- the other side: telling a peer about our own log, whether we run, repair
- * or can't start --- */
+/* --- responding to a peer's repair, while this node is running, repairing or unable to start
+ * --- */
 
 /* What a peer must know of us to judge its holes. */
 struct repair_self {
@@ -194,22 +197,24 @@ struct repair_self {
     const struct configuration *configuration; /* latest one known from our log; NULL: none */
     struct log_view log;
     void *context;
-    /* A whole entry of ours, one reference for the caller, or NULL when it must be read
-     * from disk first: then 'need' is set and the question is answered after. */
+    /* Returns a new reference to an intact entry. If the entry must first be read from disk,
+     * sets *need and returns NULL. */
     struct entry *(*entry)(void *context, uint64_t index, bool *need);
 };
 
-/* Exactly one of 'message', 'term_first', 'need_count' is set. After doing what
- * the second or third ask, call repair_answer() again with a fresh repair_self. */
+/* Exactly one of 'message', 'term_first' and 'need_count' is set. In the last two cases, do what
+ * the field asks and call repair_answer() again with an updated repair_self. */
 struct repair_reply {
-    struct buf message;  /* PeerMessage.repair_answer; the caller's, buf_deinit() */
-    uint64_t term_first; /* != 0: first make a term of at least this durable, no vote, in hard
-                               state and in the consensus core (a leader steps down) (C2.3) */
+    struct buf message; /* PeerMessage.repair_answer; the caller frees it */
+    /* If not 0, first raise the term to at least this, without a vote, in both the hard state
+     * and the replica (C2.3). A leader steps down. */
+    uint64_t term_first;
     uint64_t need_index; /* entries to read from disk before answering */
     size_t need_count;
 };
 
-/* ERR_CORRUPT: the question can't be decoded. */
+/* Builds the response to a peer's repair request. Returns ERR_CORRUPT if the request is
+ * malformed. */
 MUST_CHECK enum err_code repair_answer(const struct repair_self *self, uint64_t asker,
                                        struct bytes question, struct repair_reply *reply,
                                        struct err *e);

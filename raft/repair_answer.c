@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Responds to a peer's repair request with a description of our log and the entries that it
+ * wants. */
 #include "base/check.h"
 #include "base/mem.h"
 #include "raft/repair_weak.h"
 #include "raft/repair_wire.h"
 
 enum {
-    ENTRIES_SIZE_MAX = LIMIT_MIB, /* of one answer; a first entry always goes */
+    ENTRIES_SIZE_MAX = LIMIT_MIB, /* per response; the first entry is always sent */
     NEED_MAX = 64,                /* entries read from disk for one answer */
 };
 
@@ -21,8 +23,9 @@ static void check_self(const struct repair_self *self)
     CHECK(self->snapshot_index == 0 || self->snapshot_term > 0);
 }
 
-/* The promise of C2.3: who follows a live leader, or leads, names the leader
- * instead, unless the asker found that this leader can't decide. */
+/* Whether we must store a term above the requester's before responding (C2.3). A node that has
+ * or is a live leader reports that leader instead, unless the requester insists because the
+ * leader's term is too low. */
 static bool must_promise(const struct repair_self *self, const struct repair_question *q)
 {
     CHECK(q->question != 0);
@@ -55,7 +58,8 @@ static void say_position(const struct repair_self *self, const struct repair_que
     }
 }
 
-/* At most LIMIT_REPAIR_RUNS: what is not said counts as not asked. */
+/* Describes the slots of a range, in at most LIMIT_REPAIR_RUNS runs. The requester draws no
+ * conclusion about omitted slots. */
 static void say_range(const struct repair_self *self, struct repair_range range,
                       struct repair_said *said)
 {
@@ -121,7 +125,7 @@ static bool is_whole_here(const struct repair_self *self, uint64_t index, uint64
     return slot.kind == SLOT_WHOLE && slot.term == term;
 }
 
-/* False: the answer has no room for it. */
+/* Takes the reference to 'entry'. Returns false if the entry does not fit into the response. */
 static bool add_entry(struct repair_said *said, struct entry *entry, size_t *size)
 {
     CHECK(entry->index > 0);
@@ -135,7 +139,7 @@ static bool add_entry(struct repair_said *said, struct entry *entry, size_t *siz
     return true;
 }
 
-/* The first run of entries that must be read. */
+/* Notes an entry that must be read from disk. Only the first consecutive run is recorded. */
 static void add_need(struct repair_reply *reply, uint64_t index)
 {
     CHECK(index > 0);
@@ -148,7 +152,7 @@ static void add_need(struct repair_reply *reply, uint64_t index)
     }
 }
 
-/* False: the answer is full. */
+/* Adds one requested run of entries. Returns false if no further entries can be added. */
 static bool say_want(const struct repair_self *self, const struct repair_want *want,
                      struct repair_said *said, size_t *size, struct repair_reply *reply)
 {
@@ -165,7 +169,7 @@ static bool say_want(const struct repair_self *self, const struct repair_want *w
         }
         struct entry *entry = self->entry(self->context, index, &need);
         if (entry != NULL && reply->need_count > 0) {
-            entry_unref(entry); /* a replacement takes entries in order alone */
+            entry_unref(entry); /* a replacement needs its entries without gaps */
             return false;
         }
         if (entry != NULL) {
@@ -181,8 +185,8 @@ static bool say_want(const struct repair_self *self, const struct repair_want *w
     return true;
 }
 
-/* What is in memory now is sent, up to the first entry that is not. When that is
- * the first one, its run must be read, and the question answered after that. */
+/* Adds the requested entries, up to the first that is not in memory. If none can be added, the
+ * caller must read them from disk and try again. */
 static void say_entries(const struct repair_self *self, const struct repair_question *q,
                         struct repair_said *said, struct repair_reply *reply)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds a repair's requests for slot descriptions and entries, and validates the fetched
+ * entries. */
 #include "raft/repair_internal.h"
 
 #include "base/check.h"
@@ -30,7 +32,7 @@ static void add_range(struct repair_question *q, uint64_t first, uint64_t last)
     }
 }
 
-/* The first holes and what we know beside them. */
+/* Requests the ranges of the first holes, with one neighbouring index on each side. */
 static void ask_near(const struct repair *r, struct repair_question *q)
 {
     CHECK(!repair_base_is_missing(r));
@@ -103,7 +105,7 @@ bool repair_next_target(const struct repair *r, uint64_t *index, uint64_t *term)
     return true;
 }
 
-/* Those of the targets from 'index' on that this peer has whole. */
+/* Requests the verdict's entries from 'index' on that this peer has intact. */
 static void compose_wants(const struct repair *r, const struct judge_peer *p, uint64_t index,
                           struct repair_question *q)
 {
@@ -159,7 +161,8 @@ bool repair_fetch(struct repair *r, uint64_t now_ms, struct repair_actions *acti
     return true;
 }
 
-/* An entry that is the next target, or for a fill any later one. */
+/* Whether to accept a fetched entry. A replacement takes only its next target, and a fill takes
+ * any remaining one. */
 static bool is_good(const struct repair *r, const struct entry *entry)
 {
     CHECK(r->verdict.targets.count > 0);

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The repair rules C1 to C5. Filling a hole comes first. A hole that cannot be filled is covered
+ * by a snapshot, dropped if its term is known, or resolved by a reference log if it is not.
+ * WEAK() is always false outside tests (repair_weak.h). */
 #include "raft/repair_judge.h"
 
 #include "base/check.h"
@@ -25,8 +28,8 @@ static void check_judge(const struct judge *j)
 
 /* ---- what we and others hold ---- */
 
-/* UNKNOWN also right after an unknown end; NEVER_HAD: at or below the base, or
- * after the end. */
+/* Returns our slot. Outside base + 1 .. last it is NEVER_HAD, or UNKNOWN just after an unknown
+ * end. */
 static struct slot own_slot(const struct judge *j, uint64_t index)
 {
     const struct slot_run *run = slot_runs_find(j->own, index);
@@ -83,7 +86,7 @@ uint64_t judge_our_term(const struct judge *j, uint64_t index)
     CHECK(j->own != NULL);
     CHECK(index > j->base);
     uint64_t term = last_known_term(j);
-    /* What was filled since the repair began can be of a higher term. */
+    /* Entries filled during this repair can have a term above term_began. */
     if (unknown_from(j, index) && term < j->term_began && !WEAK(C23_TAIL)) {
         return j->term_began;
     }
@@ -101,7 +104,7 @@ uint64_t judge_first_hole(const struct judge *j)
     return j->end_unknown ? j->last + 1 : 0;
 }
 
-/* False: not asked or no answer. */
+/* Gets a peer's slot. Returns false if the peer has not reported on this index. */
 static bool peer_slot(const struct judge_peer *p, uint64_t index, struct slot *out)
 {
     CHECK(p->id != 0);
@@ -109,7 +112,7 @@ static bool peer_slot(const struct judge_peer *p, uint64_t index, struct slot *o
     return p->said != NULL && repair_said_slot(p->said, index, out);
 }
 
-/* The peer's identity there is known and of this term. A cut whose term is known will do. */
+/* Whether the peer's entry at 'index' is known to have this term, even if damaged or truncated. */
 static bool peer_agrees(const struct judge_peer *p, uint64_t index, uint64_t term)
 {
     CHECK(index > 0);
@@ -157,15 +160,15 @@ bool judge_leader_is_behind(const struct judge *j)
     return false;
 }
 
-/* ---- C1, and C3 where the identity can be told ---- */
+/* ---- filling: C1, and C3 where the hole's term can be inferred ---- */
 
-/* The holes of one run, with what stands beside them. */
+/* A run of holes with its neighbouring slots. */
 struct gap {
     uint64_t first;
     uint64_t last;
-    struct slot slot;  /* of the holes */
-    struct slot below; /* at first - 1, also in our checkpoint; NEVER_HAD: nothing is */
-    struct slot next;  /* at last + 1 when known, else NEVER_HAD */
+    struct slot slot;  /* the kind and term of the holes */
+    struct slot below; /* the slot or checkpoint at first - 1; NEVER_HAD at index 0 */
+    struct slot next;  /* the slot at last + 1; NEVER_HAD at the end of the log */
 };
 
 static struct gap gap_of(const struct judge *j, const struct slot_run *run)
@@ -185,7 +188,7 @@ static struct gap gap_of(const struct judge *j, const struct slot_run *run)
     return g;
 }
 
-/* Log Matching: who holds our next known entry has the same ones before it. */
+/* By Raft's log matching, a peer that has our next known entry also has our entries before it. */
 static bool is_pinned_by(const struct gap *g, const struct judge_peer *p)
 {
     CHECK(g->first <= g->last);
@@ -196,9 +199,9 @@ static bool is_pinned_by(const struct gap *g, const struct judge_peer *p)
     return is_known(g->next) && peer_agrees(p, g->last + 1, g->next.term);
 }
 
-/* No entry of ours is of a term above the one stored when the repair began. So
- * one of that term or a later one, in a log that agrees below, is ours or
- * follows on ours. */
+/* Whether the peer's entry 'at' may fill an unknown slot (C3). We lost no entry with a term
+ * above term_began. So an entry of at least that term, in a log that matches ours below the
+ * hole, is either our entry or its successor. */
 static bool is_at_top(const struct judge *j, const struct gap *g, const struct judge_peer *p,
                       struct slot at)
 {
@@ -216,7 +219,7 @@ static bool is_at_top(const struct judge *j, const struct gap *g, const struct j
     return peer_agrees(p, g->first - 1, g->below.term);
 }
 
-/* Terms of an entry at 'index' that is held whole, weaker than any rule. */
+/* For weakened rules only: picks the term of some intact entry at 'index', without proof. */
 static uint64_t weak_term(const struct judge *j, uint64_t index)
 {
     CHECK(index > j->base);
@@ -238,7 +241,7 @@ static uint64_t weak_term(const struct judge *j, uint64_t index)
     return WEAK(C3_TWO) ? 0 : highest;
 }
 
-/* The term of the entry that belongs at a hole, 0: can't be told. */
+/* Returns the term of the entry that belongs in a hole, or 0 if it cannot be determined. */
 static uint64_t target_term(const struct judge *j, const struct gap *g, uint64_t index,
                             const char **rule)
 {
@@ -323,7 +326,7 @@ static bool set_drop(struct verdict *out, const char *rule, uint64_t index, uint
     return true;
 }
 
-/* Never had (index, term): nothing there, or another term. */
+/* Whether a slot proves that the peer does not have the entry of this term. */
 static bool lacks(struct slot slot, uint64_t term)
 {
     CHECK(term > 0);
@@ -396,7 +399,7 @@ static bool drop_by_voters(const struct judge *j, uint64_t index, uint64_t term,
     return set_drop(out, "C2.3", index, named);
 }
 
-/* ---- C3: one log decides ---- */
+/* ---- C3: replacing our log's tail from a reference log ---- */
 
 static bool set_snapshot(struct verdict *out, const struct judge_peer *p)
 {
@@ -411,8 +414,8 @@ static bool set_snapshot(struct verdict *out, const struct judge_peer *p)
     return true;
 }
 
-/* Entries that stand between our log's end and our checkpoint, which holds them:
- * who holds the checkpoint's own entry has the same ones before it. */
+/* Adds the entries between our log's end and our checkpoint to the targets. By log matching, a
+ * peer that has the checkpoint's last entry has the right entries before it. */
 static bool add_gap(const struct judge *j, const struct judge_peer *p, struct verdict *out)
 {
     CHECK(j->gap_first > 0 && j->gap_first <= j->base);
@@ -432,9 +435,9 @@ static bool add_gap(const struct judge *j, const struct judge_peer *p, struct ve
     return all;
 }
 
-/* The same from anybody who has them. Where they are cut away, a checkpoint that is not
- * older than ours: a majority has one (E3), so nobody misses what is left of our log. At
- * the index of ours that is ours, and the log goes on behind it. */
+/* Tries add_gap() with each peer. If the entries are truncated everywhere, takes a snapshot at
+ * least as new as ours. A majority has one (E3), so no node needs the rest of our log. A
+ * snapshot at our checkpoint's index is that checkpoint, and the log restarts after it. */
 static bool close_gap(const struct judge *j, struct verdict *out)
 {
     CHECK(j->peer_count <= LIMIT_REPAIR_PEERS);
@@ -452,8 +455,8 @@ static bool close_gap(const struct judge *j, struct verdict *out)
     return false;
 }
 
-/* Everything from 'from' to the deciding log's end, if its identities are known
- * and each entry stands whole somewhere. */
+/* Adds the reference log from 'from' on to the targets. Fails unless each entry's term is known
+ * and some peer has the entry intact. */
 static bool set_replace(const struct judge *j, const struct judge_peer *p, uint64_t from,
                         struct verdict *out)
 {
@@ -474,8 +477,9 @@ static bool set_replace(const struct judge *j, const struct judge_peer *p, uint6
 
 enum compared { COMPARED_FROM, COMPARED_CUT, COMPARED_NOT };
 
-/* The first index at or before 'index' from which our log and the peer's
- * differ: down from 'index' over what we know, to the first slot in common. */
+/* Sets *from to the first index, at most 'index', at which our log differs from the peer's.
+ * Walks back to the first matching slot. Returns COMPARED_CUT if the peer has truncated a needed
+ * slot, and COMPARED_NOT if that slot is unknown or unreported. */
 static enum compared compare_below(const struct judge *j, const struct judge_peer *p,
                                    uint64_t index, uint64_t *from)
 {
@@ -521,12 +525,12 @@ static bool agrees_after(const struct judge *j, const struct judge_peer *p, uint
 
 struct decider {
     const struct judge_peer *peer;
-    uint64_t term;    /* the highest that was named */
-    uint32_t counted; /* 0: a leader, needs nobody */
+    uint64_t term;    /* the highest term of the leader or the counted peers */
+    uint32_t counted; /* bit mask of the counted peers; 0 for a leader, which decides alone */
     const char *rule;
 };
 
-/* Ours becomes the deciding log from 'from' on. */
+/* Builds the verdict that replaces our log with the reference log from 'from' on. */
 static bool take_log(const struct judge *j, const struct decider *d, uint64_t from,
                      struct verdict *out)
 {
@@ -580,7 +584,8 @@ static bool decide(const struct judge *j, const struct decider *d, uint64_t inde
     return take_log(j, d, from, out);
 }
 
-/* The log of a peer can decide at 'index': it holds something or nothing there. */
+/* Whether the peer's log can be the reference at 'index': it knows the term there, or has no
+ * entry. */
 static bool can_decide(const struct judge_peer *p, uint64_t index)
 {
     CHECK(index > 0);
@@ -617,7 +622,8 @@ static uint64_t last_of(const struct repair_said *said)
     return said->last > said->snapshot_index ? said->last : said->snapshot_index;
 }
 
-/* Term of the peer's last entry. False: its log may go on, or what it ends in is lost. */
+/* Gets the term of the peer's last entry. Returns false if its log's end or that term is
+ * unknown. */
 static bool last_term_of(const struct repair_said *said, uint64_t *term)
 {
     CHECK(said->last + 1 >= said->first);
@@ -627,7 +633,7 @@ static bool last_term_of(const struct repair_said *said, uint64_t *term)
         return false;
     }
     if (said->last < said->first && said->snapshot_index < said->last) {
-        return false; /* nothing is left of what it held */
+        return false; /* the log is empty, and the snapshot does not reach its end */
     }
     uint64_t last = last_of(said);
     *term = 0;
@@ -677,7 +683,7 @@ static bool decide_by_voters(const struct judge *j, uint64_t index, struct verdi
     return decide(j, &d, index, out);
 }
 
-/* ---- C5, and the order of it all ---- */
+/* ---- C5, and the order of the rules ---- */
 
 static bool take_snapshot(const struct judge *j, uint64_t index, struct verdict *out)
 {
@@ -698,7 +704,7 @@ static bool take_snapshot(const struct judge *j, uint64_t index, struct verdict 
     return best != NULL && set_snapshot(out, best);
 }
 
-/* The log is cut above our checkpoint: any that reaches the cut will do. */
+/* Our log was truncated past our checkpoint. Picks the newest peer snapshot that covers the gap. */
 static bool take_base(const struct judge *j, struct verdict *out)
 {
     CHECK(j->base > 0);
@@ -714,8 +720,8 @@ static bool take_base(const struct judge *j, struct verdict *out)
     return best != NULL && set_snapshot(out, best);
 }
 
-/* The index after 'index' at which any peer says something else, or last + 1:
- * between, the rules say the same. */
+/* Returns the next index at which any peer's slot changes, or last + 1. The rules give the same
+ * result for all indexes in between. */
 static uint64_t next_index(const struct judge *j, uint64_t index, uint64_t last)
 {
     CHECK(index > j->base);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds sorted runs of equal slots, and finds an index in them by binary search. */
 #include "raft/repair_runs.h"
 
 #include "base/check.h"
@@ -78,7 +79,7 @@ const struct slot_run *slot_runs_find(const struct slot_runs *r, uint64_t index)
     return run != NULL && run->first <= index ? run : NULL;
 }
 
-/* Only what the rules tell apart, so that runs stay long. */
+/* Keeps only the details that the repair rules need, so that more slots merge into one run. */
 static struct slot simplified(struct slot slot)
 {
     CHECK(slot.kind == SLOT_UNKNOWN || slot.term > 0);
@@ -88,7 +89,7 @@ static struct slot simplified(struct slot slot)
         kept.term = 0;
     } else if (slot.kind == SLOT_DAMAGED && slot.type != ENTRY_COMMAND &&
                slot.type != ENTRY_BARRIER) {
-        kept.type = ENTRY_CHANGE; /* or not known: it can be one */
+        kept.type = ENTRY_CHANGE; /* an unknown type may be a membership change too */
     }
     return kept;
 }

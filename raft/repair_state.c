@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The bookkeeping of a log repair: its actions, our slots, the known configurations and the
+ * peers. */
 #include "raft/repair_internal.h"
 
 #include "base/check.h"
@@ -241,7 +243,7 @@ void repair_learn_configurations(struct repair *r)
         struct configuration c;
         if (entry->type == ENTRY_CHANGE) {
             enum err_code code = configuration_decode(entry_payload(entry), entry->index, &c, NULL);
-            CHECK(code == ERR_OK); /* is_good() saw to it */
+            CHECK(code == ERR_OK); /* validated by is_good() in repair_ask.c */
             repair_add_configuration(r, &c);
         }
     }
@@ -293,7 +295,7 @@ static void see_peer(struct repair *r, uint64_t id)
     }
 }
 
-/* Members first: room is bounded. */
+/* Updates the set of connected peers. Members are added first, because the table is bounded. */
 void repair_see_peers(struct repair *r, const struct repair_event *event)
 {
     CHECK(event->type == REPAIR_PEERS);

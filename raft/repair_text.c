@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Groups a repair's holes by the peers' responses, and formats the first few groups. */
 #include "raft/repair_text.h"
 
 #include <inttypes.h>
@@ -33,7 +34,7 @@ static const struct judge_peer *find_peer(const struct judge *j, uint64_t id)
     return NULL;
 }
 
-/* What a peer said about one entry, or, index 0, about checkpoints. */
+/* A peer's response about one entry, or about its checkpoint if the index is 0. */
 enum said {
     SILENT,
     NOT_ASKED,
@@ -103,7 +104,7 @@ static void put_node(struct buf *b, const struct judge *j, uint64_t id, enum sai
     }
 }
 
-/* Every server of a known configuration, and every other peer that answered. */
+/* Lists the response of each known peer, and of each other member of the latest configuration. */
 static void put_nodes(struct buf *out, const struct judge *j, uint64_t index, uint64_t term)
 {
     CHECK(j->peer_count <= LIMIT_REPAIR_PEERS);
@@ -127,7 +128,7 @@ static void put_nodes(struct buf *out, const struct judge *j, uint64_t index, ui
     buf_deinit(&nodes);
 }
 
-/* Holes of one run of which everybody says the same are one part of the text. */
+/* Describes a run of holes for which each peer's response is uniform. */
 static void put_hole(struct buf *out, const struct judge *j, const struct slot_run *run)
 {
     CHECK(run->first > j->base);

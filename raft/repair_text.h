@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a repair waits for, in words for the operator (safety-rules.md C4): entries by
- * index and term, and for each what every node said or did not say. */
+/* Explains to the operator what a repair is waiting for (safety-rules.md C4). The text lists the
+ * missing entries, and each node's response about them. */
 #ifndef TIDEMARK_RAFT_REPAIR_TEXT_H
 #define TIDEMARK_RAFT_REPAIR_TEXT_H
 
 #include "raft/repair_judge.h"
 
-/* The caller's, mem_free(). */
+/* The caller frees the result with mem_free(). */
 MUST_CHECK char *repair_waiting_text(const struct judge *j);
 
 #endif

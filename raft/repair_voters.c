@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Counts the responding voters in each configuration that a repair has to consider. */
 #include "raft/repair_voters.h"
 
 #include "base/check.h"
@@ -52,9 +53,9 @@ static bool is_counted(const struct judge *j, uint32_t counted, uint64_t id)
     return false;
 }
 
-/* Of two voters in the latest configuration that we know. The next one can have given a
- * standby the third vote: then any two of these were enough to commit. A read replica would first
- * have lost its mark, in a step that both voters have stored (rule B6). */
+/* The quorum when our latest configuration has two voters. The next configuration may have
+ * promoted a standby, so that any two of these nodes could commit. Read replicas are exempt,
+ * because they must first become plain standbys in a change that both voters store (rule B6). */
 static bool have_all_others_answered(const struct judge *j, uint32_t counted,
                                      const struct configuration *c)
 {
@@ -96,7 +97,7 @@ bool voters_are_enough(const struct judge *j, uint32_t counted, uint64_t index)
         at--;
     }
     if (at == 0) {
-        return false; /* the one in force at 'index' is not known */
+        return false; /* the configuration in force at 'index' is unknown */
     }
     bool hidden = hides_change(j) && !WEAK(C23_HIDDEN);
     at = WEAK(C23_CONFIGS) ? j->configuration_count : at;

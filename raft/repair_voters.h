@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How many others must answer before a rule that needs voters holds (C2.3, and
- * C3 without a leader), in every configuration that can matter: see
+/* Quorum checks for the repair rules that count voters (C2.3, and C3 without a leader). See
  * "Configurations" in repair.h. */
 #ifndef TIDEMARK_RAFT_REPAIR_VOTERS_H
 #define TIDEMARK_RAFT_REPAIR_VOTERS_H
@@ -11,8 +10,8 @@
  * configuration that is, or may be, in force at or after 'index'. */
 bool voters_are_enough(const struct judge *j, uint32_t counted, uint64_t index);
 
-/* Who may be counted at all: has a term above ours durable, and, when it
- * matters, can name the latest configuration of its log. */
+/* Whether a peer's response may be counted. The peer must have stored a term above ours. If we
+ * may have lost a membership change, it must also know the latest configuration of its own log. */
 bool voters_may_count(const struct judge *j, const struct judge_peer *p, uint64_t index);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes and validates the protobuf fields of repair messages directly, without protobuf-c. */
 #include "raft/repair_wire.h"
 
 #include "base/check.h"
@@ -9,12 +10,12 @@
 
 enum {
     QUESTION_SIZE_MAX = 64 * LIMIT_KIB,
-    INDEX_BITS = 62, /* of indexes and terms from outside: sums of two can't overflow */
+    INDEX_BITS = 62, /* limit for received indexes and terms, so that sums cannot overflow */
 };
 
 #define INDEX_MAX (UINT64_C(1) << INDEX_BITS)
 
-/* ---- numbers and messages inside ---- */
+/* ---- numbers and nested messages ---- */
 
 static uint64_t read_index(struct cursor *c, const struct wire_field *f)
 {
@@ -28,7 +29,7 @@ static uint64_t read_index(struct cursor *c, const struct wire_field *f)
     return v;
 }
 
-/* Up to four numbers, as all the small messages here hold. */
+/* Reads a nested message of up to four integer fields: a range, a want or a run. */
 static void read_numbers(struct cursor *c, const struct wire_field *outer, uint64_t v[4])
 {
     CHECK(c != NULL);
@@ -128,7 +129,7 @@ static void read_question_field(struct cursor *c, const struct wire_field *f,
         read_want(c, f, q);
         break;
     default:
-        break; /* of a newer version */
+        break; /* ignore fields of newer versions */
     }
 }
 
@@ -243,7 +244,7 @@ static void read_run(struct cursor *c, const struct wire_field *f, struct repair
     slot_runs_add(&said->runs, (struct slot_run){v[0], v[1], slot});
 }
 
-/* One whose bytes don't match their checksum is left out: it counts as not sent. */
+/* Decodes an entry. An entry with a wrong checksum is skipped, as if it had not been sent. */
 static void read_entry(struct cursor *c, const struct wire_field *outer, struct repair_said *said)
 {
     CHECK(said->entry_count <= LIMIT_REPAIR_ENTRIES);
@@ -325,7 +326,7 @@ static void read_said_number(struct cursor *c, const struct wire_field *f, struc
         said->configuration_hidden = wire_bool(c, f);
         break;
     default:
-        break; /* of a newer version */
+        break; /* ignore fields of newer versions */
     }
 }
 

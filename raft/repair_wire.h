@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* RepairQuestion and RepairAnswer of proto/tidemark/peer/v1/repair.proto, as
- * the two sides of repair.h use them. Decoders of bytes from outside:
- * ERR_CORRUPT, never a crash; every count is bounded before memory is taken. */
+/* The request and response of log repair: RepairQuestion and RepairAnswer of
+ * proto/tidemark/peer/v1/repair.proto. The decoders accept untrusted bytes. They bound every
+ * count before allocating, and return ERR_CORRUPT for invalid input. */
 #ifndef TIDEMARK_RAFT_REPAIR_WIRE_H
 #define TIDEMARK_RAFT_REPAIR_WIRE_H
 
@@ -22,7 +22,7 @@ struct repair_want {
 
 struct repair_question {
     uint64_t question;
-    uint64_t term_above; /* 0: no promise asked for */
+    uint64_t term_above; /* if not 0, the peer should first store a term above this */
     bool insist;
     struct repair_range ranges[LIMIT_REPAIR_RANGES]; /* ascending, not overlapping */
     size_t range_count;
@@ -30,12 +30,12 @@ struct repair_question {
     size_t want_count;
 };
 
-/* Both append to 'out', or read the whole of 'message'. */
+/* Encoding appends to 'out'. Decoding reads all of 'message'. */
 void repair_question_encode(const struct repair_question *q, struct buf *out);
 MUST_CHECK enum err_code repair_question_decode(struct bytes message, struct repair_question *out,
                                                 struct err *e);
 
-/* What one peer said in answer to one question. */
+/* One peer's response to one request. */
 struct repair_said {
     uint64_t question;
     uint64_t term;
@@ -51,7 +51,7 @@ struct repair_said {
     bool configuration_known;
     struct configuration configuration;
     bool configuration_hidden;
-    struct entry **entries; /* whose crc held; one reference each */
+    struct entry **entries; /* the entries with a valid CRC; owned references */
     size_t entry_count;
 };
 
@@ -61,7 +61,7 @@ void repair_said_encode(const struct repair_said *said, struct buf *out);
 MUST_CHECK enum err_code repair_said_decode(struct bytes message, struct repair_said *out,
                                             struct err *e);
 
-/* What the answer says about an index. False: it was not asked. */
+/* Gets the peer's slot at 'index'. Returns false if the response does not cover that index. */
 bool repair_said_slot(const struct repair_said *said, uint64_t index, struct slot *out);
 
 #endif

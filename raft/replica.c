@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates a replica's initial state, dispatches its events, and adapts its election timeout. */
 #include "raft/replica.h"
 
 #include <inttypes.h>
@@ -9,7 +10,7 @@
 #include "raft/raft_actions.h"
 #include "raft/raft_replica.h"
 
-/* --- shared inside --- */
+/* --- helpers for the other files of the replica --- */
 
 struct raft_peer *raft_peer_find(struct replica *r, uint64_t id)
 {
@@ -31,7 +32,7 @@ struct raft_peer *raft_peer_get(struct replica *r, uint64_t id)
     if (peer != NULL || configuration_find(c, id) == NULL) {
         return peer;
     }
-    /* Who left the cluster makes room for who joined. */
+    /* Reuse the slots of peers that have left the cluster. */
     for (size_t i = r->peer_count; i > 0; i--) {
         if (configuration_find(c, r->peers[i - 1].id) == NULL) {
             r->peer_count--;
@@ -78,8 +79,8 @@ static void set_election_timeout(struct replica *r, unsigned ms)
     raft_set_election_timeout(&r->core, ms);
 }
 
-/* Below the round trip nobody would ever lead for long enough to commit anything, another timeout
- * least of all. */
+/* With a timeout below the round-trip time, no leader would last long enough to commit anything,
+ * not even a setting that raises the timeout. */
 void raft_elect_longer(struct replica *r, unsigned limit_ms)
 {
     CHECK(r->election_ms >= r->options.election_ms);
@@ -90,7 +91,8 @@ void raft_elect_longer(struct replica *r, unsigned limit_ms)
     }
 }
 
-/* A leader's answers come one after the other from here on. */
+/* Restores the configured election timeout once an entry of the current term is committed.
+ * Messages then flow continuously, so a long round trip no longer matters. */
 static void settle_election_timeout(struct replica *r)
 {
     uint64_t term = 0;
@@ -199,7 +201,7 @@ static enum err_code load_entries(struct replica *r, const struct replica_state 
     uint64_t last = empty ? 0 : s->log_first + s->count - 1;
     CHECK(r->snapshot.index == s->snapshot_index);
     if (empty || last < s->snapshot_index) {
-        /* Nothing beyond the snapshot: the log begins anew behind it. */
+        /* The log has no entries beyond the snapshot, so it restarts after the snapshot. */
         raft_log_init(&r->log, s->snapshot_index + 1);
         return ERR_OK;
     }
@@ -335,12 +337,13 @@ static void on_tick(struct replica *r)
     int rv = raft_update_step(r, &input);
     CHECK(rv == 0 || r->stopped);
     if (in_vain && !r->stopped) {
-        /* The second time: enough would vote for us, but each syncs its vote twice before. */
+        /* If we keep winning the pre-vote but the votes come too late, the voters' disks are
+         * slow. Each must sync both copies of its hard state before it replies. */
         raft_elect_longer(r, r->late_votes > 1 ? RAFT_VOTE_MS : RAFT_ELECTION_MS);
     }
 }
 
-/* How many of the appends that are out end with this one; 0: it is not out. */
+/* Returns how many pending appends the event completes, or 0 if it matches none. */
 static size_t find_append(const struct replica *r, const struct event *event)
 {
     CHECK(r->append_count <= r->append_capacity);
@@ -505,7 +508,7 @@ uint64_t replica_deadline_ms(const struct replica *r)
     return due;
 }
 
-/* --- looking --- */
+/* --- status --- */
 
 struct replica_status replica_status(const struct replica *r)
 {

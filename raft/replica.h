@@ -1,21 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Consensus as a function: events in, actions out. libraft 0.22.1's
- * raft_step() behind its guards (raft_guard.h), with our log cache, leadership
- * rounds for reads, the barrier of a new leader, transfer and membership steps.
+/* A Raft replica, as a state machine that takes events and returns actions.
+ *
+ * It wraps libraft 0.22.1 and its guards (raft_guard.h). It adds a log cache, leadership checks
+ * for reads, the barrier entry of a new leader, leadership transfer and membership changes.
  *
  *   replica_start ──► RUNNING ── replica_step(event) ──► actions ...
  *                        └── libraft reports broken safety ──► ACTION_STOP
  *
- * No file, socket, clock or thread: time comes with every event, entries and
- * hard state leave as actions and come back as events. The same events give
- * the same actions.
+ * It uses no files, sockets, clocks or threads, so the same events always give the same actions.
+ * Each event carries the time. Disk writes are requested by actions and confirmed by events.
  *
- * Promises of a node (safety-rules.md B1) are kept here: after ACTION_HARD_STATE
- * every message waits inside until EVENT_HARD_STATE_DURABLE. The caller runs
- * actions in the order given; ACTION_HARD_STATE, ACTION_APPEND and ACTION_INSTALL
- * go to one FIFO, the log lane.
+ * After ACTION_HARD_STATE, the replica holds back all messages until EVENT_HARD_STATE_DURABLE
+ * (safety-rules.md B1). The caller runs actions in order. ACTION_HARD_STATE, ACTION_APPEND and
+ * ACTION_INSTALL must go through one FIFO queue, the log lane.
  *
- * A log with holes never gets here: repair.h comes first. */
+ * The log must have no holes. repair.h removes them first. */
 #ifndef TIDEMARK_RAFT_REPLICA_H
 #define TIDEMARK_RAFT_REPLICA_H
 
@@ -36,26 +35,26 @@ enum replica_role { REPLICA_FOLLOWER, REPLICA_CANDIDATE, REPLICA_LEADER };
 /* What a candidate's log must reach before this node campaigns or votes (rule A11, tail_doubt.h).
  * All zeros: any log will do. */
 struct replica_floor {
-    bool closed;   /* no log will do */
-    uint64_t term; /* else the last term and index must not be behind these */
+    bool closed;   /* do not vote or campaign at all */
+    uint64_t term; /* the minimum last term and last index of a candidate */
     uint64_t index;
 };
 
 struct replica_options {
     uint64_t id;
     char address[LIMIT_ADDRESS_SIZE_MAX + 1];
-    uint64_t seed;         /* of election timeouts */
-    unsigned heartbeat_ms; /* 100 */
-    unsigned election_ms;  /* 500 */
+    uint64_t seed;         /* randomizes election timeouts */
+    unsigned heartbeat_ms; /* typically 100 */
+    unsigned election_ms;  /* typically 500 */
     size_t cache_size_max; /* bytes of applied entries kept for followers */
-    size_t append_size;    /* of one append, unless one entry is larger; 0: 1 MiB */
-    unsigned guards_off;   /* rules that a test takes out (raft_guard.h) */
+    size_t append_size;    /* size limit of an append with several entries; 0 means 1 MiB */
+    unsigned guards_off;   /* guards that a test disables (raft_guard.h) */
     struct replica_floor floor;
 };
 
 struct raft_log_run;
 
-/* What the disk holds, whole and verified. */
+/* The verified on-disk state from which a replica starts. */
 struct replica_state {
     uint64_t term;
     uint64_t voted_for;      /* 0: nobody */
@@ -65,27 +64,28 @@ struct replica_state {
     uint64_t log_first; /* index of entries[0]; snapshot_index + 1 or lower */
     size_t count;
     struct entry **entries; /* borrowed; the replica takes its own references */
-    /* The terms of those before them, which are read from disk when a follower lacks them. */
+    /* The terms of the entries before log_first. Those are read from disk when a follower needs
+     * them. */
     const struct raft_log_run *older; /* up to log_first - 1; borrowed */
     size_t older_count;
-    /* An earlier process knew the entries up to here as committed. They are not applied for that.
-     * A leader that has other entries there is a contradiction (rule A12). */
+    /* The commit index that an earlier process recorded. It does not cause entries to be
+     * applied. It only detects a leader that contradicts them (rule A12). */
     uint64_t commit_stated;
 };
 
 enum event_type {
-    EVENT_TICK,               /* time passed; see replica_deadline() */
+    EVENT_TICK,               /* time passed; see replica_deadline_ms() */
     EVENT_MESSAGE,            /* from a peer */
     EVENT_SUBMIT,             /* leader: entries to append */
-    EVENT_HARD_STATE_DURABLE, /* the oldest ACTION_HARD_STATE that was out */
+    EVENT_HARD_STATE_DURABLE, /* the oldest pending ACTION_HARD_STATE is done */
     EVENT_APPEND_DURABLE,     /* the ACTION_APPEND 'token' and all before it are synced */
     EVENT_LOG_READ,           /* answer to ACTION_READ_LOG; fewer entries than asked are fine,
                                  none means that they can't be read now */
-    EVENT_APPLIED,            /* everything up to index */
+    EVENT_APPLIED,            /* all entries up to 'index' are applied */
     EVENT_CHECKPOINT,         /* a durable checkpoint of our own; the log keeps entries > cut */
     EVENT_INSTALLED,          /* answer to ACTION_INSTALL */
     EVENT_READ,               /* a linearizable read wants its index */
-    EVENT_TRANSFER,           /* hand leadership over; given up after two election timeouts */
+    EVENT_TRANSFER,           /* transfer leadership; times out after two election timeouts */
     EVENT_CHANGE,         /* leader: propose 'configuration' (one server, one step) once majorities
                                  answer: ACTION_CONFIGURATION or ACTION_CHANGE_FAILED follows */
     EVENT_LEADER_GONE,    /* follower: the leader's process is dead (safety-rules.md I) */
@@ -96,12 +96,12 @@ enum event_type {
     EVENT_COMMIT_WANTED,  /* leader: peer 'id' waits to hear that 'index' is committed */
 };
 
-/* What the log has room for, in bytes (safety-rules.md H1). Entries of an append that find none are
- * left out: it counts as a shorter one, and they are sent again later. */
+/* The log's free space in bytes (safety-rules.md H1). Received entries that do not fit are
+ * ignored, and the leader resends them later. */
 struct replica_room {
     uint64_t all;       /* for entries of any kind */
-    uint64_t reserved;  /* more, for what elects, or frees space: barriers, changes, checkpoints */
-    uint64_t per_entry; /* what one takes beside its payload, at most */
+    uint64_t reserved;  /* extra space for barriers, configurations and checkpoint commands */
+    uint64_t per_entry; /* maximum overhead per entry */
 };
 
 struct event {
@@ -112,16 +112,17 @@ struct event {
                              READ: the peer that serves it, 0: this node.
                              LEADER_GONE: the leader that is gone, 0: the one we follow */
     struct bytes message;   /* MESSAGE: payload of PeerMessage.raft, not yet trusted */
-    struct entry **entries; /* SUBMIT: index and term are set here; LOG_READ. Borrowed. */
+    struct entry **entries; /* borrowed; SUBMIT (the replica sets index and term), LOG_READ */
     size_t count;
     uint64_t index; /* APPLIED, CHECKPOINT, INSTALLED, APPEND_DURABLE (last of the append),
                              LOG_READ (first) */
     uint64_t term;  /* APPEND_DURABLE, CHECKPOINT, INSTALLED */
     uint64_t cut;   /* CHECKPOINT */
-    const struct replica_room *room; /* MESSAGE. Borrowed. NULL: there is room for all */
-    uint64_t token; /* READ, LOG_READ. APPEND_DURABLE: of the last ACTION_APPEND that is synced;
-                             0: of the first one out that ends with (index, term) */
-    const struct configuration *configuration; /* CHANGE; CHECKPOINT: that of the checkpoint */
+    const struct replica_room *room; /* MESSAGE: borrowed; NULL for unlimited space */
+    /* READ, LOG_READ: identifies the read. APPEND_DURABLE: the last synced ACTION_APPEND, or 0
+     * for the oldest pending one that ends at (index, term). */
+    uint64_t token;
+    const struct configuration *configuration; /* CHANGE, CHECKPOINT */
     unsigned heartbeat_ms, election_ms;        /* TIMERS */
     struct replica_floor floor;                /* FLOOR */
 };
@@ -131,8 +132,9 @@ enum action_type {
     ACTION_APPEND,     /* append entries[0 .. count); replaces from entries[0]->index on; sync;
                           'token' comes back with EVENT_APPEND_DURABLE */
     ACTION_SEND,       /* 'message' to peer 'id'; may be lost */
-    ACTION_READ_LOG,   /* read entries index .. index + count - 1 from disk, answer with token;
-                          once there are 'size' bytes that is enough */
+    /* Read 'count' entries from 'index' on, and report EVENT_LOG_READ with 'token'. The read may
+     * stop after 'size' bytes. */
+    ACTION_READ_LOG,
     ACTION_APPLY,      /* entries are committed and durable here: apply in order */
     ACTION_READ_READY, /* read 'token' may be served once 'index' is applied */
     ACTION_READ_FAILED,
@@ -158,7 +160,7 @@ struct action {
     uint64_t token;
     size_t count;
     size_t size;
-    struct entry **entries; /* references are the receiver's: see actions_reset() */
+    struct entry **entries; /* owned references; see actions_reset() */
     struct buf message;     /* SEND: payload of PeerMessage.raft */
     enum replica_role role;
     struct configuration *configuration;
@@ -177,17 +179,21 @@ struct actions {
 void actions_reset(struct actions *a);
 void actions_deinit(struct actions *a);
 
-/* ERR_CORRUPT: the state breaks a condition of libraft's START (falling terms,
- * a first entry that is no configuration). Actions of the start are appended. */
+/* Starts a replica and appends its first actions. Returns ERR_CORRUPT if libraft could not start
+ * from the state, for example because terms decrease or entry 1 is not a configuration. */
 MUST_CHECK enum err_code replica_start(const struct replica_options *options,
                                        const struct replica_state *state, uint64_t now_ms,
                                        struct replica **out, struct actions *actions,
                                        struct err *e);
 void replica_close(struct replica *r); /* NULL is fine */
 
-/* Appends to 'actions'. Refusals (no effect): ERR_NOT_LEADER, ERR_STATE (a change
- * or transfer is pending, or our barrier is not committed yet), ERR_FULL (too many uncommitted entries), ERR_INVALID
- * (a change of more than one step, an unknown id), ERR_CORRUPT (a message that can't be decoded). */
+/* Processes an event and appends to 'actions'. A refused event has no effect:
+ *
+ *   ERR_NOT_LEADER  the event needs a leader
+ *   ERR_STATE       a change or transfer is pending, or our barrier is not committed yet
+ *   ERR_FULL        too many entries are uncommitted
+ *   ERR_INVALID     an unknown id, or a membership change of more than one step
+ *   ERR_CORRUPT     a malformed message */
 MUST_CHECK enum err_code replica_step(struct replica *r, struct event *event,
                                       struct actions *actions, struct err *e);
 
@@ -200,27 +206,28 @@ struct replica_status {
     uint64_t leader; /* 0: unknown */
     uint64_t last_index, last_term;
     uint64_t commit_index, durable_index, applied_index;
-    uint64_t commit_heard; /* at least commit_index: what a leader says, though it isn't here yet */
+    uint64_t commit_heard; /* highest commit index reported by a leader; at least commit_index */
     uint64_t first_index;
-    bool leader_ready; /* the barrier of this term is committed: reads and changes may go */
+    bool leader_ready; /* this term's barrier is committed, so reads and changes are allowed */
     bool installing;
     uint64_t transferee; /* 0: none */
     size_t cache_bytes, cache_entries;
 };
 
 struct replica_status replica_status(const struct replica *r);
-const struct configuration *replica_configuration(const struct replica *r); /* in force */
+/* The latest, even if uncommitted. */
+const struct configuration *replica_configuration(const struct replica *r);
 /* Leader: highest index known durable at a peer, and ms since it was heard. False: not known. */
 bool replica_peer(const struct replica *r, uint64_t id, uint64_t *match_index, uint64_t *silent_ms);
-/* How old the applied state is, at most: how long ago it had all that was acknowledged then, as
- * far as messages of the leader tell. UINT64_MAX: no leader was heard since the start. It can be
- * two election timeouts more: who was cut off, or stood still, for no longer doesn't notice. */
+/* Returns the staleness of the applied state: the time since it was last known to include all
+ * acknowledged writes. Returns UINT64_MAX if that has not been known since the start. The true
+ * age can be two election timeouts higher, because a shorter partition or pause goes unnoticed. */
 uint64_t replica_age_ms(const struct replica *r, uint64_t now_ms);
-/* The last leader, if it has been silent for half an election timeout to two: it speaks again or is
- * replaced soon. Else 0. */
+/* Returns the last leader if it has been silent for between half an election timeout and two. It
+ * will then soon be heard again or be replaced. Otherwise returns 0. */
 uint64_t replica_overdue_leader(const struct replica *r, uint64_t now_ms);
 bool replica_term_at(const struct replica *r, uint64_t index, uint64_t *term);
-/* In the cache, or NULL. Borrowed. */
+/* Returns a borrowed entry from the cache, or NULL if it is not cached. */
 struct entry *replica_entry(const struct replica *r, uint64_t index);
 
 #endif

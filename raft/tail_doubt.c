@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Collects the last term and index of each voter, and derives the minimum log that this node may
+ * elect. */
 #include "raft/tail_doubt.h"
 
 #include "base/check.h"
@@ -9,19 +11,19 @@
 /* What one peer has reported. */
 struct report {
     uint64_t id;
-    uint64_t request;    /* the one that it answered last; 0: none */
+    uint64_t request;    /* id of the latest request that the peer answered, or 0 */
     bool known;          /* last_term is valid */
-    uint64_t last_index; /* of its log */
+    uint64_t last_index; /* the end of the peer's log or snapshot */
     uint64_t last_term;
-    uint64_t until_ms;    /* its period ends; 0: its log was never known */
-    uint64_t leader_term; /* in which it reported that it leads; 0: never */
+    uint64_t until_ms;    /* end of the peer's grace period; 0 until its log is known */
+    uint64_t leader_term; /* the latest term in which the peer reported leading, or 0 */
     uint64_t leader_last; /* its last index, as reported first in that term */
 };
 
 struct tail_doubt {
     struct tail_doubt_options options;
-    uint64_t until_ms;      /* the period of voters whose log is not known ends */
-    uint64_t request_first; /* ids rise from here */
+    uint64_t until_ms;      /* end of the grace period for voters whose log is unknown */
+    uint64_t request_first; /* the first request id; later ids count up */
     uint64_t request_next;
     struct report reports[LIMIT_REPAIR_PEERS];
     size_t report_count;
