@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Opens, closes, appends to and syncs a log, and answers queries from its in-memory table. */
 #include "wal/wal.h"
 
 #include <inttypes.h>
@@ -80,7 +81,7 @@ void wal_note_end(struct wal *w)
 {
     CHECK(w->table.sparse == (w->role == WAL_LOCAL));
     CHECK(w->table.last >= w->table.cut);
-    if (w->role == WAL_RAFT) { /* a cut can be above all that a local WAL says of itself */
+    if (w->role == WAL_RAFT) { /* a local WAL's table.last can exceed its last written index */
         w->writer.index_last = w->table.last;
     }
     w->writer.term_last = 0;
@@ -97,7 +98,7 @@ void wal_check_invariants(const struct wal *w)
     CHECK(w->holes.count <= w->table.count);
 }
 
-/* --- life --- */
+/* --- opening and closing --- */
 
 static enum err_code check_options(const struct wal_options *o, struct err *e)
 {
@@ -151,7 +152,8 @@ static struct wal *make(const struct wal_options *o)
     return w;
 }
 
-/* *out is set also on failure. */
+/* Runs recovery, and runs it again if a MARK had to be written for a lost tail. Sets *out even
+ * on failure. */
 static enum err_code recover(const struct wal_options *options, struct wal **out,
                              struct wal_report *report, struct err *e)
 {
@@ -191,7 +193,7 @@ enum err_code wal_open(const struct wal_options *options, struct wal **out,
         code = wal_note_synced(w, e);
     }
     if (code == ERR_OK && w->position != NULL) {
-        code = wal_position_file_sync(w->position, e); /* with it the doubt, if there is one */
+        code = wal_position_file_sync(w->position, e); /* also persists an in-doubt state (A11) */
     }
     if (code != ERR_OK) {
         wal_abandon(w);
@@ -227,10 +229,10 @@ enum err_code wal_close(struct wal *w, struct err *e)
     CHECK(w->set.count > 0);
     enum err_code code = wal_mark(w, 0, e);
     if (code == ERR_NO_SPACE) {
-        code = wal_sync(w, e); /* a MARK that finds no room is no failure */
+        code = wal_sync(w, e); /* closing without a MARK is fine on a full disk */
     }
     if (code == ERR_OK && !WAL_MUTATED(CLOSE_UNSTATED)) {
-        code = wal_writer_state_durable(&w->writer, e); /* an older copy put back is noticed */
+        code = wal_writer_state_durable(&w->writer, e); /* detects a restored older copy */
     }
     if (code == ERR_OK && w->position != NULL) {
         code = wal_position_file_sync(w->position, e);
@@ -239,7 +241,7 @@ enum err_code wal_close(struct wal *w, struct err *e)
     return code == ERR_OK ? ERR_OK : ERR_IO;
 }
 
-/* --- what it holds --- */
+/* --- contents --- */
 
 uint64_t wal_index_first(const struct wal *w)
 {
@@ -404,7 +406,7 @@ static void check_entries(const struct wal *w, const struct wal_entry *entries, 
     }
 }
 
-/* The records were written: what the log holds now. */
+/* Updates the table and the holes after the records were written. */
 static void take_entries(struct wal *w, const struct wal_draft *drafts, size_t count)
 {
     CHECK(count > 0);
@@ -459,7 +461,7 @@ enum err_code wal_append(struct wal *w, const struct wal_entry *entries, size_t 
     w->written = true;
     take_entries(w, drafts, count);
     if (wal_lsn_durable(w) == wal_lsn_end(w)) {
-        code = wal_note_synced(w, e); /* it was written through */
+        code = wal_note_synced(w, e); /* the write has already synced the records */
     }
     wal_check_invariants(w);
     return code;
@@ -558,7 +560,7 @@ enum err_code wal_mark(struct wal *w, uint64_t commit, struct err *e)
     return code == ERR_OK ? wal_note_synced(w, e) : code;
 }
 
-/* --- small things --- */
+/* --- status --- */
 
 const char *wal_lsn_text(uint64_t lsn, char dst[WAL_LSN_TEXT_SIZE])
 {
@@ -589,7 +591,8 @@ struct wal_stats wal_stats(const struct wal *w)
     };
 }
 
-/* Of holes nothing may be known, not even where they stood. */
+/* Returns the LSN of the first entry after 'index', or of the log's end. Skips holes whose
+ * position is unknown. */
 static uint64_t lsn_behind(const struct wal *w, uint64_t index)
 {
     CHECK(w->table.last >= w->table.cut);
@@ -609,7 +612,7 @@ struct wal_position wal_position(const struct wal *w, uint64_t index)
     uint64_t lsn = lsn_behind(w, index);
     uint64_t segment = wal_lsn_segment(&w->layout, lsn);
     uint64_t last = wal_set_last(&w->set);
-    segment = segment < last ? segment : last; /* a sealed log ends where its next one begins */
+    segment = segment < last ? segment : last; /* a sealed log's end LSN is in the next segment */
     segment = segment > w->set.first ? segment : w->set.first;
     return (struct wal_position){
         .lsn = lsn,

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Matches a log's files against its extent, creates a new log, and manages side files and lost/. */
 #include "wal/wal_directory.h"
 
 #include <inttypes.h>
@@ -22,7 +23,7 @@ void wal_directory_deinit(struct wal_directory *d)
     *d = (struct wal_directory){0};
 }
 
-/* --- what is there --- */
+/* --- listing the files --- */
 
 static struct wal_directory_entry *entry_of(struct wal_directory *d, const char *name,
                                             uint32_t timeline, uint64_t number)
@@ -50,7 +51,7 @@ static bool looks_like_segment(const char *name)
            strspn(name, "0123456789ABCDEF") == WAL_SEGMENT_NAME_SIZE - 1;
 }
 
-/* A name of the directory, unless it is a spare's. */
+/* Records a file if its name is that of a segment or a side file. */
 static enum err_code take_name(struct wal_directory *d, const struct wal *w, const char *name,
                                struct err *e)
 {
@@ -134,7 +135,7 @@ static enum err_code adopt_spares(struct wal *w, struct err *e)
     return code;
 }
 
-/* --- whose it is --- */
+/* --- checking that the segments belong to this log --- */
 
 static enum err_code check_header(const struct wal *w, struct wal_directory_entry *entry,
                                   const uint8_t *bytes, struct err *e)
@@ -205,7 +206,7 @@ static enum err_code check_headers(struct wal_directory *d, const struct wal *w,
     return ERR_OK;
 }
 
-/* --- what belongs to it --- */
+/* --- comparing the files with the extent --- */
 
 static bool outside(const struct wal_directory_entry *entry, const struct wal_extent *x)
 {
@@ -261,7 +262,7 @@ static enum err_code recycle(struct wal *w, const struct wal_directory_entry *en
     return code;
 }
 
-/* Fills the set with first .. last, whatever is missing. */
+/* Adds an item to w->set for each segment of the extent, including missing ones. */
 static enum err_code fill_set(struct wal_directory *d, struct wal *w, struct err *e)
 {
     CHECK(w->set.count == 0);
@@ -321,7 +322,7 @@ static enum err_code make_first_segment(struct wal *w, struct err *e)
     CHECK(w->table.count == 0);
     bool done;
     w->writer.extent = (struct wal_extent){.segment_first = 1, .segment_last = 1};
-    w->writer.sealed = true; /* there is none before it */
+    w->writer.sealed = true; /* there is no previous segment to finish */
     enum err_code code = wal_pool_step(&w->pool, 1, UINT64_MAX, &done, e);
     if (code == ERR_OK) {
         code = wal_writer_restart(&w->writer, 0, 0, e);
@@ -340,7 +341,8 @@ static enum err_code make_directory(struct wal *w, bool fresh, struct err *e)
     if (code != ERR_OK && code != ERR_EXISTS) {
         return code;
     }
-    /* Also when it exists: an earlier start may have been killed before this. */
+    /* Sync even if a new log's directory exists, as an earlier start may have died before this
+     * sync. */
     return fresh || code == ERR_OK ? io_sync_parent(w->io, w->dir, e) : ERR_OK;
 }
 
@@ -394,7 +396,7 @@ enum err_code wal_directory_find(struct wal_directory *d, struct wal *w,
     return code == ERR_OK ? remove_outside(d, w, e) : code;
 }
 
-/* --- side files, headers, what is set aside --- */
+/* --- side files, segment headers and lost/ --- */
 
 enum err_code wal_directory_open_side(struct wal *w, uint64_t segment, bool create,
                                       struct file **out, struct err *e)
@@ -580,7 +582,7 @@ static enum err_code lost_path(const struct wal *w, uint64_t segment, const char
     return io_join(dst, lost, name, e);
 }
 
-/* Copies of an earlier open have their room already. */
+/* Checks the free space for copying to lost/. Copies from an earlier open need no new space. */
 static enum err_code check_room(struct wal *w, uint64_t first, uint64_t margin, const char *lost,
                                 struct err *e)
 {
@@ -588,7 +590,7 @@ static enum err_code check_room(struct wal *w, uint64_t first, uint64_t margin, 
     CHECK(first <= last);
     CHECK(lost != NULL);
     uint64_t needed = margin;
-    needed += w->pool.count > 0 ? 0 : w->layout.segment_size; /* where the log goes on */
+    needed += w->pool.count > 0 ? 0 : w->layout.segment_size; /* for the next segment */
     for (uint64_t segment = first; segment <= last; segment++) {
         char path[IO_PATH_MAX];
         bool exists = false;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Rescans the current segment from the last reported offset, and moves on when a later one
+ * appears. */
 #include "wal/wal_follow.h"
 
 #include <string.h>
@@ -13,21 +15,22 @@ struct wal_follow {
     char dir[IO_PATH_MAX];
     struct wal_layout layout;
     uint64_t segment;
-    struct file *file; /* of that segment, NULL: not open */
+    struct file *file; /* the current segment's file, or NULL */
     struct wal_reader reader;
-    uint64_t offset; /* of the next slot to show */
+    uint64_t offset; /* offset of the next slot to report */
     struct buf payload;
 
-    /* during a poll */
+    /* Valid only during a poll. */
     const struct wal_visitor *visitor;
-    bool followed; /* a later segment was there before this one was read */
-    bool blocked;  /* a slot is not whole yet, or the visitor had enough */
-    bool stopped;  /* by the visitor */
+    bool followed; /* a later segment existed before this one was read */
+    bool blocked;  /* skip the remaining slots of this scan */
+    bool stopped;  /* the visitor has returned false */
 };
 
-/* --- which segment --- */
+/* --- finding segments --- */
 
-/* The lowest segment of at least that number; 0: none. */
+/* Finds the lowest segment with a number of at least 'from'. Sets *segment to 0 if there is
+ * none. */
 static enum err_code find_segment(struct wal_follow *f, uint64_t from, uint64_t *segment,
                                   char path[IO_PATH_MAX], struct err *e)
 {
@@ -79,9 +82,9 @@ static void show_missing(struct wal_follow *f, uint64_t first, uint64_t next)
     }
 }
 
-/* --- its slots --- */
+/* --- reading slots --- */
 
-/* A segment that was cut is renamed and zeroed while we hold it. */
+/* Whether the open file is still our segment. Truncation may have renamed and zeroed it. */
 static bool is_still_there(struct wal_follow *f)
 {
     CHECK(f->file != NULL);
@@ -117,7 +120,7 @@ static void visit_slot(void *context, const struct wal_found *found)
     f->blocked = f->stopped;
 }
 
-/* Nothing was written there yet: no need to look at the whole rest. */
+/* Whether nothing is written at the next offset, which saves scanning the rest of the segment. */
 static bool is_idle(struct wal_follow *f)
 {
     CHECK(f->file != NULL);
@@ -159,7 +162,7 @@ static enum err_code read_segment(struct wal_follow *f, struct err *e)
                      : ERR_OK;
 }
 
-/* --- life --- */
+/* --- the interface --- */
 
 enum err_code wal_follow_open(struct io *io, const char *dir, struct wal_follow **out,
                               struct err *e)
@@ -177,7 +180,8 @@ enum err_code wal_follow_open(struct io *io, const char *dir, struct wal_follow 
     struct wal_follow *f = mem_zalloc(sizeof *f);
     f->io = io;
     f->layout = layout;
-    memcpy(f->dir, dir, strlen(dir) + 1); /* a directory that could be listed has no longer path */
+    /* Fits, because wal_outline_open() has accepted the path. */
+    memcpy(f->dir, dir, strlen(dir) + 1);
     wal_reader_init(&f->reader);
     *out = f;
     return ERR_OK;
@@ -206,7 +210,7 @@ enum err_code wal_follow_poll(struct wal_follow *f, const struct wal_visitor *vi
         }
         code = enter(f, next, path, e);
         if (code == ERR_NOT_FOUND) {
-            continue; /* cut between the look and the open: the next one is there */
+            continue; /* truncated since the listing; try the next segment */
         }
         if (code != ERR_OK) {
             return code;

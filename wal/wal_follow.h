@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reading along with a log that is written meanwhile, by this or another process:
- * tidemark wal dump --follow. Files are only read, no lock is taken, and nothing
- * that the writer does waits for it.
+/* Follows a log while this or another process writes it, for "tidemark wal dump --follow". It
+ * only reads files and takes no lock, so it never delays the writer.
  *
- *   wal_follow_open ──► wal_follow_poll, again and again ──► wal_follow_close
+ *   wal_follow_open ──► wal_follow_poll, repeatedly ──► wal_follow_close
  *
- * A record is shown once it is whole in the file system, which may be before it is
- * synced. A slot that is not whole is waited for while it stands at the end of the
- * log; once a later segment was begun it is shown as what it is: nobody will finish it.
- * The states of wal_inspect.h need the whole log: here a whole slot is "held", any
- * other "lost". Segments that were cut before they were read are shown as a problem. */
+ * A record is reported once it is completely written, which may be before it is synced. An
+ * incomplete slot at the end of the log is retried at the next poll. Once a later segment
+ * exists, the slot can no longer be completed and is reported.
+ *
+ * Most states of wal_inspect.h need the whole log, so here an intact slot is "held" and any
+ * other is "lost". A segment that is truncated before it is read is reported as a problem. */
 #ifndef TIDEMARK_WAL_WAL_FOLLOW_H
 #define TIDEMARK_WAL_WAL_FOLLOW_H
 
@@ -17,11 +17,11 @@
 
 struct wal_follow;
 
-/* Begins at the lowest segment. Errors as wal_inspect() has. */
+/* Starts at the lowest segment. Fails like wal_inspect(). */
 MUST_CHECK enum err_code wal_follow_open(struct io *io, const char *dir, struct wal_follow **out,
                                          struct err *e);
-/* Shows what has come since. Does not wait. 'slot' returning false ends the call;
- * the next one goes on behind it. */
+/* Reports the slots written since the last call, without waiting. If visitor->slot() returns
+ * false, the call ends and the next one resumes after that slot. */
 MUST_CHECK enum err_code wal_follow_poll(struct wal_follow *f, const struct wal_visitor *visitor,
                                          struct err *e);
 void wal_follow_close(struct wal_follow *f); /* NULL is fine */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps holes in a sorted array with a moving start. */
 #include "wal/wal_holes.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and verifies identifiers and the trailers of their pages. */
 #include "wal/wal_identifier.h"
 
 #include <string.h>
@@ -62,7 +63,7 @@ bool wal_identifier_decode(const uint8_t src[WAL_IDENTIFIER_SIZE], uint32_t seed
     uint32_t place = bytes_get_u32(src + 16);
     unsigned type = place >> TYPE_SHIFT & TYPE_MASK;
     if (!wal_record_type_known(type)) {
-        return false; /* the cheap test: unused ones are zero */
+        return false; /* rejects unused, all-zero identifiers without a CRC */
     }
     if (bytes_get_u32(src + CRC_AT) != crc32c(seed, src, CRC_AT)) {
         return false;

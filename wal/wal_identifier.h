@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Identifiers: what a record was, kept megabytes away from it (safety-rules.md A5).
+/* An identifier summarizes a record, and is stored far from it (safety-rules.md A5).
  *
- * They stand in the identifier area of a segment, in pages:
+ * They are stored in the identifier area of a segment, in pages:
  *
  *   page:        identifier[32] x 127 | statement[32]
  *   identifier:  index u64 | term u64 | place u32 | size u32 | payload_crc u32 | crc u32
@@ -30,29 +30,28 @@ enum {
 struct wal_identifier {
     uint64_t index;
     uint64_t term;
-    uint32_t offset; /* of the record in its segment; a multiple of 8 */
+    uint32_t offset; /* the record's offset in its segment; a multiple of 8 */
     enum wal_record_type type;
     bool framed;
-    uint32_t size; /* of the payload */
+    uint32_t size; /* payload size */
     uint32_t payload_crc;
 };
 
-/* The last 32 bytes of a page. */
+/* The trailer of an identifier page, with the durable LSN and commit index when it was written. */
 struct wal_statement {
     uint64_t lsn_durable;
     uint64_t commit;
     uint32_t page;
 };
 
-/* Of a record in a segment of this size. */
 struct wal_identifier wal_identifier_of(const struct wal_record *r, uint64_t segment_size);
 
-/* Where identifiers belong: the start of every crc. */
+/* Returns the initial CRC value, which ties identifiers to their segment and log. */
 uint32_t wal_identifier_seed(uint64_t segment, uint32_t log_key);
 
 void wal_identifier_encode(const struct wal_identifier *id, uint32_t seed,
                            uint8_t dst[WAL_IDENTIFIER_SIZE]);
-/* False: unused, damaged or of another segment. */
+/* Returns false if the identifier is unused, corrupt or from another segment. */
 bool wal_identifier_decode(const uint8_t src[WAL_IDENTIFIER_SIZE], uint32_t seed,
                            struct wal_identifier *id);
 

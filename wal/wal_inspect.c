@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Inspects a log in two passes. The first replays all slots into a table, as recovery does. The
+ * second reports each slot with the state that the table implies. */
 #include "wal/wal_inspect.h"
 
 #include <inttypes.h>
@@ -11,19 +13,18 @@
 #include "wal/wal_outline.h"
 #include "wal/wal_replay.h"
 
-/* A position that something missing is known by. */
+/* The position of a loss. */
 struct loss {
     uint64_t lsn;
-    bool shown; /* a slot stands there */
+    bool shown; /* already reported as a slot */
 };
 
-/* A slot that lost its identity: the headers around it tell what may have stood
- * there. */
+/* An unknown slot. The neighbouring headers bound the indexes that it may have held. */
 struct unknown {
     uint64_t lsn;
-    uint64_t first; /* of those without a header between them: they are one loss */
-    uint64_t above; /* index of the header before it */
-    uint64_t below; /* of the header behind it; 0: none yet */
+    uint64_t first; /* LSN of the first in a run of unknown slots, which is one loss */
+    uint64_t above; /* index in the preceding header */
+    uint64_t below; /* index in the following header; 0 if none yet */
 };
 
 struct wal_inspection {
@@ -36,13 +37,13 @@ struct wal_inspection {
     struct wal_table table;
     struct wal_replay replay;
     struct wal_side_list sides;
-    struct loss *losses; /* by LSN */
+    struct loss *losses; /* sorted by LSN */
     size_t loss_count;
     size_t loss_capacity;
-    struct unknown *unknowns; /* by LSN */
+    struct unknown *unknowns; /* sorted by LSN */
     size_t unknown_count;
     size_t unknown_capacity;
-    uint64_t index_header; /* of the last header seen */
+    uint64_t index_header; /* index in the last header seen */
     struct wal_reader reader;
     struct wal_scan_end end;
     struct buf payload;
@@ -50,15 +51,15 @@ struct wal_inspection {
     uint64_t lsn_durable;
     uint64_t commit;
     uint64_t index_low;        /* lowest index of the first records found */
-    uint64_t index_before;     /* of the entry before that one */
+    uint64_t index_before;     /* index of the entry before index_low */
     uint64_t known;            /* slots of known identity in this segment */
-    enum wal_slot_state state; /* of the last slot */
-    size_t position;           /* in the table, of the next entry to give */
-    struct file *file;         /* of the last entry given, NULL: none */
-    bool in_side;              /* it is a side file */
+    enum wal_slot_state state; /* state of the last reported slot */
+    size_t position;           /* table position for wal_inspection_next() */
+    struct file *file;         /* file of the last returned entry, or NULL */
+    bool in_side;              /* 'file' is a side file */
     bool has_loss;             /* a slot of this segment is lost */
     bool stopped;
-    bool replayed; /* the table is complete: slots are shown now */
+    bool replayed; /* the first pass is done */
 };
 
 /* --- reading --- */
@@ -87,7 +88,7 @@ static enum err_code open_segment(struct wal_inspection *s, uint64_t segment, st
     return code;
 }
 
-/* --- in which state a slot is --- */
+/* --- slot states --- */
 
 static int compare_losses(const void *a, const void *b)
 {
@@ -121,7 +122,7 @@ static void sort_losses(struct wal_inspection *s)
     s->loss_count = kept;
 }
 
-/* The replay has ended: what is missing now. */
+/* Collects the positions of the losses that remain after the replay. */
 static void find_losses(struct wal_inspection *s)
 {
     CHECK(s->loss_count == 0);
@@ -198,8 +199,8 @@ static const struct unknown *unknown_at(const struct wal_inspection *s, uint64_t
     return NULL;
 }
 
-/* A hole of which the log knows neither place nor more than its term, between the
- * headers around a slot: that slot is where it stood. */
+/* Whether the hole at 'index' lies in the unknown slot 'u'. A hole without a position does if
+ * its index is between those of the slot's neighbours. */
 static bool stood_there(const struct unknown *u, uint64_t index, const struct wal_place *place)
 {
     CHECK(u->lsn != 0);
@@ -209,8 +210,7 @@ static bool stood_there(const struct unknown *u, uint64_t index, const struct wa
             (wal_place_lsn(place) == 0 && index > u->above && index < u->below));
 }
 
-/* Whether something that stood in the slot is missing now (its indexes go into the
- * view), or was filled from outside. */
+/* Classifies an unknown slot, and stores the range of its missing indexes in the view. */
 static enum wal_slot_state state_of_unknown(const struct wal_inspection *s, struct wal_view *view)
 {
     CHECK(s->replayed);
@@ -236,8 +236,7 @@ static enum wal_slot_state state_of_unknown(const struct wal_inspection *s, stru
                                             : WAL_SLOT_SETTLED;
 }
 
-/* Of a whole entry: whether it is what the log has at its index, here or as a copy
- * in a side file. */
+/* Classifies an intact entry. It is held if the table points to it or to its side file copy. */
 static enum wal_slot_state state_of_whole(const struct wal_inspection *s,
                                           const struct wal_found *found)
 {
@@ -278,7 +277,7 @@ static enum wal_slot_state state_of(const struct wal_inspection *s, const struct
     return in_side_file(s, found->lsn) ? WAL_SLOT_REPAIRED : WAL_SLOT_SETTLED;
 }
 
-/* --- showing --- */
+/* --- reporting --- */
 
 static struct bytes payload_of(struct wal_inspection *s, uint64_t lsn, uint32_t size)
 {
@@ -350,7 +349,7 @@ static void visit_lowest(void *context, const struct wal_found *found)
     CHECK(context != NULL);
     CHECK(found->verdict <= WAL_UNKNOWN);
     struct wal_inspection *s = context;
-    /* A mark names the entry before it, which may be cut away. */
+    /* A MARK has the index of the preceding entry, which may be truncated. */
     bool mark = found->record.type == WAL_RECORD_MARK;
     uint64_t index = found->record.index + (mark ? 1 : 0);
     if (found->verdict != WAL_UNKNOWN && found->record.index > 0 && index < s->index_low) {
@@ -361,12 +360,12 @@ static void visit_lowest(void *context, const struct wal_found *found)
     }
 }
 
-/* What a segment that was scanned shows beside its slots. */
+/* Reports a scanned segment's other problems: a short file, a torn tail, corrupt identifiers. */
 static void show_rest(struct wal_inspection *s, const struct wal_scan *scan)
 {
     CHECK(s->replayed);
     CHECK(scan->segment == s->segment);
-    /* A repair does not lengthen the file: what counts is whether its entries are still missing. */
+    /* A repair does not extend the file, so the state depends on whether entries are missing. */
     if (!wal_reader_complete(&s->reader)) {
         show_segment(s, scan->segment, "segment short",
                      s->has_loss ? WAL_SLOT_LOST : WAL_SLOT_SETTLED);
@@ -497,7 +496,7 @@ static void fill_report(struct wal_inspection *s)
     }
 }
 
-/* --- problems: what is missing without a slot --- */
+/* --- problems without a slot --- */
 
 static enum err_code show_segments(struct wal_inspection *s, struct err *e)
 {
@@ -532,7 +531,7 @@ static bool is_shown(const struct wal_inspection *s, uint64_t index, const struc
     return shown;
 }
 
-/* Holes of the Raft log that no slot stands for, neighbours as one. */
+/* Reports the Raft log's holes that no slot accounts for. Adjacent holes form one gap. */
 static void show_holes(struct wal_inspection *s)
 {
     CHECK(s->outline.role == WAL_RAFT);
@@ -580,7 +579,7 @@ static void show_gaps(struct wal_inspection *s)
     }
 }
 
-/* --- entries: what the log holds --- */
+/* --- reading the entries --- */
 
 static enum err_code open_place(struct wal_inspection *s, const struct wal_place *place,
                                 struct file **file, struct err *e)
@@ -599,7 +598,7 @@ static enum err_code open_place(struct wal_inspection *s, const struct wal_place
     return code;
 }
 
-/* The file that a place is in, kept open until another one is needed. */
+/* Opens the file that contains 'place', unless it is already open. */
 static enum err_code go_to(struct wal_inspection *s, const struct wal_place *place, struct err *e)
 {
     CHECK(s->replayed);
@@ -634,7 +633,7 @@ enum err_code wal_inspection_next(struct wal_inspection *s, struct wal_entry *en
                                     .term = place->term,
                                     .type = (enum wal_type)wal_place_type(place),
                                     .payload = payload_of(s, wal_place_lsn(place), place->size)};
-        /* What held a moment ago and fails now is left out. */
+        /* Skip an entry that has become corrupt since the replay. */
         if (crc32c(0, entry->payload.data, entry->payload.size) == place->crc) {
             *found = true;
             return ERR_OK;
@@ -650,7 +649,7 @@ uint64_t wal_inspection_before(const struct wal_inspection *s)
     return s->index_before;
 }
 
-/* --- all of it --- */
+/* --- the interface --- */
 
 static enum err_code replay(struct wal_inspection *s, struct err *e)
 {
@@ -721,7 +720,7 @@ struct wal_view wal_view_of(const struct wal_found *found, enum wal_slot_state s
         .sequence = r->sequence,
         .index = r->index,
         .index_last = r->index,
-        .term = r->type == WAL_RECORD_DROP ? 0 : r->term, /* a local one has a position there */
+        .term = r->type == WAL_RECORD_DROP ? 0 : r->term, /* a DROP's term may hold an LSN */
         .lsn_lost = r->type == WAL_RECORD_DROP ? r->term : 0,
         .commit = r->commit,
         .lsn_durable = r->lsn_durable,

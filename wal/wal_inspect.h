@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Looking at a log from outside: tidemark wal verify and dump, salvage. Nothing
- * is written, no lock is taken. With the log's extent (wal_promise.h) it is judged as
- * the next open will; without, it is what its segments say, and what is missing before
- * the first and behind the last of them stays unknown. Of a log that is in use the end
- * may look torn; wal_follow.h reads along.
+/* Read-only inspection of a log, for "tidemark wal verify", "wal dump" and salvage. It takes no
+ * lock.
  *
- * Each slot is in one state:
+ * Given the log's extent (wal_promise.h), it classifies the log as the next open would. Without
+ * the extent, it cannot detect missing segments at either end. The end of a log in use may look
+ * torn, so use wal_follow.h for that.
  *
- *   held      whole, and what the log holds
- *   replaced  whole, but a later record took its index, or the extent says that it is cut
- *   doubted   whole, but a lost record may have taken its index
- *   torn      a write that no sync covered: never acknowledged
- *   lost      damaged or unknown: what stood here is missing now
- *   repaired  damaged or unknown, but the entry stands in the segment's side file
- *   settled   damaged or unknown, and nothing is missing: a later record replaced
- *             it, a recovery mode has answered it, it is cut, or it was no entry
+ * Each slot has one of these states:
  *
- * What has no slot of its own (a gap in the numbers, a segment that is not there, a
- * damaged page of identifiers) is shown as a problem, in one of the last three states. */
+ *   held      intact, and part of the log
+ *   replaced  intact, but superseded by a later record or truncated
+ *   doubted   intact, but a lost record may have superseded it
+ *   torn      an incomplete write that was never synced or acknowledged
+ *   lost      corrupt, and its content is missing
+ *   repaired  corrupt, but the entry is in the segment's side file
+ *   settled   corrupt but harmless: superseded, handled by a recovery mode, truncated,
+ *             or not an entry
+ *
+ * Damage without a slot, such as an index gap, a missing segment or a corrupt identifier page,
+ * is reported as a "problem" in one of the last three states. */
 #ifndef TIDEMARK_WAL_WAL_INSPECT_H
 #define TIDEMARK_WAL_WAL_INSPECT_H
 
@@ -40,10 +41,11 @@ const char *wal_slot_state_name(enum wal_slot_state state);
 struct wal_view {
     uint64_t lsn;
     uint64_t sequence;
-    uint64_t index;      /* of an unknown slot: the first that is missing here, 0: not known */
-    uint64_t index_last; /* the last; elsewhere as 'index' */
+    uint64_t index;      /* for an unknown slot, the first missing index, or 0 */
+    uint64_t index_last; /* for an unknown slot, the last missing index; otherwise 'index' */
     uint64_t term;
-    uint64_t lsn_lost; /* a "drop" of a local log: position of the loss that it answers; else 0 */
+    /* For a local WAL's DROP, the position of the loss that it handles; else 0. */
+    uint64_t lsn_lost;
     uint64_t commit;
     uint64_t lsn_durable;
     uint64_t segment;
@@ -52,7 +54,7 @@ struct wal_view {
     const char *kind;    /* "command", "mark", "drop", ... */
     const char *verdict; /* "whole", "torn", "damaged", "unknown" */
     enum wal_slot_state state;
-    struct bytes payload; /* of whole records; borrowed for the call */
+    struct bytes payload; /* intact records only; valid during the callback */
 };
 
 struct wal_problem {
@@ -61,45 +63,45 @@ struct wal_problem {
     enum wal_slot_state state;
     uint64_t lsn;         /* 0: not known */
     uint64_t segment;     /* 0: not known */
-    uint64_t index_first; /* of a gap; 0: not known */
+    uint64_t index_first; /* first index of a gap; 0 if unknown */
     uint64_t index_last;
     uint64_t term; /* 0: not known */
 };
 
 struct wal_visitor {
-    /* Per slot, in order of LSN; false: stop. May be NULL. */
+    /* Called for each slot in LSN order. Returns false to stop. May be NULL. */
     bool (*slot)(void *context, const struct wal_view *view);
-    /* What has no slot. May be NULL. */
+    /* Called for damage that has no slot. May be NULL. */
     void (*problem)(void *context, const struct wal_problem *problem);
     void *context;
-    struct wal_extent extent; /* how far the log must reach; no segments: not known */
+    struct wal_extent extent; /* the expected extent; zeroed if unknown */
 };
 
 struct wal_inspection;
 
-/* Looks at the whole log and shows it; the caller owns *out (NULL after an error).
- * Borrows 'dir', 'visitor' and 'report'. ERR_NOT_FOUND: no segment. ERR_CORRUPT: no
- * segment header is intact. ERR_UNSUPPORTED: a newer format. */
+/* Inspects the whole log and reports to the visitor. Borrows 'dir', 'visitor' and 'report'. The
+ * caller owns *out, which is NULL after an error. Returns ERR_NOT_FOUND if there is no segment,
+ * ERR_CORRUPT if no segment header is intact, and ERR_UNSUPPORTED for a newer format. */
 MUST_CHECK enum err_code wal_inspection_open(struct io *io, const char *dir,
                                              const struct wal_visitor *visitor,
                                              struct wal_report *report, struct wal_inspection **out,
                                              struct err *e);
-/* The next entry that the log holds, in order of index, repaired ones too; *found
- * false: no more. Holes are left out. The payload is borrowed until the next call. */
+/* Gets the next intact or repaired entry in index order, skipping holes. Clears *found at the
+ * end. The payload is valid until the next call. */
 MUST_CHECK enum err_code wal_inspection_next(struct wal_inspection *s, struct wal_entry *entry,
                                              bool *found, struct err *e);
-/* Index of the last entry before the first one whose record is there, which a cut or whoever copied
- * the files has left out; 0: there was none, or it is not known. Of a log whose extent was given it
- * is that of the cut. */
+/* Returns the index of the entry that precedes the log's first record, which was truncated or
+ * not copied. Returns 0 if there is none or it is unknown. With an extent, this is the
+ * truncation index. */
 uint64_t wal_inspection_before(const struct wal_inspection *s);
 void wal_inspection_close(struct wal_inspection *s); /* NULL is fine */
 
-/* Open, look, close. */
+/* wal_inspection_open() followed by wal_inspection_close(). */
 MUST_CHECK enum err_code wal_inspect(struct io *io, const char *dir,
                                      const struct wal_visitor *visitor, struct wal_report *report,
                                      struct err *e);
 
-/* A slot as it is shown, without segment and payload; for wal_follow.c. */
+/* Builds the view of a slot, without its segment and payload. For wal_follow.c. */
 struct wal_view wal_view_of(const struct wal_found *found, enum wal_slot_state state);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Walks each segment's header and identifier pages, bypassing the page cache, and rewrites
+ * corrupt ones in place. */
 #include "wal/wal_labels.h"
 
 #include <inttypes.h>
@@ -11,18 +13,18 @@
 
 enum { FRESH_SIZE = 64 * 1024 };
 
-/* A page, and the records that it names. */
+/* The identifier page that is being checked. */
 struct page {
     struct wal *w;
     struct file *file;
     uint64_t segment;
-    unsigned damaged; /* identifiers that were made again, and the statement */
+    unsigned damaged; /* corrupt identifiers, plus one for a corrupt trailer */
     bool ended;       /* no record follows */
-    uint64_t fresh;   /* up to here the records are read from the disk, not from the cache */
+    uint64_t fresh;   /* records below this offset were evicted from the page cache */
     uint8_t bytes[WAL_IDENTIFIER_PAGE_SIZE];
 };
 
-/* From the disk, not from the cache. */
+/* Reads from the disk, bypassing the page cache. */
 static bool read_bytes(struct file *file, uint64_t offset, uint8_t *dst, size_t size)
 {
     CHECK(file != NULL);
@@ -31,7 +33,7 @@ static bool read_bytes(struct file *file, uint64_t offset, uint8_t *dst, size_t 
     return file_read_exact(file, offset, dst, size, NULL) == ERR_OK;
 }
 
-/* --- writing anew --- */
+/* --- rewriting --- */
 
 static void note(struct wal *w, uint64_t segment, const char *what, bool repaired)
 {
@@ -43,8 +45,8 @@ static void note(struct wal *w, uint64_t segment, const char *what, bool repaire
              w->dir, segment, what, repaired);
 }
 
-/* At the next open the side file says that bytes of this segment may be in the cache
- * alone. False: there is no room for one, so nothing is written. */
+/* Creates the side file, which tells the next open that this segment may have unsynced in-place
+ * writes. Clears *may if the disk is full, and the caller must then write nothing. */
 static enum err_code announce(struct wal *w, uint64_t segment, bool *may, struct err *e)
 {
     CHECK(!w->writer.broken);
@@ -54,7 +56,7 @@ static enum err_code announce(struct wal *w, uint64_t segment, bool *may, struct
     return code == ERR_OK || code == ERR_NO_SPACE ? ERR_OK : wal_break(w, e);
 }
 
-/* A place that takes no bytes any more stays as it is. */
+/* Overwrites, syncs and verifies a label. A failed write only leaves the label unrepaired. */
 static enum err_code write_anew(const struct page *p, uint64_t offset, struct bytes bytes,
                                 const char *what, struct err *e)
 {
@@ -97,7 +99,8 @@ static enum err_code check_header(struct wal *w, struct file *file, uint64_t seg
     if (header_is_good(w, file, segment)) {
         return ERR_OK;
     }
-    /* A lost header may be all that tells the next open of lost records. */
+    /* The corrupt header may be the only evidence of lost records, so store the durable LSN
+     * first. */
     if (wal_writer_state_durable(&w->writer, e) != ERR_OK) {
         return wal_break(w, e);
     }
@@ -115,7 +118,7 @@ static enum err_code check_header(struct wal *w, struct file *file, uint64_t seg
 
 /* --- identifiers and MARKs --- */
 
-/* The header of the record at 'offset', if one stands there. */
+/* Reads the record header at 'offset'. Returns false unless it is valid for that position. */
 static bool read_record(struct page *p, uint64_t offset, struct wal_record *r)
 {
     const struct wal_layout *layout = &p->w->layout;
@@ -134,8 +137,9 @@ static bool read_record(struct page *p, uint64_t offset, struct wal_record *r)
            r->lsn == wal_lsn_of(layout, p->segment, offset);
 }
 
-/* Its place, sequence and commit index follow from the record before or behind it, between
- * which nothing was written; it stated that all before it is durable. */
+/* Rebuilds a MARK from its identifier. The sequence number and commit index come from an
+ * adjacent record. Its durable LSN is its own position, because the log is synced before each
+ * MARK. */
 static bool make_mark(struct page *p, const struct wal_identifier *id, struct wal_record *r)
 {
     const struct wal *w = p->w;
@@ -174,7 +178,7 @@ static enum err_code check_mark(struct page *p, const struct wal_identifier *id,
     uint8_t bytes[WAL_RECORD_HEADER_SIZE];
     uint64_t lsn = wal_lsn_of(&p->w->layout, p->segment, id->offset);
     if (lsn >= p->w->writer.lsn_durable || read_record(p, id->offset, &r)) {
-        return ERR_OK; /* what is not synced is nowhere but in the cache */
+        return ERR_OK; /* intact, or not yet synced and so not checkable on disk */
     }
     if (id->size != 0 || !make_mark(p, id, &r)) {
         note(p->w, p->segment, "mark", false);
@@ -184,7 +188,7 @@ static enum err_code check_mark(struct page *p, const struct wal_identifier *id,
     return write_anew(p, id->offset, bytes_of(bytes, sizeof bytes), "mark", e);
 }
 
-/* The identifier in 'slot', made again if its record's header is there. */
+/* Checks one identifier, and rebuilds it from its record's header if it is corrupt. */
 static enum err_code check_identifier(struct page *p, unsigned slot, struct err *e)
 {
     struct wal_labels *l = &p->w->labels;
@@ -218,7 +222,7 @@ static enum err_code check_page(struct page *p, uint32_t number, struct err *e)
     CHECK(number < wal_segment_pages(layout->segment_size));
     CHECK(p->damaged == 0);
     if (!read_bytes(p->file, offset, p->bytes, sizeof p->bytes)) {
-        memset(p->bytes, 0, sizeof p->bytes); /* every record's is missing */
+        memset(p->bytes, 0, sizeof p->bytes); /* treat all identifiers as missing */
     }
     unsigned slot = 0;
     enum err_code code = ERR_OK;
@@ -243,7 +247,7 @@ static enum err_code check_page(struct page *p, uint32_t number, struct err *e)
 
 /* --- the walk --- */
 
-/* How many pages of a segment are on the disk, as they will stay. */
+/* Returns how many of the segment's identifier pages have no pending write. */
 static uint32_t pages_written(const struct wal *w, uint64_t segment)
 {
     const struct wal_writer *writer = &w->writer;
@@ -276,7 +280,7 @@ enum err_code wal_labels_step(struct wal *w, size_t *size, struct err *e)
     CHECK(!l->over);
     CHECK(w->set.count > 0);
     *size = 0;
-    if (l->segment < w->set.first) { /* at the beginning, or what was read is cut away */
+    if (l->segment < w->set.first) { /* a new pass, or the segment was truncated */
         l->segment = w->set.first;
         l->in_segment = false;
     }

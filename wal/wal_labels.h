@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Labels: what a segment holds beside entries, and what an open needs to tell what was
- * lost: its header, its pages of identifiers (safety-rules.md A5) and its MARKs. The scrubber
- * reads them from the disk, one piece after the other, and writes anew what is damaged:
+/* Scrubs a segment's metadata ("labels"), which recovery needs to identify lost records. These
+ * are the segment header, the identifier pages (safety-rules.md A5) and the MARK records. A
+ * corrupt label is rebuilt:
  *
- *   header        all of it is known
+ *   header        from the log's state in memory
  *   identifier    from the header of its record
- *   MARK          from its identifier, and the header of a record next to it
+ *   MARK          from its identifier and the header of an adjacent record
  *
- * Written, synced, read back, then counted (safety-rules.md A8). What can't be made again, since
- * both are damaged, is counted as found in each round: the entry scrub may bring one back.
+ * A repair counts only after it is written, synced and read back (safety-rules.md A8). A label
+ * whose source is corrupt too is tried again in each pass, because an entry repair may restore
+ * the source.
  *
- * Of the segment that is written to, only pages are read that are on the disk. */
+ * In the active segment, only the pages that are already written are checked. */
 #ifndef TIDEMARK_WAL_WAL_LABELS_H
 #define TIDEMARK_WAL_WAL_LABELS_H
 
@@ -22,18 +23,19 @@
 
 struct wal;
 
-/* How far a round is; zeros: at the beginning. */
+/* The position of a scrub pass. A zeroed struct starts at the beginning. */
 struct wal_labels {
     uint64_t segment;
-    uint32_t page;   /* the next one; valid once the header is read */
-    bool in_segment; /* the header is read */
-    bool over;       /* the round; cleared to begin the next */
-    uint64_t next;   /* offset of the record that the page's first identifier names */
-    uint64_t before; /* offset of the record before that; 0: none, or not known */
+    uint32_t page;   /* the next identifier page; valid if in_segment */
+    bool in_segment; /* the segment's header has been checked */
+    bool over;       /* the pass is complete; clear this to start the next */
+    uint64_t next;   /* expected offset of the next identifier's record */
+    uint64_t before; /* offset of the preceding record; 0 if none or unknown */
     uint64_t found, repaired;
 };
 
-/* Reads the next piece, of *size bytes. ERR_IO: BROKEN. */
+/* Checks the next header or identifier page, and sets *size to its bytes. ERR_IO leaves the log
+ * BROKEN. */
 MUST_CHECK enum err_code wal_labels_step(struct wal *w, size_t *size, struct err *e);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Derives a log's layout from its segment headers, and its segment range from the file names. */
 #include "wal/wal_outline.h"
 
 #include <inttypes.h>
@@ -15,7 +16,7 @@ struct listed {
     bool side; /* a side file: its segment may be missing */
 };
 
-/* --- which log is it --- */
+/* --- identifying the log --- */
 
 static enum err_code read_header(struct wal_outline *o, const char *name,
                                  struct wal_segment_header *header, enum wal_record_check *check,
@@ -110,7 +111,7 @@ static bool parse_name(const struct wal_outline *o, const struct io_name *name,
                                                                &found->timeline, &found->number);
 }
 
-/* Fills the set, whatever is missing. */
+/* Adds an item to the set for each segment of the range, including missing ones. */
 static enum err_code fill_range(struct wal_outline *o, const struct listed *found, size_t count,
                                 const struct wal_extent *x, struct err *e)
 {
@@ -136,8 +137,8 @@ static enum err_code fill_range(struct wal_outline *o, const struct listed *foun
     return ERR_OK;
 }
 
-/* A file behind the extent was made, and a crash came before it was named. With records in it,
- * the extent is an older one, or another log's. */
+/* Checks a segment after the extent. A crash during a segment change can leave an empty one. If
+ * it has records, the extent is outdated or belongs to another log. */
 static enum err_code check_behind(const struct wal_outline *o, const struct listed *found,
                                   struct err *e)
 {
@@ -157,7 +158,8 @@ static enum err_code check_behind(const struct wal_outline *o, const struct list
                : code;
 }
 
-/* Which segments there must be: those of the extent, else from the lowest to the highest. */
+/* Sets *x to the expected segments. Without an extent, these span the lowest to the highest
+ * file. */
 static enum err_code find_range(const struct wal_outline *o, const struct listed *found,
                                 size_t count, struct wal_extent *x, struct err *e)
 {
@@ -206,7 +208,7 @@ static enum err_code fill_set(struct wal_outline *o, const struct wal_extent *ex
     return code;
 }
 
-/* --- life --- */
+/* --- the interface --- */
 
 enum err_code wal_outline_open(struct wal_outline *o, struct io *io, const char *dir,
                                const struct wal_extent *extent, struct err *e)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the directory of a log looks like from outside: which log it is, and which
- * segment files it has. Nothing is written, no lock is taken. Numbers between the
- * lowest and the highest that have no file are missing; what is missing before and
- * behind them only an extent tells.
+/* Identifies the log in a directory and lists its segment files, without writing or locking.
  *
- *   wal_outline_open ──► (opened, also when it failed) ──► wal_outline_close */
+ * A gap in the segment numbers shows a missing file. Only an extent can show that the first or
+ * last files are missing.
+ *
+ * Call wal_outline_close() even after wal_outline_open() has failed. */
 #ifndef TIDEMARK_WAL_WAL_OUTLINE_H
 #define TIDEMARK_WAL_WAL_OUTLINE_H
 
@@ -24,13 +24,16 @@ struct wal_outline {
     unsigned headers_bad;
 };
 
-/* 'extent' has no segments: not known. Files outside it are leftovers of a crash.
- * ERR_NOT_FOUND: no segment. ERR_CORRUPT: no segment header is intact, the numbers don't make
- * a log, or there are records behind the extent. ERR_UNSUPPORTED: a newer format. */
+/* Pass a zeroed 'extent' if it is unknown. Files outside the extent are ignored as crash
+ * leftovers.
+ *
+ * Returns ERR_NOT_FOUND if there is no segment, and ERR_UNSUPPORTED for a newer format. Returns
+ * ERR_CORRUPT if no segment header is intact, the segment numbers are inconsistent, or there are
+ * records after the extent. */
 MUST_CHECK enum err_code wal_outline_open(struct wal_outline *o, struct io *io, const char *dir,
                                           const struct wal_extent *extent, struct err *e);
 void wal_outline_close(struct wal_outline *o);
-/* Whether the header of a segment that is there is intact and its own. */
+/* Checks that an existing segment's header is intact and has the segment's number. */
 MUST_CHECK enum err_code wal_outline_header(struct wal_outline *o, uint64_t segment, bool *good,
                                             struct err *e);
 /* The side file of a segment, to be read. The caller closes it. */

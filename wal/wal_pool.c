@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Creates, recycles and incrementally zeroes spare segment files. */
 #include "wal/wal_pool.h"
 
 #include <inttypes.h>
@@ -11,8 +12,8 @@
 #include "base/mem.h"
 #include "wal/wal_mutation.h"
 
-/* A name with a number above the maximum is none of ours: numbers only rise from
- * the highest one found, and have to stay in 32 bits. */
+/* Files with a number above NUMBER_FOUND_MAX are ignored. New numbers continue from the highest
+ * one found, and must fit in 32 bits. */
 enum { ZEROS_SIZE = 256 * 1024, NAME_DIGITS = 8, NUMBER_FOUND_MAX = INT32_MAX };
 
 static const char PREFIX[] = "spare-";
@@ -137,7 +138,7 @@ enum err_code wal_pool_add(struct wal_pool *p, const char *path, struct err *e)
     return code;
 }
 
-/* The ones that are not ready first. */
+/* Picks a spare to delete, preferring one that is not ready. */
 static size_t find_surplus(const struct wal_pool *p)
 {
     CHECK(p->count > 0);
@@ -149,7 +150,7 @@ static size_t find_surplus(const struct wal_pool *p)
     return i;
 }
 
-/* Leaves 'count' files. */
+/* Deletes spares until 'count' remain. */
 static enum err_code remove_surplus(struct wal_pool *p, size_t count, struct err *e)
 {
     CHECK(p->count <= p->capacity);
@@ -199,7 +200,7 @@ size_t wal_pool_ready(const struct wal_pool *p)
     return ready;
 }
 
-/* No room for it: a file half made would only be in the way. */
+/* Deletes a spare whose zeroing has failed, so that it does not waste space on a full disk. */
 static void discard(struct wal_pool *p, size_t i)
 {
     CHECK(i < p->count);
@@ -211,15 +212,16 @@ static void discard(struct wal_pool *p, size_t i)
     if (code == ERR_OK) {
         code = io_unlink(p->io, path, NULL);
     }
-    if (code != ERR_OK && code != ERR_NOT_FOUND) { /* not even its name may have had room */
-        p->spares[i].file = NULL; /* still there: zeroed from the start the next time */
+    if (code != ERR_OK && code != ERR_NOT_FOUND) { /* the file may never have been created */
+        p->spares[i].file = NULL; /* the file remains, and will be zeroed from the start */
         p->spares[i].zeroed = 0;
         return;
     }
     forget(p, i);
 }
 
-/* Writes zeros to one file, at most *budget bytes; syncs them by and by, and at its end. */
+/* Writes up to *budget zero bytes to a spare. Syncs every LIMIT_UNSYNCED_SIZE bytes and at the
+ * end. */
 static enum err_code zero(struct wal_pool *p, struct wal_spare *spare, uint64_t *budget,
                           struct err *e)
 {

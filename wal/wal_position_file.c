@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and overwrites the position record, and decides at open whether it is exact. */
 #include "wal/wal_position_file.h"
 
 #include <stdatomic.h>
@@ -21,7 +22,7 @@ struct wal_position_file {
     struct file *background; /* owned; the same file, for the background sync */
     struct wal_position_record record;
     bool exact;
-    bool written;      /* by this process */
+    bool written;      /* this process has written the record */
     atomic_bool dirty; /* set after a write, cleared before a sync */
 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The position record: how far a log was synced, stored outside its segments (rule A10).
  *
- * Every other statement of the durable position is in the log's tail or is written late. A synced
+ * Every other copy of the durable position is in the log's tail or is written late. A synced
  * tail that reads as zeros would therefore look as if it had never been written. This record is
  * written after each sync and before anything is acknowledged, so it exposes such a loss.
  *
@@ -17,7 +17,7 @@
  *
  * A log whose record is not exact after an unclean stop is "in doubt" (rule A11). The record keeps
  * that flag until the owner ends the doubt. A missing or corrupt record, and one of another
- * directory or log, states nothing.
+ * directory or log, is ignored.
  *
  * The file belongs to the log's thread. Any thread may call the functions that say so. */
 #ifndef TIDEMARK_WAL_WAL_POSITION_FILE_H
@@ -29,9 +29,9 @@ enum { WAL_POSITION_RECORD_SIZE = 68 };
 
 /* The end of a log after a sync. */
 struct wal_synced_end {
-    uint64_t lsn;    /* 0: nothing is stated */
-    uint64_t index;  /* of the last entry */
-    uint64_t term;   /* of that entry; 0: the log did not know its own end */
+    uint64_t lsn;    /* 0 if there is no record */
+    uint64_t index;  /* index of the last entry */
+    uint64_t term;   /* term of the last entry; 0 if the log's end was unknown */
     uint64_t commit; /* the entries up to this index were known to be committed */
 };
 
@@ -48,7 +48,8 @@ void wal_position_record_encode(const struct wal_position_record *r,
                                 uint8_t dst[WAL_POSITION_RECORD_SIZE]);
 /* False: 'bytes' do not begin with an intact record of a known format. */
 bool wal_position_record_decode(struct bytes bytes, struct wal_position_record *out);
-/* Reads the record of a log without changing anything. Directory id 0: it states nothing. */
+/* Reads a log's position record without changing it. The result has directory_id 0 if there is
+ * no valid record. */
 struct wal_position_record wal_position_record_read(struct io *io, const char *dir,
                                                     enum wal_role role, uint64_t directory_id);
 
@@ -57,7 +58,7 @@ struct wal_position_options {
     const char *dir; /* the data directory */
     enum wal_role role;
     uint64_t directory_id;
-    uint64_t start_counter; /* of this process; the previous process ended with one less */
+    uint64_t start_counter; /* this process's start number; the previous process had one less */
     bool was_clean;         /* the previous process stopped cleanly */
 };
 
@@ -66,12 +67,12 @@ MUST_CHECK enum err_code wal_position_file_open(const struct wal_position_option
                                                 struct wal_position_file **out, struct err *e);
 void wal_position_file_close(struct wal_position_file *f); /* NULL is fine; does not sync */
 
-/* The end that was found or put last. */
+/* Returns the end from the last wal_position_file_put(), or else the one read at open. */
 struct wal_synced_end wal_position_file_end(const struct wal_position_file *f);
 /* Whether the record that was found is exact. */
 bool wal_position_file_is_exact(const struct wal_position_file *f);
 bool wal_position_file_in_doubt(const struct wal_position_file *f);
-/* A new log begins: what was found does not describe it. */
+/* Discards the record read at open, because a new log is being created. */
 void wal_position_file_forget(struct wal_position_file *f);
 
 /* These three write the record and do not sync it. After an error the process has to stop. */
@@ -81,11 +82,11 @@ MUST_CHECK enum err_code wal_position_file_put_counter(struct wal_position_file 
                                                        uint64_t start_counter, struct err *e);
 MUST_CHECK enum err_code wal_position_file_end_doubt(struct wal_position_file *f, struct err *e);
 
-/* Any thread. Whether a write waits for a sync. */
+/* Whether the record has an unsynced write. Any thread. */
 bool wal_position_file_is_dirty(const struct wal_position_file *f);
 /* Syncs on the log's thread, whether or not a background sync is under way. */
 MUST_CHECK enum err_code wal_position_file_sync(struct wal_position_file *f, struct err *e);
-/* Any one other thread. Syncs if a write waits for it, without delaying the log. */
+/* Syncs the record if it is dirty, without delaying the log. For one background thread. */
 MUST_CHECK enum err_code wal_position_file_sync_background(struct wal_position_file *f,
                                                            struct err *e);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Extracts the extent from the hard state or control file, without depending on node/. */
 #include "wal/wal_promise.h"
 
 #include <inttypes.h>
@@ -18,19 +19,19 @@ static const struct {
     [WAL_LOCAL] = {"control", 0x54434d54, 2},
 };
 
-/* What stands before the extent. */
+/* Skips the fields that precede the extent. */
 static void skip(struct cursor *c, enum wal_role role)
 {
     CHECK(c != NULL);
     CHECK(role == WAL_RAFT || role == WAL_LOCAL);
-    (void)cursor_take(c, 2 * U64); /* cluster and directory */
+    (void)cursor_take(c, 2 * U64); /* cluster id and node id */
     if (role == WAL_LOCAL) {
         (void)cursor_take(c, U64 + U32 + 3 * U8); /* segment size, timeline, settings */
         (void)cursor_take(c, 2 * U64);            /* checkpoint */
         return;
     }
     (void)cursor_blob(c); /* name */
-    (void)cursor_u64(c);  /* start counter, then the starts */
+    (void)cursor_u64(c);  /* start counter; the list of starts follows */
     size_t starts = cursor_u16(c);
     (void)cursor_take(c, starts * 2 * U64);
     (void)cursor_take(c, 3 * U64 + U8); /* term, vote, repair term, flags */

@@ -8,15 +8,15 @@
 #include "wal/wal_directory.h"
 #include "wal/wal_state.h"
 
-/* Neighbours in index may have a MARK or the like between them: read across that. */
+/* One read may span a gap of this size between consecutive entries, such as a MARK record. */
 enum { GAP_SIZE_MAX = 4096 };
 
-/* Entries that one read of a file can bring. */
+/* Consecutive entries that a single read can fetch. */
 struct run {
     uint64_t segment;
     uint64_t offset;
     size_t size;
-    size_t position; /* in the table, of the first */
+    size_t position; /* table position of the first entry */
     size_t count;
     bool side;
 };
@@ -39,7 +39,7 @@ static void make_hole(struct wal *w, uint64_t index)
              w->dir, wal_lsn_text(hole.lsn, position), index, hole.term, hole.size);
 }
 
-/* The run from a whole place on, within limits. */
+/* Plans the longest run within the limits that starts at the intact entry at 'position'. */
 static struct run plan(const struct wal *w, size_t position, size_t count_max, size_t size_max)
 {
     CHECK(count_max > 0);
@@ -80,7 +80,7 @@ static bool read_exact(struct file *file, const struct run *run, uint8_t *dst)
     return file_read_exact(file, run->offset, dst, run->size, NULL) == ERR_OK;
 }
 
-/* False: the bytes can't be had; which entries are to blame is found one by one. */
+/* Returns false if the read fails. The caller then retries single entries to find the bad one. */
 static bool read_run(struct wal *w, const struct run *run, uint8_t *dst)
 {
     CHECK(run->segment >= w->set.first);
@@ -97,7 +97,7 @@ static bool read_run(struct wal *w, const struct run *run, uint8_t *dst)
     return wal_set_file(&w->set, run->segment, &file, NULL) == ERR_OK && read_exact(file, run, dst);
 }
 
-/* The disk is to be read, not what the cache has of it. */
+/* Evicts the run from the page cache, so that the next read goes to the disk. */
 static void forget_run(struct wal *w, const struct run *run)
 {
     CHECK(run->size > 0);
@@ -167,7 +167,7 @@ static void take_run(const struct wal *w, const struct run *run, const uint8_t *
     }
 }
 
-/* The table position where a read of 'index' begins; the count of places: nowhere. */
+/* Returns the table position at which a read of 'index' starts, or table.count if there is none. */
 static size_t first_position(const struct wal *w, uint64_t index)
 {
     CHECK(w->table.sparse == (w->role == WAL_LOCAL));
@@ -198,7 +198,7 @@ enum err_code wal_read(struct wal *w, uint64_t index, size_t count_max, size_t s
     if (read_run(w, &run, buf_extend(storage, run.size))) {
         take_run(w, &run, storage->data, entries, count);
     }
-    if (*count == 0) { /* another one of the run may be to blame, or this read alone */
+    if (*count == 0) { /* retry the first entry alone; the error may be elsewhere or transient */
         run = plan(w, position, 1, 0);
         forget_run(w, &run);
         if (read_run(w, &run, storage->data)) {
@@ -210,7 +210,7 @@ enum err_code wal_read(struct wal *w, uint64_t index, size_t count_max, size_t s
 
 /* --- scrub --- */
 
-/* Checks one run. How many slots were found bad. */
+/* Verifies a run on disk, and returns the number of new holes. */
 static unsigned scrub_run(struct wal *w, const struct run *run)
 {
     CHECK(run->size >= WAL_RECORD_HEADER_SIZE);
@@ -239,7 +239,7 @@ static unsigned scrub_run(struct wal *w, const struct run *run)
     return found;
 }
 
-/* What is not synced is nowhere but in the cache. */
+/* Only intact, synced entries are scrubbed. Unsynced ones may not be on disk yet. */
 static bool scrubbable(const struct wal *w, size_t position)
 {
     CHECK(position < w->table.count);
@@ -282,7 +282,7 @@ enum err_code wal_scrub(struct wal *w, size_t size_max, size_t *scanned, unsigne
         *scanned += size;
     }
     if (w->scrub_index == 0) {
-        w->scrub_last = w->table.last; /* or a log that grows fast would have no end */
+        w->scrub_last = w->table.last; /* a fixed end, so the pass finishes on a growing log */
     }
     size_t position = wal_table_seek(&w->table, w->scrub_index);
     while (position < w->table.count && *scanned < size_max &&
@@ -298,7 +298,7 @@ enum err_code wal_scrub(struct wal *w, size_t size_max, size_t *scanned, unsigne
     }
     uint64_t next =
         position < w->table.count ? wal_table_index(&w->table, position) : w->table.last + 1;
-    w->scrub_index = *scanned < size_max ? 0 : next; /* that a round ended is said once */
+    w->scrub_index = *scanned < size_max ? 0 : next; /* restart only after a short result */
     w->labels.over = w->labels.over && *scanned >= size_max;
     return ERR_OK;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Fills the reader's buffer, narrows read errors down to single sectors, and searches for zeros. */
 #include "wal/wal_reader.h"
 
 #include <string.h>
@@ -7,8 +8,8 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 
-/* The unit that a disk writes as a whole, no more is assumed. A range that could
- * not be read at once is tried again by the page, a page by the sector. */
+/* Only a sector is assumed to be written atomically. A failed read is retried page by page, and
+ * a failed page sector by sector. */
 enum { SECTOR_SIZE = 512, PAGE_SIZE = 4096 };
 
 void wal_reader_init(struct wal_reader *r)
@@ -47,7 +48,7 @@ enum err_code wal_reader_start(struct wal_reader *r, struct file *file, uint64_t
     return ERR_OK;
 }
 
-/* One read that must give all its bytes; false: not with this disk. */
+/* Returns false after an error or a short read. */
 static bool read_all(struct wal_reader *r, uint64_t offset, uint8_t *dst, size_t size)
 {
     CHECK(r->file != NULL);
@@ -56,7 +57,7 @@ static bool read_all(struct wal_reader *r, uint64_t offset, uint8_t *dst, size_t
     return file_read_at(r->file, offset, dst, size, &got, NULL) == ERR_OK && got == size;
 }
 
-/* Reads in pieces; what can't be had becomes poison. */
+/* Reads by pages and sectors, and fills unreadable sectors with WAL_READER_POISON. */
 static void read_pieces(struct wal_reader *r, uint64_t offset, uint8_t *dst, size_t size)
 {
     CHECK(offset % PAGE_SIZE == 0);
@@ -140,14 +141,15 @@ static size_t chunk(const struct wal_reader *r, uint64_t at, uint64_t end)
     return left < WAL_READER_SPAN_MAX ? (size_t)left : WAL_READER_SPAN_MAX;
 }
 
-/* How many of the bytes are zero before the first that is not. */
+/* Counts the leading zero bytes. */
 static size_t zeros_before(const uint8_t *p, size_t size)
 {
     CHECK(p != NULL || size == 0);
     enum { WORD = 8, BLOCK = 4096 };
     size_t at = 0;
     while (size - at >= WORD) {
-        /* Comparing bytes with themselves one further on is what memcmp is fast at. */
+        /* A fast test for a block of zeros: the first byte is zero, and each byte equals the
+         * next. */
         if (size - at >= BLOCK && p[at] == 0 && p[at + WORD] == 0 &&
             memcmp(p + at, p + at + 1, BLOCK - 1) == 0) {
             at += BLOCK;

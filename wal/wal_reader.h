@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A segment read from front to back through one bounded window.
+/* Reads a segment sequentially through a fixed-size buffer.
  *
- * A segment has its full size by right: bytes behind the end of a short file,
- * and bytes that the disk refuses to give, read as WAL_READER_POISON, which
- * matches no checksum and is not zero. So a read error is damage like any other
- * and never looks like the end of the log.
+ * A segment always appears to have its full size. Unreadable bytes, and bytes past the end of a
+ * short file, read as WAL_READER_POISON. That value is not zero and fails the checksums, so a
+ * read error counts as corruption and never as the end of the log.
  *
- * A disk, a cable or memory may also give wrong bytes once, and no error: who is about to
- * call something damaged looks again first (wal_reader_again()).
+ * Hardware can also return wrong bytes once, without an error. Callers therefore reread with
+ * wal_reader_again() before they report corruption.
  *
  * A reader belongs to one thread. */
 #ifndef TIDEMARK_WAL_WAL_READER_H
@@ -21,41 +20,42 @@
 
 enum {
     WAL_READER_WINDOW_SIZE = 256 * 1024,
-    WAL_READER_SPAN_MAX = 64 * 1024, /* of one wal_reader_at() */
+    WAL_READER_SPAN_MAX = 64 * 1024, /* maximum size for wal_reader_at() */
     WAL_READER_POISON = 0xdb
 };
 
 struct wal_reader {
     struct file *file;  /* borrowed; NULL: every byte is poison */
-    uint64_t file_size; /* what is there of 'size' */
+    uint64_t file_size; /* the file's actual size, at most 'size' */
     uint64_t size;
     uint8_t *window;
     uint64_t base; /* offset of window[0] */
     size_t filled;
-    uint64_t unreadable; /* bytes that the disk refused so far */
-    uint64_t again_from; /* what was read a second time */
+    uint64_t unreadable; /* bytes that failed to read so far */
+    uint64_t again_from; /* the last range that was reread */
     uint64_t again_until;
 };
 
-/* Memory is kept from one segment to the next. */
+/* One reader can be reused for many segments. */
 void wal_reader_init(struct wal_reader *r);
 void wal_reader_deinit(struct wal_reader *r);
-/* Borrows 'file' until the next start. ERR_IO: even its size is not known. */
+/* Starts reading 'file', which is borrowed until the next start. Fails only if its size is
+ * unreadable. */
 MUST_CHECK enum err_code wal_reader_start(struct wal_reader *r, struct file *file,
                                           uint64_t segment_size, struct err *e);
 
 /* 'size' bytes at 'offset', inside the segment; borrowed until the next call. */
 const uint8_t *wal_reader_at(struct wal_reader *r, uint64_t offset, size_t size);
-/* The range is read from the disk once more, not from the cache, by the calls that follow.
- * False: it was before. So, going forward, no byte is read more than a few times, however much
- * is damaged. */
+/* Evicts a range from the buffer and the page cache, so that it is read from the disk again.
+ * Returns false if the range has just been reread. A forward scan thus reads each byte only a
+ * few times, however much is corrupt. */
 bool wal_reader_again(struct wal_reader *r, uint64_t offset, uint64_t size);
-/* Whether anything of this segment was, since wal_reader_start(). */
+/* Whether any range was reread since wal_reader_start(). */
 bool wal_reader_had_doubts(const struct wal_reader *r);
 
 /* Whether the file is as long as the segment should be. */
 bool wal_reader_complete(const struct wal_reader *r);
-/* Offset of the first byte at or after 'from' that is not zero; the size: none. */
+/* Returns the offset of the first nonzero byte from 'from' on, or the segment size. */
 uint64_t wal_reader_next_nonzero(struct wal_reader *r, uint64_t from);
 /* Whether the bytes of some 512-byte sector within [offset, offset + size) are all zero. */
 bool wal_reader_zero_sector(struct wal_reader *r, uint64_t offset, uint64_t size);

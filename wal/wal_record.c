@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes record headers, and tells corrupt headers from those of a newer format. */
 #include "wal/wal_record.h"
 
 #include <stddef.h>
@@ -66,7 +67,7 @@ enum wal_record_check wal_record_decode(const uint8_t src[WAL_RECORD_HEADER_SIZE
         return WAL_RECORD_BAD;
     }
     if (src[4] == 0 && src[5] == 0) {
-        return WAL_RECORD_BAD; /* whatever it is, no version ever wrote it */
+        return WAL_RECORD_BAD; /* no format has version 0 and type 0 */
     }
     if (src[4] != WAL_RECORD_VERSION || !wal_record_type_known(src[5])) {
         return WAL_RECORD_NEWER;

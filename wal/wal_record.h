@@ -15,29 +15,29 @@
  *   24  sequence     u64  number of the record in its log; rises by 1
  *   32  index        u64
  *   40  term         u64
- *   48  before       u64  what the entry before must be, see below
+ *   48  before       u64  identifies the preceding entry, see below
  *   56  commit       u64  commit index known when the record was written
  *   64  lsn_durable  u64  durable position known when the record was written
  *   72  vgroups      u64  a bit per VGroup touched
  *   80  frame        u64  sequence of the BEGIN that the record belongs to, 0: none
- *   88  lsn          u64  where the record stands: a header elsewhere never counts
+ *   88  lsn          u64  the record's position; the header is invalid elsewhere
  *                                                             little-endian
  *
- * The header begins and ends with bytes that are never zero, so that a sector
+ * The header begins and ends with 8-byte words that are never zero, so that a sector
  * boundary anywhere inside leaves no piece that is legitimately all zero: a piece of
  * zeros was never written (safety-rules.md A4).
  *
  *   type      index                    term       before
  *   entry     its index                its term   Raft: term of the entry index - 1
  *                                                 Local: index of the entry before
- *   DROP      entries from it on end   see below  the same
+ *   DROP      first dropped index      see below  as for an entry
  *   MARK      last index               its term   Raft: 0. Local: the last index
  *   BEGIN     first index of a frame   its term   term of the entry index - 1
  *   END       last index of a frame    its term   first index of the frame
  *
- * 'before' is 0 where nothing stands before, or where it was not known.
+ * 'before' is 0 if there is no preceding entry, or if it was unknown.
  * The term of a DROP is 0. In a local WAL it is the LSN of the loss that the DROP
- * answers, with what was lost behind it; 0 (older programs): all that was lost. */
+ * handles, along with all later losses. Older programs wrote 0, which covers every loss. */
 #ifndef TIDEMARK_WAL_WAL_RECORD_H
 #define TIDEMARK_WAL_WAL_RECORD_H
 
@@ -53,7 +53,7 @@ enum {
     WAL_RECORD_SIZE_MAX = 512 * 1024 * 1024 /* half of the largest segment */
 };
 
-/* Four bits: an identifier stores it too. The first four are enum wal_type. */
+/* A type must fit in the four bits of an identifier. The first four match enum wal_type. */
 enum wal_record_type {
     WAL_RECORD_COMMAND = 1,
     WAL_RECORD_BARRIER = 2,
@@ -66,7 +66,7 @@ enum wal_record_type {
 };
 
 enum wal_record_flags {
-    WAL_RECORD_SIDE = 1 /* stands in a side file (wal_side.h) */
+    WAL_RECORD_SIDE = 1 /* the record is in a side file (wal_side.h) */
 };
 
 struct wal_record {
@@ -94,7 +94,7 @@ enum wal_record_check {
 };
 
 void wal_record_encode(const struct wal_record *r, uint8_t dst[WAL_RECORD_HEADER_SIZE]);
-/* *r is set only when GOOD. Whether log_key and lsn are right is the caller's to judge. */
+/* Sets *r only for WAL_RECORD_GOOD. The caller must check log_key and lsn. */
 enum wal_record_check wal_record_decode(const uint8_t src[WAL_RECORD_HEADER_SIZE],
                                         struct wal_record *r);
 /* The 'lsn' field without any check: the cheap test before a decode. */

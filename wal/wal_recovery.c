@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs the steps of recovery, applies the local WAL's recovery modes, and reports the outcome. */
 #include "wal/wal_recovery.h"
 
 #include <inttypes.h>
@@ -28,14 +29,14 @@ struct recovery {
     struct wal_side_list sides;
     struct wal_reader reader;
     struct wal_replay replay;
-    struct wal_scan_end end; /* of the last segment */
-    struct buf identifiers;  /* of the slots in the last segment */
-    uint64_t segment;        /* being scanned */
+    struct wal_scan_end end; /* how the last scanned segment ends */
+    struct buf identifiers;  /* rebuilt identifiers of the last segment */
+    uint64_t segment;        /* the segment being scanned */
     uint64_t began_us;       /* when the replay began */
-    uint64_t said_us;        /* when the log last heard of it */
-    bool set_aside;          /* what a recovery mode dropped */
+    uint64_t said_us;        /* when progress was last logged */
+    bool set_aside;          /* the damaged segments were copied to lost/ */
     bool last_incomplete;    /* the last segment's file is missing or short */
-    uint64_t segment_known;  /* last one with a slot of known sequence */
+    uint64_t segment_known;  /* the last segment with an intact record header */
     uint64_t sequence_known;
     uint64_t lsn_durable;
     uint64_t commit;
@@ -61,9 +62,10 @@ static enum err_code start_reader(struct recovery *r, uint64_t segment, struct e
     return wal_reader_start(&r->reader, file, r->w->layout.segment_size, e);
 }
 
-/* The header was synced before the extent named the segment: one of zeros is lost, and so may
- * be the records. Then the place of the first counts as durable: zeros there are no end. (Stored is
- * that only once the log is opened: the file may still be put back.) */
+/* A segment's header is synced before the extent includes the segment. An all-zero header was
+ * therefore lost, and its records may be too. The caller then treats the first slot as durable,
+ * so that zeros there do not pass for the log's end. That LSN is stored only if recovery accepts
+ * the log, because an operator may still restore the file. */
 static bool header_is_zero(struct wal_reader *reader)
 {
     CHECK(reader->window != NULL);
@@ -82,7 +84,7 @@ static enum err_code state_durable(struct recovery *r, struct err *e)
     if (code != ERR_OK) {
         return code;
     }
-    /* A segment is synced before the next one is named. */
+    /* All earlier segments were synced before the extent included the last one. */
     r->lsn_durable = wal_lsn_of(&r->w->layout, last, 0);
     if (writer->extent.lsn_durable > r->lsn_durable) {
         r->lsn_durable = writer->extent.lsn_durable;
@@ -154,7 +156,7 @@ static void visit_slot(void *context, const struct wal_found *found)
     log_slot(r, found);
 }
 
-/* How far the analysis is; to the log at most once a second. */
+/* Reports progress to the callback, and logs it at most once a second. */
 static void say_progress(struct recovery *r)
 {
     CHECK(r->began_us <= r->said_us);
@@ -188,10 +190,10 @@ static void ignore_slot(void *context, const struct wal_found *found)
     CHECK(found != NULL);
 }
 
-/* After a failed sync the cache shows what the disk lacks, and what is read again for its damage
- * takes that from the cache. A slot of the same page, judged before, would be whole here and gone
- * from then on. So a segment that may hold such bytes is looked at first, and if anything in it is
- * damaged, the disk decides about all of it. */
+/* After a failed sync, the page cache may hold data that the disk lacks. Rereading a corrupt
+ * slot evicts its page, which could destroy a neighbouring slot that was already accepted as
+ * intact. A segment that may have unsynced data therefore gets a trial scan. If that finds
+ * corruption, the whole segment is evicted and read from the disk. */
 static enum err_code trust_no_cache(struct recovery *r, const struct wal_scan *scan, struct err *e)
 {
     CHECK(r->reader.file != NULL);
@@ -312,8 +314,9 @@ static enum err_code refuse_position(const struct recovery *r, uint64_t position
                    w->dir, name, wal_lsn_offset(&w->layout, position), lsn(position, text), what);
 }
 
-/* Nothing whole stands behind the loss, in the last segment with records, which is all there.
- * (An answer that a crash cut short leaves a segment without any.) */
+/* Whether the loss is at the log's tail. It must lie in or after the last segment with records,
+ * no intact entry may follow, and the last file must be complete. A crash in answer_loss() can
+ * leave a last segment without records. */
 static bool at_the_end(const struct recovery *r, const struct wal_first_loss *loss)
 {
     CHECK(loss->lsn != 0);
@@ -371,8 +374,9 @@ static enum err_code decide(struct recovery *r, struct err *e)
     return ERR_OK;
 }
 
-/* Where another log holds the same, copies must not take the room that the node needs to go
- * on: for the next segments of both logs, and for the rows in memory, which become parts. */
+/* Returns the disk space that copies in lost/ must leave free. If this WAL only duplicates
+ * another log, the node's needs come first: the next segment of each log, and parts for the rows
+ * in memory. */
 static uint64_t margin_of_copies(const struct recovery *r)
 {
     CHECK(r->w->role == WAL_LOCAL);
@@ -381,8 +385,8 @@ static uint64_t margin_of_copies(const struct recovery *r)
     return r->options->copy ? rows + 2 * r->w->layout.segment_size : 0;
 }
 
-/* The answer to a loss, for every later open: in a new segment of the next
- * timeline, after what was dropped has been set aside (safety-rules.md A9). */
+/* Makes the recovery mode's decision permanent (safety-rules.md A9). Copies the affected
+ * segments to lost/, then writes a DROP record in a new segment on the next timeline. */
 static enum err_code answer_loss(struct recovery *r, struct err *e)
 {
     CHECK(r->w->role == WAL_LOCAL);
@@ -407,7 +411,7 @@ static enum err_code answer_loss(struct recovery *r, struct err *e)
     writer->index_last = w->table.last;
     code = wal_writer_reserve(writer, &drop, 1, e);
     if (code == ERR_NO_SPACE && r->options->copy) {
-        return ERR_OK; /* the next record says what stands before it */
+        return ERR_OK; /* the next record's 'before' field will imply the DROP */
     }
     if (code == ERR_OK) {
         code = wal_writer_append(writer, &drop, 1, e);
@@ -420,7 +424,7 @@ static enum err_code answer_loss(struct recovery *r, struct err *e)
 
 /* --- settle and go on --- */
 
-/* The next record's number must be above those of all records that were lost. */
+/* Returns an upper bound on the sequence numbers used so far, including those of lost records. */
 static uint64_t sequence_last(const struct recovery *r)
 {
     CHECK(r->segment_known <= wal_set_last(&r->w->set));
@@ -439,7 +443,8 @@ static uint64_t sequence_last(const struct recovery *r)
            (wal_set_last(&w->set) - from + 1) * (w->layout.segment_size / WAL_RECORD_HEADER_SIZE);
 }
 
-/* So says a slot, or the extent alone: then the loss is noticed at a segment's begin. */
+/* Whether the log's end is lost. Either the last slot is unknown, or the extent has revealed a
+ * loss, which is then recorded at offset 0 of a segment. */
 static bool end_is_lost(const struct recovery *r)
 {
     CHECK(r->w->set.count > 0);
@@ -483,7 +488,7 @@ static enum err_code settle(struct recovery *r, struct err *e)
     CHECK(r->lsn_durable != 0);
     struct wal_writer *writer = &r->w->writer;
     enum err_code code = ERR_OK;
-    if (r->lsn_durable > writer->lsn_durable) { /* a header is lost */
+    if (r->lsn_durable > writer->lsn_durable) { /* raised because of header_is_zero() */
         writer->lsn_durable = r->lsn_durable;
         code = wal_writer_state_durable(writer, e);
     }
@@ -493,7 +498,8 @@ static enum err_code settle(struct recovery *r, struct err *e)
     if (code == ERR_OK) {
         code = settle_last(r, e);
     }
-    /* At the end: that a header is lost may be all that tells of lost records. */
+    /* Rewrite the segment headers last, as a lost header may be the only evidence of lost
+     * records. */
     return code == ERR_OK ? wal_directory_settle_headers(&r->directory, r->w, e) : code;
 }
 
@@ -516,7 +522,7 @@ static enum err_code go_on(struct recovery *r, struct err *e)
     if (w->role == WAL_LOCAL) {
         bool any = r->replay.sequence != 0;
         uint64_t seen = any ? r->replay.index_seen : writer->extent.index_last;
-        /* The last one seen may be lost, and answered for: its index is free. */
+        /* The recovery mode may have dropped the last entry seen, which frees its index. */
         writer->index_last = seen < w->table.last ? seen : w->table.last;
     }
     if (!writer->sealed) {
@@ -573,7 +579,7 @@ static void log_report(const struct recovery *r)
              p->records_unknown, p->records_dropped, p->segments_missing);
 }
 
-/* No mode loses silently. */
+/* Logs what the recovery mode has dropped, so that no loss is silent. */
 static void log_decision(const struct recovery *r)
 {
     CHECK(r->w->role == WAL_LOCAL);

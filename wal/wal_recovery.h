@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Opening a log, step by step; wal_open() is this.
+/* Crash recovery, which wal_open() runs in these steps:
  *
- *   find      the directory's segments, spares and side files; refuse what is
- *             not this log's; forget what lies outside the extent
- *   state     the durable position that is stated anywhere goes into the extent
- *             before anything in the log is changed (safety-rules.md A3)
- *   replay    every slot of every segment, judged, into the table
- *   decide    local WAL: what its recovery mode says to losses
- *   settle    what may only be in memory is written again, what is torn is
- *             zeroed, all of it synced (wal_settle.h)
- *   go on     the writer stands at the end; the new end goes into the extent
+ *   find      list the files, reject those of another log, and recycle those outside the extent
+ *   state     store the highest recorded durable LSN in the extent, before any record
+ *             is changed (safety-rules.md A3)
+ *   replay    classify every slot of every segment, and build the table
+ *   decide    local WAL only: apply the recovery mode to the losses
+ *   settle    rewrite and sync what may be only in the page cache, and zero a torn
+ *             tail (wal_settle.h)
+ *   go on     position the writer at the end, and store that end in the extent
  *
- * Each step may be interrupted by a crash and is repeated from the start with
- * the same outcome. */
+ * After a crash in any step, recovery starts over and reaches the same result. */
 #ifndef TIDEMARK_WAL_WAL_RECOVERY_H
 #define TIDEMARK_WAL_WAL_RECOVERY_H
 

@@ -9,12 +9,12 @@
 #include "wal/wal_mutation.h"
 #include "wal/wal_state.h"
 
-/* One of the entries that are filled together: each file is synced once, when all that
- * it gets is written, then each entry is read back, then it counts. */
+/* One entry of a batch repair. Each file is synced once after all its writes. An entry counts as
+ * repaired only after it has been read back. */
 struct filling {
     const struct wal_entry *entry;
     struct wal_hole hole;
-    struct wal_record record; /* as written */
+    struct wal_record record; /* the header that was written */
     bool written;
     bool done;
 };
@@ -31,9 +31,10 @@ static void finish(struct wal *w, struct filling *f, const struct wal_place *pla
              w->dir, f->hole.index, f->entry->term, wal_place_side(place) ? "side" : "old");
 }
 
-/* --- in place: only what fits exactly (safety-rules.md A8) --- */
+/* --- in-place repair, for exact matches only (safety-rules.md A8) --- */
 
-/* The header as it was: read, or built anew where all of it is known. */
+/* Gets the hole's original header from the disk, or rebuilds it from w->lost. Returns false if
+ * neither works. */
 static bool old_header(const struct wal *w, struct file *file, const struct wal_hole *hole,
                        const struct wal_entry *entry, struct wal_record *record)
 {
@@ -79,7 +80,7 @@ static bool reads_back(struct wal *w, struct file *file, const struct wal_record
     uint8_t header[WAL_RECORD_HEADER_SIZE];
     uint64_t offset = wal_lsn_offset(&w->layout, record->lsn);
     wal_record_encode(record, header);
-    file_forget(file, offset, WAL_RECORD_HEADER_SIZE + payload.size); /* from the disk */
+    file_forget(file, offset, WAL_RECORD_HEADER_SIZE + payload.size); /* bypass the page cache */
     buf_reset(&w->scratch);
     uint8_t *read = buf_extend(&w->scratch, WAL_RECORD_HEADER_SIZE + payload.size);
     return file_read_exact(file, offset, read, w->scratch.size, NULL) == ERR_OK &&
@@ -88,7 +89,7 @@ static bool reads_back(struct wal *w, struct file *file, const struct wal_record
            bytes_equal(bytes_of(read + WAL_RECORD_HEADER_SIZE, payload.size), payload);
 }
 
-/* Into the old place, if it is exactly what stood there. Not synced. */
+/* Overwrites the corrupt record if the entry matches it exactly. Does not sync. */
 static void write_in_place(const struct wal *w, struct file *file, struct filling *f)
 {
     const struct wal_hole *hole = &f->hole;
@@ -109,8 +110,8 @@ static void write_in_place(const struct wal *w, struct file *file, struct fillin
         file_write_at(file, wal_lsn_offset(&w->layout, hole->lsn), parts, 2, NULL) == ERR_OK;
 }
 
-/* Holes of one segment. What does not fit its place, or can't be written or read there any
- * more, is left for the side file. */
+/* Repairs the holes of one segment in place. Entries that do not match, or fail to write or read
+ * back, are left for the side file. */
 static enum err_code fill_in_place(struct wal *w, struct filling *f, size_t count, struct err *e)
 {
     struct file *file;
@@ -120,8 +121,8 @@ static enum err_code fill_in_place(struct wal *w, struct filling *f, size_t coun
         wal_set_file(&w->set, segment, &file, NULL) != ERR_OK) {
         return ERR_OK;
     }
-    /* The side file says at the next open that this segment may show bytes that
-     * were written and never synced, far below the durable position. */
+    /* The side file tells the next open that this segment may have unsynced writes below the
+     * durable LSN. */
     enum err_code code =
         WAL_MUTATED(NO_SIDE_MARK) ? ERR_OK : wal_directory_make_side(w, segment, e);
     if (code != ERR_OK) {
@@ -172,16 +173,17 @@ static enum err_code open_side(struct wal *w, uint64_t segment, struct file **fi
     return code;
 }
 
-/* The side file of '*segment', or of the next one where 'size' bytes have room: what
- * several missing segments held next to each other stands at the first of them. Behind
- * the last one a new segment is begun, as what was repaired may be damaged again. */
+/* Opens the first side file from '*segment' on that has space for 'size' bytes. A side file can
+ * fill up, because the holes of several missing segments all belong to the first of them, and
+ * because an entry may be repaired more than once. If the last side file is full too, starts a
+ * new segment. */
 static enum err_code open_side_with_room(struct wal *w, uint64_t size, uint64_t *segment,
                                          struct file **file, struct err *e)
 {
     CHECK(size > 0);
     CHECK(size <= w->layout.segment_size);
     if (w->side_segment > *segment) {
-        *segment = w->side_segment; /* where the last one went: those before it may be full */
+        *segment = w->side_segment; /* earlier side files may be full */
     }
     for (;; (*segment)++) {
         uint64_t end;
@@ -201,14 +203,14 @@ static enum err_code open_side_with_room(struct wal *w, uint64_t size, uint64_t 
     }
 }
 
-/* Where the side file of a hole is looked for. */
+/* Returns the first segment whose side file may take the hole's entry. */
 static uint64_t side_of(const struct wal *w, const struct wal_hole *hole)
 {
     CHECK(w->set.count > 0);
     CHECK(hole->index > w->table.cut);
     uint64_t segment = wal_lsn_segment(&w->layout, hole->lsn);
     bool known = segment >= w->set.first && segment <= wal_set_last(&w->set);
-    return known ? segment : wal_set_last(&w->set); /* nothing says where it stood */
+    return known ? segment : wal_set_last(&w->set); /* the hole's position is unknown */
 }
 
 static enum err_code write_beside(struct wal *w, struct file *file, struct filling *f,
@@ -254,7 +256,8 @@ static enum err_code finish_beside(struct wal *w, struct file *file, struct fill
     return ERR_OK;
 }
 
-/* From the first one that is not done: those that belong into the same side file. */
+/* Repairs the leading entries of 'f' that belong in one side file, and sets *taken to their
+ * number. */
 static enum err_code fill_beside(struct wal *w, struct filling *f, size_t count, size_t *taken,
                                  struct err *e)
 {
@@ -264,7 +267,7 @@ static enum err_code fill_beside(struct wal *w, struct filling *f, size_t count,
     uint64_t segment = side_of(w, &f->hole);
     uint64_t span = wal_record_span((uint32_t)f->entry->payload.size);
     enum err_code code = open_side_with_room(w, span, &segment, &file, e);
-    uint64_t wanted = side_of(w, &f->hole); /* now, as the last segment may be a new one */
+    uint64_t wanted = side_of(w, &f->hole); /* again, as a segment may have been added */
     *taken = 0;
     while (code == ERR_OK && *taken < count && !f[*taken].done &&
            side_of(w, &f[*taken].hole) == wanted &&
@@ -305,7 +308,7 @@ static enum err_code fill_all(struct wal *w, struct filling *f, size_t count, st
             code = fill_beside(w, &f[i], count - i, &taken, e);
         }
     }
-    /* Without room the holes stay; nothing is promised. */
+    /* A full disk only leaves holes unfilled. Any other error breaks the log. */
     bool broken = code != ERR_OK && code != ERR_NO_SPACE;
     return broken && !w->writer.broken ? wal_break(w, e) : code;
 }
@@ -335,7 +338,7 @@ enum err_code wal_repair(struct wal *w, const struct wal_entry *entries, size_t 
         }
     }
     if (code == ERR_OK) {
-        code = wal_sync(w, e); /* a side entry states that all before it is durable */
+        code = wal_sync(w, e); /* a side entry implies that the log before it is durable */
     }
     if (code == ERR_OK) {
         code = fill_all(w, f, count, e);

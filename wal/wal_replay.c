@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Detects missing records, and replays the Raft log's entries, frames and side files.
+ * wal_replay_local.c has the rules for the local WAL. */
 #include "wal/wal_replay.h"
 
 #include "base/check.h"
@@ -6,7 +8,7 @@
 #include "wal/wal_mutation.h"
 #include "wal/wal_replay_local.h"
 
-/* The highest index that an entry can have, so that the one after it is a number too. */
+/* The highest accepted index, so that index + 1 cannot overflow. */
 static const uint64_t INDEX_TOP = UINT64_MAX - 2;
 
 void wal_replay_init(struct wal_replay *r, const struct wal_layout *layout, bool local,
@@ -106,8 +108,9 @@ static void put_hole(struct wal_replay *r, uint64_t index, uint64_t term)
     }
 }
 
-/* Whether the records lost since the last sure one can only have added entries: there are just as
- * many of them as indexes missing. Or none was lost, and the slot below is a hole from before. */
+/* Whether the lost records cannot have superseded any entry. That holds if their number equals
+ * the number of missing indexes. It also holds if no record was lost and 'below' was already
+ * unknown. */
 static bool replaced_nothing(const struct wal_replay *r, uint64_t below)
 {
     CHECK(below > 0);
@@ -124,9 +127,9 @@ static bool replaced_nothing(const struct wal_replay *r, uint64_t below)
     return !r->pending && place != NULL && wal_place_state(place) == WAL_PLACE_UNKNOWN;
 }
 
-/* What an intact header at 'index' says about the slot below it (safety-rules.md A5).
- * 'before' is that slot's term, 0: the header doesn't say. By Log Matching,
- * where the term agrees everything below is as we have it, whatever was lost. */
+/* Checks entry index - 1 against 'before', its term according to an intact header, and resolves
+ * a pending loss (safety-rules.md A5). 'before' is 0 if unknown. If the term matches, log
+ * matching proves all earlier entries correct, whatever was lost. */
 static void link_below(struct wal_replay *r, uint64_t index, uint64_t before)
 {
     CHECK(!r->local);
@@ -144,7 +147,8 @@ static void link_below(struct wal_replay *r, uint64_t index, uint64_t before)
     }
     const struct wal_place *place = wal_table_at(r->table, below);
     bool same = before != 0 && agrees(place, before);
-    /* Numbers are missing: an entry that was filled in before says nothing of those below it. */
+    /* After a gap in the sequence numbers, a matching side file entry proves nothing about
+     * earlier entries. */
     bool alone = same && pending && !r->marked && r->sequence_sure != 0 && wal_place_side(place);
     if (before != 0 ? same && !alone : !pending) {
         return;
@@ -153,7 +157,7 @@ static void link_below(struct wal_replay *r, uint64_t index, uint64_t before)
         safe = below > r->table->last ? r->table->last : below - 1;
     }
     wal_table_extend(r->table, below);
-    if (before != 0 || !r->marked) { /* else the table shows it, but for what was filled in since */
+    if (before != 0 || !r->marked) { /* otherwise already marked; keep the entries repaired since */
         wal_table_forget(r->table, (safe < below ? safe : below) + 1, alone ? below - 1 : below,
                          r->lsn_pending);
     }
@@ -180,7 +184,7 @@ static void open_frame(struct wal_replay *r, uint64_t id)
     r->frame.id = id;
 }
 
-/* An intact header names the frame that it belongs to. */
+/* Makes 'id', the frame of an intact header, the open frame. */
 static void adopt_frame(struct wal_replay *r, uint64_t id)
 {
     CHECK(id != 0);
@@ -193,7 +197,7 @@ static void adopt_frame(struct wal_replay *r, uint64_t id)
     if (f->id == id) {
         return;
     }
-    /* What identifiers named so far may belong to an earlier frame that was given up. */
+    /* Members known only by their identifiers may belong to an earlier, abandoned frame. */
     size_t kept = 0;
     for (size_t i = 0; i < f->count; i++) {
         if (f->members[i].record.sequence > id) {
@@ -231,7 +235,7 @@ static void begin_frame(struct wal_replay *r, const struct wal_found *s)
     r->frame.commit_before = pending ? r->commit_pending : r->commit;
 }
 
-/* The link below the first entry of a frame that takes effect. */
+/* Calls link_below() for the first entry of a completed frame. */
 static void link_frame(struct wal_replay *r, uint64_t first)
 {
     CHECK(first <= r->index_max);
@@ -239,7 +243,7 @@ static void link_frame(struct wal_replay *r, uint64_t first)
     CHECK(r->frame.open || r->frame.count == 0);
     const struct wal_replay_frame *f = &r->frame;
     if (f->begun && f->first == first) {
-        /* What was lost inside the frame was a part of it and touches nothing below. */
+        /* Records lost inside the frame belonged to it, and cannot affect earlier entries. */
         r->pending = f->pending_before;
         r->commit_pending = f->commit_before;
         link_below(r, first, f->before);
@@ -287,7 +291,7 @@ static void end_frame(struct wal_replay *r, const struct wal_found *end)
         first = f->members[0].record.index;
     }
     if ((!end->by_header && (f->lost || !f->open)) || first == 0 || first > end->record.index) {
-        /* Which records were in it can't be told. */
+        /* The frame's contents are unknown, so it may have superseded any uncommitted entry. */
         uint64_t safe = r->pending ? r->commit_pending : r->commit;
         wal_table_drop(r->table, end->record.index + 1);
         wal_table_extend(r->table, end->record.index);
@@ -309,7 +313,7 @@ static void drop_from(struct wal_replay *r, uint64_t index, uint64_t before)
     CHECK(!r->local);
     link_below(r, index, before);
     wal_table_drop(r->table, index);
-    wal_table_extend(r->table, index - 1); /* it was held then */
+    wal_table_extend(r->table, index - 1); /* the record proves that the log reached this index */
 }
 
 static void replay_outside(struct wal_replay *r, const struct wal_found *s)
@@ -319,7 +323,7 @@ static void replay_outside(struct wal_replay *r, const struct wal_found *s)
     const struct wal_record *record = &s->record;
     close_frame(r);
     if (record->type == WAL_RECORD_MARK) {
-        /* What the log held then: identifiers say it as well as headers. */
+        /* A MARK gives the log's last index and term, even if only its identifier survives. */
         drop_from(r, record->index + 1, record->term);
     } else if (record->type == WAL_RECORD_DROP) {
         if (WAL_MUTATED(NO_DROP)) {
@@ -362,8 +366,8 @@ static void replay_raft(struct wal_replay *r, const struct wal_found *s)
 
 /* --- slots --- */
 
-/* The last segment is reached: what the log held when it was begun (safety-rules.md A7). If it
- * does not, records are missing in front of it. */
+/* On reaching the last segment, checks that the log ends at the entry that the extent recorded
+ * when that segment was started (safety-rules.md A7). Otherwise records before it are missing. */
 static void check_extent(struct wal_replay *r)
 {
     CHECK(r->extent.segment_first <= r->extent.segment_last);
@@ -390,11 +394,11 @@ static void check_extent(struct wal_replay *r)
     }
     if (!held) {
         wal_replay_lose(r, wal_lsn_of(&r->layout, x->segment_last, 0));
-        r->sequence = 0; /* a record known by its identifier only can't be numbered */
+        r->sequence = 0; /* the next record's sequence number cannot be inferred */
     }
 }
 
-/* Keeps what it takes to write this header again, where it is certain. */
+/* Saves the fields for rebuilding a lost header, if they can be inferred with certainty. */
 static void remember_lost(struct wal_replay *r, const struct wal_found *s)
 {
     CHECK(!s->by_header);
@@ -416,8 +420,8 @@ static void remember_lost(struct wal_replay *r, const struct wal_found *s)
     };
 }
 
-/* A header that is intact and yet can't be: taken for lost, so that no index from
- * the disk decides how much memory is asked for. */
+/* Rejects a header with a valid checksum but impossible fields, which then counts as lost. This
+ * keeps a bad index on disk from causing a huge allocation. */
 static bool plausible(const struct wal_replay *r, const struct wal_record *record)
 {
     CHECK(r->index_max <= INDEX_TOP);
@@ -432,7 +436,7 @@ static bool plausible(const struct wal_replay *r, const struct wal_record *recor
 
 /* --- side files --- */
 
-/* Shows in the table that lost records may have replaced what stands there. */
+/* Marks the entries that the pending loss may have superseded as unknown. */
 static void mark_pending(struct wal_replay *r)
 {
     CHECK(r->table != NULL);
@@ -453,8 +457,8 @@ static void fill(struct wal_replay *r, const struct wal_side_entry *side)
         return;
     }
     mark_pending(r);
-    /* There was a hole at this index then. What the table knew of it before may
-     * have been cut away with the segment of an entry that stood there earlier. */
+    /* This index was a hole when it was repaired. The table may lack it now, because the segment
+     * of its original record may have been truncated. */
     wal_table_extend(r->table, record->index);
     struct wal_place *place = wal_table_at(r->table, record->index);
     if (place == NULL || wal_place_state(place) == WAL_PLACE_WHOLE ||
@@ -470,7 +474,8 @@ static void fill(struct wal_replay *r, const struct wal_side_entry *side)
     };
 }
 
-/* Where what was lost before the next record, which stands in 'segment', ends for certain. */
+/* Returns an LSN after which the pending loss has no records, given that the next record is in
+ * 'segment'. Returns 0 if no loss of unknown length is pending. */
 static uint64_t sure_from(const struct wal_replay *r, uint64_t segment)
 {
     CHECK(r->segment_last_seen + 1 >= r->extent.segment_first);
@@ -480,8 +485,8 @@ static uint64_t sure_from(const struct wal_replay *r, uint64_t segment)
     return lost ? wal_lsn_of(&r->layout, next, 0) : 0;
 }
 
-/* Entries that were filled in up to 'lsn'. One that was before 'sure' may have been replaced by
- * a record that is lost: it stays a hole, which the replicas fill again. */
+/* Replays the side entries up to 'lsn'. An entry before 'sure' is skipped, because a lost record
+ * may have superseded it. It stays a hole and is repaired again. */
 static void fill_to(struct wal_replay *r, uint64_t lsn, uint64_t sure)
 {
     CHECK(lsn > 0);
@@ -495,8 +500,8 @@ static void fill_to(struct wal_replay *r, uint64_t lsn, uint64_t sure)
     }
 }
 
-/* Whether no records are missing in front of a slot. Those at the end of a segment can vanish
- * without a trace, and may have replaced entries: only the number of the next one tells. */
+/* Whether a slot follows the previous one without missing records. Records at the end of a
+ * segment can vanish without a trace, and only the next sequence number reveals that. */
 static bool follows(const struct wal_replay *r, const struct wal_found *s)
 {
     uint64_t segment = wal_lsn_segment(&r->layout, s->lsn);
@@ -512,8 +517,8 @@ static bool follows(const struct wal_replay *r, const struct wal_found *s)
     return r->sequence != 0 ? s->record.sequence == r->sequence + 1 : r->pending || adjacent;
 }
 
-/* Before a slot takes effect: whether records are missing in front of it, and what was filled in
- * until then. */
+/* Runs before each slot. Detects missing records, and replays the side entries that precede the
+ * slot. */
 static void arrive(struct wal_replay *r, const struct wal_found *s)
 {
     CHECK(s->lsn != 0);
@@ -523,7 +528,7 @@ static void arrive(struct wal_replay *r, const struct wal_found *s)
         check_extent(r);
     }
     if (!follows(r, s) && !WAL_MUTATED(NO_SEQUENCE)) {
-        fill_to(r, s->lsn - 1, sure_from(r, segment)); /* what is missing may have replaced it */
+        fill_to(r, s->lsn - 1, sure_from(r, segment)); /* replay these before the loss */
         wal_replay_lose(r, s->lsn);
         r->sequence = 0;
     }

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the local WAL's losses, and excludes those that a checkpoint or an earlier recovery
+ * covers. */
 #include "wal/wal_replay_local.h"
 
 #include "base/check.h"
 #include "base/mem.h"
 #include "wal/wal_mutation.h"
 
-/* Nothing above 'index_max' can be among what was lost. At or below the cut a
- * checkpoint holds it: no loss. */
+/* Records a loss of entries up to at most 'index_max'. A loss within the truncated prefix is
+ * ignored, because a checkpoint has those entries. */
 static void note_loss(struct wal_replay *r, uint64_t lsn, uint64_t index_max)
 {
     CHECK(r->table->sparse);
@@ -23,8 +25,8 @@ static void note_loss(struct wal_replay *r, uint64_t lsn, uint64_t index_max)
     }
 }
 
-/* A recovery mode answered the loss at 'lsn', the first one then, and what was lost behind it.
- * What is lost before it was whole then: it has no answer yet (safety-rules.md A9). */
+/* Forgets the losses from 'lsn' on, which an earlier recovery has handled. Losses before 'lsn'
+ * happened after that recovery, and remain (safety-rules.md A9). */
 static void take_answer(struct wal_replay *r, uint64_t lsn)
 {
     CHECK(r->table->sparse);
@@ -38,7 +40,8 @@ static void take_answer(struct wal_replay *r, uint64_t lsn)
     }
 }
 
-/* The entry before this record was 'before'. */
+/* Compares the last entry seen with 'before', the preceding index according to the record at
+ * 'lsn'. */
 static void link_before(struct wal_replay *r, uint64_t lsn, uint64_t before)
 {
     CHECK(r->table->sparse);
@@ -47,7 +50,7 @@ static void link_before(struct wal_replay *r, uint64_t lsn, uint64_t before)
     if (before > r->index_seen) {
         note_loss(r, r->pending ? r->lsn_pending : lsn, before);
     } else if (before < r->index_seen && r->index_seen > r->table->cut) {
-        /* A DROP record was lost. The entry before the loss that it answered is 'before', too. */
+        /* A DROP record was lost, so apply it here. It kept the entries up to 'before'. */
         wal_table_drop(r->table, before + 1);
         if (r->first_loss.index_kept >= before && !WAL_MUTATED(LOST_ANSWER)) {
             take_answer(r, 0);
@@ -65,12 +68,12 @@ static void replay_entry(struct wal_replay *r, const struct wal_found *s)
     if (s->by_header) {
         link_before(r, s->lsn, s->record.before);
     } else if (r->pending) {
-        /* Nothing says how much is gone between. */
+        /* Without the header, any entry before this one may be in the pending loss. */
         note_loss(r, r->lsn_pending, s->record.index - 1);
         r->pending = false;
     }
     if (s->record.index <= r->index_seen) {
-        /* Indexes only rise: what was between them is lost. */
+        /* An index cannot fall, so a record between the two entries must be lost. */
         note_loss(r, s->lsn, s->record.index);
         return;
     }
@@ -92,13 +95,13 @@ static void replay_drop(struct wal_replay *r, const struct wal_found *s)
     CHECK(s->record.type == WAL_RECORD_DROP);
     CHECK(s->record.index > 0);
     const struct wal_table *t = r->table;
-    /* Kept by the answer, and lost since. */
+    /* Entries that the DROP kept have been lost since. */
     bool missing = r->pending && s->by_header && s->record.before > r->index_seen;
     wal_table_drop(r->table, s->record.index);
     r->index_seen = s->record.index - 1;
     r->pending = false;
-    /* Entries were kept behind the loss, also where they have been lost since. It may be cut away
-     * by now: the checkpoint was made without it. */
+    /* Whether the recovery mode kept entries after the loss, even if they are corrupt now. The
+     * gap matters even after its truncation, because the checkpoint lacks the lost entries too. */
     bool kept = t->count > 0 && wal_place_lsn(wal_table_place(t, t->count - 1)) >= s->record.term;
     take_answer(r, WAL_MUTATED(ANSWER_ALL) ? 0 : s->record.term);
     if (r->loss_count == 0 && kept) {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How much a log can take without more space of the file system: wal_room() and wal_prepare(). */
+/* Computes and extends the log's preallocated space: wal_room() and wal_prepare(). */
 #include "base/check.h"
 #include "base/limits.h"
 #include "wal/wal_state.h"
 
-/* Records are not split: at the end of a segment less than one is left over. */
+/* Records do not span segments, so up to this many bytes can stay unused at a segment's end. */
 static uint64_t largest_record(const struct wal *w)
 {
     uint64_t half = w->layout.segment_size / 2;
@@ -29,7 +29,7 @@ static uint64_t rest_of_segment(const struct wal *w)
 
 uint64_t wal_record_room(size_t payload_size)
 {
-    /* A segment has so many identifiers that smaller records use them up first. */
+    /* With smaller records, a segment runs out of identifiers before it runs out of bytes. */
     enum { SMALLEST = 256 };
     uint64_t size = WAL_RECORD_HEADER_SIZE + (uint64_t)payload_size + WAL_RECORD_ALIGNMENT;
     CHECK(size > payload_size);

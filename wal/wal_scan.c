@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Gathers the facts about each slot for wal_slot_judge(), and finds the next record after
+ * corruption. */
 #include "wal/wal_scan.h"
 
 #include <string.h>
@@ -19,11 +21,11 @@ struct walk {
     const struct wal_scan *scan;
     struct wal_scan_end *end;
     struct identifiers identifiers;
-    uint64_t size;    /* of the segment */
-    uint64_t nonzero; /* first byte that is not zero, as far as known; see rest_zero() */
+    uint64_t size;    /* segment size */
+    uint64_t nonzero; /* cached offset of the next nonzero byte; see rest_zero() */
 };
 
-/* What stands at an offset. NEWER only if it is a record of this log in its place. */
+/* Decodes the header at 'offset'. It is BAD unless its log key and LSN match this position. */
 static enum wal_record_check header_at(const struct wal_scan *scan, uint64_t offset,
                                        struct wal_record *r)
 {
@@ -52,7 +54,7 @@ static bool room_for_header(const struct walk *w, uint64_t offset)
 
 /* --- identifiers --- */
 
-/* Pages that are inside the file. */
+/* Returns how many identifier pages the file contains, as it may be short. */
 static uint32_t pages_there(const struct wal_scan *scan)
 {
     CHECK(scan->reader->size == scan->layout.segment_size);
@@ -80,7 +82,7 @@ static void read_page(struct walk *w, uint32_t page, uint32_t seed)
             continue;
         }
         if (ids->count > 0 && ids->items[ids->count - 1].offset >= id.offset) {
-            continue; /* a page of an earlier time that came back: offsets only rise */
+            continue; /* offsets only rise, so this identifier is stale */
         }
         ids->items = mem_grow(ids->items, &ids->capacity, ids->count + 1, sizeof *ids->items);
         ids->items[ids->count++] = id;
@@ -174,7 +176,7 @@ static enum wal_verdict judge_bad_header(struct walk *w, uint64_t offset, bool i
     struct wal_facts facts = {
         .in_file = offset + WAL_RECORD_HEADER_SIZE <= s->reader->file_size,
         .in_doubt = wal_lsn_of(&s->layout, s->segment, offset) >= s->lsn_durable,
-        /* Where records stood further on, nothing is empty by right. */
+        /* Zeros are not a normal segment end if an identifier shows a record here or later. */
         .followed = s->followed && identifier_from(w, offset) == NULL,
         .identified = identified,
         .rest_zero = rest_zero(w, offset),
@@ -199,14 +201,14 @@ static uint64_t next_candidate(struct wal_reader *reader, uint64_t offset)
     return at / WAL_RECORD_ALIGNMENT * WAL_RECORD_ALIGNMENT;
 }
 
-/* Where the walk can go on behind an unknown slot; the segment's size: nowhere. */
+/* Returns the offset of the next known record after an unknown slot, or the segment size. */
 static uint64_t next_known(struct walk *w, uint64_t offset)
 {
     CHECK(offset % WAL_RECORD_ALIGNMENT == 0);
     CHECK(room_for_header(w, offset));
     const struct wal_identifier *id = identifier_from(w, offset + WAL_RECORD_ALIGNMENT);
     uint64_t limit = id == NULL || WAL_MUTATED(NO_IDENTIFIERS) ? w->size : id->offset;
-    /* Behind the end of a short file there is nothing to find. */
+    /* Do not search past the end of a short file. */
     uint64_t end = limit < w->scan->reader->file_size ? limit : w->scan->reader->file_size;
     for (uint64_t at = next_candidate(w->scan->reader, offset); at < end && room_for_header(w, at);
          at = next_candidate(w->scan->reader, at)) {
@@ -248,7 +250,8 @@ static void visit(const struct walk *w, const struct wal_found *found)
     w->scan->visit(w->scan->context, found);
 }
 
-/* What the segment's header says of the record at 'offset'; 0: nothing. */
+/* Returns the first record's sequence number from the segment header. Returns 0 for any other
+ * offset, or if the header is corrupt. */
 static uint64_t sequence_first_at(const struct wal_scan *scan, uint64_t offset)
 {
     CHECK(scan->segment > 0);
@@ -262,7 +265,7 @@ static uint64_t sequence_first_at(const struct wal_scan *scan, uint64_t offset)
     return good ? h.sequence_first : 0;
 }
 
-/* A slot whose header is bad. Returns where to go on; 0: the walk is over. */
+/* Handles a slot with a bad header. Returns the next offset, or 0 to end the scan. */
 static uint64_t step_bad_header(struct walk *w, uint64_t offset)
 {
     CHECK(room_for_header(w, offset));
@@ -310,7 +313,7 @@ static uint64_t step_bad_header(struct walk *w, uint64_t offset)
     PANIC("a slot with a bad header judged whole");
 }
 
-/* As header_at(), and a bad one is read again, unless the log simply ends there. */
+/* Like header_at(), but rereads a bad header from the disk unless only zeros follow. */
 static enum wal_record_check look_at(struct walk *w, uint64_t offset, struct wal_record *r)
 {
     CHECK(room_for_header(w, offset));
@@ -320,7 +323,7 @@ static enum wal_record_check look_at(struct walk *w, uint64_t offset, struct wal
         !wal_reader_again(w->scan->reader, offset, WAL_RECORD_HEADER_SIZE)) {
         return check;
     }
-    w->nonzero = 0; /* that was seen in the same read */
+    w->nonzero = 0; /* the cached offset came from the suspect read */
     return header_at(w->scan, offset, r);
 }
 
@@ -404,7 +407,7 @@ void wal_scan_statements(const struct wal_scan *scan, uint64_t *lsn_durable, uin
             at = next_candidate(scan->reader, at);
             continue;
         }
-        if (r.lsn_durable <= r.lsn) { /* nothing is durable before it is written */
+        if (r.lsn_durable <= r.lsn) { /* a higher durable LSN is impossible */
             state(lsn_durable, r.lsn_durable);
             state(commit, r.commit);
         }
@@ -412,7 +415,7 @@ void wal_scan_statements(const struct wal_scan *scan, uint64_t *lsn_durable, uin
     }
 }
 
-/* Places of a page that were never written are zero; the first 'used' were. */
+/* The first 'used' identifiers of the page must be valid. The others must be valid or zero. */
 static bool is_good_page(const struct wal_scan *scan, const uint8_t *page, uint32_t seed,
                          uint64_t used)
 {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats and parses segment names, and encodes and validates segment headers. */
 #include "wal/wal_segment.h"
 
 #include <inttypes.h>
@@ -20,7 +21,7 @@ uint32_t wal_log_key(uint64_t directory_id, unsigned role)
     bytes_put_u64(bytes, directory_id);
     bytes_put_u32(bytes + 8, role);
     uint32_t key = crc32c(0, bytes, sizeof bytes);
-    return key == 0 ? 1 : key; /* 0 would look like zeros ahead */
+    return key == 0 ? 1 : key; /* key 0 would match unwritten space */
 }
 
 bool wal_segment_size_valid(uint64_t size)

@@ -4,9 +4,9 @@
  *   file:    header[4096] | identifier page[4096] x n | records ... | zeros
  *
  * Header and identifier area take an eighth of the segment, at least 12 KiB, so
- * that an identifier is at least that far from its record. Everything after the last record is
+ * that an identifier is far from its record. Everything after the last record is
  * zero: a segment is written with zeros in full and synced before its first use
- * (safety-rules.md A2). Only where an end was lost poison follows (wal_settle.h). A record
+ * (safety-rules.md A2). The exception is the marker of a lost end (wal_settle.h). A record
  * never crosses into the next segment.
  *
  *   header:
@@ -20,7 +20,7 @@
  *     32  number      u64
  *     40  size        u64  of the segment
  *     48  index_first u64  of the first entry, if nothing replaces earlier ones
- *     56  sequence_first  u64  of the first record; 0: the header was lost and written anew
+ *     56  sequence_first  u64  of the first record; 0: the header was lost and rewritten
  *     64  zero        up to 4092
  *   4092  crc         u32  crc32c of bytes 0..4091          little-endian
  *
@@ -44,7 +44,7 @@ enum {
     WAL_SEGMENT_SIZE_MAX = 1024 * 1024 * 1024
 };
 
-/* What all segments of a log share, and what positions depend on. */
+/* The parameters that all segments of a log share. */
 struct wal_layout {
     uint64_t segment_size;
     uint32_t log_key; /* not 0 */
@@ -61,7 +61,7 @@ struct wal_segment_header {
     uint64_t sequence_first;
 };
 
-/* Which log a record or identifier belongs to, in four bytes. */
+/* Returns a 32-bit key that ties records and identifiers to one log of one node. */
 uint32_t wal_log_key(uint64_t directory_id, unsigned role);
 
 bool wal_segment_size_valid(uint64_t size);
@@ -100,7 +100,7 @@ static inline uint64_t wal_lsn_offset(const struct wal_layout *l, uint64_t lsn)
     return lsn % l->segment_size;
 }
 
-/* Where the first record of a segment stands. */
+/* The LSN of a segment's first record. */
 static inline uint64_t wal_lsn_first(const struct wal_layout *l, uint64_t segment)
 {
     return wal_lsn_of(l, segment, wal_segment_records_at(l->segment_size));
@@ -114,7 +114,7 @@ bool wal_segment_name_parse(uint64_t segment_size, const char *name, uint32_t *t
 
 void wal_segment_header_encode(const struct wal_segment_header *h,
                                uint8_t dst[WAL_SEGMENT_HEADER_SIZE]);
-/* As for records: *h is set only when GOOD. */
+/* Sets *h only for WAL_RECORD_GOOD. */
 enum wal_record_check wal_segment_header_decode(const uint8_t src[WAL_SEGMENT_HEADER_SIZE],
                                                 struct wal_segment_header *h);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Opens segment files on demand, and closes the least recently used one at the limit. */
 #include "wal/wal_set.h"
 
 #include <string.h>
@@ -54,8 +55,7 @@ struct wal_set_item *wal_set_at(const struct wal_set *s, uint64_t number)
     return &s->items[s->start + (size_t)(number - s->first)];
 }
 
-/* Keeps few files open: the one used longest ago is closed, never the last,
- * which is written to. */
+/* At the limit, closes the least recently used file other than the active segment. */
 static void bound_open_files(struct wal_set *s)
 {
     CHECK(s->open_files <= WAL_SET_OPEN_FILES_MAX);

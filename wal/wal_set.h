@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The segment files of one log: which numbers there are, under which names, and
- * a bounded number of open files.
+/* The segments of one log, with a bounded cache of open files.
  *
- *   first .. last       without gaps; a number may be missing as a file
- *
- * A set belongs to the thread of its log. */
+ * The set has an item for every number from first to last, even if its file is missing. It
+ * belongs to the thread of its log. */
 #ifndef TIDEMARK_WAL_WAL_SET_H
 #define TIDEMARK_WAL_WAL_SET_H
 
@@ -31,7 +29,7 @@ struct wal_set {
     struct wal_layout layout;
     uint64_t first;
     struct wal_set_item *items;
-    size_t start; /* items before it were removed */
+    size_t start; /* position of the first live item */
     size_t count;
     size_t capacity;
     size_t open_files;
@@ -49,17 +47,17 @@ static inline uint64_t wal_set_last(const struct wal_set *s)
 
 /* The item of a number inside first .. last. Borrowed until the set changes. */
 struct wal_set_item *wal_set_at(const struct wal_set *s, uint64_t number);
-/* Adds the number after the last, or first .. first: takes 'file' (may be NULL). */
+/* Appends the next segment. Takes ownership of item->file, which may be NULL. */
 void wal_set_push(struct wal_set *s, const struct wal_set_item *item);
-/* Takes the first number out, closing its file. */
+/* Removes the first segment from the set and closes its file. */
 void wal_set_shift(struct wal_set *s);
 /* Empties the set; the next push is number 'first'. */
 void wal_set_clear(struct wal_set *s, uint64_t first);
 
 MUST_CHECK enum err_code wal_set_path(const struct wal_set *s, uint64_t number,
                                       char dst[IO_PATH_MAX], struct err *e);
-/* The open file of a number, borrowed until another one is asked for.
- * ERR_NOT_FOUND: the file is missing. */
+/* Gets a segment's open file, which is valid until another file is requested. Returns
+ * ERR_NOT_FOUND if the file is missing. */
 MUST_CHECK enum err_code wal_set_file(struct wal_set *s, uint64_t number, struct file **out,
                                       struct err *e);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Rewrites and zeroes ranges of a segment in chunks, skipping unreadable sectors. */
 #include "wal/wal_settle.h"
 
 #include <string.h>
@@ -20,7 +21,7 @@ static enum err_code write_bytes(struct file *file, uint64_t offset, const uint8
     return file_write_at(file, offset, &part, 1, e);
 }
 
-/* Writes one range as it reads; sectors that can't be read stay as they are. */
+/* Reads a range and writes it back. Unreadable sectors are skipped. */
 static enum err_code rewrite_chunk(struct file *file, uint64_t at, uint8_t *chunk, size_t size,
                                    struct err *e)
 {
@@ -48,7 +49,7 @@ static enum err_code rewrite_chunk(struct file *file, uint64_t at, uint8_t *chun
 static enum err_code rewrite(struct file *file, uint64_t from, uint64_t to, struct err *e)
 {
     CHECK(file != NULL);
-    CHECK(to > WAL_SEGMENT_HEADER_SIZE); /* 'from' may be above it: durable bytes that are gone */
+    CHECK(to > WAL_SEGMENT_HEADER_SIZE); /* 'from' exceeds 'to' if durable records were lost */
     if (WAL_MUTATED(NO_SETTLE)) {
         return ERR_OK;
     }
@@ -78,15 +79,15 @@ static enum err_code zero(struct file *file, uint64_t from, uint64_t to, struct 
     return code;
 }
 
-/* Makes the unknown slot that ends the segment one that shows. It is written also if it does:
- * that may be our poison, in the cache alone. */
+/* Makes the slot at a lost end nonzero. A nonzero slot is rewritten too, because it may hold an
+ * earlier recovery's unsynced marker. */
 static enum err_code mark_end(struct file *file, uint64_t end, struct err *e)
 {
     CHECK(file != NULL);
     CHECK(end % WAL_RECORD_ALIGNMENT == 0);
     uint8_t slot[WAL_RECORD_HEADER_SIZE];
     if (file_read_exact(file, end, slot, sizeof slot, NULL) != ERR_OK) {
-        return ERR_OK; /* it shows as it is */
+        return ERR_OK; /* an unreadable slot already counts as corrupt */
     }
     if (bytes_is_zero(bytes_of(slot, sizeof slot))) {
         memset(slot, WAL_READER_POISON, sizeof slot);

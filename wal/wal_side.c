@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes side records, and loads the intact ones while skipping over corruption. */
 #include "wal/wal_side.h"
 
 #include <stdio.h>

@@ -1,19 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The side file of a segment: entries that repair got back and that do not fit
- * their old place exactly (safety-rules.md A8). "<segment's name>.side"; read with the
- * segment and removed with it.
+/* A segment's side file, "SEGMENT.side", holds repaired entries that cannot be written in place
+ * (safety-rules.md A8). It is read and removed together with its segment.
  *
- *   file:  record | record | ...     as in wal_record.h, with flag SIDE and
+ *   file:  record | record | ...     as in wal_record.h, with the flag SIDE and these fields:
  *            sequence  offset of the record in this file
- *            frame     lsn of what was lost
- *            lsn       end of the log when the entry was filled in (all below was durable)
+ *            frame     LSN of the lost record
+ *            lsn       the log's end at the time of the repair; all before it was durable
  *
- * An empty one says that the segment was being repaired in place: its bytes may be
- * in memory only, so open writes them again.
+ * Replay applies an entry at its 'lsn'. It fills the hole at its index and supersedes nothing.
+ * Later records supersede it as usual. If a side record is corrupt, the hole reappears.
  *
- * An entry counts as from that position: it fills the hole that stands at its
- * index then and replaces nothing else. Later records replace it as usual. A
- * damaged record of a side file is a hole that shows again. */
+ * Even an empty side file shows that the segment may have unsynced in-place repairs, so recovery
+ * rewrites the segment's records. */
 #ifndef TIDEMARK_WAL_WAL_SIDE_H
 #define TIDEMARK_WAL_WAL_SIDE_H
 
@@ -27,7 +25,7 @@
 
 struct wal_side_entry {
     struct wal_record record;
-    uint64_t segment; /* whose side file */
+    uint64_t segment; /* the segment whose side file holds the entry */
 };
 
 struct wal_side_list {
@@ -39,20 +37,20 @@ struct wal_side_list {
 void wal_side_list_deinit(struct wal_side_list *list);
 void wal_side_list_sort(struct wal_side_list *list); /* by lsn, then index */
 
-/* "<segment's path>.side" */
+/* Appends ".side" to a segment's path. */
 MUST_CHECK enum err_code wal_side_path(const char *segment_path, char dst[IO_PATH_MAX],
                                        struct err *e);
 /* Appends all intact records to 'list'; *end = where the next one goes. */
 MUST_CHECK enum err_code wal_side_load(struct file *file, uint64_t segment, uint32_t log_key,
                                        struct wal_side_list *list, uint64_t *end, struct err *e);
-/* Writes what is readable again and syncs: what was read may only have been in
- * memory (safety-rules.md A6). */
+/* Rewrites the readable data and syncs, because it may be only in the page cache
+ * (safety-rules.md A6). */
 MUST_CHECK enum err_code wal_side_settle(struct file *file, struct err *e);
-/* Writes, not synced. 'record' has everything but sequence, size and crc. */
+/* Writes a record without syncing. Sets its SIDE flag, sequence, sizes and CRC. */
 MUST_CHECK enum err_code wal_side_write(struct file *file, uint64_t offset,
                                         struct wal_record *record, struct bytes payload,
                                         struct err *e);
-/* Once it is synced: whether the disk has it as it was written. */
+/* Verifies a synced record by reading it from the disk, bypassing the page cache. */
 bool wal_side_reads_back(struct file *file, const struct wal_record *record);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The decision table that tells torn writes from corruption. */
 #include "wal/wal_slot.h"
 
 #include <stdint.h>
@@ -18,28 +19,27 @@ enum fact {
 
 struct row {
     unsigned yes; /* facts that must hold */
-    unsigned no;  /* facts that must not */
+    unsigned no;  /* facts that must not hold */
     enum wal_verdict verdict;
 };
 
 static const struct row rows[] = {
-    /* The header is good: it says what stands here. */
+    /* An intact header identifies the record. */
     {HEADER | IN_FILE | PAYLOAD, 0, WAL_WHOLE},
     {HEADER | IN_FILE | IN_DOUBT | ZERO_SECTOR, PAYLOAD, WAL_TORN},
     {HEADER | IN_FILE | IN_DOUBT, PAYLOAD | ZERO_SECTOR, WAL_DAMAGED},
     {HEADER | IN_FILE, PAYLOAD | IN_DOUBT, WAL_DAMAGED},
     {HEADER, IN_FILE, WAL_DAMAGED},
 
-    /* Zeros to the end of the segment. After the durable position nothing was
-     * written here. Before it, the rest of a segment that a later one follows is
-     * empty by right (sequence numbers tell if not, and wal_settle.h leaves no zeros
-     * where an end was lost); otherwise something is gone. */
+    /* Only zeros follow. Above the durable LSN, this is the end of the log. Below it, zeros are
+     * normal only at the end of a segment that has a successor. A loss there is detected by
+     * sequence numbers or by the marker of wal_settle.h. Any other zeros mean lost records. */
     {REST_ZERO | IN_DOUBT, HEADER, WAL_END},
     {REST_ZERO | FOLLOWED, HEADER | IN_DOUBT | IDENTIFIED, WAL_END},
     {REST_ZERO, HEADER | IN_DOUBT | FOLLOWED | IDENTIFIED, WAL_UNKNOWN},
     {REST_ZERO | IDENTIFIED, HEADER | IN_DOUBT, WAL_DAMAGED},
 
-    /* Something stands here, or further on. */
+    /* A bad header, with nonzero or missing bytes here or later in the segment. */
     {IN_FILE | IN_DOUBT | ZERO_SECTOR, HEADER | REST_ZERO, WAL_TORN},
     {IN_FILE | IN_DOUBT | IDENTIFIED, HEADER | REST_ZERO | ZERO_SECTOR, WAL_DAMAGED},
     {IN_FILE | IN_DOUBT, HEADER | REST_ZERO | ZERO_SECTOR | IDENTIFIED, WAL_UNKNOWN},

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Copies entry positions out of the log's table, and reads and verifies their payloads in
+ * batches. */
 #include "wal/wal_span.h"
 
 #include <inttypes.h>
@@ -8,7 +10,7 @@
 #include "wal/wal_side.h"
 #include "wal/wal_state.h"
 
-enum { WINDOW_SIZE = 256 * 1024 }; /* of one read; it stays in the processor's cache */
+enum { WINDOW_SIZE = 256 * 1024 }; /* bytes per read; small enough for the CPU cache */
 
 static enum err_code find_path(const struct wal *w, const struct wal_place *place,
                                char dst[IO_PATH_MAX], struct err *e)
@@ -21,7 +23,7 @@ static enum err_code find_path(const struct wal *w, const struct wal_place *plac
     return code == ERR_OK && wal_place_side(place) ? wal_side_path(path, dst, e) : code;
 }
 
-/* Whether one pass through the file of 'before' reaches the place. */
+/* Whether 'place' is intact and lies after 'before' in the same file. */
 static bool follows(const struct wal *w, const struct wal_place *before,
                     const struct wal_place *place)
 {
@@ -83,7 +85,7 @@ enum err_code wal_span_find(const struct wal *w, const struct wal_span_query *qu
     return code;
 }
 
-/* The entries from 'first' on that one read brings; returns the position after them. */
+/* Returns the position after the last entry that fits in one read starting at 'first'. */
 static size_t plan_window(const struct wal_span *span, size_t first)
 {
     CHECK(first < span->count);

@@ -13,7 +13,7 @@ enum { WAL_SPAN_ENTRIES_MAX = 8192 };
 struct wal_span_entry {
     uint64_t index;
     uint64_t term;
-    uint64_t offset; /* of the payload in the file */
+    uint64_t offset; /* the payload's offset in the file */
     uint32_t size;
     uint32_t crc;
 };
@@ -32,8 +32,9 @@ struct wal_span_query {
     size_t size_max; /* the span ends with the entry that reaches this many bytes */
 };
 
-/* The log's thread. A span may have no entries and still move on. ERR_NOT_FOUND: the first index
- * is a hole, or a Raft log does not hold it. A local WAL cannot tell which indexes it lacks. */
+/* Looks up a span, on the log's thread. index_next may advance even if the span is empty.
+ * Returns ERR_NOT_FOUND if the first index is a hole, or is absent from a Raft log. In a local
+ * WAL, absent indexes are normal gaps and are skipped. */
 MUST_CHECK enum err_code wal_span_find(const struct wal *w, const struct wal_span_query *query,
                                        struct wal_span *out, struct err *e);
 

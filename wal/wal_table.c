@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Stores places in an array with a moving start, so that prefix truncation moves no data. */
 #include "wal/wal_table.h"
 
 #include <string.h>
@@ -42,8 +43,8 @@ static void check_invariants(const struct wal_table *t)
     }
 }
 
-/* Room for one more at the end; what was cut at the front is reused when it is
- * at least half, so that the cost of moving stays constant per entry. */
+/* Makes space for one more place. A full array is compacted if at least half of it is truncated,
+ * which keeps the amortized cost constant. */
 static void reserve(struct wal_table *t)
 {
     CHECK(t->places_capacity >= t->count);
@@ -177,7 +178,7 @@ size_t wal_table_seek(const struct wal_table *t, uint64_t index)
         return position < t->count ? (size_t)position : t->count;
     }
     if (index > t->last) {
-        return t->count; /* of a log that only grows, the usual question */
+        return t->count; /* fast path for appends */
     }
     struct sorted_by by = {.item_size = sizeof *t->indexes};
     return t->count == 0 ? 0 : sorted_place(t->indexes + t->start, t->count, by, index);

@@ -33,14 +33,14 @@ uint64_t wal_tail_lsn_stated(const struct wal *w)
     if (w->position == NULL || WAL_MUTATED(NO_POSITION)) {
         return 0;
     }
-    /* The extent is older than the record only if somebody restored it. The loss shows as long
-     * as the position is at the end of the last segment. */
+    /* The position record can point past the last segment only if an older extent was restored.
+     * Clamping it to that segment's end still reveals the loss. */
     uint64_t limit = wal_lsn_of(&w->layout, wal_set_last(&w->set) + 1, 0);
     uint64_t lsn = wal_position_file_end(w->position).lsn;
     return lsn < limit ? lsn : limit;
 }
 
-/* The record names the last entry if it is exact and nothing was found after it. */
+/* The position record identifies the last entry if it is exact and no record was found after it. */
 static bool is_end_identified(const struct wal *w, const struct wal_report *report)
 {
     CHECK(w->end_unknown);

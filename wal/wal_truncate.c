@@ -9,7 +9,7 @@
 #include "wal/wal_state.h"
 
 /* Removes the segments before 'first' from the set and the directory. The extent
- * no longer names them. */
+ * must already exclude them. */
 static enum err_code remove_segments(struct wal *w, uint64_t first, struct err *e)
 {
     CHECK(first <= wal_set_last(&w->set));
@@ -45,8 +45,8 @@ static enum err_code remove_segments(struct wal *w, uint64_t first, struct err *
     return ERR_OK;
 }
 
-/* The first segment that holds something above the cut. Cutting goes in order of
- * LSN: a record that replaces others stays as long as those do. */
+/* Returns the first segment that is still needed. Segments are removed in LSN order, so a record
+ * always outlives the records that it supersedes. */
 static uint64_t segment_needed(const struct wal *w)
 {
     CHECK(w->set.count > 0);
@@ -56,7 +56,7 @@ static uint64_t segment_needed(const struct wal *w)
         needed = w->segment_unknown;
     }
     if (count > 0 && wal_place_lsn(wal_table_place(&w->table, count - 1)) == 0) {
-        return w->set.first; /* some record tells that the log went as far; until it is filled in */
+        return w->set.first; /* any segment may hold the only evidence of this last hole */
     }
     for (size_t i = 0; i < count; i++) {
         uint64_t at = wal_place_lsn(wal_table_place(&w->table, i));
@@ -67,9 +67,10 @@ static uint64_t segment_needed(const struct wal *w)
     return needed > w->set.first ? needed : w->set.first;
 }
 
-/* A lesser segment stays: an idle log would fill the disk with zeros. Where the disk has no
- * room for more than the next segment, wal_room() ends shortly before the half of this one: it
- * must be freed from there, or writes are refused for ever. */
+/* Whether the active segment is full enough to end early. With a lower threshold, an idle log
+ * would keep zeroing new files. The threshold must be below one half, because on a nearly full
+ * disk wal_room() runs out shortly before that. Writes would be refused forever unless the
+ * segment can then be freed. */
 static bool is_worth_ending(const struct wal *w)
 {
     CHECK(w->set.count > 0);
@@ -81,7 +82,8 @@ static enum err_code cut_to(struct wal *w, uint64_t index, uint64_t term, struct
 {
     CHECK(index > w->table.cut);
     CHECK(w->table.cut == w->writer.extent.index_cut);
-    /* What the records not yet synced replace is still needed if they are lost. */
+    /* Sync first. If a crash lost unsynced records, the entries that they supersede would be
+     * needed again. */
     enum err_code code = WAL_MUTATED(CUT_SYNC) ? ERR_OK : wal_sync(w, e);
     if (code != ERR_OK) {
         return code;
@@ -89,10 +91,10 @@ static enum err_code cut_to(struct wal *w, uint64_t index, uint64_t term, struct
     wal_table_cut(&w->table, index);
     w->holes_dropped += wal_holes_drop_to(&w->holes, index);
     if (w->index_durable < index) {
-        w->index_durable = index; /* what a checkpoint holds is durable there */
+        w->index_durable = index; /* these entries are durable in the checkpoint */
     }
     struct wal_extent extent = w->writer.extent;
-    extent.lsn_durable = w->writer.lsn_durable; /* known outside the log at no cost */
+    extent.lsn_durable = w->writer.lsn_durable; /* the extent is being written anyway */
     extent.index_cut = index;
     extent.term_cut = term;
     extent.segment_first = segment_needed(w);
@@ -129,7 +131,7 @@ enum err_code wal_cut(struct wal *w, uint64_t index, uint64_t term, struct err *
     if (w->role == WAL_RAFT || (worth && wal_pool_ready(&w->pool) > 0)) {
         return wal_reset(w, index, term, e);
     }
-    /* The next entry may skip: the segment can go on. */
+    /* A local WAL allows an index gap, so it can continue in the same segment. */
     (void)wal_term_at(w, w->table.last, &term);
     code = w->table.last > w->table.cut ? cut_to(w, w->table.last, term, e) : ERR_OK;
     return code == ERR_OK && worth
@@ -156,7 +158,7 @@ enum err_code wal_next_segment(struct wal *w, struct err *e)
         return err_wrap(e, "log %s: the next segment", w->dir);
     }
     wal_check_invariants(w);
-    return wal_note_synced(w, e); /* the one that ended is synced */
+    return wal_note_synced(w, e); /* the switch has synced the old segment */
 }
 
 enum err_code wal_rotate(struct wal *w, struct err *e)
@@ -164,7 +166,7 @@ enum err_code wal_rotate(struct wal *w, struct err *e)
     CHECK(w != NULL);
     enum err_code code = wal_check_open(w, e);
     if (code != ERR_OK || !is_worth_ending(w) || wal_pool_ready(&w->pool) == 0) {
-        return code; /* it goes on in this one */
+        return code; /* stay in the current segment */
     }
     return wal_next_segment(w, e);
 }
@@ -179,7 +181,7 @@ enum err_code wal_end_segment(struct wal *w, struct err *e)
     return code != ERR_OK || is_empty ? code : wal_next_segment(w, e);
 }
 
-/* A cut frees no segment that was ended after it. */
+/* Frees the segments that were still active at the last truncation and have ended since. */
 static enum err_code remove_cut_segments(struct wal *w, struct err *e)
 {
     CHECK(w->table.cut == w->writer.extent.index_cut);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Batches records into vectored writes, buffers their identifiers, and times the syncs. */
 #include "wal/wal_writer.h"
 
 #include <inttypes.h>
@@ -10,12 +11,12 @@
 #include "base/mem.h"
 #include "wal/wal_mutation.h"
 
-/* Payloads up to this are copied beside their header; a larger one is a part of
- * its own. A copy of this size costs less than the kernel's work for a part. */
+/* Payloads up to COPY_SIZE_MAX are copied next to their header, which is cheaper than another
+ * I/O vector element. Larger ones are written from the caller's memory. */
 enum { COPY_SIZE_MAX = 2048, PARTS_MAX = LIMIT_WRITE_PARTS_MAX - 4 };
 
-/* Full pages of identifiers are written by eights, and never more than a 32nd of a
- * segment's: what a crash takes of them is the second copy of a few records' names. */
+/* Identifier pages are written in groups of up to 8, and of at most 1/32 of a segment's pages. A
+ * crash loses at most one unwritten group, and the record headers have the same information. */
 enum { PAGES_TOGETHER_MAX = 8, PAGES_SHARE = 32 };
 
 void wal_writer_init(struct wal_writer *w)
@@ -61,7 +62,7 @@ static enum err_code broken(struct wal_writer *w, struct err *e)
     CHECK(w != NULL);
     w->broken = true;
     if (e != NULL) {
-        e->code = ERR_IO; /* whatever failed: nothing can be promised any more */
+        e->code = ERR_IO; /* every error that breaks the log becomes ERR_IO */
     }
     return ERR_IO;
 }
@@ -80,7 +81,7 @@ enum err_code wal_writer_set_extent(struct wal_writer *w, const struct wal_exten
     CHECK(extent->index_cut >= w->extent.index_cut);
     if (WAL_MUTATED(EXTENT_LATE) && extent->segment_last > w->extent.segment_last &&
         extent->segment_first == w->extent.segment_first) {
-        w->extent = *extent; /* told with the next change */
+        w->extent = *extent; /* stored only with the next change */
         return ERR_OK;
     }
     if (w->extent_changed(w->context, extent, e) != ERR_OK) {
@@ -128,7 +129,8 @@ uint8_t *wal_writer_page(const struct wal_writer *w, uint32_t page)
     return w->pages + (size_t)(page % w->pages_together) * WAL_IDENTIFIER_PAGE_SIZE;
 }
 
-/* Neighbours in memory are neighbours in the file: one write. */
+/* Writes the dirty identifier pages with one call, as they are contiguous in memory and in the
+ * file. */
 static enum err_code write_pages(struct wal_writer *w, struct err *e)
 {
     CHECK(!w->sealed);
@@ -213,7 +215,7 @@ static enum err_code write_header(struct wal_writer *w, struct file *file, uint6
     return file_write_at(file, 0, &part, 1, e);
 }
 
-/* The file of the next segment, durable under its name. */
+/* Turns a spare into segment 'number', with a durable header and name. */
 static enum err_code make_segment(struct wal_writer *w, uint64_t number, struct file **out,
                                   struct err *e)
 {
@@ -244,7 +246,7 @@ static enum err_code make_segment(struct wal_writer *w, uint64_t number, struct 
     return ERR_OK;
 }
 
-/* Begins segment 'number' under 'extent'. */
+/* Creates segment 'number', stores 'extent', and makes the segment active. */
 static enum err_code begin_segment(struct wal_writer *w, uint64_t number,
                                    const struct wal_extent *extent, struct err *e)
 {
@@ -331,7 +333,7 @@ static enum err_code timed_sync(struct wal_writer *w, struct err *e)
     return ERR_OK;
 }
 
-/* While somebody watches the disk, it gets no more at once than it can soon store. */
+/* With a disk watchdog, sync early so that no single sync takes long enough to look like a hang. */
 static bool is_sync_due(const struct wal_writer *w)
 {
     uint64_t end = wal_writer_lsn_end(w);
@@ -433,7 +435,7 @@ enum err_code wal_writer_reserve(struct wal_writer *w, const struct wal_draft *d
     return code == ERR_OK || code == ERR_NO_SPACE ? code : broken(w, e);
 }
 
-/* What the log holds once this record counts. */
+/* Updates the last index and term for a written record. A frame takes effect at its END. */
 static void follow(struct wal_writer *w, const struct wal_record *r)
 {
     CHECK(r->sequence <= w->sequence);
@@ -568,7 +570,7 @@ static enum err_code write_run(struct wal_writer *w, struct wal_draft *drafts, s
                 (drafts[i].payload.size <= COPY_SIZE_MAX ? drafts[i].payload.size : 0);
     }
     buf_reset(&w->encoded);
-    buf_reserve(&w->encoded, room); /* parts point into it: it must not move */
+    buf_reserve(&w->encoded, room); /* avoid reallocation, as 'parts' points into the buffer */
     const uint8_t *before = w->encoded.data;
     struct gather g = {.w = w};
     for (size_t i = 0; i < count; i++) {
@@ -585,7 +587,7 @@ static enum err_code write_run(struct wal_writer *w, struct wal_draft *drafts, s
     bool through = writes_through(w) && w->lsn_durable == wal_writer_lsn_end(w);
     w->offset = offset;
     if (through) {
-        w->lsn_durable = wal_writer_lsn_end(w); /* and everything before it was */
+        w->lsn_durable = wal_writer_lsn_end(w); /* all earlier records were already durable */
     }
     uint32_t seed = wal_identifier_seed(segment, w->layout.log_key);
     for (size_t i = 0; i < count; i++) {
