@@ -54,8 +54,6 @@ endforeach()
 # Each builds its release first, which takes minutes. The gate has time for only one of them.
 set_property(TEST cluster.upgrade cluster.upgrade.0_1 cluster.upgrade.0_2 cluster.upgrade.0_3
     cluster.upgrade.features cluster.upgrade.tiering APPEND PROPERTY LABELS nightly)
-set_property(TEST cluster.upgrade cluster.upgrade.0_1 cluster.upgrade.0_2 cluster.upgrade.features
-    cluster.upgrade.tiering APPEND PROPERTY LABELS nightly)
 # Wrong clocks, through libfaketime, which replaces the same calls as the sanitizers.
 # Repair builds release 0.4.0 first.
 if(NOT TIDEMARK_SANITIZE)
