@@ -174,6 +174,12 @@ class Sources(unittest.TestCase):
         self.assertEqual(self.account(),
                          ["samples|replaced|400", "samples|resources_share_series|400"])
 
+    def test_samples_that_replace_each_other_in_a_large_write_are_counted(self):
+        self.write(series("m", [0]))
+        self.write(*(Series({"__name__": "m", "path": f"{i:05000}"}, [(START, value)])
+                     for value in (1, 2) for i in range(400)))
+        self.assertEqual(self.account(), ["samples|replaced|400"])
+
     def test_promoted_attributes_keep_resources_apart(self):
         body = PODS + gauge({"k8s.pod.name": "outer"}, 0, 3, k8s_pod_name="p3")
         header = ("tidemark-promote", "absent, k8s.pod.name")

@@ -569,6 +569,9 @@ static void work_read(struct job *job)
         line_batch_parse_writes(in->batch, in->catalog);
         pack_metrics(in->batch);
     }
+    if (code == ERR_OK) {
+        line_batch_compare_writes(in->batch);
+    }
 }
 
 /* Whether all lines fit what this node knows. */

@@ -2,6 +2,8 @@
 /* Compares a line with the row that it joins, and with the first line of its series. */
 #include "tsdb/lines/line_account.h"
 
+#include "base/mem.h"
+#include "tsdb/store/parsed_write.h"
 /* NULL: the series has no value for the tag at that place. */
 static const struct bytes *find_tag(const struct draft_series *s, size_t place)
 {
@@ -73,6 +75,36 @@ void line_account_count_tags(struct line_account *a, const struct line_series *s
     }
 }
 
+static void count_replaced(struct line_account *a, const struct table *t,
+                           const struct line_command *writes, size_t count)
+{
+    struct overlap_writes own = {.table = t};
+    for (size_t i = 0; i < count; i++) {
+        row_overlap_offer(&own, buf_bytes(&writes[i].body));
+    }
+    write_tally_add(&a->tally, bytes_str(t->name), WRITE_REASON_REPLACED,
+                    row_overlap_finish(&own, a->catalog, a->options->overlap), (struct bytes){0});
+}
+
+void line_account_compare_whole(struct line_account *a, const struct line_command *writes)
+{
+    size_t count = a->whole.count;
+    if (count < 2) {
+        return;
+    }
+    writes += a->whole.first;
+    const struct write_batch **batches =
+        (const struct write_batch **)mem_array(count, sizeof *batches);
+    size_t parsed_count = 0;
+    for (; parsed_count < count && writes[parsed_count].parsed != NULL; parsed_count++) {
+        batches[parsed_count] = &writes[parsed_count].parsed->batch;
+    }
+    if (parsed_count < count || row_overlap_is_possible(batches, count)) {
+        count_replaced(a, a->whole.table, writes, count);
+    }
+    mem_free((void *)batches);
+}
+
 void line_account_end_table(struct line_account *a, const struct line_table *t,
                             const struct line_command *writes, size_t count)
 {
@@ -80,13 +112,7 @@ void line_account_end_table(struct line_account *a, const struct line_table *t,
     write_tally_add_doubts(&a->tally, d->name, (struct write_doubts){.reasons = a->options->doubts},
                            t->line_count);
     uint64_t write_count = d->request - 1;
-    if (!t->has_falling_times || d->table == NULL || write_count < 2) {
-        return;
+    if (t->has_falling_times && d->table != NULL && write_count > 1) {
+        count_replaced(a, d->table, writes, count);
     }
-    struct overlap_writes own = {.table = d->table};
-    for (size_t i = 0; i < count; i++) {
-        row_overlap_offer(&own, buf_bytes(&writes[i].body));
-    }
-    write_tally_add(&a->tally, d->name, WRITE_REASON_REPLACED,
-                    row_overlap_finish(&own, a->catalog, a->options->overlap), (struct bytes){0});
 }

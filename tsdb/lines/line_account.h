@@ -13,6 +13,11 @@ struct line_account {
     struct write_tally tally;
     const struct catalog *catalog;
     const struct line_options *options;
+    /* The writes that a source has encoded by itself, so that the batch has seen none of their rows. */
+    struct whole_writes {
+        const struct table *table;
+        size_t first, count;
+    } whole;
 };
 
 /* The loss if the fields join the last row of the series. WRITE_REASON_COUNT: there is none. */
@@ -23,6 +28,9 @@ void line_account_count_tags(struct line_account *a, const struct line_series *s
 /* After the last write of the table. 'writes' are those of all tables. */
 void line_account_end_table(struct line_account *a, const struct line_table *t,
                             const struct line_command *writes, size_t count);
+
+/* Counts the rows of a->whole that replace a row of another write. 'writes' are all of the batch. */
+void line_account_compare_whole(struct line_account *a, const struct line_command *writes);
 
 /* Before a line is put into its row. 'loss' is that of line_account_judge_join(), if it joins one. */
 static inline void line_account_take(struct line_account *a, const struct line_series *s,

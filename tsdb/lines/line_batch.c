@@ -138,6 +138,11 @@ void line_batch_parse_writes(struct line_batch *b, const struct catalog *catalog
     }
 }
 
+void line_batch_compare_writes(struct line_batch *b)
+{
+    line_account_compare_whole(&b->account, b->writes.items);
+}
+
 struct parsed_write *line_batch_take_parsed(struct line_batch *b, size_t place)
 {
     CHECK(place < b->writes.count);
@@ -534,11 +539,13 @@ static bool take_whole(struct line_batch *b, struct line_table *t, size_t start)
         convert_time(b, t, latest, &latest, &why) != ERR_OK) {
         return false;
     }
+    size_t first = b->writes.count;
     for (size_t at = start; at < source->end;) {
         struct buf *body = add_command(&b->writes, COMMAND_WRITE);
         at += source->put_request(source->self, t->draft.table, at, b->options.size_max, body);
         b->size += body->size;
     }
+    b->account.whole = (struct whole_writes){t->draft.table, first, b->writes.count - first};
     b->counts.lines += source->end - start;
     t->line_count += source->end - start;
     return true;

@@ -102,6 +102,8 @@ MUST_CHECK enum err_code line_batch_read(struct line_batch *b, const struct cata
                                          const struct line_options *options, struct bytes text,
                                          struct err *e);
 const struct line_counts *line_batch_counts(const struct line_batch *b);
+/* Completes the tally of a batch that has a source. It is cheaper after line_batch_parse_writes(). */
+void line_batch_compare_writes(struct line_batch *b);
 /* The lost and doubtful lines of this batch alone, without those that only storage can tell. */
 const struct write_tally *line_batch_tally(const struct line_batch *b);
 /* To be carried out one after the other, then read again with the new catalog: writes that name

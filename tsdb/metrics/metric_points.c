@@ -111,10 +111,7 @@ static enum line_step next(void *self, struct line_point *point, struct err *e)
 static bool fits_whole(void *self, const struct table *table, int64_t *latest)
 {
     const struct metric_points *p = self;
-    /* Samples of shared series may replace each other, which only the general path counts across
-     * write requests. */
     return p->table == METRIC_TABLE_SAMPLES &&
-           p->write->counts[p->table][WRITE_REASON_RESOURCES_SHARE_SERIES] == 0 &&
            sample_requests_fit(table, &p->write->tables[p->table], latest);
 }
 

@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/command.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/store/memtable.h"
 #include "tsdb/store/write_batch.h"
 
@@ -23,21 +22,57 @@ static size_t slot_count_for(size_t count)
 
 /* --- the quick test --- */
 
+/* Adds a hash to a table whose slots hold high halves of hashes, or 0 if they are free. False: the
+ * table may already have that hash. */
+static inline bool add_hash(uint32_t *slots, size_t mask, uint64_t hash)
+{
+    uint32_t mark = (uint32_t)(hash >> 32) | 1;
+    size_t at = hash & mask;
+    for (size_t probes = 0; slots[at] != 0; at = (at + 1) & mask) {
+        if (slots[at] == mark || ++probes == PROBES_MAX) {
+            return false;
+        }
+    }
+    slots[at] = mark;
+    return true;
+}
+
 static bool may_name_series_twice(const struct write_batch *w)
 {
     size_t mask = slot_count_for(w->series_count) - 1;
-    uint32_t *slots = mem_array(mask + 1, sizeof *slots); /* high halves of hashes; 0: free */
+    uint32_t *slots = mem_array(mask + 1, sizeof *slots);
     bool may = false;
     for (size_t i = 0; i < w->series_count && !may; i++) {
-        uint32_t mark = (uint32_t)(w->series[i].hash >> 32) | 1;
-        size_t at = w->series[i].hash & mask;
-        for (size_t probes = 0; slots[at] != 0 && !may; at = (at + 1) & mask) {
-            may = slots[at] == mark || ++probes == PROBES_MAX;
-        }
-        slots[at] = mark;
+        may = !add_hash(slots, mask, w->series[i].hash);
     }
     mem_free(slots);
     return may;
+}
+
+static inline uint64_t hash_row(const struct write_batch *w, size_t row)
+{
+    const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
+    uint64_t hash = (write_batch_series(w, row)->hash ^ (uint64_t)write_batch_time(w, row)) * odd;
+    hash = (hash ^ (hash >> 32)) * odd;
+    return hash ^ (hash >> 32);
+}
+
+bool row_overlap_is_possible(const struct write_batch *const *batches, size_t count)
+{
+    size_t row_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        row_count += batches[i]->row_count;
+    }
+    size_t mask = slot_count_for(row_count) - 1;
+    uint32_t *slots = mem_array(mask + 1, sizeof *slots);
+    bool is_possible = false;
+    for (size_t i = 0; i < count; i++) {
+        for (size_t row = 0; row < batches[i]->row_count && !is_possible; row++) {
+            is_possible = !add_hash(slots, mask, hash_row(batches[i], row));
+        }
+    }
+    mem_free(slots);
+    return is_possible;
 }
 
 static bool has_rising_times(const struct write_batch *w)
@@ -119,11 +154,9 @@ static bool has_other_value(const struct seen_rows *all, const struct seen_row *
 /* The slot of the row's series and time, or a free one. NULL: the search has given up. */
 static uint32_t *find_slot(const struct seen_rows *all, const struct write_batch *w, size_t row)
 {
-    const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
     const struct write_series *series = write_batch_series(w, row);
     int64_t time = write_batch_time(w, row);
-    uint64_t hash = (series->hash ^ (uint64_t)time) * odd;
-    hash = ((hash ^ (hash >> 32)) * odd) >> 32;
+    uint64_t hash = hash_row(w, row);
     for (size_t i = 0; i < PROBES_MAX; i++) {
         uint32_t *slot = &all->slots[(hash + i) & all->mask];
         const struct seen_row *r = &all->items[*slot];
@@ -211,58 +244,29 @@ void row_overlap_offer(struct overlap_writes *writes, struct bytes request)
     }
 }
 
-struct series_end {
-    struct bytes key;
-    int64_t time;
-};
-
-static bool has_key(const void *end, const void *key)
-{
-    return bytes_equal(((const struct series_end *)end)->key, *(const struct bytes *)key);
-}
-
-/* As has_rising_times(), after the writes that have filled 'ends'. */
-static bool keeps_rising(struct index_map *ends, struct arena *a, const struct write_batch *w)
-{
-    int64_t **lasts = arena_array(a, w->series_count, sizeof(int64_t *));
-    for (size_t i = 0; i < w->series_count; i++) {
-        const struct write_series *s = &w->series[i];
-        struct series_end *end = index_map_find(ends, s->hash, has_key, &s->key);
-        if (end == NULL) {
-            end = arena_take(a, sizeof *end);
-            *end = (struct series_end){s->key, INT64_MIN};
-            index_map_put(ends, s->hash, end);
-        }
-        lasts[i] = &end->time;
-    }
-    bool rises = true;
-    for (size_t row = 0; rises && row < w->row_count; row++) {
-        int64_t *last = lasts[write_batch_series(w, row) - w->series];
-        rises = write_batch_time(w, row) > *last;
-        *last = write_batch_time(w, row);
-    }
-    return rises;
-}
-
 static uint64_t count_between(const struct overlap_writes *writes, const struct catalog *c,
                               struct overlap_rule rule)
 {
     int64_t floor = row_overlap_floor(c, writes->table, rule.now_ms);
     struct write_batch reader = {0};
     struct write_batch *batches = mem_array(writes->count, sizeof *batches);
+    const struct write_batch **all =
+        (const struct write_batch **)mem_array(writes->count, sizeof *all);
     size_t count = 0;
-    uint64_t within = 0;
-    struct index_map ends = {0};
-    bool rises = true;
     for (size_t i = 0; i < writes->count; i++) {
         if (write_batch_read_next(&reader, c, writes->requests[i], NULL) == ERR_OK) {
-            batches[count++] = reader;
-            rises = rises && keeps_rising(&ends, &reader.arena, &reader);
-            within += row_overlap_count(&reader, rule.dedup, floor);
+            batches[count] = reader;
+            all[count] = &batches[count];
+            count++;
         }
     }
-    uint64_t total = rises ? 0 : compare_rows(batches, count, rule.dedup, floor);
-    index_map_deinit(&ends);
+    uint64_t total =
+        row_overlap_is_possible(all, count) ? compare_rows(batches, count, rule.dedup, floor) : 0;
+    uint64_t within = 0;
+    for (size_t i = 0; total > 0 && i < count; i++) {
+        within += row_overlap_count(&batches[i], rule.dedup, floor);
+    }
+    mem_free((void *)all);
     mem_free(batches);
     write_batch_deinit(&reader);
     return total > within ? total - within : 0;

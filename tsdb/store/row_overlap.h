@@ -19,6 +19,9 @@ uint64_t row_overlap_count(const struct write_batch *w, enum dedup_rule dedup, i
 
 /* --- for the node that turns one request into several writes --- */
 
+/* A quick test of parsed writes to one table. False: no two rows share a series and a time. */
+bool row_overlap_is_possible(const struct write_batch *const *batches, size_t count);
+
 struct overlap_rule {
     enum dedup_rule dedup;
     uint64_t now_ms; /* since 1970 UTC; 0: not known */
