@@ -249,6 +249,25 @@ class Json(unittest.TestCase):
         self.assertEqual(self.grpc.code("WriteJson", None, repeated=True, **request),
                          "FAILED_PRECONDITION")
 
+    def test_a_misspelt_parameter_and_times_in_1970_are_reported(self):
+        self.sql.execute("CREATE TABLE t (ts timestamptz, v float8)")
+        self.store({"ts": 5, "v": 1}, "time=ts&timezone=UTC")
+        self.assertIn("did you mean time_zone", self.headers["X-Tidemark-Warning"])
+        self.assertEqual(self.headers["X-Tidemark-Rows-In-1970"], "1")
+        self.store({"ts": 1790000000, "v": 1}, "time=ts&time_zone=UTC")
+        self.assertEqual([name for name in self.headers if name.startswith("X-Tidemark")], [])
+        done = self.import_file("rows.json", '{"ts": 5, "v": 1}', "--time-column=ts")
+        self.assertIn("1 row is stored with a time in 1970", done.stderr)
+
+    def test_a_retention_of_the_database_names_the_tables_that_lack_one(self):
+        self.store({"v": 1}, "")
+        notices = []
+        with psycopg.connect(self.sql.info.dsn, password=self.nodes.password, autocommit=True) as c:
+            c.add_notice_handler(lambda notice: notices.append(notice.message_primary))
+            c.execute(f"ALTER DATABASE {c.info.dbname} SET RETENTIONS = 7d")
+            c.execute(f"ALTER DATABASE {c.info.dbname} SET RETENTIONS = 0")
+        self.assertEqual(sum('table "t"' in text for text in notices), 1)
+
     def test_losses_and_an_absent_tag_are_reported(self):
         self.sql.execute("CREATE TABLE t (ts timestamptz NOT NULL, v float8) TAGS (d text NOT NULL)"
                          " PRIMARY TAGS (d) RETENTIONS '1d'")

@@ -145,12 +145,12 @@ static void warn_of_lines(const struct import_report *r, FILE *err)
                       "tags. Add a tag that tells them apart, or give finer times\n",
                       r->replaced_lines, r->rows_acknowledged);
     }
-    if (r->lines_in_1970 > 0) {
+    if (r->rows_in_1970 > 0) {
         (void)fprintf(err,
                       "tidemark: warning: %" PRIu64
-                      " %s stored with a time in 1970. If the times are not nanoseconds, delete "
+                      " %s stored with a time in 1970. If the times have another unit, delete "
                       "those rows and import again with --time-format\n",
-                      r->lines_in_1970, r->lines_in_1970 == 1 ? "row is" : "rows are");
+                      r->rows_in_1970, r->rows_in_1970 == 1 ? "row is" : "rows are");
     }
 }
 

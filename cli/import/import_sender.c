@@ -220,10 +220,10 @@ static void note_lines(const struct batch *b, const Tidemark__V1__WriteLinesResp
     if (b->row_count == 0) { /* the reader of lines does not count them */
         report->rows_read += r->lines;
         report->replaced_lines += r->replaced_rows;
-        for (size_t i = 0; i < r->n_account; i++) {
-            if (strcmp(r->account[i]->reason, "time_in_1970") == 0) {
-                report->lines_in_1970 += r->account[i]->records;
-            }
+    }
+    for (size_t i = 0; i < r->n_account && (b->row_count == 0 || report->is_json); i++) {
+        if (strcmp(r->account[i]->reason, "time_in_1970") == 0) {
+            report->rows_in_1970 += r->account[i]->records;
         }
     }
     report->rows_acknowledged += r->lines - r->refused;

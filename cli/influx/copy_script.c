@@ -76,13 +76,14 @@ static void put_alter_database(const struct copy_policy *policy, const char *cla
 static void put_retentions(const struct copy_policy *policy, const char *retention, struct buf *out)
 {
     put_comment(out, "For the retention policy. Older rows then expire:");
-    put_alter_database(policy, "SET RETENTIONS = ", out);
-    buf_printf(out, "%s;\n", retention);
     for (size_t i = 0; i < policy->table_count; i++) {
         buf_printf(out, "ALTER TABLE IF EXISTS ");
         copy_policy_put_relation(policy, policy->tables[i].name, out);
         buf_printf(out, " SET RETENTIONS = %s;\n", retention);
     }
+    /* This comes last, so that its notice names only the tables that collectors have added. */
+    put_alter_database(policy, "SET RETENTIONS = ", out);
+    buf_printf(out, "%s;\n", retention);
 }
 
 /* A collector may have created the database, whose policy is then "autogen". */

@@ -13,8 +13,8 @@ TEST(copy_script, it_sets_each_retention_and_says_what_it_could_not_list)
     buf_put_u8(&out, 0);
     EXPECT_CONTAINS((const char *)out.data, "NOT listed: two?lines\n");
     EXPECT_CONTAINS((const char *)out.data,
-                    "\nALTER DATABASE \"d\" SET RETENTIONS = 1h;\n"
-                    "ALTER TABLE IF EXISTS \"d\".public.\"m\" SET RETENTIONS = 1h;\n");
+                    "\nALTER TABLE IF EXISTS \"d\".public.\"m\" SET RETENTIONS = 1h;\n"
+                    "ALTER DATABASE \"d\" SET RETENTIONS = 1h;\n");
     EXPECT_CONTAINS((const char *)out.data, "Without --policies it is NOT linked");
     buf_deinit(&out);
     copy_plan_deinit(&plan);

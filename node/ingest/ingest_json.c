@@ -4,11 +4,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/suggestion.h"
 #include "base/text/json_text.h"
 #include "node/ingest/ingest.h"
 #include "node/ingest/json_points.h"
 #include "proto/ingest/data_format.h"
 #include "proto/tidemark/v1/data.fields.h"
+#include "rpc/http_pairs.h"
 #include "rpc/http_stream.h"
 #include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
@@ -138,6 +140,33 @@ static uint64_t line_of(uint64_t position)
     return json_position_of(position).line;
 }
 
+/* Unknown parameters are ignored, so a misspelt one would change the rows without a word. */
+static void warn_of_misspelling(struct http_request *http)
+{
+    enum { OWN_COUNT = 7, COUNT = OWN_COUNT + JSON_OPTION_COUNT };
+    const char *known[COUNT] = {"db",        "table",     "tags",    "time",
+                                "precision", "time_zone", "progress"};
+    for (enum json_option i = 0; i < JSON_OPTION_COUNT; i++) {
+        known[OWN_COUNT + i] = json_option_name(i);
+    }
+    const struct http_pairs *given = http_request_parameters(http);
+    const char *name = given->first;
+    for (size_t i = 0; i < given->count; i++) {
+        /* The login's parameters u and p are near to any short word. */
+        const char *meant = strlen(name) > 2 ? suggestion_find(name, known, COUNT) : NULL;
+        if (meant != NULL && http_request_parameter(http, meant) == NULL) {
+            char text[MESSAGE_SIZE];
+            (void)snprintf(text, sizeof text,
+                           "parameter number %zu is unknown and ignored: did you mean %s?", i + 1,
+                           meant);
+            http_request_put_header(http, "X-Tidemark-Warning", text);
+            return;
+        }
+        const char *value = name + strlen(name) + 1;
+        name = value + strlen(value) + 1;
+    }
+}
+
 static void answer_upload(struct call *c, const struct ingest_report *report)
 {
     const struct bytes *name = absent_tag(report);
@@ -194,6 +223,9 @@ static void answer(struct call *c, const struct ingest_report *report)
     }
     ingest_put_losses(c, report);
     warn_of_absent_tag(c, report);
+    if (call_is_open(c)) {
+        warn_of_misspelling(c->http);
+    }
     if (report->refused_count > 0 ||
         (report->fails_for_expired && report->losses.of[WRITE_LOSS_EXPIRED_ROWS].count > 0)) {
         answer_refusals(c, report);

@@ -14,6 +14,7 @@
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/lines/line_table.h"
 #include "tsdb/lines/line_value.h"
+#include "tsdb/loss_account.h"
 
 enum { MICROSECOND_NS = 1000, STORED_DIGITS_MAX = 9 };
 
@@ -416,6 +417,19 @@ static bool drop_field(struct json_records *j, const struct json_column *c, cons
     return true;
 }
 
+/* The time of an ordinary table is a field like any other, so storage does not judge it. */
+static void check_field_time(struct json_records *j, const struct json_column *c,
+                             const struct json_member *m)
+{
+    int64_t time_ns = 0;
+    struct err ignored;
+    if (c->target == JSON_TO_INSTANT &&
+        json_times_read(&j->values, m, &time_ns, &ignored) == ERR_OK &&
+        (uint64_t)time_ns < loss_account_end_of_1970(1)) {
+        add_doubt(j, WRITE_REASON_TIME_IN_1970, c);
+    }
+}
+
 static enum err_code add_member(struct json_records *j, struct json_column *c,
                                 const struct json_member *m, struct err *e)
 {
@@ -429,6 +443,7 @@ static enum err_code add_member(struct json_records *j, struct json_column *c,
                        ? json_times_round(&j->values.options, j->key_unit_ns, &record->time, e)
                        : code;
         }
+        check_field_time(j, c, m);
     }
     if (c->is_tag) {
         if (m->kind >= JSON_KIND_ARRAY && c->target != JSON_TO_JSON) {

@@ -415,6 +415,31 @@ static void rename_policy(struct sql_execution *x, const struct database_change 
     (void)sql_define(x, COMMAND_ALTER_DATABASE, &body, false, ERR_OK);
 }
 
+static void name_unlimited_tables(struct sql_execution *x, const struct database_change *d)
+{
+    enum { NAMED_MAX = 20 };
+    const struct catalog *c = x->context->catalog;
+    size_t count = 0;
+    for (size_t i = 0; d->retention_ms > 0 && i < catalog_table_count(c); i++) {
+        const struct table *t = catalog_table(c, i);
+        if (strcmp(t->database, d->name) != 0 || t->internal || t->retention_ms > 0 ||
+            !table_traits(t)->is_stored_by_time) {
+            continue;
+        }
+        if (++count <= NAMED_MAX) {
+            sql_session_notice(
+                x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                "table \"%.100s\" of \"%.100s\" keeps its rows for ever, unless you run "
+                "ALTER TABLE ... SET RETENTIONS",
+                t->name, t->database);
+        }
+    }
+    if (count > NAMED_MAX) {
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "further tables without a retention: %zu", count - NAMED_MAX);
+    }
+}
+
 static void run_alter(struct sql_execution *x)
 {
     const struct database_change *d = x->tree;
@@ -440,6 +465,7 @@ static void run_alter(struct sql_execution *x)
     if (sql_define(x, COMMAND_ALTER_DATABASE, &body, false, ERR_OK)) {
         sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
                            "the retention applies to new tables; existing tables keep theirs");
+        name_unlimited_tables(x, d);
     }
 }
 

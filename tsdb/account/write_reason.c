@@ -28,10 +28,12 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
                               "writer's clock and precision, or extend the retention with ALTER "
                               "TABLE ... SET RETENTIONS and write them again."},
 
-    [WRITE_REASON_REPLACED] = {"replaced", WRITE_OUTCOME_LOST,
-                               "Different records of one request have the same series and time, so "
-                               "the table keeps only one. Make the field that tells them apart a "
-                               "tag (tags= or --tags for JSON and CSV), or send finer times."},
+    [WRITE_REASON_REPLACED] =
+        {"replaced", WRITE_OUTCOME_LOST,
+         "Different records of one request have the same series and time, so "
+         "the table keeps only one. Send finer times, or write to a new table "
+         "with the field that tells them apart as a tag (tags= or --tags "
+         "for JSON and CSV)."},
 
     [WRITE_REASON_TAG_OUTSIDE_KEY] =
         {"tag_outside_key", WRITE_OUTCOME_LOST,
@@ -70,7 +72,8 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
 
     [WRITE_REASON_TOPICS_SHARE_SERIES] =
         {"topics_share_series", WRITE_OUTCOME_DOUBTFUL,
-         "Different MQTT topics fill one series. Store the levels "
+         "Different MQTT topics fill one series, so messages of one time replace each other. Store "
+         "the levels "
          "that differ as tags, with {NAME} for + and {NAME#} for # in --topic."},
 
     [WRITE_REASON_RESOURCES_SHARE_SERIES] =
@@ -94,7 +97,8 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
     [WRITE_REASON_SHARED_POLICY] =
         {"shared_policy", WRITE_OUTCOME_DOUBTFUL,
          "The records name a retention policy that shares its tables with the other policies, so "
-         "their rows can replace each other. Run ALTER DATABASE ... SET separate_policies = on, "
+         "their rows can replace each other. Check the policy's name. To keep it apart, run "
+         "ALTER DATABASE ... SET separate_policies = on, "
          "and then InfluxQL's CREATE RETENTION POLICY."},
 
     [WRITE_REASON_TIME_IN_1970] =
