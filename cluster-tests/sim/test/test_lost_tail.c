@@ -142,7 +142,7 @@ static struct node *lose_tail_below_checkpoint(struct world *w)
     for (size_t i = 0; i < 3; i++) {
         node_crash(&w->nodes[i], false);
     }
-    CHECK(lost_tail_inflict(first, &(struct lost_tail){LOST_TAIL_ZEROED, size, true}));
+    CHECK(lost_tail_inflict(first, &(struct lost_tail){LOST_TAIL_ZEROED, size, true, 0}));
     return first;
 }
 
@@ -276,7 +276,7 @@ static bool interrupt_bootstrap(struct world *w, uint64_t calls)
     if (n->up) {
         node_crash(n, false);
     }
-    return lost_tail_inflict(n, &(struct lost_tail){LOST_TAIL_TRUNCATED, UINT32_MAX, true});
+    return lost_tail_inflict(n, &(struct lost_tail){LOST_TAIL_TRUNCATED, UINT32_MAX, true, 0});
 }
 
 static void play_bootstrap(void *arg)
