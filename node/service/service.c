@@ -213,6 +213,7 @@ void service_tick(struct service *s)
 {
     end_pauses(s, io_monotonic_us(s->io));
     service_access_tick(s);
+    write_account_tick(s->account, io_monotonic_us(s->io));
     struct member_status status = service_member_status(s);
     scan_runner_tick(&s->scans, s->member);
     if (s->server != NULL && !s->draining) {
@@ -283,6 +284,7 @@ void service_close(struct service *s)
     series_notes_deinit(&s->intake.notes);
     mem_free(s->methods);
     mem_free(s->routes);
+    write_account_flush_log(s->account);
     write_account_close(s->account);
     mem_free(s);
 }

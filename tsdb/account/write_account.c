@@ -11,12 +11,13 @@
 #include "base/log.h"
 #include "base/mem.h"
 
-enum { MINUTE_US = 60 * 1000 * 1000 };
+enum { SECOND_US = 1000 * 1000, MINUTE_US = 60 * SECOND_US };
 
 struct slot {
     struct write_entry entry;
     uint64_t used_us; /* monotonic, like the next */
     uint64_t quiet_until_us;
+    uint64_t logged_count; /* the total in the entry's last log line */
 };
 
 struct write_account {
@@ -28,6 +29,8 @@ struct write_account {
     size_t named_capacity;
     uint64_t minute_end_us; /* monotonic */
     unsigned line_count;    /* logged in the minute that ends then */
+    uint64_t sweep_next_us; /* monotonic */
+    size_t sweep_index;     /* of the slot after the last one that a sweep has logged */
 };
 
 struct write_account *write_account_open(const struct log *log)
@@ -99,14 +102,20 @@ static struct slot *find_slot(struct write_account *a, const char *database,
     return s;
 }
 
+static bool awaits_log(const struct slot *s)
+{
+    return s->entry.sum.count != s->logged_count &&
+           write_reason_info(s->entry.sum.reason)->outcome != WRITE_OUTCOME_DUPLICATE;
+}
+
 static bool take_turn_to_log(struct write_account *a, struct slot *s, uint64_t now_us)
 {
     if (now_us >= a->minute_end_us) {
         a->minute_end_us = now_us + MINUTE_US;
         a->line_count = 0;
     }
-    if (write_reason_info(s->entry.sum.reason)->outcome == WRITE_OUTCOME_DUPLICATE ||
-        now_us < s->quiet_until_us || a->line_count == WRITE_ACCOUNT_LINES_PER_MINUTE) {
+    if (!awaits_log(s) || now_us < s->quiet_until_us ||
+        a->line_count == WRITE_ACCOUNT_LINES_PER_MINUTE) {
         return false;
     }
     a->line_count++;
@@ -123,8 +132,10 @@ static const char *replace_quotes(char *name)
     return name;
 }
 
-static void log_entry(const struct log *log, struct write_entry entry)
+static void log_entry(const struct log *log, struct slot *s)
 {
+    struct write_entry entry = s->entry;
+    s->logged_count = entry.sum.count;
     const struct write_reason_info *info = write_reason_info(entry.sum.reason);
     log_warn(log, "tsdb", "write-account",
              "outcome=%s reason=%s database=\"%s\" table=\"%s\" column=\"%s\" total=%" PRIu64
@@ -150,10 +161,50 @@ void write_account_add(struct write_account *a, struct bytes database,
             write_name_copy(s->entry.sum.column, bytes_str(c->column));
         }
         if (take_turn_to_log(a, s, now.monotonic_us)) {
-            log_entry(a->log, s->entry);
+            log_entry(a->log, s);
         }
         (void)pthread_mutex_unlock(&a->mutex);
     }
+}
+
+static struct slot *slot_at(struct write_account *a, size_t index)
+{
+    return index < WRITE_REASON_COUNT ? &a->unnamed[index] : &a->named[index - WRITE_REASON_COUNT];
+}
+
+/* A sweep continues where the last one has ended, so that busy entries cannot take all its lines. */
+static void sweep(struct write_account *a, uint64_t now_us)
+{
+    size_t count = WRITE_REASON_COUNT + a->named_count;
+    size_t first = a->sweep_index;
+    for (size_t i = first; i < first + count; i++) {
+        struct slot *s = slot_at(a, i % count);
+        if (take_turn_to_log(a, s, now_us)) {
+            log_entry(a->log, s);
+            a->sweep_index = (i % count) + 1;
+        }
+    }
+}
+
+void write_account_tick(struct write_account *a, uint64_t monotonic_us)
+{
+    (void)pthread_mutex_lock(&a->mutex);
+    if (monotonic_us >= a->sweep_next_us) {
+        a->sweep_next_us = monotonic_us + SECOND_US;
+        sweep(a, monotonic_us);
+    }
+    (void)pthread_mutex_unlock(&a->mutex);
+}
+
+void write_account_flush_log(struct write_account *a)
+{
+    (void)pthread_mutex_lock(&a->mutex);
+    for (size_t i = 0; i < WRITE_REASON_COUNT + a->named_count; i++) {
+        if (awaits_log(slot_at(a, i))) {
+            log_entry(a->log, slot_at(a, i));
+        }
+    }
+    (void)pthread_mutex_unlock(&a->mutex);
 }
 
 struct write_entry *write_account_list(struct write_account *a, size_t *count)

@@ -38,6 +38,10 @@ void write_account_close(struct write_account *a); /* NULL is fine */
 
 void write_account_add(struct write_account *a, struct bytes database,
                        const struct write_tally *tally, struct write_moment now);
+/* Logs the totals that the rate limit has held back, as far as the limit now allows. */
+void write_account_tick(struct write_account *a, uint64_t monotonic_us);
+/* Logs all totals that the rate limit has held back. A node calls it when it stops. */
+void write_account_flush_log(struct write_account *a);
 /* Returns a copy of the entries, which the caller frees. It must check the reader's rights. */
 struct write_entry *write_account_list(struct write_account *a, size_t *count);
 

@@ -68,6 +68,28 @@ TEST(write_account, the_log_has_a_limited_rate_and_no_duplicates)
     write_account_close(a);
 }
 
+TEST(write_account, totals_that_the_rate_holds_back_are_logged_later)
+{
+    const uint64_t minute_us = 60000000;
+    unsigned lines = 0;
+    const struct log log = {.wall_us = no_time, .write = count_line, .context = &lines};
+    struct write_account *a = write_account_open(&log);
+    add(a, 0, WRITE_REASON_PAIR_DUPLICATE, 0);
+    for (int i = 0; i < 70; i++) {
+        add(a, i, WRITE_REASON_EXPIRED, 0);
+    }
+    add(a, 0, WRITE_REASON_EXPIRED, 1);
+    write_account_tick(a, minute_us / 2);
+    EXPECT_UINT(lines, 20);
+    write_account_tick(a, minute_us);
+    EXPECT_UINT(lines, 40);
+    write_account_flush_log(a);
+    EXPECT_UINT(lines, 71);
+    write_account_tick(a, 60 * minute_us);
+    EXPECT_UINT(lines, 71);
+    write_account_close(a);
+}
+
 TEST(write_account, a_peer_skips_a_reason_that_it_does_not_know)
 {
     struct write_account *a = write_account_open(NULL);
