@@ -48,8 +48,8 @@ class WithServers(unittest.TestCase):
         self.cwd = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
         self.state = self.cwd / "tidemark-influx-copy.state"
 
-    def start(self, *arguments, login=None, password=PASSWORD, url=None):
-        command = self.node.command("influx", "copy", url or self.peer.url, "--format=json",
+    def start(self, *arguments, login=None, password=PASSWORD, url=None, output=("--format=json",)):
+        command = self.node.command("influx", "copy", url or self.peer.url, *output,
                                     *(self.login if login is None else login), *arguments)
         process = subprocess.Popen(
             command, cwd=self.cwd, text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
@@ -267,7 +267,14 @@ class Small(WithServers):
         self.assertEqual(self.sql("farm", "SHOW TABLES"), [])
         for policy, value in (("autogen", 10), ("", 20), ("empty", 40)):
             self.assertEqual(self.post("/write", f"air v={value} {now}", db="farm", rp=policy), "")
-        self.run_script(self.copy("farm", "--policies", f"--until={now}")[0])
+        self.node.write_lines("farm", "recent v=1")
+        self.copy("farm", "--policies", f"--until={now}")
+        plan = self.start("farm", "--policies", "--plan", output=()).communicate(timeout=60)[0]
+        (self.cwd / "move.sql").write_text(plan)
+        notices = self.node.run("sql", str(self.cwd / "move.sql")).stderr
+        self.assertIn('"recent" of "farm" keeps its rows for ever', notices)
+        self.assertIn('"air" of "farm_empty" keeps its rows for ever', notices)
+        self.assertEqual(notices.count("for ever"), 2)
         for policy, total in (("autogen", 11), ("week", 22), ("empty", 40)):
             self.assertIn(f",{total}]]",
                           self.post("/query", db="farm", q=f"SELECT sum(v) FROM {policy}.air"))

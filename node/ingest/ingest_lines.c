@@ -116,14 +116,15 @@ void ingest_put_losses(struct call *c, const struct ingest_report *report)
  * show a header, so the operator is told too. */
 static void warn_of_other_policy(struct call *c, const struct ingest_report *report)
 {
-    static const char warning[] = "the retention policy is ignored: the rows share the tables and "
-                                  "the retention of the default policy; " POLICY_ADVICE;
     const uint64_t pause_us = UINT64_C(60) * 1000 * 1000;
     const struct database *d = report->database;
     if (!call_is_open(c) || d == NULL ||
         (report->request->doubts & write_reason_bit(WRITE_REASON_SHARED_POLICY)) == 0) {
         return;
     }
+    char *warning = mem_format("the retention policy is ignored: the rows share the tables and the "
+                               "retention of the default policy; %s",
+                               policy_advice(d));
     http_request_put_header(c->http, "X-Tidemark-Warning", warning);
     struct service *s = c->service;
     if (io_monotonic_us(s->io) >= s->policy_warning_next_us) {
@@ -131,6 +132,7 @@ static void warn_of_other_policy(struct call *c, const struct ingest_report *rep
         log_warn(s->log, "node", "policy-ignored", "database=\"%s\" reason=\"%s\"", d->name,
                  warning);
     }
+    mem_free(warning);
 }
 
 /* The first refusal says little if the body is no line protocol at all. */

@@ -254,8 +254,8 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
     if (d == NULL) {
         return err_set(e, ERR_NOT_FOUND,
                        "retention policy not found: %.100s; the default policy is %.100s, and "
-                       "CREATE RETENTION POLICY ... DEFAULT replaces it; " POLICY_ADVICE,
-                       q->policy, database_policy(parent));
+                       "CREATE RETENTION POLICY ... DEFAULT replaces it; %s",
+                       q->policy, database_policy(parent), policy_advice(parent));
     }
     if (!q->has_duration || q->duration_ms == d->retention_ms) {
         return ERR_OK;

@@ -294,8 +294,8 @@ static const struct database *find_policy(struct influxql_run *run, const struct
     if (holder == NULL && !shows) {
         sql_fail(run->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
                  "retention policy not found: %.100s; the default policy is %.60s, and ALTER "
-                 "DATABASE ... POLICY renames it; " POLICY_ADVICE,
-                 policy, database_policy(d));
+                 "DATABASE ... POLICY renames it; %s",
+                 policy, database_policy(d), policy_advice(d));
     }
     return holder;
 }

@@ -55,6 +55,13 @@ bool policy_is_separating(const struct database *d)
     return value != NULL && ascii_read_bool(bytes_str(value), &is_on) && is_on;
 }
 
+const char *policy_advice(const struct database *d)
+{
+    return policy_is_separating(d)
+               ? "check the policy's name, or add it with CREATE RETENTION POLICY"
+               : POLICY_ADVICE;
+}
+
 const struct database *policy_next_linked(const struct catalog *c, struct bytes parent,
                                           size_t *place)
 {

@@ -38,6 +38,8 @@ bool policy_link_read(struct bytes text, struct policy_link *out);
 bool policy_link_of(const struct database *d, struct policy_link *out);
 bool policy_is_linked_to(const struct database *d, struct bytes parent);
 bool policy_is_separating(const struct database *d);
+/* What a client should do that names a policy which the database lacks. */
+const char *policy_advice(const struct database *d);
 
 /* Steps through the databases that are linked to 'parent', from *place 0. NULL after the last. */
 const struct database *policy_next_linked(const struct catalog *c, struct bytes parent,
