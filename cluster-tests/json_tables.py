@@ -350,6 +350,57 @@ class Json(unittest.TestCase):
         self.store({"ts": "2026-10-25T02:30:00"}, "time=ts&time_zone=Europe/Berlin")
         self.assertEqual(self.rows("SELECT ts::time::text FROM t"), [("01:30:00",)])
 
+    def test_an_ordinary_table_refuses_a_clock_change_only_on_request(self):
+        self.sql.execute("CREATE TABLE t (ts timestamptz, v int)")
+        text = '{"ts": "2026-03-29T02:30:00", "v": 1}'
+        self.expect_refusals(self.post(text, "time=ts&time_zone=Europe/Berlin&clock_change=refuse"),
+                             (1, 1, "clock change"))
+        for flags, count in (["--clock-change=refuse"], 0), ([], 1):
+            self.import_file("a.json", text, "--time-zone=Europe/Berlin", *flags)
+            self.assertEqual(self.rows("SELECT count(*) FROM t"), [(count,)])
+        self.assertEqual(self.account(), {"refused": 2})
+
+    def test_a_column_that_is_later_named_as_a_tag_is_reported(self):
+        record = {"d": "a", "site": "x", "v": 1}
+        self.store(record, "tags=site")
+        self.store(record, "tags=site,d")
+        self.assertIn("stored as NAME_tag", self.headers["X-Tidemark-Warning"])
+        done = self.import_file("a.json", json.dumps(record), "--tags=d")
+        self.assertIn("1 of 1 rows have a tag that is stored as NAME_tag", done.stderr)
+        self.assertEqual(self.rows("SELECT count(d), count(d_tag) FROM t"), [(1, 2)])
+        self.assertEqual(self.account(), {"tag_renamed": 2})
+
+    def test_a_type_conflict_names_its_column(self):
+        for table, rule in ("plain", ""), ("strict", "CHECK (a > 0)"):
+            self.sql.execute(f"CREATE TABLE {table} (ts timestamptz NOT NULL, a int {rule}, b int,"
+                             " c int) TAGS (d int NOT NULL) PRIMARY TAGS (d)")
+            for column, value, query in (("a", "ERR", ""), ("b", "ERR", "keep_good_fields"),
+                                         ("c", [1], "")):
+                self.post({column: value, "d": 1}, query, table)
+                self.assertEqual(
+                    self.rows("SELECT reason, attname FROM tidemark_write_account"
+                              f" WHERE datname = '{self.database}' AND relname = '{table}'"),
+                    [("type_conflict", column)])
+
+    def test_an_import_of_csv_warns_of_1970_too(self):
+        for table, rule in ("plain", ""), ("strict", "CHECK (v > 0)"):
+            self.sql.execute(f"CREATE TABLE {table} (ts timestamptz NOT NULL, v int {rule})"
+                             " TAGS (d int NOT NULL) PRIMARY TAGS (d)")
+            done = self.import_file("a.csv", f"ts,v,d\n{DAY},1,1\n{DAY}000,1,1\n",
+                                    "--time-format=epoch_ms", table=table)
+            self.assertIn("1 row is stored with a time in 1970", done.stderr)
+
+    def test_a_decimal_in_quotes_is_doubtful_but_an_id_is_not(self):
+        for value in "21.5", "22.5", "0042", "12e4", "1.2.3":
+            self.store({"v": value})
+        self.assertEqual(self.account(), {"number_as_text": 2})
+
+    def test_text_may_follow_a_marker_and_numbers_in_a_later_batch_of_a_file(self):
+        records = [{"v": v} for v in ("n/a", *range(10000), "fault")]
+        done = self.import_file("a.json", json.dumps(records), "--create")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.account(), {"number_as_text": 10000})
+
     def test_numbers_in_a_guessed_text_column_are_reported(self):
         records = [{"d": "a", "v": v} for v in ("n/a", 9.5, 21.5)]
         done = self.import_file("a.json", json.dumps(records), "--create")

@@ -120,6 +120,13 @@ static void warn_of_json(const struct import_report *r, FILE *err)
             "another field tells them apart, create the table with that field in --tags\n",
             r->rows_acknowledged - distinct, r->rows_acknowledged);
     }
+    if (r->renamed_tag_rows > 0) {
+        (void)fprintf(err,
+                      "tidemark: warning: %" PRIu64 " of %" PRIu64
+                      " rows have a tag that is stored as NAME_tag, because the table has a column "
+                      "of its name. Import into a new table, or query NAME_tag\n",
+                      r->renamed_tag_rows, r->rows_acknowledged);
+    }
     if (r->partial.count > 0) {
         (void)fprintf(err,
                       "tidemark: warning: %" PRIu64 " of %" PRIu64

@@ -66,10 +66,11 @@ struct import_report {
     uint64_t started_ms, shown_ms;
     /* What the cluster has acknowledged and does not keep. */
     uint64_t expired_rows, dropped_tag_values;
-    uint64_t frozen_rows;    /* the table keeps them, and a materialized view does not */
-    uint64_t future_rows;    /* the table keeps them, with a time that may be wrong */
-    uint64_t rows_in_1970;   /* in line protocol and JSON, which only the node parses */
-    uint64_t replaced_lines; /* by another one of the same request */
+    uint64_t frozen_rows;      /* the table keeps them, and a materialized view does not */
+    uint64_t future_rows;      /* the table keeps them, with a time that may be wrong */
+    uint64_t rows_in_1970;     /* the table keeps them, with a time whose unit may be wrong */
+    uint64_t renamed_tag_rows; /* with a tag that has the name of a column */
+    uint64_t replaced_lines;   /* by another one of the same request */
     /* The first name in --tags that no record of a batch has had; "": none. */
     char absent_tag[IMPORT_TAG_SHOWN_SIZE];
     struct import_doubt partial, text_numbers;

@@ -144,6 +144,7 @@ static void note_write(const struct batch *b, const Tidemark__V1__WriteResponse 
     end->start = r->start;
     import_report_lose(report, r->expired_rows, r->dropped_tag_values, r->frozen_rows);
     report->future_rows += r->future_rows;
+    report->rows_in_1970 += r->rows_in_1970;
     report->rows_acknowledged += b->row_count;
     for (size_t i = 0; i < b->row_count; i++) {
         row_set_add(&report->distinct, b->row_hashes[i], ROW_SET_MAX);
@@ -221,9 +222,11 @@ static void note_lines(const struct batch *b, const Tidemark__V1__WriteLinesResp
         report->rows_read += r->lines;
         report->replaced_lines += r->replaced_rows;
     }
-    for (size_t i = 0; i < r->n_account && (b->row_count == 0 || report->is_json); i++) {
+    for (size_t i = 0; i < r->n_account; i++) {
         if (strcmp(r->account[i]->reason, "time_in_1970") == 0) {
             report->rows_in_1970 += r->account[i]->records;
+        } else if (strcmp(r->account[i]->reason, "tag_renamed") == 0) {
+            report->renamed_tag_rows += r->account[i]->records;
         }
     }
     report->rows_acknowledged += r->lines - r->refused;

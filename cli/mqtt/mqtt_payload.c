@@ -73,6 +73,7 @@ static enum err_code convert_document(const struct mqtt_payload *p, struct buf *
     }
     struct bytes column = bytes_str(p->route->column);
     struct bytes column_level = topic_pattern_name_in(column);
+    size_t start = out->size;
     size_t document = wire_begin(out, PB_WRITE_JSON_REQUEST_DOCUMENTS);
     for (size_t i = 0; i < p->tags->count; i++) {
         const struct topic_tag *tag = &p->tags->items[i];
@@ -84,6 +85,13 @@ static enum err_code convert_document(const struct mqtt_payload *p, struct buf *
         wire_put_bytes(out, PB_JSON_TAG_NAME, tag->name);
         wire_put_bytes(out, PB_JSON_TAG_VALUE, tag->value);
         wire_end(out, mark);
+    }
+    if (is_value && column.size == 0) {
+        out->size = start;
+        return err_set(e, ERR_INVALID,
+                       "the value has no column, because %s is empty in this topic: use a pattern "
+                       "with a fixed --column for it",
+                       p->route->column);
     }
     size_t mark = wire_begin(out, PB_JSON_DOCUMENT_TEXT);
     if (is_value) {

@@ -39,6 +39,17 @@ TEST(mqtt_payload, a_bare_value_is_one_field_whatever_it_holds)
     expect_document(MQTT_AUTO, "\xef\xbb\xbf{\"a\": 1}", "{\"a\": 1}", 2);
 }
 
+TEST(mqtt_payload, an_empty_level_names_no_column)
+{
+    struct buf out = {0};
+    struct err e;
+    EXPECT_ERR(convert(MQTT_AUTO, "a/", bytes_str("1"), &out, &e), ERR_INVALID);
+    EXPECT_CONTAINS(e.text, "{name} is empty in this topic");
+    EXPECT_UINT(out.size, 0);
+    EXPECT_OK(convert(MQTT_AUTO, "a/", bytes_str("{\"v\":1}"), &out, &e));
+    buf_deinit(&out);
+}
+
 TEST(mqtt_payload, valid_lines_get_the_levels_and_keep_their_numbers)
 {
     struct buf out = {0};

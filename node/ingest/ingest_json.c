@@ -225,6 +225,10 @@ static void answer(struct call *c, const struct ingest_report *report)
     warn_of_absent_tag(c, report);
     if (call_is_open(c)) {
         warn_of_misspelling(c->http);
+        if (write_tally_total(report->tally, WRITE_REASON_TAG_RENAMED) > 0) {
+            http_request_put_header(c->http, "X-Tidemark-Warning",
+                                    write_reason_info(WRITE_REASON_TAG_RENAMED)->cure);
+        }
     }
     if (report->refused_count > 0 ||
         (report->fails_for_expired && report->losses.of[WRITE_LOSS_EXPIRED_ROWS].count > 0)) {

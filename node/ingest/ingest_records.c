@@ -11,19 +11,20 @@
 enum { BATCH_SIZE = 4 * LIMIT_MIB, BATCH_SIZE_MAX = 4 * BATCH_SIZE }; /* of the parsed records */
 
 static void count_refused(struct ingest_records *r, struct bytes table, enum write_reason reason,
-                          uint64_t count)
+                          uint64_t count, struct bytes column)
 {
     r->refused_count += count;
     if (r->options.tally != NULL) {
-        write_tally_add(r->options.tally, table, reason, count, (struct bytes){0});
+        write_tally_add(r->options.tally, table, reason, count, column);
     }
 }
 
 static void refuse_record(void *self, const struct sql_record *record, const char *reason,
-                          bool is_type_conflict)
+                          bool is_type_conflict, struct bytes column)
 {
     struct ingest_records *r = self;
-    count_refused(r, record->table, loss_account_reason_of_refusal(reason, is_type_conflict), 1);
+    count_refused(r, record->table, loss_account_reason_of_refusal(reason, is_type_conflict), 1,
+                  column);
     ingest_refusals_add(r->options.refusals, record->position, reason, is_type_conflict);
 }
 
@@ -31,15 +32,15 @@ void ingest_records_refuse(struct ingest_records *r, uint64_t position, uint64_t
                            const char *reason)
 {
     r->record_count += count;
-    count_refused(r, r->table, WRITE_REASON_REFUSED, count);
+    count_refused(r, r->table, WRITE_REASON_REFUSED, count, (struct bytes){0});
     ingest_refusals_add(r->options.refusals, position, reason, false);
 }
 
 void ingest_records_refuse_conflict(struct ingest_records *r, const struct sql_record *record,
-                                    const char *reason)
+                                    struct bytes column, const char *reason)
 {
     r->record_count++;
-    refuse_record(r, record, reason, true);
+    refuse_record(r, record, reason, true, column);
 }
 
 static void store_batch(struct ingest_records *r)

@@ -69,6 +69,6 @@ void ingest_records_refuse(struct ingest_records *r, uint64_t position, uint64_t
                            const char *reason);
 /* For a record with a value of another type than its column. */
 void ingest_records_refuse_conflict(struct ingest_records *r, const struct sql_record *record,
-                                    const char *reason);
+                                    struct bytes column, const char *reason);
 
 #endif

@@ -54,6 +54,7 @@ static enum line_step next(void *self, struct line_point *point, struct err *e)
                                  .time = row.record.time,
                                  .doubts = row.record.doubts,
                                  .is_type_conflict = row.is_type_conflict,
+                                 .bad_column = row.bad_column,
                                  .uses_clock = row.uses_clock};
     if (step == JSON_STEP_BAD) {
         return LINE_BAD;
@@ -93,7 +94,7 @@ void json_points_add_rest(struct json_points *p, const struct table *table, size
         struct err why;
         enum json_step step = json_records_next(p->records, &row, &why);
         if (step == JSON_STEP_BAD && row.is_type_conflict) {
-            ingest_records_refuse_conflict(r, &row.record, why.text);
+            ingest_records_refuse_conflict(r, &row.record, row.bad_column, why.text);
         } else if (step == JSON_STEP_BAD) {
             ingest_records_refuse(r, row.record.position, 1, why.text);
         } else {

@@ -59,6 +59,7 @@ static void done_change(struct member_request *r, const struct member_reply *rep
                   lost[WRITE_LOSS_FOLLOWED].count > 0 ? 1 : 0);
     wire_put_uint(&answer, PB_WRITE_RESPONSE_FUTURE_ROWS, lost[WRITE_LOSS_FUTURE_ROWS].count);
     wire_put_uint(&answer, PB_WRITE_RESPONSE_REPLACED_ROWS, lost[WRITE_LOSS_REPLACED_ROWS].count);
+    wire_put_uint(&answer, PB_WRITE_RESPONSE_ROWS_IN_1970, lost[WRITE_LOSS_ROWS_IN_1970].count);
     call_reply(c, buf_bytes(&answer));
     buf_deinit(&answer);
 }

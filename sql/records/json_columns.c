@@ -119,6 +119,7 @@ struct json_column *json_columns_find(struct json_columns *c, struct bytes name,
         column->is_guessed = may_be_guessed(c, index);
         column->target = target_of(c->table, index);
         column->is_tag = table_field(c->table, index).is_tag;
+        column->renames_tag = c->is_plain && !column->is_tag;
     }
     for (size_t i = 0; i < c->request->tag_name_count; i++) {
         if (is_named(name, c->request->tag_names[i])) {

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the options of a JSON request, and decides which values are markers for null. */
+#include <math.h>
+
 #include "base/text/ascii.h"
 #include "csv/csv_number.h"
+#include "proto/number_text.h"
 #include "sql/records/json_parts.h"
 
 /* A switch without a value is on. */
@@ -20,6 +23,7 @@ static enum err_code read_clock_change(struct bytes rule, struct json_options *o
 {
     if (rule.size == 0 || ascii_is_word(rule, "refuse") || ascii_is_word(rule, "order")) {
         o->clock_change = TIME_CHOICE_REFUSE;
+        o->always_refuses = ascii_is_word(rule, "refuse");
     } else if (ascii_is_word(rule, "earlier")) {
         o->clock_change = TIME_CHOICE_EARLIER;
     } else if (ascii_is_word(rule, "later")) {
@@ -30,6 +34,17 @@ static enum err_code read_clock_change(struct bytes rule, struct json_options *o
         return err_set(e, ERR_INVALID, "clock_change must be refuse, earlier, later or nearest");
     }
     return ERR_OK;
+}
+
+/* From 2^53 on, different integers have the same double, so only their texts can be compared. */
+static bool read_comparable(struct bytes text, double *out)
+{
+    if (text.size == 0) {
+        return false;
+    }
+    struct number n = number_read(text);
+    memcpy(out, &n.word, sizeof *out);
+    return n.type == NUMBER_FLOAT && n.size == text.size && fabs(*out) < 0x1p53;
 }
 
 enum err_code json_options_read(const struct json_request *request, struct json_options *out,
@@ -49,6 +64,9 @@ enum err_code json_options_read(const struct json_request *request, struct json_
                            JSON_MARKERS_MAX);
         }
         out->markers[out->marker_count++] = marker;
+        if (read_comparable(marker, &out->numbers[out->number_count])) {
+            out->number_count++;
+        }
     }
     if (read_switch(request, JSON_OPTION_ROUND_TIME, &out->rounds_time, e) != ERR_OK ||
         read_switch(request, JSON_OPTION_KEEP_GOOD_FIELDS, &out->keeps_good_fields, e) != ERR_OK) {
@@ -71,4 +89,18 @@ bool json_options_mean_null(const struct json_options *o, struct bytes text,
                     (target == JSON_TO_NUMERIC && ascii_is_word(text, "nan"));
     return o->has_common_markers && !is_value &&
            (text.size == 0 || (!ascii_is_digit(text.data[0]) && csv_number_is_marker(text)));
+}
+
+bool json_options_name_number(const struct json_options *o, struct bytes text)
+{
+    double value = 0;
+    if (o->number_count == 0 || !read_comparable(text, &value)) {
+        return false;
+    }
+    for (size_t i = 0; i < o->number_count; i++) {
+        if (o->numbers[i] == value) {
+            return true;
+        }
+    }
+    return false;
 }

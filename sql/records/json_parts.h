@@ -45,7 +45,8 @@ struct json_column {
     enum json_target target;
     bool exists; /* in the table */
     bool is_tag;
-    bool is_guessed;           /* a write may have chosen its type */
+    bool renames_tag; /* it is a column of a plain table, so a tag of its name gets a suffix */
+    bool is_guessed;  /* a write may have chosen its type */
     struct stored_index index; /* if it exists */
     enum value_type type; /* as stored; of a new column: by the last value that could decide it */
     size_t tag_name;      /* 1 more than its index in the request's tag names; 0: it is not there */
@@ -74,9 +75,12 @@ enum { JSON_MARKERS_MAX = 64, JSON_OPTION_SIZE_MAX = 4096 };
 struct json_options {
     struct bytes markers[JSON_MARKERS_MAX]; /* that the request names for null */
     size_t marker_count;
+    double numbers[JSON_MARKERS_MAX]; /* the values of the markers that are numbers */
+    size_t number_count;
     bool has_common_markers;
     enum time_choice clock_change;
-    bool takes_nearest; /* it overrides 'clock_change' */
+    bool takes_nearest;  /* it overrides 'clock_change' */
+    bool always_refuses; /* the request names the rule "refuse", which then holds in every column */
     bool rounds_time;
     bool keeps_good_fields;
 };
@@ -86,6 +90,8 @@ MUST_CHECK enum err_code json_options_read(const struct json_request *request,
 /* Whether the text of a string or number is a marker for null in such a column. */
 bool json_options_mean_null(const struct json_options *o, struct bytes text,
                             enum json_target target);
+/* Whether a text is a number with the value of a marker, as -999.0 is for -999. */
+bool json_options_name_number(const struct json_options *o, struct bytes text);
 
 /* --- json_columns.c: which column a member fills --- */
 

@@ -275,6 +275,14 @@ add_value(struct json_records *j, const struct json_column *c, enum sql_record_t
     return v;
 }
 
+/* The account names one column for all doubts of a record, so different doubts name none. */
+static void add_doubt(struct json_records *j, enum write_reason reason, const struct json_column *c)
+{
+    struct write_doubts *doubts = &j->row->record.doubts;
+    doubts->reasons |= write_reason_bit(reason);
+    doubts->column = doubts->reasons == write_reason_bit(reason) ? c->name : bytes_str("");
+}
+
 static void add_tag(struct json_records *j, const struct json_column *c, struct bytes text)
 {
     add_value(j, c, SQL_RECORD_TAG)->text = text;
@@ -282,6 +290,9 @@ static void add_tag(struct json_records *j, const struct json_column *c, struct 
     bytes_put_u32(key, c->id);
     bytes_put_u32(key + sizeof(uint32_t), (uint32_t)text.size);
     memcpy(key + (2 * sizeof(uint32_t)), text.data, text.size);
+    if (c->renames_tag) {
+        add_doubt(j, WRITE_REASON_TAG_RENAMED, c);
+    }
     if (c->tag_name > 0) {
         j->has_tag[c->tag_name - 1] = true;
     }
@@ -329,20 +340,15 @@ static void note_fresh(struct json_records *j, struct json_column *c, enum sql_r
     j->fresh[j->fresh_count++] = c;
 }
 
-/* The account names one column for all doubts of a record, so different doubts name none. */
-static void add_doubt(struct json_records *j, enum write_reason reason, const struct json_column *c)
-{
-    struct write_doubts *doubts = &j->row->record.doubts;
-    doubts->reasons |= write_reason_bit(reason);
-    doubts->column = doubts->reasons == write_reason_bit(reason) ? c->name : bytes_str("");
-}
-
+/* Digits in quotes are often an id, so a string counts as a number only with a decimal point. */
 static void check_guessed_text(struct json_records *j, const struct json_column *c,
                                const struct json_member *m, struct bytes text)
 {
     enum json_kind kind = m->kind;
-    if (json_kind_is_number(kind) || (j->request->documents[j->place.document].is_untyped &&
-                                      json_values_as_number(&j->values, &text, &kind))) {
+    bool may_be_reading = j->request->documents[j->place.document].is_untyped ||
+                          (text.size > 0 && memchr(text.data, '.', text.size) != NULL);
+    if (json_kind_is_number(kind) ||
+        (may_be_reading && json_values_as_number(&j->values, &text, &kind))) {
         add_doubt(j, WRITE_REASON_NUMBER_AS_TEXT, c);
         write_name_copy(j->findings.text_column, c->name);
     }
@@ -395,10 +401,13 @@ static bool is_marker(struct json_records *j, const struct json_column *c,
 {
     const struct json_options *o = &j->values.options;
     struct bytes text = {0};
+    bool is_numeric = json_kind_is_number(m->kind) || json_target_is_scalar(c->target) ||
+                      c->target == JSON_TO_NUMERIC;
     return (json_kind_is_string(m->kind) ||
             (o->marker_count > 0 && json_kind_is_number(m->kind))) &&
            is_field(j, c) && json_values_text(&j->values, m, &text, NULL) == ERR_OK &&
-           json_options_mean_null(o, text, c->target);
+           (json_options_mean_null(o, text, c->target) ||
+            (is_numeric && json_options_name_number(o, text)));
 }
 
 /* After add_field() has failed. The column gets a null, because a default would invent a reading. */
@@ -488,6 +497,7 @@ static enum err_code take_member(struct json_records *j, const struct json_key *
         return ERR_OK;
     }
     (void)err_wrap(e, "field \"%.*s\"", line_table_shown(key->name), (const char *)key->name.data);
+    j->row->bad_column = c->name;
     return drop_field(j, c, e) ? ERR_OK : ERR_INVALID;
 }
 

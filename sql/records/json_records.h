@@ -37,7 +37,8 @@ struct json_row {
     size_t offset;       /* rises with each record, and is below the size of all documents */
     struct bytes series; /* not empty, and equal only for records with equal tags */
     bool uses_clock;
-    bool is_type_conflict; /* of a bad record */
+    bool is_type_conflict;   /* of a bad record */
+    struct bytes bad_column; /* that has the type conflict */
 };
 
 enum { JSON_KEYS_MAX = 1 << 16 }; /* later records of a request get no key */

@@ -131,6 +131,9 @@ enum err_code json_times_read(struct json_values *v, const struct json_member *m
                             "clock_change (--clock-change) to earlier, later or nearest"
                       : code == ERR_RANGE ? "is outside the years 1678 to 2261"
                                           : "is neither a time in ISO 8601 nor a number since 1970";
+    if (code == ERR_RANGE && json_kind_is_string(m->kind) && skip_digits(text, 0) == text.size) {
+        why = "is outside the years 1678 to 2261 as a number since 1970: write a date with dashes";
+    }
     (void)err_set(e, ERR_INVALID, "%s %s", csv_name_shown(m->value).text, why);
     return code;
 }

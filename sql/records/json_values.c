@@ -246,6 +246,9 @@ static enum err_code convert_instant(struct json_values *v, const struct json_me
 {
     int64_t time_ns = 0;
     enum err_code code = json_times_read(v, m, &time_ns, e);
+    if (code == ERR_STATE && v->options.always_refuses) {
+        return ERR_INVALID;
+    }
     if (code != ERR_OK && (code != ERR_STATE || v->unit_ns != 0)) {
         out->type = SQL_RECORD_STRING;
         return v->unit_ns == 0 && json_kind_is_string(m->kind)

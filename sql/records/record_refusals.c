@@ -30,7 +30,8 @@ void sql_record_refuse(struct sql_records *records, struct record_entry *entry,
     (void)snprintf(reason, sizeof reason, "%s%s%s", error->message,
                    error->detail[0] != 0 ? ": " : "", error->detail);
     records->refuse(records->self, entry->record, reason,
-                    sqlstate_is(error->state, SQLSTATE_DATATYPE_MISMATCH));
+                    sqlstate_is(error->state, SQLSTATE_DATATYPE_MISMATCH),
+                    bytes_str(entry->bad_column != NULL ? entry->bad_column : ""));
 }
 
 void sql_record_refuse_row(struct sql_records *records, struct record_entry *row,

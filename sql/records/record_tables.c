@@ -341,6 +341,8 @@ static void refuse_cell(const struct record_table *t, struct record_entry *row,
                        v->type < SQL_RECORD_TAG ? "column" : noun, line_table_shown(v->name),
                        (const char *)v->name.data, message);
     }
+    cell->entry->bad_column =
+        table_field(t->table, (struct stored_index){(size_t)(cell - t->cells)}).name;
     sql_record_refuse(t->records, cell->entry, &error);
 }
 

@@ -63,9 +63,9 @@ struct sql_records {
     struct overlap_rule overlap;
     uint32_t doubts; /* of write_reason_bit(): every stored record is counted under these */
     struct write_tally *tally; /* gets the lost and doubtful records; may be NULL */
-    /* Called at most once for a record, in no order. */
+    /* Called at most once for a record, in no order. 'column' is empty unless one value is at fault. */
     void (*refuse)(void *self, const struct sql_record *record, const char *reason,
-                   bool is_type_conflict);
+                   bool is_type_conflict, struct bytes column);
     void *self;
 
     /* Results, which add up over calls. */

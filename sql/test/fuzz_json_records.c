@@ -32,11 +32,12 @@ enum { RECORDS_MAX = 8 };
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void check_reason(void *self, const struct sql_record *record, const char *reason,
-                         bool is_type_conflict)
+                         bool is_type_conflict, struct bytes column)
 {
     (void)self;
     (void)record;
     (void)is_type_conflict;
+    (void)column;
     CHECK(reason[0] != '\0');
 }
 

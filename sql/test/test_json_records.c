@@ -115,6 +115,9 @@ TEST(json_records, a_string_may_be_a_date_without_dashes)
                 "{\"t\":\"20260131\"}{\"t\":\"20260131T010000+0100\"}{\"t\":\"202601310000\"}{"
                 "\"t\":\"20260131000001\"}",
                 "1769817600000000000|1769817600000000000|1769817600000000000|1769817601000000000|");
+    expect_rows("t", "{\"t\":\"17690101001234\"}",
+                "field \"t\": \"17690101001234\" is outside the years 1678 to 2261 as a number "
+                "since 1970: write a date with dashes|");
     expect_rows("t", "{\"t\":20260131}{\"t\":\"20260231\"}{\"t\":\"2026013100\"}",
                 "20260131000000000|20260231000000000|2026013100000000000|");
     expect_request((struct json_request){.time_field = bytes_str("t"), .time_unit = bytes_str("s")},
@@ -148,6 +151,15 @@ TEST(json_records, a_marker_decides_a_type_only_without_the_option)
     expect_option(JSON_OPTION_MISSING, "off, -9", "{\"v\":\"\"}{\"v\":\"off\"}{\"v\":-9}{\"v\":2}",
                   "1000|1001|1002|v=2 1003|");
     expect_option(JSON_OPTION_MISSING, "", "{\"v\":2}{\"v\":\"n/a\"}", "v=2 1000|v='n/a' 1001|");
+}
+
+TEST(json_records, a_marker_that_is_a_number_matches_by_value)
+{
+    expect_option(JSON_OPTION_MISSING, "-999,85.0",
+                  "{\"v\":-999.0}{\"v\":85}{\"v\":-999.5}{\"v\":\"-9.99e2\"}{\"id\":\"085\"}",
+                  "1000|1001|v=-999.5 1002|1003|id='085' 1004|");
+    expect_option(JSON_OPTION_MISSING, "9007199254740992", "{\"v\":9007199254740993}",
+                  "v=9007199254740993i 1000|");
 }
 
 TEST(json_records, a_column_of_numbers_takes_their_loose_spellings)

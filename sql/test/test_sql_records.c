@@ -5,10 +5,11 @@
 #include "tsdb/series/series_limits.h"
 
 static void note_position(void *positions, const struct sql_record *record, const char *reason,
-                          bool is_type_conflict)
+                          bool is_type_conflict, struct bytes column)
 {
     (void)reason;
     (void)is_type_conflict;
+    (void)column;
     *(uint64_t *)positions |= UINT64_C(1) << record->position;
 }
 

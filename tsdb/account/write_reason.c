@@ -15,7 +15,8 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
         {"type_conflict", WRITE_OUTCOME_LOST,
          "A value has another type than its column. Correct the writer, or change the column with "
          "ALTER TABLE ... ALTER COLUMN ... TYPE. JSON and MQTT have the options missing "
-         "(--missing), skip (--skip) and keep_good_fields (--keep-good-fields)."},
+         "(--missing), skip (--skip) and keep_good_fields (--keep-good-fields). The last keeps "
+         "only records that have a good field."},
 
     [WRITE_REASON_SERIES_LIMIT] =
         {"series_limit", WRITE_OUTCOME_LOST,
@@ -70,11 +71,15 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
                                     "column. Change the column's type, or use the option missing "
                                     "(--missing) or skip (--skip)."},
 
+    [WRITE_REASON_TAG_RENAMED] =
+        {"tag_renamed", WRITE_OUTCOME_DOUBTFUL,
+         "A tag has the name of a column, so it is stored as NAME_tag, and queries by NAME miss "
+         "these rows. Write to a new table, or query NAME_tag."},
+
     [WRITE_REASON_TOPICS_SHARE_SERIES] =
         {"topics_share_series", WRITE_OUTCOME_DOUBTFUL,
          "Different MQTT topics fill one series, so messages of one time replace each other. Store "
-         "the levels "
-         "that differ as tags, with {NAME} for + and {NAME#} for # in --topic."},
+         "the levels that differ as tags, with {NAME} for + and {NAME#} for # in --topic."},
 
     [WRITE_REASON_RESOURCES_SHARE_SERIES] =
         {"resources_share_series", WRITE_OUTCOME_DOUBTFUL,
@@ -98,8 +103,8 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
         {"shared_policy", WRITE_OUTCOME_DOUBTFUL,
          "The records name a retention policy that shares its tables with the other policies, so "
          "their rows can replace each other. Check the policy's name. To keep it apart, run "
-         "ALTER DATABASE ... SET separate_policies = on, "
-         "and then InfluxQL's CREATE RETENTION POLICY."},
+         "InfluxQL's CREATE RETENTION POLICY. If separate_policies is off, first run ALTER "
+         "DATABASE ... SET separate_policies = on."},
 
     [WRITE_REASON_TIME_IN_1970] =
         {"time_in_1970", WRITE_OUTCOME_DOUBTFUL,

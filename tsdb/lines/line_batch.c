@@ -505,7 +505,7 @@ static void take_points(struct line_batch *b, struct line_table *t)
     for (;;) {
         enum line_step step = source->next(source->self, &point, &why);
         b->fields.type_conflict = point.is_type_conflict;
-        b->fields.conflict_column = (struct bytes){0};
+        b->fields.conflict_column = point.bad_column;
         if (step == LINE_DONE) {
             return;
         }

@@ -27,7 +27,8 @@ struct line_point {
     size_t field_count;
     int64_t time; /* in the unit of the batch's options */
     bool uses_clock;
-    bool is_type_conflict; /* of a bad point */
+    bool is_type_conflict;   /* of a bad point */
+    struct bytes bad_column; /* that has the type conflict */
     /* Equal tags have an equal 'series'. That and the tags' values stay valid while the batch reads. */
     bool is_canonical;
     struct write_doubts doubts;
