@@ -66,7 +66,7 @@ TEST(database_settings, they_are_set_replaced_reset_and_listed)
         {"ALTER DATABASE d SET search_path TO DEFAULT; ALTER DATABASE d RESET jit; " STORED,
          "ALTER DATABASE\nALTER DATABASE\nd|0|{a.b=}"},
         {"ALTER DATABASE d SET RETENTIONS = 1d; " STORED,
-         "NOTICE 00000\nALTER DATABASE\nd|0|{a.b=}"},
+         "NOTICE 00000\nNOTICE 00000\nALTER DATABASE\nd|0|{a.b=}"},
         {"ALTER DATABASE d RESET ALL; " STORED, "ALTER DATABASE"},
         {"CREATE DATABASE e; ALTER DATABASE e SET jit = on; DROP DATABASE e",
          "CREATE DATABASE\nALTER DATABASE\nDROP DATABASE"},
