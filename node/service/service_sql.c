@@ -7,6 +7,8 @@
 #include "node/sql/sql_server.h"
 #include "rpc/net_address.h"
 #include "rpc/tls_session.h"
+#include "sql/core/sql_activity_wire.h"
+#include "tsdb/account/write_account.h"
 
 static void cluster_status(void *service, bool voters_only,
                            void (*done)(void *context, struct bytes status), void *context)
@@ -102,7 +104,10 @@ bool service_cancel_statement(struct service *s, uint32_t process_id, uint32_t s
 
 void service_sessions_asked(struct service *s, struct bytes request, struct buf *response)
 {
-    if (s->sql != NULL) {
+    if (request.size > 0 && request.data[0] == SQL_ACTIVITY_WRITE_ACCOUNT) {
+        buf_put_u8(response, SQL_ACTIVITY_WRITE_ACCOUNT);
+        write_account_encode(s->account, response);
+    } else if (s->sql != NULL) {
         sql_server_respond(s->sql, request, response);
     }
 }

@@ -14,7 +14,6 @@
 #include "sql/core/sql_activity_wire.h"
 #include "sql/session/sql_row_ids.h"
 #include "tsdb/access/access_limits.h"
-#include "tsdb/account/write_account.h"
 
 enum {
     SWEEP_MS = 50,
@@ -491,12 +490,7 @@ void sql_server_start(struct sql_server *s, struct member *m)
 
 void sql_server_respond(struct sql_server *s, struct bytes request, struct buf *response)
 {
-    if (request.size > 0 && request.data[0] == SQL_ACTIVITY_WRITE_ACCOUNT &&
-        s->options.account != NULL) {
-        write_account_encode(s->options.account, response);
-    } else {
-        sql_activity_respond(s->activities, request, response);
-    }
+    sql_activity_respond(s->activities, request, response);
 }
 
 struct sql_server_stats sql_server_stats(const struct sql_server *s)

@@ -19,7 +19,9 @@ enum sql_activity_action {
     SQL_ACTIVITY_CANCEL,
     SQL_ACTIVITY_TERMINATE,
     SQL_ACTIVITY_STATEMENTS,
-    SQL_ACTIVITY_WRITE_ACCOUNT, /* the node answers it with write_account_encode() */
+    /* The response is this action as a u8, then write_account_encode(). That byte tells an empty
+     * account from the empty response of release 0.4.0. */
+    SQL_ACTIVITY_WRITE_ACCOUNT,
 };
 
 struct sql_activity_request {

@@ -189,6 +189,11 @@ static bool next_response(struct sql_arena *a, struct peer_responses *all,
     *out = (struct peer_response){.node = sql_string(a, cursor_blob(in))};
     out->failure = sql_string(a, cursor_blob(in));
     struct cursor records = cursor_of(cursor_blob(in));
+    if (all->action == SQL_ACTIVITY_WRITE_ACCOUNT && out->failure[0] == 0 &&
+        cursor_u8(&records) != SQL_ACTIVITY_WRITE_ACCOUNT) {
+        out->failure = "it keeps none before release 0.5.0";
+        return true;
+    }
     void *record;
     while ((record = next_record(a, all->action, &records)) != NULL) {
         sql_list_add(a, &out->records, record);
