@@ -112,7 +112,8 @@ def tidy_one(tree, command, path, passed, deadline):
                           "--extra-arg=-Wno-unknown-warning-option",
                           "--extra-arg=-Wno-unused-command-line-argument", path],
                          cwd=tree.root, capture_output=True, text=True, check=False)
-    findings = [(os.path.relpath(f[1], tree.root), int(f[2]), "tidy", f[3])
+    findings = [(os.path.relpath(f[1], tree.root), int(f[2]), "tidy",
+                 f[3] if f[1].endswith(path) else f"{f[3]}, in {path}")
                 for f in FOUND.finditer(run.stdout)]
     if run.returncode != 0 and not findings:
         findings = [(path, 0, "tidy", (run.stdout + run.stderr).strip()[-500:])]

@@ -181,7 +181,7 @@ static void share_call(struct sharing *s, struct sql_plan_call *call)
     for (uint32_t i = 0; i < call->order.count; i++) {
         struct sql_sort_key *key = call->order.items[i];
         size_t index = sql_expr_find(written, key->value);
-        bool is_shared = index != SIZE_MAX && args.items[index] != written.items[index];
+        bool is_shared = index < args.count && args.items[index] != written.items[index];
         key->value = is_shared ? args.items[index] : share(s, key->value, call->filter);
     }
     call->call = sql_expr_with(s->binder->program, call->call, args);

@@ -46,9 +46,9 @@ TEST(expiring_rows, a_capital_m_names_the_unit_for_months)
     static const char *const statements[] = {
         "CREATE DATABASE e RETENTIONS 6M",
         "ALTER DATABASE e SET RETENTIONS = '1y 6 M'",
-        REPLACING_TABLE " RETENTIONS 1d6M",
+        (REPLACING_TABLE " RETENTIONS 1d6M"),
         "ALTER TABLE r SET RETENTIONS = 6 M",
-        DAYS " WITH NO DATA; ALTER MATERIALIZED VIEW days SET (retentions = '6M')",
+        (DAYS " WITH NO DATA; ALTER MATERIALIZED VIEW days SET (retentions = '6M')"),
         "SELECT remove_retention_policy('r'); SELECT add_retention_policy('r', '6M')",
         "SELECT remove_retention_policy('r'); SELECT add_retention_policy('r', interval '6M')",
         "SET CLUSTER SETTING ts.future_rows.after = '6M'",

@@ -180,13 +180,12 @@ static void play(const struct scene *s, int64_t interval, int64_t offset, bool c
         for (size_t i = 0; i < 3; i++) {
             const struct sender *x = &s->senders[i];
             p.series = x->series;
-            for (; x->first + sent[i] < x->end; sent[i]++) {
+            for (bool is_taken = true; is_taken && x->first + sent[i] < x->end;) {
                 int64_t second =
                     1000 + ((x->first + sent[i]) * interval) + (x->replica[0] == 'b' ? offset : 0);
                 p.node += changes_nodes;
-                if (second > now || offer(&p, x->replica, second, now) == HELD) {
-                    break;
-                }
+                is_taken = second <= now && offer(&p, x->replica, second, now) != HELD;
+                sent[i] += is_taken;
             }
         }
     }
