@@ -254,7 +254,8 @@ static const struct database *find_database(struct influxql_run *run, const char
     } else if (!catalog_has_database(c->catalog, bytes_str(name))) {
         sql_fail(c, SQLSTATE_INVALID_CATALOG_NAME, "database not found: %s", name);
     }
-    return sql_failed(c) ? NULL : catalog_find_database(c->catalog, bytes_str(name));
+    return name == NULL || sql_failed(c) ? NULL
+                                         : catalog_find_database(c->catalog, bytes_str(name));
 }
 
 static void add_measurements(struct influxql_run *run, const struct influxql_source *source,
