@@ -5,6 +5,7 @@ libfaketime moves the wall clock of a node, and leaves its monotonic clock alone
 """
 
 import glob
+import json
 import os
 import pathlib
 import signal
@@ -19,6 +20,7 @@ from sql_nodes import SqlCluster
 from upgrade_cluster import released
 
 PROGRAMS = sys.argv.pop(1)
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 YEARS = "+1825d"
 SCHEMA = """
 CREATE TABLE b (ts timestamptz PRIMARY KEY, v int);
@@ -64,8 +66,7 @@ class ClockCluster(SqlCluster):
         self.start_all()
 
     def metric(self, name, node=0):
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f"{self.url(node)}/metrics", timeout=WAIT_SECONDS) as response:
+        with OPENER.open(f"{self.url(node)}/metrics", timeout=WAIT_SECONDS) as response:
             values = dict(line.rsplit(" ", 1) for line in response.read().decode().splitlines())
         return float(values[f"tidemark_{name}_seconds"])
 
@@ -83,6 +84,16 @@ class Case(unittest.TestCase):
         c.wait(event, lambda: c.metric(metric, node) > 1800 * 86400)
         c.wait("the log", lambda: c.log_lines(node, 0, event))
         self.assertIn("is 1825d ahead", c.run("status").stdout)
+
+    def expect_current_metadata(self, c, node):
+        point = {"timeUnixNano": time.time_ns(), "asInt": 1}
+        metric = {"name": "g", "gauge": {"dataPoints": [point]}}
+        body = json.dumps({"resourceMetrics": [{"scopeMetrics": [{"metrics": [metric]}]}]})
+        request = urllib.request.Request(f"{c.url(node)}/prometheus/t/api/v1/otlp/v1/metrics",
+                                         body.encode(), {"Content-Type": "application/json"})
+        OPENER.open(request, timeout=WAIT_SECONDS).close()
+        stored = c.psql("SELECT extract(epoch FROM time) FROM metadata", database="t")
+        self.assertAlmostEqual(float(stored), time.time(), delta=2 * 86400)
 
     def expect_current_times(self, c):
         c.psql("ALTER SYSTEM SET wal_level = logical")
@@ -110,16 +121,30 @@ class Guard(Case):
         c.await_trust()
         self.assertEqual(c.psql(SUMS), "11|11")
 
+    def test_a_repair_warns_if_the_current_bucket_stays_frozen(self):
+        c = self.enterContext(ClockCluster(PROGRAMS, 1))
+        c.psql(SCHEMA.replace("1 hour", "1000 days").replace(" - interval '3 hours'", ""))
+        c.set_clocks(YEARS)
+        self.expect_report(c, 0, "clock_held", "clock-held")
+        self.assertNotIn("frozen", c.run("sql", "-e", "SELECT accept_clock()").stderr)
+        c.psql("SELECT drop_chunks('b', interval '1 day')")
+        c.set_clocks("+0")
+        self.expect_report(c, 0, "clock_behind_log", "clock-behind-log")
+        self.assertIn("stays frozen", c.run("sql", "-e", "SELECT accept_clock()").stderr)
+
     def test_a_cluster_names_one_wrong_clock_and_a_follower_accepts_all(self):
         c = self.enterContext(ClockCluster(PROGRAMS, 3))
         c.psql(SCHEMA)
         leader = c.await_leader()
         c.set_clocks(YEARS, leader)
         self.expect_report(c, leader, "clock_skew", "clock-differs")
+        self.expect_current_metadata(c, leader)
         self.expect_current_times(c)
         c.set_clocks(YEARS)
         for node in range(3):
             self.expect_report(c, node, "clock_held", "clock-held")
+        with self.assertRaisesRegex(Failure, "read-only transaction"):
+            c.psql("BEGIN READ ONLY; SELECT accept_clock()")
         self.assertEqual(c.psql(SUMS), "11|11")
         c.psql("SELECT accept_clock()", c.followers()[0])
         c.await_trust()

@@ -129,6 +129,10 @@ class Sources(unittest.TestCase):
         self.write(b)
         self.assertEqual((len(self.rows()), self.account()), (2, ["samples|pair_unchecked|3"]))
 
+    def test_a_replica_without_a_cluster_is_stored_and_reported(self):
+        self.write(series("m", [0], clutser="eu", __replica__="a"))
+        self.assertEqual((len(self.rows()), self.account()), (1, ["samples|pair_unchecked|1"]))
+
     def test_the_labels_of_a_pair_can_be_set_for_writes_and_reads(self):
         def read(matcher):
             request = messages.read_request([("__name__", "=~", ".+"), matcher], 0, 2**50)

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/hash.h"
+#include "node/member/commit/member_clock.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/metrics/metric_pairs.h"
 #include "tsdb/metrics/metric_points.h"
@@ -44,6 +45,15 @@ static void release(void *state)
     metric_write_deinit(&m->write);
     mem_free(m->database);
     mem_free(m);
+}
+
+/* Dates metadata and judges the senders of a pair, so one node's wrong clock must not move it. */
+static int64_t cluster_time_ms(const struct service *s)
+{
+    uint64_t voters_ms = s->member != NULL && member_tsdb(s->member) != NULL
+                             ? member_time_of_voters_ms(s->member)
+                             : 0;
+    return voters_ms != 0 ? (int64_t)voters_ms : io_wall_us(s->io) / 1000;
 }
 
 /* 0: it does not exist. */
@@ -218,7 +228,7 @@ static void gate(struct call *c)
                   NULL);
         return;
     }
-    request_of(c)->write.now_ms = io_wall_us(c->service->io) / 1000;
+    request_of(c)->write.now_ms = cluster_time_ms(c->service);
     member_view_opened(c->member);
     call_submit(c, LANE_APPLY, work_pin, done_pin);
 }
@@ -414,7 +424,7 @@ static void start(struct service *s, struct metric_request *m, struct ingest_req
                                                     .release = release};
     m->service = s;
     m->held_size_max = service_limit(s, LIMIT_REQUESTS_SIZE);
-    m->write.now_ms = io_wall_us(s->io) / 1000;
+    m->write.now_ms = cluster_time_ms(s);
     m->write.options = (struct metric_options){
         .cluster_label = read_option(&r, METRIC_CLUSTER_PARAMETER, "tidemark-cluster-label"),
         .replica_label = read_option(&r, METRIC_REPLICA_PARAMETER, "tidemark-replica-label"),

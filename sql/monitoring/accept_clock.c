@@ -4,6 +4,7 @@
 #include "sql/functions/sql_function.h"
 #include "sql/session/sql_backend.h"
 #include "sql/session/sql_figures.h"
+#include "sql/session/sql_statement_kind.h"
 #include "tsdb/clock_state.h"
 #include "tsdb/rollup/rollup_rewind.h"
 
@@ -39,6 +40,11 @@ static void warn_of_remains(struct sql_session *s, const struct version *v, uint
                                "\"%.63s.%.63s\" is still frozen into the future, so it counts no "
                                "new rows. DELETE its future buckets, and call accept_clock() again",
                                t->database, t->name);
+        } else if (rollup_is_frozen_at(v, t, now_ms)) {
+            sql_session_notice(s, "WARNING", SQLSTATE_WARNING,
+                               "the current bucket of \"%.63s.%.63s\" stays frozen, so the view "
+                               "counts new rows only from its next bucket on",
+                               t->database, t->name);
         }
     }
 }
@@ -50,7 +56,8 @@ static bool accept_clock(struct sql_call *call)
     struct sql_clock_figures clock = {0};
     struct tsdb_view *v = NULL;
     struct err e;
-    if (!sql_figures_read(c, SQL_FIGURES_CLOCK, &clock)) {
+    if (!sql_context_may_write(c, call->function->name) ||
+        !sql_figures_read(c, SQL_FIGURES_CLOCK, &clock)) {
         return false;
     }
     if (propose(b, clock.voters_ms, &e) != ERR_OK || b->pin(b->self, false, &v, &e) != ERR_OK) {

@@ -177,6 +177,14 @@ static bool prepare(struct sql_portal *portal)
     return true;
 }
 
+bool sql_context_may_write(struct sql_context *c, const char *function)
+{
+    const struct sql_transaction *t = sql_context_transaction(c);
+    return t == NULL || !sql_transaction_is_read_only(t) ||
+           sql_fail(c, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
+                    "cannot execute %s() in a read-only transaction", function);
+}
+
 bool sql_execution_may_write(struct sql_execution *x)
 {
     x->session->transaction_writes = true;

@@ -222,6 +222,8 @@ void sql_session_show_transaction(const struct sql_session *s,
                                   const struct sql_activity_transaction *t);
 /* Of the session that runs a function; NULL: it runs outside a session. */
 struct sql_transaction *sql_context_transaction(const struct sql_context *c);
+/* For a function that changes data. It fails in a read-only transaction. */
+bool sql_context_may_write(struct sql_context *c, const char *function);
 
 /* The state of a session at a savepoint. Free 'variables' with sql_variables_free_savepoint(). */
 struct sql_session_savepoint {

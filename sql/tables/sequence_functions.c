@@ -52,13 +52,6 @@ static const struct table *need_sequence(struct sql_call *call, int64_t oid, uns
     return NULL;
 }
 
-static bool may_write(const struct sql_call *call)
-{
-    return !sql_transaction_is_read_only(sql_context_transaction(call->context)) ||
-           sql_fail(call->context, SQLSTATE_READ_ONLY_SQL_TRANSACTION,
-                    "cannot execute %s() in a read-only transaction", call->function->name);
-}
-
 /* A draw goes through the log. So nextval() also draws for the calls that are sure to follow, and
  * the statement keeps those values here. All its calls for one sequence share the stock. */
 struct stock {
@@ -92,7 +85,7 @@ static bool draw(struct sql_call *call, int64_t oid, size_t count, union sql_val
     struct sql_context *c = call->context;
     unsigned rights = ACCESS_INSERT | ACCESS_UPDATE;
     const struct table *t = need_sequence(call, oid, rights, rights);
-    if (t == NULL || !may_write(call)) {
+    if (t == NULL || !sql_context_may_write(call->context, call->function->name)) {
         return false;
     }
     struct sql_drawn *left = &stock_of(c, oid)->values;
@@ -151,7 +144,7 @@ static bool set_value(struct sql_call *call)
     struct sql_context *c = call->context;
     const struct table *t =
         need_sequence(call, call->args[0].integer, ACCESS_UPDATE, ACCESS_DEFINE);
-    if (t == NULL || !may_write(call)) {
+    if (t == NULL || !sql_context_may_write(call->context, call->function->name)) {
         return false;
     }
     const struct sequence_options *s = &t->declared.sequence;

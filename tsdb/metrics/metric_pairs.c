@@ -267,7 +267,7 @@ bool metric_pairs_applies(const struct metric_write *w)
 
 void metric_pairs_count_mixed(struct metric_write *w)
 {
-    if (w->replica.size > 0 && w->has_other_senders) {
+    if (w->lacks_cluster || (w->replica.size > 0 && w->has_other_senders)) {
         count_unchecked(w);
     }
 }

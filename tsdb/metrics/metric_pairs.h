@@ -34,7 +34,8 @@ enum metric_verdict { METRIC_STORE, METRIC_WAIT };
 
 /* Whether the write has samples, all of one such sender. */
 bool metric_pairs_applies(const struct metric_write *w);
-/* Counts the samples as doubtful if the write mixes such a sender with other senders. */
+/* Counts the samples as doubtful if the write mixes such a sender with other senders, or names a
+ * replica without a cluster. */
 void metric_pairs_count_mixed(struct metric_write *w);
 /* Removes the duplicates from the write, and counts them there. The verdict is for the other
  * samples: after METRIC_WAIT, call it again with a later view. With METRIC_STORE it may add rows to

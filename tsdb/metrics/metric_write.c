@@ -207,6 +207,7 @@ static void take_sender(struct metric_write *w)
     }
     if (place < l->count) {
         cluster = metric_labels_get(l, metric_options_cluster_label(&w->options));
+        w->lacks_cluster |= cluster.size == 0;
     }
     if (cluster.size > 0) {
         replica = l->items[place].value;

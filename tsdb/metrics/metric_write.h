@@ -94,6 +94,7 @@ struct metric_write {
     struct bytes *clusters; /* of all such series, each once */
     size_t cluster_count;
     bool has_other_senders; /* some series has another replica, or is of no pair */
+    bool lacks_cluster;     /* a series has the replica's label alone */
 
     /* Its own. */
     struct arena arena;

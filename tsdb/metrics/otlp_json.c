@@ -118,10 +118,14 @@ struct level {
     struct json_members members;
     const struct field *field;
     bool is_array;
-    size_t mark; /* of an object's message */
+    size_t mark;      /* of an object's message */
+    size_t start;     /* of its field in the output */
+    bool has_samples; /* a member is a value, or leads to values */
+    struct bytes unknown_key;
 };
 
 struct translation {
+    struct metric_write *write;
     struct buf out, text, decoded;
     struct level levels[OTLP_JSON_DEPTH_MAX];
     size_t depth;
@@ -289,9 +293,63 @@ static enum err_code put_value(struct translation *t, const struct field *f, str
     if (t->depth == OTLP_JSON_DEPTH_MAX) {
         return err_set(e, ERR_INVALID, "it has more than %d levels", OTLP_JSON_DEPTH_MAX);
     }
+    size_t start = t->out.size;
     size_t mark = is_array || t->depth == 0 ? 0 : wire_begin(&t->out, f->number);
-    t->levels[t->depth++] = (struct level){{.text = value}, f, is_array, mark};
+    t->levels[t->depth++] = (struct level){
+        .members = {.text = value}, .field = f, .is_array = is_array, .mark = mark, .start = start};
     return ERR_OK;
+}
+
+/* Whether a message has no purpose without the values in it. */
+static bool holds_samples(unsigned type)
+{
+    switch (type) {
+    case REQUEST:
+    case RESOURCE_METRICS:
+    case SCOPE_METRICS:
+    case METRIC:
+    case NUMBERS:
+    case HISTOGRAMS:
+    case EXPONENTIALS:
+    case SUMMARIES:
+    case NUMBER:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* 'f' is the field of the level's current member, or NULL. */
+static void note_member(struct translation *t, struct level *l, const struct field *f)
+{
+    static const char *const values[] = {"dataPoints", "asDouble", "asInt", "flags", NULL};
+    static const char *const unread[] = {"scope", "schemaUrl", "schema_url", NULL};
+    uint64_t position = 0;
+    if (f != NULL) {
+        l->has_samples |=
+            holds_samples(f->type) || read_name(bytes_str(f->name), values, &position);
+    } else if (l->members.value.data[0] != 'n' &&
+               !read_name(text_of(t, l->members.key), unread, &position)) {
+        l->unknown_key = l->members.key;
+    }
+}
+
+/* OTLP lets a receiver ignore unknown keys. One that stands in place of the values is probably
+ * misspelled, and would give no sample or a 0. */
+static void end_object(struct translation *t, const struct level *l)
+{
+    enum { KEY_SIZE_SHOWN = 60 };
+    struct bytes key = l->unknown_key;
+    if (holds_samples(l->field->type) && !l->has_samples && key.size > 0) {
+        struct err why;
+        (void)err_set(&why, ERR_INVALID, "there is no value in %s: check the key %.*s",
+                      l->field->name, key.size < KEY_SIZE_SHOWN ? (int)key.size : KEY_SIZE_SHOWN,
+                      (const char *)key.data);
+        metric_write_drop(t->write, METRIC_TABLE_SAMPLES, WRITE_REASON_INVALID_SAMPLE, &why);
+        t->out.size = l->start;
+    } else if (t->depth > 0) {
+        wire_end(&t->out, l->mark);
+    }
 }
 
 static enum err_code translate(struct translation *t, struct bytes text, struct err *e)
@@ -306,11 +364,15 @@ static enum err_code translate(struct translation *t, struct bytes text, struct 
         struct level *l = &t->levels[t->depth - 1];
         if (json_reader_next(&l->members)) {
             const struct field *f = find_field(t, l);
+            note_member(t, l, f);
             if (f != NULL) {
                 code = put_value(t, f, l->members.value, f->count == MANY && !l->is_array, e);
             }
-        } else if (--t->depth > 0 && !l->is_array) {
-            wire_end(&t->out, l->mark);
+        } else {
+            t->depth--;
+            if (!l->is_array) {
+                end_object(t, l);
+            }
         }
     }
     return code;
@@ -318,7 +380,7 @@ static enum err_code translate(struct translation *t, struct bytes text, struct 
 
 enum err_code otlp_json_read(struct bytes text, struct metric_write *w, struct err *e)
 {
-    struct translation t = {0};
+    struct translation t = {.write = w};
     enum err_code code = translate(&t, text, e) == ERR_OK
                              ? otlp_metrics_read(buf_bytes(&t.out), w, e)
                              : err_wrap(e, "the body is not valid OTLP JSON");

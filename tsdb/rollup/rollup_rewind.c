@@ -29,6 +29,13 @@ bool rollup_is_frozen_ahead(const struct version *v, const struct table *view, u
     return s != NULL && s->frozen > rollup_round_up(&s->scale, present_end(view, now_ms));
 }
 
+bool rollup_is_frozen_at(const struct version *v, const struct table *view, uint64_t now_ms)
+{
+    const struct rollup_state *s = rollups_find(v->rollups, view->id);
+    return s != NULL && rollup_has_clock(&view->declared.rollup) &&
+           s->frozen > rollup_time_at(view->store, (int64_t)now_ms);
+}
+
 /* --- proposing --- */
 
 enum err_code rollup_rewind_prepare(const struct tsdb_view *v, uint64_t now_ms, struct buf *body,

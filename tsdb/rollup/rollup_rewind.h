@@ -11,6 +11,8 @@
 
 /* Any thread. Whether a materialized view has frozen a bucket that has not begun. */
 bool rollup_is_frozen_ahead(const struct version *v, const struct table *view, uint64_t now_ms);
+/* Whether the bucket of this time is frozen. */
+bool rollup_is_frozen_at(const struct version *v, const struct table *view, uint64_t now_ms);
 
 /* Any thread. Appends the body of an ACCEPT_CLOCK. It has the errors of a scan. */
 MUST_CHECK enum err_code rollup_rewind_prepare(const struct tsdb_view *v, uint64_t now_ms,

@@ -45,6 +45,23 @@ TEST(otlp_json, a_label_that_is_no_text_drops_only_its_sample)
     expect_point("'attributes':[{'key':'k','value':{'stringValue':'a\\ud800'}}]", ERR_OK, "");
 }
 
+TEST(otlp_json, a_misspelled_key_in_place_of_the_values_is_reported)
+{
+    expect_point("'timeUnixNano':2e6,'value':1", ERR_OK, "");
+    static const char *const cases[][2] = {
+        {"{\"resourceSpans\":[{}]}", "resourceSpans"},
+        {"{\"resourceMetrics\":[{\"scopeMetrics\":[{\"metrics\":[{\"Gauge\":{}}]}]}]}", "Gauge"},
+        {"{\"resourceMetrics\":[{\"scopeMetrics\":[{\"scope\":{},\"metrics\":null}]}]}", NULL},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct metric_write w = {0};
+        EXPECT_INT(otlp_json_read(bytes_str(cases[i][0]), &w, NULL), ERR_OK);
+        EXPECT_UINT(w.dropped_count, cases[i][1] != NULL);
+        EXPECT(cases[i][1] == NULL || strstr(w.drop_reason.text, cases[i][1]) != NULL);
+        metric_write_deinit(&w);
+    }
+}
+
 TEST(otlp_json, an_error_names_the_field)
 {
     expect_point("'asInt':'9223372036854775808'", ERR_INVALID, "asInt");
