@@ -25,9 +25,9 @@ include(TidemarkRoom)
 include(TidemarkProto)
 enable_testing()
 
-# The order does not matter to the linker; it is that of the design's table.
-set(rooms lib/base lib/io proto wal raft tsdb lib/rpc lib/formats/csv lib/formats/parquet lib/s3
-    lib/locks sql node cli)
+# The order does not matter to the linker; it is that of scripts/rooms.txt.
+set(rooms lib/base lib/io proto wal raft tsdb net/rpc formats/csv formats/parquet net/s3
+    lib/locks query/sql ingest query/promql query/influxql node cli)
 if(TIDEMARK_TESTS)
     list(APPEND rooms lib/testkit cluster-tests/sim bench cluster-tests scripts docker)
 else()

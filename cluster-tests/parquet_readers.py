@@ -4,7 +4,7 @@
 parquet_readers.py PROGRAMS
 
 'scripts/nightly parquet' builds the two readers. TIDEMARK_SEED chooses the random values.
-TIDEMARK_UPDATE_GOLDEN=1 rewrites the files of sql/test/parquet/ once both readers agree with them.
+TIDEMARK_UPDATE_GOLDEN=1 rewrites query/sql/test/parquet/ once both readers agree with the files.
 """
 
 import json
@@ -27,7 +27,7 @@ PROGRAMS = sys.argv.pop(1)
 DUCKDB, ARROW = go_peer("duckdb"), go_peer("arrow-go")
 SEED = int(os.environ.get("TIDEMARK_SEED", "1"))
 ROWS = 3000 if os.environ.get("TIDEMARK_ROUNDS") == "full" else 150
-GOLDEN = ROOT / "sql/test/parquet"
+GOLDEN = ROOT / "query/sql/test/parquet"
 NUMBER = KINDS[2]
 NANOS = Kind("", "SMALLINT", "int16", [], None, int)
 TIME = next(kind for kind in KINDS if kind.sql == "timestamptz")

@@ -23,7 +23,7 @@ ALL = set(USERS)
 
 @dataclass
 class Case:
-    words: str  # of its row in sql/access/rights_table.c
+    words: str  # of its row in query/sql/access/rights_table.c
     text: str  # statements, separated by "; "
     allowed: set[str]
     before: str = ""  # the admin runs these two

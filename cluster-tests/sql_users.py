@@ -106,7 +106,7 @@ class Cluster(Nodes):
         cls.add_users()
 
     def test_the_matrix_has_every_row_of_the_table_of_rights(self):
-        source = (ROOT / "sql/access/rights_table.c").read_text()
+        source = (ROOT / "query/sql/access/rights_table.c").read_text()
         rows = re.search(r"statements\[\] = \{(.*?)\n\};", source, re.S).group(1)
         self.assertEqual(set(re.findall(r'\{"([^"]*)"', rows)), {case.words for case in CASES})
 

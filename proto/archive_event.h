@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The body of an ARCHIVE command (command.h). tsdb/archive_state.h applies it.
+/* The body of an ARCHIVE command (command.h). tsdb/state/archive_state.h applies it.
  *
  *   body:  kind u8 | number varint | text blob | lost place u64, unless it is 0
  *

@@ -8,10 +8,10 @@
  *   traits           enum command_trait                              proto/command.c
  *   object           the fields of the body that name its table      proto/command.c
  *   rights           what its sender needs, and the audit log's text tsdb/access/command_rights.c
- *   validate         before it is proposed; NULL: nothing to check   tsdb/command_handlers.c
- *   apply            NULL: tsdb/apply.c handles the whole entry      tsdb/command_handlers.c
+ *   validate         before it is proposed; NULL: nothing to check   tsdb/apply/command_handlers.c
+ *   apply            NULL: tsdb/apply/apply.c handles the whole entry      tsdb/apply/command_handlers.c
  *
- * A new command needs a row here and its functions in tsdb/command_handlers.c. The comment before a
+ * A new command needs a row here and its functions in tsdb/apply/command_handlers.c. The comment before a
  * row names the format of the body. */
 #ifndef TIDEMARK_PROTO_COMMAND_LIST_H
 #define TIDEMARK_PROTO_COMMAND_LIST_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The body of a LEASE command, a log.v1.LeaseChange. Only a leader or a standalone node proposes
- * one. tsdb/leases.h has its effect. */
+ * one. tsdb/state/leases.h has its effect. */
 #ifndef TIDEMARK_PROTO_LEASE_CHANGE_H
 #define TIDEMARK_PROTO_LEASE_CHANGE_H
 

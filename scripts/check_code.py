@@ -54,7 +54,7 @@ EXPLAINED_IN = ("docs/reference/log-messages.md",)
 # A string that is the class of an SQLSTATE and three more characters, where SQL is spoken.
 SQLSTATE = re.compile(r'"(?:0[0-389ABFLPZ]|2[0-8BDF]|3[489BDF]|4[024]|5[34578]|72|F0|HV|P0|XX)'
                       r'[0-9A-Z]{3}"')
-SQLSTATE_ROOMS = ("sql", "node", "rpc", "cli")
+SQLSTATE_ROOMS = ("sql", "ingest", "promql", "influxql", "node", "rpc", "cli")
 
 
 def check(tree):
@@ -73,7 +73,7 @@ def may_include(tree, file, room):
         return False
     allowed = tree.rooms[file.room] | {file.room}
     if file.is_test:
-        allowed = allowed | {"testkit"}
+        allowed = allowed | {"testkit"} | tree.rooms.get(file.room + "/test", set())
     return room in allowed
 
 

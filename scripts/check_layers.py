@@ -30,7 +30,7 @@ def entry_of(path: str, patterns: list[str]) -> str:
 
 
 def check_includes(tree: Tree, file: File, entries: dict[str, str], rows: dict[str, int]) -> None:
-    own = entries[file.path]
+    own = entries[file.include_name]
     for found in INCLUDE.finditer(file.text):
         other = entries.get(found[2], "")
         if found[2].startswith(file.room + "/") and rows.get(other, 0) > rows[own]:
@@ -43,11 +43,11 @@ def check(tree: Tree) -> None:
     rooms = {entry.split("/")[0] for entry in rows}
     patterns = [entry for entry in rows if "." in entry]
     files = [f for f in tree.c_files() if f.room in rooms and not f.is_test]
-    entries = {f.path: entry_of(f.path, patterns) for f in files}
+    entries = {f.include_name: entry_of(f.include_name, patterns) for f in files}
     for folder in set(entries.values()) - set(rows):
         tree.report(folder, 0, "layer", f"give the folder a row in {TABLE}")
     for entry in set(rows) - set(entries.values()):
         tree.report(TABLE, rows[entry], "layer", f"{entry} has no C file: take it out")
     for file in files:
-        if entries[file.path] in rows:
+        if entries[file.include_name] in rows:
             check_includes(tree, file, entries, rows)

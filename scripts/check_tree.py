@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 BUILD = pathlib.Path("build")
 EXCUSE = re.compile(r"check: ([a-z-]+): \S+ \S+")  # the rule, then a reason in words
-ROOM_PARENT = re.compile(r"lib/formats/|lib/|cluster-tests/(?=sim/)|")  # folders that hold rooms
+ROOM_PARENT = re.compile(r"lib/|net/|formats/|query/|cluster-tests/(?=sim/)|")  # folders that hold rooms
 STRING_OR_COMMENT = re.compile(
     r"""/\*.*?\*/|//[^\n]*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""", re.DOTALL)
 

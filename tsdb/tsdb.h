@@ -35,8 +35,8 @@
 #include "base/log.h"
 #include "io/io.h"
 #include "proto/command.h"
+#include "tsdb/apply/write_losses.h"
 #include "tsdb/settings/setting_key.h"
-#include "tsdb/write_losses.h"
 
 struct tsdb;
 

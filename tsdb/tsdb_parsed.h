@@ -4,7 +4,7 @@
 #ifndef TIDEMARK_TSDB_TSDB_PARSED_H
 #define TIDEMARK_TSDB_TSDB_PARSED_H
 
-#include "tsdb/precheck.h"
+#include "tsdb/apply/precheck.h"
 #include "tsdb/store/parsed_write.h"
 #include "tsdb/tsdb.h"
 

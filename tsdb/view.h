@@ -5,9 +5,9 @@
 
 #include <stdatomic.h>
 
+#include "tsdb/state/version.h"
 #include "tsdb/store/row_merge.h"
 #include "tsdb/tsdb.h"
-#include "tsdb/version.h"
 
 struct tsdb_view {
     struct version *version;         /* pinned */

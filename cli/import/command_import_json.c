@@ -12,8 +12,8 @@
 #include "cli/import/import_text.h"
 #include "cli/import/json_flags.h"
 #include "io/io_posix.h"
+#include "proto/influx/line_protocol.h"
 #include "proto/ingest/data_format.h"
-#include "proto/line_protocol.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 

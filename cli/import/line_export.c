@@ -6,8 +6,8 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/text/ascii.h"
-#include "proto/influx_query.h"
-#include "proto/line_protocol.h"
+#include "proto/influx/influx_query.h"
+#include "proto/influx/line_protocol.h"
 
 enum { NAME_SIZE = LIMIT_SCHEMA_NAME_SIZE_MAX + 1, SOURCES_MAX = 4 * LIMIT_DATABASES_MAX };
 

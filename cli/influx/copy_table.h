@@ -8,7 +8,7 @@
 #ifndef TIDEMARK_CLI_INFLUX_COPY_TABLE_H
 #define TIDEMARK_CLI_INFLUX_COPY_TABLE_H
 
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 
 /* The times that InfluxDB can store. */
 #define COPY_TIME_MIN (INT64_MIN + 2)

@@ -9,7 +9,7 @@
 #include "base/text/ascii.h"
 #include "base/text/quote.h"
 #include "cli/mqtt/mqtt_payload.h"
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"

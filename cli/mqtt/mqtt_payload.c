@@ -6,7 +6,7 @@
 #include "base/text/ascii.h"
 #include "base/text/json_writer.h"
 #include "base/utf8.h"
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 

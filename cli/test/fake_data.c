@@ -8,7 +8,7 @@
 #include "cli/client/cluster_client.h"
 #include "cli/test/fake_parts.h"
 #include "csv/value_text.h"
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 #include "proto/wire.h"
 
 void fake_open_session(struct server *s, struct grpc_call *call, struct bytes message)

@@ -2,7 +2,7 @@
 /* Any bytes as a payload. Converted lines are all valid, and leave the next message alone. */
 #include "base/check.h"
 #include "cli/mqtt/mqtt_payload.h"
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

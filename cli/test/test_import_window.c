@@ -341,7 +341,7 @@ TEST(import_window, an_attempt_that_was_never_processed_is_not_uncertain)
 
 /* --- random worlds ---
  *
- * A cluster in miniature: one state that remembers answers as tsdb/sessions.h does,
+ * A cluster in miniature: one state that remembers answers as tsdb/state/sessions.h does,
  * a network that delays requests past their time-out, loses them, and loses answers. */
 
 enum { KEYS = 40, ROWS = 3, BATCHES = 60, MESSAGES_MAX = 512, WORLDS = 150 };

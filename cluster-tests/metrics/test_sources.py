@@ -203,7 +203,7 @@ class Sources(unittest.TestCase):
         self.post(OTLP, messages.otlp_of_every_kind(5))
         expected = sorted(self.sql(tables))
         self.database += "_2"
-        text = (ROOT / "tsdb/test/corpus/otlp_json/every-kind").read_bytes()
+        text = (ROOT / "ingest/test/corpus/otlp_json/every-kind").read_bytes()
         self.assertEqual(self.post(OTLP, text, headers=JSON).body, b"{}")
         self.assertEqual((sorted(self.sql(tables)), len(expected)), (expected, 17))
         partial = json.loads(self.post(OTLP, text.replace(b"CUMULATIVE", b"DELTA"), 200, JSON).body)

@@ -13,7 +13,7 @@
 #include "proto/cluster_version.h"
 #include "proto/wire.h"
 #include "sim/world.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 
 enum { PAUSE_MIN_MS = 50, PAUSE_MAX_MS = 500, RETENTION_MS = 3000, KEYS = 8, ROWS_MAX = 8 };
 enum { KEY_SIZE = 24 };

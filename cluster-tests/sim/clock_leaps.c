@@ -5,8 +5,8 @@
 #include <inttypes.h>
 
 #include "node/member/member_internal.h"
-#include "tsdb/db.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/state/db.h"
 
 enum { PAUSE_MIN_MS = 300, PAUSE_MAX_MS = 4000, YEARS_MAX = 20 };
 enum { MARGIN_MS = WORLD_SMALL_CLOCK_STEP_MS + 100 };

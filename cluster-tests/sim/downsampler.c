@@ -21,10 +21,10 @@
 #include "proto/write_builder.h"
 #include "sim/world.h"
 #include "tsdb/catalog/table_edit.h"
-#include "tsdb/db.h"
 #include "tsdb/query/scan.h"
 #include "tsdb/rollup/rollup.h"
 #include "tsdb/rollup/rollup_refresh.h"
+#include "tsdb/state/db.h"
 
 enum { KEYS = 3, CELL_MS = 250, CELLS = 2048, CHANGED_MAX = 16, PAUSE_MAX_MS = 120 };
 enum { FINE_MS = 2000, COARSE_MS = 6000, BUCKETS = (CELLS * CELL_MS / FINE_MS) + 1 };

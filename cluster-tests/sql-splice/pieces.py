@@ -26,7 +26,8 @@ def from_comparison():
 
 
 def from_recorded_answers():
-    pairs = (line.split(" ==> ") for line in lines_of(*sorted(ROOT.glob("sql/test/answers/*.txt"))))
+    files = sorted(ROOT.glob("query/sql/test/answers/*.txt"))
+    pairs = (line.split(" ==> ") for line in lines_of(*files))
     return [pair[0] if pair[0].startswith(("SELECT ", "WITH ")) else f"SELECT {pair[0]}"
             for pair in pairs if len(pair) == 2 and not pair[1].startswith("ERROR")]
 
@@ -59,7 +60,7 @@ def collect():
 
 def kinds_without_piece(texts):
     """unit.sql.rights_table ensures that the table of rights lists every kind of statement."""
-    source = (ROOT / "sql/access/rights_table.c").read_text()
+    source = (ROOT / "query/sql/access/rights_table.c").read_text()
     kinds = re.findall(r'\{"([^"]+)",', re.search(r"(?s)statements\[\] = \{.*?\n\};", source)[0])
     assert kinds, "rights_table.c lists no statements"
     statements = [f"{part.lower().strip()} " for text in texts for part in text.split(";")]

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/access/line_rights.h"
 
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 
 enum err_code line_rights_check(const struct access *a, struct actor actor, struct bytes database,
                                 struct bytes text, struct err *e)

@@ -8,8 +8,8 @@
 #include "base/text/utc_text.h"
 #include "node/cluster/clock_guard.h"
 #include "proto/cluster_version.h"
-#include "tsdb/archive_state.h"
-#include "tsdb/clock_state.h"
+#include "tsdb/state/archive_state.h"
+#include "tsdb/state/clock_state.h"
 #include "wal/wal.h"
 
 struct replay {

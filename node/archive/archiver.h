@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The part of the member that stores the archive.
  *
- * The replicated state lists the files that are due (tsdb/archive_state.h). The leader, or a
+ * The replicated state lists the files that are due (tsdb/state/archive_state.h). The leader, or a
  * standalone node, copies them one at a time, the oldest first (archive_copy.h). It reports each
  * outcome in the log, so a new leader continues where the last one stopped. A file is thus stored
  * at least once, and always with the same bytes. Every node keeps the entries of unstored files.
@@ -14,7 +14,7 @@
 
 #include "node/member/member.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
-#include "tsdb/archive_state.h"
+#include "tsdb/state/archive_state.h"
 
 struct archiver;
 

@@ -6,11 +6,11 @@
 #include "proto/lease_change.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
-#include "tsdb/archive_state.h"
 #include "tsdb/changes/change_log.h"
-#include "tsdb/last_backup.h"
-#include "tsdb/leases.h"
 #include "tsdb/settings/settings.h"
+#include "tsdb/state/archive_state.h"
+#include "tsdb/state/last_backup.h"
+#include "tsdb/state/leases.h"
 
 struct start {
     struct tsdb *db;

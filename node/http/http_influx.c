@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The HTTP routes of InfluxDB's clients: /query for version 1 (sql/influxql/influxql.h), and
+/* The HTTP routes of InfluxDB's clients: /query for version 1 (influxql/influxql.h), and
  * /api/v2/buckets and /api/v2/orgs for version 2 (influx_bucket.h).
  *
  * A request that only manages databases gets no SQL session, because collectors send such requests
@@ -8,11 +8,11 @@
 
 #include "base/text/ascii.h"
 #include "base/text/json_text.h"
+#include "influxql/influx_plan.h"
+#include "influxql/influxql.h"
 #include "node/http/http_handlers.h"
 #include "node/http/influx_bucket.h"
 #include "rpc/http_pairs.h"
-#include "sql/influxql/influx_plan.h"
-#include "sql/influxql/influxql.h"
 #include "tsdb/access/access.h"
 
 static const char json_type[] = "application/json";

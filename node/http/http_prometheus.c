@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The routes under /prometheus/DATABASE/api/v1/ that read. sql/promql/promql_api.h serves them. */
+/* The routes under /prometheus/DATABASE/api/v1/ that read. promql/promql_api.h serves them. */
 #include <strings.h>
 
 #include "node/http/http_handlers.h"
+#include "promql/promql_api.h"
 #include "rpc/http_pairs.h"
-#include "sql/promql/promql_api.h"
 
 struct query {
     struct http_request *http;

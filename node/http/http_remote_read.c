@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* POST /prometheus/DATABASE/api/v1/read. */
 #include "node/http/http_handlers.h"
-#include "sql/promql/promql_remote_read.h"
+#include "promql/promql_remote_read.h"
 
 void http_remote_read(struct http_request *r, struct bytes body, void *context)
 {

@@ -7,7 +7,7 @@
 #ifndef TIDEMARK_NODE_HTTP_INFLUX_BUCKET_H
 #define TIDEMARK_NODE_HTTP_INFLUX_BUCKET_H
 
-#include "proto/influx_query.h"
+#include "proto/influx/influx_query.h"
 
 #define INFLUX_ORG_ID "0000000000000001" /* every organization name means this one */
 

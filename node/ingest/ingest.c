@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Line protocol is read in batches (tsdb/lines/line_batch.h), each of which goes through these states:
+/* Line protocol is read in batches (ingest/lines/line_batch.h), each of which goes through these states:
  *
  *      ┌──────── lines remain ─────────┐
  *      ▼                               │
@@ -8,13 +8,13 @@
  *      └── CATCHING_UP ◄──┴────────────┴── the catalog has changed since the lines were parsed
  *
  *   READING       the pool parses as many lines as fit in one batch into commands; a request
- *                 that is the only one is shared between its threads (tsdb/lines/line_pieces.h)
+ *                 that is the only one is shared between its threads (ingest/lines/line_pieces.h)
  *   CHANGING      the catalog changes are proposed, one after the other
  *   WRITING       the write requests are proposed, a few at a time
  *   INSERTING     after the last batch, a SQL session stores the lines of tables that are not plain
  *   CATCHING_UP   the node waits until it has applied all that the leader has committed
  *
- * JSON and metrics take the same path (tsdb/lines/line_source.h). Any other protocol goes from CATCHING_UP to INSERTING.
+ * JSON and metrics take the same path (ingest/lines/line_source.h). Any other protocol goes from CATCHING_UP to INSERTING.
  *
  * A node that lags, or replays its log, parses with an old catalog and old settings. So it
  * neither refuses a line nor creates anything until it has caught up once. A write also names
@@ -27,19 +27,19 @@
  * to other tables, which is why INSERTING comes last and only once.
  *
  * If a write fails for lack of cold rows, the batch is read again without the cold times, and the
- * request fails only at its end (tsdb/lines/line_outage.h). */
+ * request fails only at its end (ingest/lines/line_outage.h). */
 #include "node/ingest/ingest.h"
 
+#include "ingest/lines/line_outage.h"
+#include "ingest/lines/line_pieces.h"
+#include "ingest/lines/line_source.h"
+#include "ingest/metrics/metric_points.h"
 #include "node/member/commit/member_propose.h"
 #include "node/service/service_account.h"
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 #include "tsdb/access/access.h"
+#include "tsdb/apply/loss_account.h"
 #include "tsdb/catalog/catalog.h"
-#include "tsdb/lines/line_outage.h"
-#include "tsdb/lines/line_pieces.h"
-#include "tsdb/lines/line_source.h"
-#include "tsdb/loss_account.h"
-#include "tsdb/metrics/metric_points.h"
 #include "tsdb/store/parsed_write.h"
 #include "tsdb/transaction/cold_overlap.h"
 #include "tsdb/tsdb_series.h"

@@ -6,10 +6,10 @@
 #ifndef TIDEMARK_NODE_INGEST_INGEST_H
 #define TIDEMARK_NODE_INGEST_INGEST_H
 
+#include "ingest/lines/line_batch.h"
 #include "node/ingest/ingest_records.h"
 #include "node/service/service_internal.h"
 #include "tsdb/catalog/policy_links.h"
-#include "tsdb/lines/line_batch.h"
 
 /* Unpacked. It becomes several write requests. */
 enum { INGEST_BODY_SIZE_MAX = SERVICE_BATCH_SIZE_MAX };

@@ -3,12 +3,12 @@
  * docs/reference/http-files.md describes both. */
 #include <inttypes.h>
 
+#include "ingest/lines/line_source.h"
+#include "ingest/preview/file_preview.h"
 #include "node/ingest/ingest.h"
 #include "rpc/http_stream.h"
-#include "sql/records/file_preview.h"
 #include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
-#include "tsdb/lines/line_source.h"
 
 static const char json_type[] = "application/json";
 

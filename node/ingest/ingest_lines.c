@@ -7,8 +7,8 @@
 #include "node/access/line_rights.h"
 #include "node/ingest/ingest.h"
 #include "node/ingest/line_records.h"
+#include "proto/influx/line_protocol.h"
 #include "proto/ingest/data_format.h"
-#include "proto/line_protocol.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "tsdb/catalog/catalog.h"
 

@@ -6,9 +6,9 @@
 
 #include "base/text/json_text.h"
 #include "base/utf8.h"
+#include "ingest/otlp/otlp_json.h"
+#include "ingest/otlp/otlp_metrics.h"
 #include "node/ingest/metric_request.h"
-#include "tsdb/metrics/otlp_json.h"
-#include "tsdb/metrics/otlp_metrics.h"
 
 /* The fields of an ExportMetricsServiceResponse, and of a google.rpc.Status. */
 enum { PARTIAL_SUCCESS = 1, REJECTED_COUNT = 1, STATUS_CODE = 1, MESSAGE = 2 };

@@ -3,10 +3,10 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/apply/loss_account.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/declared_default.h"
 #include "tsdb/catalog/table_field.h"
-#include "tsdb/loss_account.h"
 
 enum { BATCH_SIZE = 4 * LIMIT_MIB, BATCH_SIZE_MAX = 4 * BATCH_SIZE }; /* of the parsed records */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Stores the records of one request through SQL's writer (sql/records/sql_records.h), in a session of
+/* Stores the records of one request through SQL's writer (ingest/records/sql_records.h), in a session of
  * the request's user.
  *
  *   init ──► sql_task_enqueue ──► parse() ── add, refuse ... ──► done()
@@ -9,9 +9,9 @@
 #ifndef TIDEMARK_NODE_INGEST_INGEST_RECORDS_H
 #define TIDEMARK_NODE_INGEST_INGEST_RECORDS_H
 
+#include "ingest/records/sql_records.h"
 #include "node/ingest/ingest_refusals.h"
 #include "node/sql/sql_task.h"
-#include "sql/records/sql_records.h"
 #include "tsdb/core/arena.h"
 
 struct ingest_records;

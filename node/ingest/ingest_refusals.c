@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/utf8.h"
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 
 void ingest_refusals_share(struct ingest_refusals *r, size_t group_count, unsigned shift)
 {

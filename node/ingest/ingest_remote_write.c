@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "ingest/prometheus/remote_write.h"
 #include "node/ingest/metric_request.h"
-#include "tsdb/metrics/remote_write.h"
 
 static void refuse(struct call *c, enum http_status status, const char *text)
 {

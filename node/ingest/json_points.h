@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Hands the records of a JSON request (sql/records/json_records.h) to the two writers: as points to a
+/* Hands the records of a JSON request (ingest/json/json_records.h) to the two writers: as points to a
  * batch if the table is plain, and otherwise to SQL's writer. */
 #ifndef TIDEMARK_NODE_INGEST_JSON_POINTS_H
 #define TIDEMARK_NODE_INGEST_JSON_POINTS_H
 
-#include "sql/records/json_records.h"
-#include "tsdb/lines/line_source.h"
+#include "ingest/json/json_records.h"
+#include "ingest/lines/line_source.h"
 
 struct ingest_records;
 

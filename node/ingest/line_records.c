@@ -2,7 +2,7 @@
 #include "node/ingest/line_records.h"
 
 #include "base/mem.h"
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 
 enum { VALUES_MAX = 2 * (LIMIT_COLUMNS_MAX + LIMIT_TAGS_MAX) }; /* a field may be repeated */
 

@@ -6,10 +6,10 @@
 #include <strings.h>
 
 #include "base/hash.h"
+#include "ingest/metrics/metric_pairs.h"
+#include "ingest/metrics/metric_points.h"
 #include "node/member/commit/member_clock.h"
 #include "tsdb/catalog/catalog.h"
-#include "tsdb/metrics/metric_pairs.h"
-#include "tsdb/metrics/metric_points.h"
 
 enum {
     MESSAGE_SIZE = ERR_TEXT_SIZE + 100,

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One request of a metrics protocol, from its body to the count of its samples. The pool unpacks and
- * decodes it (tsdb/metrics/metric_write.h), and ingest.h stores the rows. Loop only. */
+ * decodes it (ingest/metrics/metric_write.h), and ingest.h stores the rows. Loop only. */
 #ifndef TIDEMARK_NODE_INGEST_METRIC_REQUEST_H
 #define TIDEMARK_NODE_INGEST_METRIC_REQUEST_H
 
+#include "ingest/metrics/metric_write.h"
 #include "node/ingest/ingest.h"
 #include "proto/ingest/body_encoding.h"
-#include "tsdb/metrics/metric_write.h"
 
 struct metric_outcome {
     uint64_t sample_count; /* that the sender need not send again */

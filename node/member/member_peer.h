@@ -14,7 +14,7 @@
 #include "node/member/checkpoint/member_erasure.h"
 #include "node/member/member.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
-#include "tsdb/nodes.h"
+#include "tsdb/state/nodes.h"
 
 enum {
     MEMBER_PEERS_MAX = 2 * LIMIT_NODES_MAX,

@@ -6,7 +6,7 @@
 
 #include "node/member/member_internal.h"
 #include "tsdb/access/access.h"
-#include "tsdb/loss_account.h"
+#include "tsdb/apply/loss_account.h"
 #include "tsdb/series/series_limits.h"
 
 /* --- lists --- */

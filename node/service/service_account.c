@@ -5,8 +5,8 @@
 #include "node/access/request_rights.h"
 #include "node/service/metrics_text.h"
 #include "tsdb/access/access.h"
+#include "tsdb/apply/loss_account.h"
 #include "tsdb/catalog/catalog.h"
-#include "tsdb/loss_account.h"
 
 void service_account(const struct service *s, struct bytes database,
                      const struct write_tally *tally)

@@ -15,9 +15,9 @@
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire_message.h"
 #include "sql/catalog/sql_declared_printer.h"
-#include "tsdb/ask.h"
 #include "tsdb/catalog/database.h"
 #include "tsdb/settings/parameter.h"
+#include "tsdb/state/ask.h"
 
 enum { SETTING_NOTE_SIZE = 200 };
 

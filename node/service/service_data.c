@@ -7,7 +7,7 @@
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire_message.h"
-#include "tsdb/loss_account.h"
+#include "tsdb/apply/loss_account.h"
 #include "tsdb/series/series_limits.h"
 
 static unsigned durability_of(const struct member *m)

@@ -26,6 +26,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "ingest/metrics/series_notes.h"
 #include "node/disk/storage.h"
 #include "node/service/access/service_access.h"
 #include "node/service/process_stats.h"
@@ -41,7 +42,6 @@
 #include "rpc/http_server.h"
 #include "tsdb/account/write_tally.h"
 #include "tsdb/core/arena.h"
-#include "tsdb/metrics/series_notes.h"
 #include "tsdb/tsdb.h"
 
 struct sql_server;

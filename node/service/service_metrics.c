@@ -14,7 +14,7 @@
 #include "node/service/service_internal.h"
 #include "node/sql/sql_server.h"
 #include "rpc/tls_context.h"
-#include "tsdb/last_backup.h"
+#include "tsdb/state/last_backup.h"
 
 /* One number of a struct: a family of its own, or one sample of it. */
 struct metric {

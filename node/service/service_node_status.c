@@ -13,7 +13,7 @@
 #include "node/service/service_internal.h"
 #include "node/sql/sql_server.h"
 #include "proto/cluster_version.h"
-#include "tsdb/last_backup.h"
+#include "tsdb/state/last_backup.h"
 
 static char *copy_text(struct arena *a, const char *text)
 {

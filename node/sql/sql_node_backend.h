@@ -2,7 +2,7 @@
 /* The backend of a SQL session on a node (sql/session/sql_backend.h). It hides failovers.
  *
  * A read or change that finds no leader, or loses it, is tried again for SQL_LIMIT_FAILOVER_MS. A
- * change carries a request id (tsdb/sessions.h), so a repeat gets the first answer and has no
+ * change carries a request id (tsdb/state/sessions.h), so a repeat gets the first answer and has no
  * second effect. If the outcome stays unknown, the error is ERR_UNKNOWN_OUTCOME, and any other
  * error means that the change has had no effect.
  *

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as JSON for a new table and for a strict one. Every change and every write that comes
  * out is accepted, and each record is either stored or counted. */
+#include "ingest/test/line_catalog.h"
 #include "io/io_posix.h"
 #include "node/ingest/json_points.h"
-#include "tsdb/test/line_catalog.h"
 
 enum { ROUNDS_MAX = 3 };
 

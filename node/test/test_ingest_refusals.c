@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/ingest/ingest_refusals.h"
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 #include "testkit/test.h"
 
 TEST(ingest_refusals, the_lowest_positions_are_kept_in_order)

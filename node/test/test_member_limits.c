@@ -8,7 +8,7 @@
 #include "node/test/solo.h"
 #include "proto/wire.h"
 #include "testkit/test.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 
 enum {
     START_MS = 1500,

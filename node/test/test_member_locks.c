@@ -7,7 +7,7 @@
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "testkit/test.h"
-#include "tsdb/leases.h"
+#include "tsdb/state/leases.h"
 
 struct ask {
     struct lock_call call; /* first */

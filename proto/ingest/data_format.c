@@ -3,7 +3,7 @@
 
 #include "base/limits.h"
 #include "base/text/ascii.h"
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 
 enum { SAMPLE_SIZE = 64 * LIMIT_KIB };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as statements: each one that is read takes some text and has its names. */
 #include "base/check.h"
-#include "proto/influx_query.h"
+#include "proto/influx/influx_query.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

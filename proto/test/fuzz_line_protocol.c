@@ -2,7 +2,7 @@
 /* Any bytes as lines: what is handed out lies inside them, one behind the other, and
  * numbers of lines only rise. The usual fields are read as all others. */
 #include "base/check.h"
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 #include "proto/test/usual_fields.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "proto/influx_query.h"
+#include "proto/influx/influx_query.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #define TIDEMARK_PROTO_TEST_USUAL_FIELDS_H
 
 #include "base/check.h"
-#include "proto/line_protocol.h"
+#include "proto/influx/line_protocol.h"
 
 enum { USUAL_COUNT = 4 };
 

@@ -46,7 +46,8 @@ endfunction()
 function(tidemark_own_code target)
     # An include starts with the name of its component, whichever folder holds that.
     target_include_directories(${target} PRIVATE "${CMAKE_SOURCE_DIR}" "${CMAKE_SOURCE_DIR}/lib"
-        "${CMAKE_SOURCE_DIR}/lib/formats" "${CMAKE_SOURCE_DIR}/cluster-tests")
+        "${CMAKE_SOURCE_DIR}/net" "${CMAKE_SOURCE_DIR}/formats" "${CMAKE_SOURCE_DIR}/query"
+        "${CMAKE_SOURCE_DIR}/cluster-tests")
     target_include_directories(${target} SYSTEM PRIVATE "${TIDEMARK_GENERATED}")
     target_link_libraries(${target} PRIVATE tidemark_warnings)
     add_dependencies(${target} tidemark_version)

@@ -6,7 +6,7 @@
 #ifndef TIDEMARK_TSDB_CHANGES_CHANGE_CAPTURE_H
 #define TIDEMARK_TSDB_CHANGES_CHANGE_CAPTURE_H
 
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 
 /* The rows of a write, after its series were created. This and the next leave out the rows that
  * have expired, because no reader sees them. The rows before the time 'cutoff' were not stored. */

@@ -10,7 +10,7 @@
 #include "proto/transaction.h"
 #include "proto/wire.h"
 #include "tsdb/changes/change_capture.h"
-#include "tsdb/sections.h"
+#include "tsdb/state/sections.h"
 
 /* It decides where rows end, so every node must have the same. */
 enum { PIECE_SIZE_MAX = 64 * LIMIT_KIB };

@@ -18,8 +18,8 @@
 #define TIDEMARK_TSDB_CHECKPOINT_CHECKPOINT_H
 
 #include "tsdb/checkpoint/compaction_task.h"
-#include "tsdb/db.h"
 #include "tsdb/series/series_plan.h"
+#include "tsdb/state/db.h"
 #include "tsdb/tier/list_plan.h"
 #include "tsdb/tsdb_checkpoint.h"
 

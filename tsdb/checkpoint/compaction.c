@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/checkpoint/part_build.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/tsdb_checkpoint.h"
 
 struct merge {

@@ -10,7 +10,7 @@
 #define TIDEMARK_TSDB_CHECKPOINT_COMPACTION_H
 
 #include "tsdb/checkpoint/compaction_task.h"
-#include "tsdb/version.h"
+#include "tsdb/state/version.h"
 
 struct merge;
 

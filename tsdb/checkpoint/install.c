@@ -16,7 +16,7 @@
 #include "base/mem.h"
 #include "io/content_hash.h"
 #include "tsdb/checkpoint/manifest.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/tsdb_install.h"
 #include "tsdb/tsdb_repair.h"
 

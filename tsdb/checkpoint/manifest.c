@@ -9,8 +9,8 @@
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/series.h"
-#include "tsdb/sections.h"
 #include "tsdb/series/series_file.h"
+#include "tsdb/state/sections.h"
 #include "tsdb/tsdb_install.h"
 
 enum { HEADER_SIZE = 20, FORMAT_AT = 4, SIZE_AT = 8, CRC_AT = 16, PARTS_MAX = 65536 };

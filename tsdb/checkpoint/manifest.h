@@ -30,9 +30,9 @@
 #include "io/io.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/checkpoint/compaction_task.h"
-#include "tsdb/nodes.h"
-#include "tsdb/sessions.h"
 #include "tsdb/settings/settings.h"
+#include "tsdb/state/nodes.h"
+#include "tsdb/state/sessions.h"
 #include "tsdb/store/part.h"
 #include "tsdb/store/tombstones.h"
 

@@ -3,8 +3,8 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "tsdb/db.h"
 #include "tsdb/query/row_fetch.h"
+#include "tsdb/state/db.h"
 #include "tsdb/view.h"
 
 struct row_lookup {

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "tsdb/codec/block_column.h"
 #include "tsdb/codec/column_loops.h"
-#include "tsdb/query/cached/run_reader.h"
+#include "tsdb/query/run_reader.h"
 #include "tsdb/query/series_span.h"
 
 /* Which rows of the next block pass the filters, by its statistics. */

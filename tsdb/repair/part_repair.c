@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lists the corrupt parts of the current state, and reopens a part after its repair. */
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/tsdb_repair.h"
 
 static void add_damage(struct tsdb_damage *d, const struct part *p)

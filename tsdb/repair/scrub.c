@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/content_hash.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/tsdb_repair.h"
 
 struct tsdb_scrub {

@@ -6,13 +6,13 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire_message.h"
+#include "tsdb/apply/row_insert.h"
 #include "tsdb/rollup/rollup_export.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_refresh.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_store.h"
 #include "tsdb/rollup/rollup_words.h"
-#include "tsdb/row_insert.h"
 
 /* --- the watermark --- */
 

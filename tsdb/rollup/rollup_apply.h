@@ -5,7 +5,7 @@
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_APPLY_H
 
 #include "proto/rollup_change.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 
 /* A ROLLUP_ADVANCE: moves each watermark to the last bucket that has ended, and marks what it
  * passes. */

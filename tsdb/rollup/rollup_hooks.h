@@ -5,8 +5,8 @@
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_HOOKS_H
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_HOOKS_H
 
-#include "tsdb/db.h"
 #include "tsdb/rollup/rollup_marks.h"
+#include "tsdb/state/db.h"
 
 /* A mark of all series that exist. */
 struct rollup_mark rollup_mark_of_all(const struct tsdb *db, uint64_t index, int64_t first,

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a writer is told about a materialized view that has a start_offset
  * (docs/internals/safety-rules-rollups.md R14). Its user expects the buckets that are older than the
- * offset to stay, so each change that they follow is a loss (tsdb/write_losses.h). Here a month of
+ * offset to stay, so each change that they follow is a loss (tsdb/apply/write_losses.h). Here a month of
  * the offset has 30 days. Apply lane only. */
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_POLICY_H
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_POLICY_H
 
 #include "proto/rollup_change.h"
-#include "tsdb/db.h"
 #include "tsdb/rollup/rollup_marks.h"
+#include "tsdb/state/db.h"
 
 /* For rows that are written or removed. Those before 'cutoff' were dropped. */
 void rollup_count_followed_rows(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,

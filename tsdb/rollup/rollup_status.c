@@ -2,9 +2,9 @@
 #include "tsdb/rollup/rollup_status.h"
 
 #include "base/mem.h"
-#include "tsdb/db.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/state/db.h"
 
 /* What the parts have of a table. */
 static struct extent extent_of(const struct version *v, uint64_t table_id)

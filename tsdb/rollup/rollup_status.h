@@ -3,8 +3,8 @@
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_STATUS_H
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_STATUS_H
 
+#include "tsdb/state/version.h"
 #include "tsdb/tsdb.h"
-#include "tsdb/version.h"
 
 struct rollup_status {
     uint64_t id; /* of the view */

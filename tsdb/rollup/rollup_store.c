@@ -2,9 +2,9 @@
 #include "tsdb/rollup/rollup_store.h"
 
 #include "base/mem.h"
+#include "tsdb/apply/row_insert.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_words.h"
-#include "tsdb/row_insert.h"
 
 enum { MANIFEST_MARK_SIZE = 8 }; /* about */
 

@@ -3,8 +3,8 @@
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_STORE_H
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_STORE_H
 
-#include "tsdb/db.h"
 #include "tsdb/rollup/rollup_marks.h"
+#include "tsdb/state/db.h"
 
 /* One command's changes of one store. It begins with the first three fields and zeros. */
 struct store_change {

@@ -13,7 +13,7 @@
 #define TIDEMARK_TSDB_SERIES_SERIES_PLAN_H
 
 #include "tsdb/checkpoint/compaction_task.h"
-#include "tsdb/version.h"
+#include "tsdb/state/version.h"
 
 struct series_plan;
 

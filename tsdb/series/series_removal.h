@@ -16,7 +16,7 @@
 #define TIDEMARK_TSDB_SERIES_SERIES_REMOVAL_H
 
 #include "base/bytes.h"
-#include "tsdb/version.h"
+#include "tsdb/state/version.h"
 
 /* Appends one table, with as many of the ascending ids as keep 'out' below about size_max bytes. */
 void series_removal_put_table(struct buf *out, uint64_t table_id, const uint64_t *ids, size_t count,

@@ -8,8 +8,8 @@
 #include "proto/cluster_version.h"
 #include "testkit/fake_store.h"
 #include "tsdb/cold/cold_store.h"
-#include "tsdb/db.h"
 #include "tsdb/query/scan.h"
+#include "tsdb/state/db.h"
 #include "tsdb/store/cold_transfer.h"
 #include "tsdb/test/fixture.h"
 

@@ -4,8 +4,8 @@
 #define TIDEMARK_TSDB_TEST_FIXTURE_SERIES_H
 
 #include "proto/tidemark/log/v1/log.fields.h"
-#include "tsdb/db.h"
 #include "tsdb/series/series_sweep.h"
+#include "tsdb/state/db.h"
 #include "tsdb/test/fixture.h"
 
 UNUSED_OK static struct fixture open_with_files(const char *series_per_file)

@@ -6,7 +6,7 @@
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "testkit/fake_store.h"
 #include "tsdb/cold/cold_store.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/store/cold_transfer.h"
 #include "tsdb/test/fixture_steps.h"
 #include "tsdb/tier/tier_steps.h"

@@ -3,7 +3,7 @@
 #ifndef TIDEMARK_TSDB_TEST_FIXTURE_VACUUM_H
 #define TIDEMARK_TSDB_TEST_FIXTURE_VACUUM_H
 
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/test/fixture_steps.h"
 #include "tsdb/vacuum/vacuum.h"
 

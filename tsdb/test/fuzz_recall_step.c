@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as the series of a recall step for the table d.m of fixture.h, which has one series.
  * A step that is accepted is applied. */
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/test/fixture_steps.h"
 #include "tsdb/transaction/recall_step.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The input is the list of empty series in a CHECKPOINT command. */
 #include "base/check.h"
+#include "ingest/test/line_catalog.h"
 #include "proto/cluster_version.h"
 #include "tsdb/series/series_removal.h"
-#include "tsdb/test/line_catalog.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

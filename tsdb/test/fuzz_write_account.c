@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/utf8.h"
 #include "tsdb/account/write_account.h"
-#include "tsdb/write_losses.h"
+#include "tsdb/apply/write_losses.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/tier/tier_load.h"
 
 enum { MANY_PART_SPAN = 1000, MANY_PART_ROWS = 1000000 };

@@ -6,7 +6,7 @@
 #include "proto/table_steps.h"
 #include "proto/write_builder.h"
 #include "tsdb/catalog/table_edit.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/test/fixture_steps.h"
 
 /* Not finished. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/packed.h"
 #include "testkit/test.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/test/random_commands.h"
 #include "tsdb/tsdb_checkpoint.h"
 #include "tsdb/tsdb_install.h"

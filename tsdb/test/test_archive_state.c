@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/archive_state.h"
+#include "tsdb/state/archive_state.h"
 
 #include "tsdb/test/fixture.h"
 

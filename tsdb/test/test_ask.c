@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/ask.h"
+#include "tsdb/state/ask.h"
 
 #include "testkit/test.h"
-#include "tsdb/db.h"
 #include "tsdb/settings/settings.h"
+#include "tsdb/state/db.h"
 #include "tsdb/test/fixture_access.h"
 #include "tsdb/test/ordinary_fixture.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/checkpoint/cache_sweep.h"
 
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/store/part_cache.h"
 #include "tsdb/test/fixture.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/test/changes_fixture.h"
 
 static bool has_table(const struct fixture *f)

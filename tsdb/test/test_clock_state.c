@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The commit time and the hold in the replicated state. */
-#include "tsdb/clock_state.h"
+#include "tsdb/state/clock_state.h"
 
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
-#include "tsdb/last_backup.h"
+#include "tsdb/state/last_backup.h"
 #include "tsdb/test/clock_fixture.h"
 #include "tsdb/test/fixture_steps.h"
 

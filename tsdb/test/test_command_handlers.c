@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/command_handlers.h"
+#include "tsdb/apply/command_handlers.h"
 
 #include "base/random.h"
 #include "proto/cluster_version.h"

@@ -5,7 +5,7 @@
 
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/test/fixture.h"
 
 enum { ROWS = 300 }; /* with those of all parts more than a block holds */

@@ -3,7 +3,7 @@
 
 #include "base/random.h"
 #include "testkit/test.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/test/fixture.h"
 
 enum { PARTS = 12, ROOM = 2000, DAY_MS = 24 * 3600 * 1000 };

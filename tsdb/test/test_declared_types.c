@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What writers and readers other than SQL see of declared types. */
+#include "ingest/lines/line_batch.h"
 #include "proto/tidemark/v1/data.fields.h"
-#include "tsdb/lines/line_batch.h"
 #include "tsdb/test/ordinary_fixture.h"
 
 enum { OID_DATE = 1082 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/definitions.h"
+#include "tsdb/apply/definitions.h"
 
 #include "tsdb/test/ordinary_fixture.h"
 #include "tsdb/tsdb_series.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/future_rows.h"
+#include "tsdb/apply/future_rows.h"
 
 #include "testkit/test.h"
 #include "tsdb/settings/settings.h"

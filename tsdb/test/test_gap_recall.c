@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/gap_recall.h"
+#include "tsdb/apply/gap_recall.h"
 
 #include "tsdb/test/changes_fixture.h"
 #include "tsdb/test/recall_fixture.h"

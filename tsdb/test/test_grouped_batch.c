@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/store/grouped_batch.h"
 
-#include "tsdb/test/line_fixture.h"
+#include "ingest/test/line_fixture.h"
 
 enum { SERIES = 3, ROWS = 300 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/last_backup.h"
+#include "tsdb/state/last_backup.h"
 
 #include "proto/tidemark/v1/admin.fields.h"
 #include "tsdb/test/fixture.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/leases.h"
+#include "tsdb/state/leases.h"
 
 #include "proto/lease_change.h"
-#include "tsdb/sections.h"
+#include "tsdb/state/sections.h"
 #include "tsdb/test/fixture.h"
 #include "tsdb/view.h"
 

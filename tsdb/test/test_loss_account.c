@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What an applied write adds to the write account. */
-#include "tsdb/loss_account.h"
+#include "tsdb/apply/loss_account.h"
 
 #include "tsdb/test/fixture.h"
 

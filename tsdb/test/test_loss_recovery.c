@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/loss_recovery.h"
+#include "tsdb/state/loss_recovery.h"
 
 #include "tsdb/test/ordinary_fixture.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/nodes.h"
+#include "tsdb/state/nodes.h"
 
 #include <stdio.h>
 

@@ -7,7 +7,7 @@
 #include "base/random.h"
 #include "io/io_posix.h"
 #include "testkit/test.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/store/part_source.h"
 #include "tsdb/test/fixture.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/precheck.h"
+#include "tsdb/apply/precheck.h"
 
 #include "tsdb/test/fixture_steps.h"
 #include "tsdb/tsdb_parsed.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/range_delete.h"
+#include "tsdb/apply/range_delete.h"
 
 #include "testkit/test.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/test/fixture.h"
 
 static size_t count_in_force(const struct fixture *f)

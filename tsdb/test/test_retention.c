@@ -2,7 +2,7 @@
 /* Rows that expire: for readers at once, on disk with the checkpoints. */
 #include "base/random.h"
 #include "testkit/test.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/test/fixture.h"
 
 /* Table d.m keeps 1,000 ms. */

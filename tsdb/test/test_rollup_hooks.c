@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/rollup/rollup_hooks.h"
 
-#include "tsdb/loss_recovery.h"
+#include "tsdb/state/loss_recovery.h"
 #include "tsdb/test/rollup_fixture.h"
 
 TEST(rollup_hooks, rows_in_order_add_no_mark_and_late_ones_at_most_eight)

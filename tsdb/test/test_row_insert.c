@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/row_insert.h"
+#include "tsdb/apply/row_insert.h"
 #include "tsdb/test/fixture_steps.h"
 
 TEST(row_insert, a_series_that_two_steps_add_counts_once_toward_the_limit)

@@ -2,8 +2,8 @@
 /* Counting the rows that replace each other, under each rule and in any number of writes. */
 #include "tsdb/store/row_overlap.h"
 
+#include "ingest/test/line_fixture.h"
 #include "tsdb/account/write_tally.h"
-#include "tsdb/test/line_fixture.h"
 
 /* What the batch and storage count together. */
 static uint64_t count_lost(const char *text, enum dedup_rule rule, size_t write_size_max)

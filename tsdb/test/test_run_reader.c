@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sql/test/test_cached_scans.c compares the rows after deletes and changes, also of hypertables. */
-#include "tsdb/query/cached/run_reader.h"
+#include "tsdb/query/run_reader.h"
 
 #include "tsdb/codec/flat_column.h"
 #include "tsdb/query/scan.h"

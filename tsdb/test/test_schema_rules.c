@@ -3,9 +3,9 @@
 
 #include <stdio.h>
 
+#include "ingest/test/line_catalog.h"
 #include "proto/wire.h"
 #include "testkit/test.h"
-#include "tsdb/test/line_catalog.h"
 
 static const char finalize[] = "`tidemark upgrade finalize`";
 static struct err err;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/sections.h"
+#include "tsdb/state/sections.h"
 
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/test/fixture.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Rule W1 of the safety rules, each sentence of it. */
-#include "tsdb/sessions.h"
+#include "tsdb/state/sessions.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/catalog/table_exchange.h"
 
-#include "tsdb/definitions.h"
+#include "tsdb/apply/definitions.h"
 #include "tsdb/test/ordinary_fixture.h"
 
 TEST(table_exchange, a_definition_must_fit_the_version_and_the_rows)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/tag_change.h"
+#include "tsdb/apply/tag_change.h"
 
 #include "testkit/test.h"
 #include "tsdb/test/fixture.h"

@@ -2,7 +2,7 @@
 #include "tsdb/store/tombstones.h"
 
 #include "testkit/test.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/test/fixture.h"
 
 static size_t count_in_force(const struct fixture *f)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/version.h"
+#include "tsdb/state/version.h"
 
 #include "testkit/test.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/write_losses.h"
+#include "tsdb/apply/write_losses.h"
 
 #include "tsdb/test/fixture.h"
 

@@ -2,8 +2,8 @@
 #include "tsdb/store/write_series.h"
 
 #include "base/random.h"
+#include "ingest/test/line_fixture.h"
 #include "proto/tidemark/v1/data.fields.h"
-#include "tsdb/test/line_fixture.h"
 
 struct outcome {
     enum err_code code;

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "tsdb/checkpoint/compaction_plan.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/tier/tier_files.h"
 #include "tsdb/tier/tier_load.h"
 #include "tsdb/tier/tier_plan.h"

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/sorted.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/tier_weaken.h"
 #include "tsdb/tsdb_tier.h"
 

@@ -4,8 +4,8 @@
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "tsdb/checkpoint/manifest.h"
-#include "tsdb/db.h"
-#include "tsdb/sections.h"
+#include "tsdb/state/db.h"
+#include "tsdb/state/sections.h"
 #include "tsdb/tier/tier_section.h"
 
 static struct part *complete(const struct tsdb *db, struct part *p, const struct extents *extents)

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/checkpoint/compaction_task.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/tier/tier_state.h"
 #include "tsdb/tsdb_tier.h"
 #include "tsdb/vacuum/vacuum_plan.h"

@@ -23,7 +23,7 @@
 #define TIDEMARK_TSDB_TIER_TIER_STATE_H
 
 #include "tsdb/cold/cold_layout.h"
-#include "tsdb/version.h"
+#include "tsdb/state/version.h"
 
 enum {
     TIER_UPLOADS_MAX = 1024, /* further ones do not begin */

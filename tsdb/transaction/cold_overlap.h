@@ -14,8 +14,8 @@
 #ifndef TIDEMARK_TSDB_TRANSACTION_COLD_OVERLAP_H
 #define TIDEMARK_TSDB_TRANSACTION_COLD_OVERLAP_H
 
+#include "tsdb/state/version.h"
 #include "tsdb/store/write_batch.h"
-#include "tsdb/version.h"
 
 struct cold_span;
 

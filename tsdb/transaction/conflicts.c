@@ -287,7 +287,7 @@ bool conflicts_outdate_recall(const struct tsdb *db, const struct recall_step *r
 {
     const struct search s = {
         .version = db->versions.current, .snapshot = recall->snapshot, .index = index};
-    /* A replay with gaps makes recalls at the index that it applies (tsdb/gap_recall.h). */
+    /* A replay with gaps makes recalls at the index that it applies (tsdb/apply/gap_recall.h). */
     uint64_t snapshot_max = db->gap_recall != NULL ? index : index - 1;
     bool is_outdated = recall->snapshot < db_last_checkpoint(db) || recall->snapshot > snapshot_max;
     for (size_t i = 0; i < recall->batch.series_count && !is_outdated; i++) {

@@ -15,7 +15,7 @@
 #ifndef TIDEMARK_TSDB_TRANSACTION_TRANSACTION_APPLY_H
 #define TIDEMARK_TSDB_TRANSACTION_TRANSACTION_APPLY_H
 
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 #include "tsdb/store/parsed_write.h"
 
 /* Any thread. Whether all steps are valid under a catalog. */

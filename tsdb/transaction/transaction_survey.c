@@ -2,10 +2,10 @@
 #include "tsdb/transaction/transaction_survey.h"
 
 #include "base/mem.h"
+#include "tsdb/apply/future_rows.h"
 #include "tsdb/catalog/references.h"
-#include "tsdb/db.h"
-#include "tsdb/future_rows.h"
 #include "tsdb/rollup/rollup_apply.h"
+#include "tsdb/state/db.h"
 #include "tsdb/store/memtable.h"
 #include "tsdb/transaction/cold_overlap.h"
 #include "tsdb/transaction/conflicts.h"

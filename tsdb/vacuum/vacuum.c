@@ -7,10 +7,10 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire_message.h"
+#include "tsdb/apply/tag_change.h"
 #include "tsdb/checkpoint/compaction.h"
 #include "tsdb/checkpoint/compaction_plan.h"
-#include "tsdb/db.h"
-#include "tsdb/tag_change.h"
+#include "tsdb/state/db.h"
 #include "tsdb/tier/tier_state.h"
 #include "tsdb/vacuum/vacuum_plan.h"
 

@@ -16,9 +16,9 @@
 #define TIDEMARK_TSDB_VACUUM_VACUUM_H
 
 #include "tsdb/checkpoint/compaction_task.h"
+#include "tsdb/state/version.h"
 #include "tsdb/vacuum/undo_list.h"
 #include "tsdb/vacuum/vacuum_state.h"
-#include "tsdb/version.h"
 
 /* A log.v1.Vacuum without its tables. */
 struct vacuum_order {

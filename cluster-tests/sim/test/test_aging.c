@@ -2,7 +2,7 @@
 /* Whose clock decides what expires (safety-rules.md E5). */
 #include "sim/world.h"
 #include "testkit/test.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 
 enum { SECONDS = 16 };
 

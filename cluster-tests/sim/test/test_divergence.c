@@ -14,7 +14,7 @@
 #include "sim/world.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 
 enum { SEEDS = TEST_SANITIZED ? 1 : 3, TEXT_SIZE = 4096, LIMIT_S = 20 };
 

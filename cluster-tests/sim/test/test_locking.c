@@ -11,7 +11,7 @@
 #include "sim/test/change_case.h"
 #include "sim/test/child_run.h"
 #include "sim/test/scene_case.h"
-#include "tsdb/leases.h"
+#include "tsdb/state/leases.h"
 
 static const struct lock the_lock = {1, 0, LOCK_SPACE_ADVISORY, LOCK_EXCLUSIVE};
 

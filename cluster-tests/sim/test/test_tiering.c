@@ -5,7 +5,7 @@
 #include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 #include "sim/test/tier_stage.h"
-#include "tsdb/db.h"
+#include "tsdb/state/db.h"
 
 /* --- moving --- */
 

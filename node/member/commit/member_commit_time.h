@@ -9,7 +9,7 @@
 
 #include "node/member/member.h"
 #include "raft/entry.h"
-#include "tsdb/clock_state.h"
+#include "tsdb/state/clock_state.h"
 
 struct member_commit_time {
     struct clock_state seen;   /* at the end of the log, which may not be applied yet */

@@ -2,7 +2,7 @@
 #include "node/member/commit/member_intake.h"
 
 #include "node/member/member_internal.h"
-#include "tsdb/precheck.h"
+#include "tsdb/apply/precheck.h"
 
 struct intake_job {
     struct job job;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The first stop of a command on the leader. The pool parses large writes and transactions here
- * (tsdb/precheck.h), so that the event loop stays free for Raft and for other clients.
+ * (tsdb/apply/precheck.h), so that the event loop stays free for Raft and for other clients.
  *
  * Commands leave in their order of arrival, so a small one waits behind a large one. Only new
  * commands enter: one that waits at a later stop is older than all of these.

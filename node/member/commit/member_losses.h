@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Tells the operator what acknowledged writes have lost (tsdb/write_losses.h), in metrics and in the
+/* Tells the operator what acknowledged writes have lost (tsdb/apply/write_losses.h), in metrics and in the
  * log. The node that proposed a write counts it, as for tidemark_rows_written_total. */
 #ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_LOSSES_H
 #define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_LOSSES_H
 
-#include "tsdb/write_losses.h"
+#include "tsdb/apply/write_losses.h"
 
 struct member;
 

@@ -5,12 +5,12 @@
 
 #include <inttypes.h>
 
+#include "ingest/metrics/metric_points.h"
 #include "node/archive/archiver.h"
 #include "node/member/member_access.h"
 #include "node/member/member_internal.h"
 #include "proto/packed.h"
 #include "proto/transaction.h"
-#include "tsdb/metrics/metric_points.h"
 #include "tsdb/tsdb_parsed.h"
 
 /* What commands may hold in one entry: each adds a few bytes, and so does the commit time. */

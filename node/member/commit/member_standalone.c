@@ -9,8 +9,8 @@
 #include <inttypes.h>
 
 #include "node/member/member_internal.h"
-#include "tsdb/gap_recall.h"
-#include "tsdb/loss_recovery.h"
+#include "tsdb/apply/gap_recall.h"
+#include "tsdb/state/loss_recovery.h"
 
 /* --- replay: the WAL behind the checkpoint --- */
 

@@ -7,7 +7,7 @@
 #include "node/member/member_internal.h"
 #include "proto/cluster_version.h"
 #include "proto/lease_change.h"
-#include "tsdb/leases.h"
+#include "tsdb/state/leases.h"
 
 enum { RETRY_MS = 50, LISTING_MS = 2000 };
 

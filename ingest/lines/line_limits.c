@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ingest/lines/line_limits.h"
+
+#include "base/check.h"
+#include "proto/cluster_version.h"
+#include "tsdb/catalog/series.h"
+
+enum {
+    LINE_SIZE_MIN = 8, /* of one that names a series of its own: "m,t=a v=1" */
+    STORED_MAX = 8,    /* bytes that a byte of a tag's text takes in a series, at most */
+};
+
+static size_t rest(size_t limit, size_t used)
+{
+    return used < limit ? limit - used : 0;
+}
+
+void line_limits_init(struct line_limits *r, const struct catalog *c, size_t text_size)
+{
+    size_t columns = 0;
+    for (size_t i = 0; i < catalog_table_count(c); i++) {
+        const struct table *t = catalog_table(c, i);
+        columns += t->column_count + t->tag_count;
+    }
+    r->left = (struct line_limits_share){
+        .tables = rest(LIMIT_TABLES_MAX, catalog_table_count(c)),
+        .columns = rest(LIMIT_CATALOG_COLUMNS_MAX, columns),
+    };
+    r->catalog = c;
+    r->series = series_usage_of(c);
+    line_limits_begin(r);
+    struct series_limits limits = series_limits_of(c, NULL);
+    line_limits_set_series(r, &limits, text_size);
+}
+
+void line_limits_set_series(struct line_limits *r, const struct series_limits *limits,
+                            size_t text_size)
+{
+    r->series_limits = *limits;
+    r->series_counted = limits->budget_reached > 0 || limits->table_count_max > 0 ||
+                        rest(limits->count_max, r->series.count) < text_size / LINE_SIZE_MIN ||
+                        rest(limits->size_max, r->series.size) / STORED_MAX < text_size;
+    extents_deinit(&r->table_series);
+}
+
+void line_limits_deinit(struct line_limits *r)
+{
+    buf_deinit(&r->key);
+    extents_deinit(&r->table_series);
+}
+
+void line_limits_begin(struct line_limits *r)
+{
+    r->taken = (struct line_limits_share){0};
+    r->series_taken = (struct series_usage){0};
+    r->table_taken = 0;
+}
+
+void line_limits_keep(struct line_limits *r)
+{
+    CHECK(r->taken.tables <= r->left.tables);
+    CHECK(r->taken.columns <= r->left.columns);
+    r->left.tables -= r->taken.tables;
+    r->left.columns -= r->taken.columns;
+    r->series.count += r->series_taken.count;
+    r->series.size += r->series_taken.size;
+    if (r->table_taken != 0) {
+        extents_add(&r->table_series, &(struct extent){.table_id = r->table_taken, .row_count = 1});
+    }
+    line_limits_begin(r);
+}
+
+enum err_code line_limits_take_table(struct line_limits *r, struct err *e)
+{
+    if (r->taken.tables == r->left.tables) {
+        return err_set(e, ERR_FULL, "the limit on tables is reached (%d)", LIMIT_TABLES_MAX);
+    }
+    r->taken.tables++;
+    return line_limits_take_column(r, e);
+}
+
+enum err_code line_limits_take_column(struct line_limits *r, struct err *e)
+{
+    if (r->taken.columns == r->left.columns) {
+        return err_set(e, ERR_FULL,
+                       "the limit on the columns and tags of all tables is reached (%d)",
+                       LIMIT_CATALOG_COLUMNS_MAX);
+    }
+    r->taken.columns++;
+    return ERR_OK;
+}
+
+/* Puts the series' key together as a write request does. False: it has a tag that the
+ * table lacks. The draft has the table's primary tags first, in the table's order. */
+static bool make_key(struct line_limits *r, const struct row_draft *d, const struct bytes *tags)
+{
+    size_t place = 0;
+    buf_reset(&r->key);
+    for (size_t i = 0; i < d->table->tag_count; i++) {
+        const struct tag *tag = &d->table->tags[i];
+        if (tag->primary && tags[place].data != NULL) {
+            tags_put(&r->key, tag->id, tags[place]);
+        }
+        place += tag->primary || tag->not_null ? 1 : 0;
+    }
+    for (; place < d->tag_count; place++) {
+        if (d->tags[place].primary && tags[place].data != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_known(struct line_limits *r, const struct row_draft *d, const struct bytes *tags)
+{
+    if (d->table == NULL || !make_key(r, d, tags)) {
+        return false;
+    }
+    struct bytes key = buf_bytes(&r->key);
+    return series_set_find(d->table->series, series_key_hash(key), key) != NULL;
+}
+
+enum err_code line_limits_take_series(struct line_limits *r, const struct row_draft *d,
+                                      const struct bytes *tags, struct err *e)
+{
+    enum { TAG_SIZE = 8 }; /* id and size of a value, about */
+    if (!r->series_counted || is_known(r, d, tags)) {
+        return ERR_OK;
+    }
+    size_t size = 0; /* of the key, and of all tags */
+    for (size_t i = 0; i < d->tag_count; i++) {
+        size += tags[i].data == NULL ? 0 : 2 * (tags[i].size + TAG_SIZE);
+    }
+    struct series_usage more = {r->series_taken.count + 1, r->series_taken.size + size};
+    if (series_limits_check(&r->series_limits, r->catalog, r->series, more, e) != ERR_OK) {
+        return catalog_cluster_version(r->catalog) >= CLUSTER_VERSION_2
+                   ? ERR_FULL
+                   : err_set(e, ERR_FULL, "cannot add a series: the limit on series is reached");
+    }
+    if (d->table != NULL && r->series_limits.table_count_max > 0) {
+        const struct extent *added = extents_find(&r->table_series, d->table->id);
+        uint64_t count = 1 + (added == NULL ? 0 : added->row_count);
+        if (series_limits_check_table(&r->series_limits, d->table, count, e) != ERR_OK) {
+            return ERR_FULL;
+        }
+        r->table_taken = d->table->id;
+    }
+    r->series_taken = more;
+    return ERR_OK;
+}

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "ingest/lines/line_table.h"
+
+#include <stdio.h>
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "ingest/lines/line_value.h"
+#include "tsdb/catalog/references.h"
+#include "tsdb/catalog/schema_rules.h"
+
+enum { SHOWN_SIZE_MAX = 100 }; /* a message has room for two names and its reason */
+
+void line_tables_begin(struct line_tables *set, const struct catalog *catalog,
+                       struct bytes database, bool create, size_t text_size)
+{
+    set->catalog = catalog;
+    set->cluster_version = catalog_cluster_version(catalog);
+    set->database = database;
+    set->create = create;
+    set->is_literal = false;
+    line_limits_init(&set->limits, catalog, text_size);
+}
+
+void line_tables_end(struct line_tables *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        struct line_table *t = set->items[i];
+        row_draft_deinit(&t->draft);
+        index_map_deinit(&t->columns);
+        mem_free(t->order);
+        mem_free(t->usual);
+        mem_free(t->usual_columns);
+    }
+    set->count = 0;
+    set->recent = NULL;
+    index_map_deinit(&set->by_name);
+    arena_deinit(&set->arena);
+}
+
+void line_tables_deinit(struct line_tables *set)
+{
+    line_tables_end(set);
+    line_limits_deinit(&set->limits);
+    buf_deinit(&set->scratch);
+    mem_free(set->items);
+}
+
+/* --- names --- */
+
+int line_table_shown(struct bytes name)
+{
+    return (int)(name.size < SHOWN_SIZE_MAX ? name.size : SHOWN_SIZE_MAX);
+}
+
+struct bytes line_tables_unescape(struct line_tables *set, enum line_part part,
+                                  struct bytes written)
+{
+    struct bytes text = set->is_literal ? written : line_unescape(part, written, &set->scratch);
+    return text.data == written.data ? text : arena_copy(&set->arena, text);
+}
+
+struct bytes line_tables_suffixed(struct line_tables *set, struct bytes name, const char *suffix)
+{
+    buf_reset(&set->scratch);
+    buf_put_bytes(&set->scratch, name);
+    buf_put_bytes(&set->scratch, bytes_str(suffix));
+    return arena_copy(&set->arena, buf_bytes(&set->scratch));
+}
+
+/* --- tables --- */
+
+static bool is_table(const void *item, const void *key)
+{
+    return bytes_equal(((const struct line_table *)item)->draft.name, *(const struct bytes *)key);
+}
+
+static enum err_code check_new_name(const struct line_tables *set, struct bytes name, struct err *e)
+{
+    enum err_code code =
+        schema_check_name(set->cluster_version, set->is_literal ? "table" : "measurement", name, e);
+    const struct database *database = catalog_find_database(set->catalog, set->database);
+    if (code != ERR_OK || database == NULL) {
+        return code;
+    }
+    char text[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
+    const struct table *owner = NULL;
+    (void)snprintf(text, sizeof text, "%.*s", (int)name.size, (const char *)name.data);
+    if (references_find_index(set->catalog, database->name, text, &owner) != NULL) {
+        return err_set(e, ERR_INVALID,
+                       "\"%.100s\" is an index of \"%.100s\": use another measurement, or rename "
+                       "the index through SQL",
+                       text, owner->name);
+    }
+    return ERR_OK;
+}
+
+/* The entry stays even if its line is refused: a table without rows is never created. */
+static enum err_code add_table(struct line_tables *set, struct bytes name, struct line_table **out,
+                               struct err *e)
+{
+    struct table *table = NULL;
+    enum err_code code = catalog_find(set->catalog, set->database, name, &table, e);
+    if (code != ERR_OK && set->create) {
+        code = check_new_name(set, name, e);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (table != NULL && !table_is_base_table(table)) {
+        return err_set(e, ERR_INVALID, "\"%s\" is %s: write to a table", table->name,
+                       table_traits(table)->description);
+    }
+    if (table != NULL && table->declared.needs_sql) {
+        return ERR_UNSUPPORTED;
+    }
+    struct line_table *t = arena_array(&set->arena, 1, sizeof *t);
+    t->unit_ns = line_value_unit(table == NULL ? ROW_DRAFT_PRECISION : table->precision);
+    row_draft_init(&t->draft, &set->arena, set->database, name, table);
+    for (size_t i = 1; table != NULL && i < table->column_count; i++) {
+        t->not_null_count += table->columns[i].not_null ? 1 : 0;
+    }
+    set->items = mem_grow(set->items, &set->capacity, set->count + 1, sizeof(struct line_table *));
+    set->items[set->count++] = t;
+    index_map_put(&set->by_name, hash64(name), t);
+    *out = t;
+    return ERR_OK;
+}
+
+enum err_code line_tables_find(struct line_tables *set, struct bytes name, struct line_table **out,
+                               struct err *e)
+{
+    if (set->recent == NULL || !is_table(set->recent, &name)) {
+        set->recent = index_map_find(&set->by_name, hash64(name), is_table, &name);
+    }
+    *out = set->recent;
+    return *out != NULL ? ERR_OK : add_table(set, name, out, e);
+}
+
+/* --- columns and tags --- */
+
+static bool is_column_named(const void *item, const void *key)
+{
+    const struct line_column *k = item;
+    return bytes_equal(k->column->name, *(const struct bytes *)key);
+}
+
+static bool is_column_written(const void *item, const void *key)
+{
+    return bytes_equal(((const struct line_column *)item)->written, *(const struct bytes *)key);
+}
+
+struct line_column *line_table_column(struct line_tables *set, struct line_table *t,
+                                      struct bytes written)
+{
+    struct line_column *k =
+        index_map_find(&t->columns, hash64(written), is_column_written, &written);
+    if (k != NULL) {
+        return k;
+    }
+    const struct table *table = t->draft.table;
+    struct bytes name = line_tables_unescape(set, LINE_FIELD_NAME, written);
+    k = index_map_find(&t->columns, hash64(name), is_column_named, &name);
+    if (k != NULL) { /* a quote may be written with or without a backslash */
+        return k;
+    }
+    struct draft_column column = {.name = name, .fresh = true, .size_max = LIMIT_STRING_SIZE_MAX};
+    size_t place = table == NULL ? SIZE_MAX : table_find_column(table, name, 0);
+    if (place != SIZE_MAX && place > 0) { /* no field is stored in the timestamp column */
+        column.type = table->columns[place].type;
+        column.size_max = table->columns[place].size_max;
+        column.characters_max = declared_characters_max(&table->columns[place].declared);
+        column.not_null = table->columns[place].not_null;
+        column.fresh = false;
+    }
+    k = arena_array(&set->arena, 1, sizeof *k);
+    k->written = written;
+    k->column = row_draft_add_column(&t->draft, &column);
+    index_map_put(&t->columns, hash64(written), k);
+    if (name.data != written.data) {
+        index_map_put(&t->columns, hash64(name), k);
+    }
+    return k;
+}
+
+static enum point_part holder_of(const void *table, struct bytes name)
+{
+    const struct line_table *t = table;
+    const struct row_draft *d = &t->draft;
+    if (bytes_equal(d->time_name, name)) {
+        return POINT_TIME;
+    }
+    const struct line_column *k = index_map_find(&t->columns, hash64(name), is_column_named, &name);
+    if (k != NULL && k->column->used) {
+        return POINT_FIELD;
+    }
+    if (row_draft_find_tag(d, name, 0) != SIZE_MAX ||
+        (d->table != NULL && table_find_tag(d->table, name, 0) != SIZE_MAX)) {
+        return POINT_TAG;
+    }
+    return d->table != NULL && table_find_column(d->table, name, 0) != SIZE_MAX ? POINT_FIELD
+                                                                                : POINT_NOTHING;
+}
+
+struct bytes line_table_resolve(struct line_tables *set, const struct line_table *t,
+                                enum point_part part, struct bytes name)
+{
+    return point_name_resolve(&(struct point_table){.holder_of = holder_of, .self = t}, part, name,
+                              &set->scratch);
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Values of lines (proto/influx/line_protocol.h) as values of columns.
+ *
+ *   float              DOUBLE, or the nearest FLOAT
+ *   integer, unsigned  INT64, UINT64, INT32, INT16, TIMESTAMP, if it is in their range;
+ *                      DOUBLE and FLOAT, if they hold it exactly
+ *   boolean            BOOL
+ *   text               STRING if it is UTF-8, BYTES
+ *
+ * Everything else is a conflict. That includes a float without a fraction for a column of integers,
+ * because the sender's next value probably has one. */
+#ifndef TIDEMARK_TSDB_LINES_LINE_VALUE_H
+#define TIDEMARK_TSDB_LINES_LINE_VALUE_H
+
+#include "base/err.h"
+#include "proto/influx/line_protocol.h"
+#include "tsdb/core/value.h"
+
+/* The type of a new column. At cluster version 1, unsigned values get INT64. */
+enum value_type line_value_type(enum line_type type, uint32_t cluster_version);
+
+/* Whether a column of that type takes this kind of value. */
+bool line_value_matches(enum value_type type, const struct line_field *f);
+
+/* Changes the field's word to one of the column's type; its text is unescaped already.
+ * ERR_INVALID, ERR_RANGE: the column does not hold it. */
+MUST_CHECK enum err_code line_value_convert(enum value_type type, uint32_t size_max,
+                                            struct line_field *field, struct err *e);
+
+/* Nanoseconds of one step of a table's times. */
+int64_t line_value_unit(uint32_t precision);
+/* A time in units of so many nanoseconds as one in others. ERR_RANGE; ERR_INVALID: not exactly. */
+MUST_CHECK enum err_code line_value_time(int64_t time, int64_t unit_ns, int64_t table_unit_ns,
+                                         int64_t *out, struct err *e);
+
+#endif

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes the JSON form of OpenTelemetry's ExportMetricsServiceRequest.
+ *
+ * A key is in lowerCamelCase or snake_case, and a number may be in quotes. Unknown keys are
+ * ignored. So is a null, except that it is NaN as the value of a point. */
+#ifndef TIDEMARK_TSDB_METRICS_OTLP_JSON_H
+#define TIDEMARK_TSDB_METRICS_OTLP_JSON_H
+
+#include "ingest/metrics/metric_write.h"
+
+enum { OTLP_JSON_DEPTH_MAX = 64 }; /* objects and arrays inside each other */
+
+/* As otlp_metrics_read(). */
+MUST_CHECK enum err_code otlp_json_read(struct bytes text, struct metric_write *w, struct err *e);
+
+#endif

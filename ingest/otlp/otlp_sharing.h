@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Notices that different OTLP resources fill one series, within a request or across requests.
+ *
+ * One change of a series' resource is a restart, which gives a new process.pid, for example. The
+ * series is shared if the resources overlap in time, if the former one returns, or if the resource
+ * changes with two samples in a row. */
+#ifndef TIDEMARK_TSDB_METRICS_OTLP_SHARING_H
+#define TIDEMARK_TSDB_METRICS_OTLP_SHARING_H
+
+#include "ingest/metrics/metric_write.h"
+
+/* The table's rows from position 'first' on are of one resource. Counts those of shared series in
+ * the write, unless the write has no notes. */
+void otlp_sharing_check(struct metric_write *w, enum metric_table table, size_t first,
+                        uint64_t resource_hash);
+
+#endif

@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "influxql/influx_plan.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "proto/cluster_version.h"
+#include "proto/command.h"
+#include "proto/tidemark/v1/admin.fields.h"
+#include "proto/wire.h"
+#include "tsdb/catalog/policy_links.h"
+#include "tsdb/catalog/schema_rules.h"
+
+bool influx_plan_changes(const struct influx_query *q)
+{
+    return q->statement != INFLUX_SHOW_DATABASES && q->statement != INFLUX_SHOW_POLICIES;
+}
+
+bool influx_plan_deletes(const struct influx_query *q)
+{
+    return q->statement == INFLUX_CREATE_DATABASE ? q->duration_ms > 0 : influx_plan_changes(q);
+}
+
+static bool may_see(const struct access *a, struct actor actor, const char *database)
+{
+    return a == NULL || access_may_see(a, actor, bytes_str(database), bytes_str(""));
+}
+
+enum err_code influx_plan_check(const struct access *a, struct actor actor,
+                                const struct influx_query *q, struct err *e)
+{
+    struct bytes database = bytes_str(q->database);
+    if (a == NULL) {
+        return ERR_OK;
+    }
+    switch (q->statement) {
+    case INFLUX_CREATE_DATABASE:
+        /* Telegraf sends it at every start. A database with a grant exists, so nothing changes. */
+        return may_see(a, actor, q->database) ? ERR_OK
+                                              : access_need_admin(a, actor, "create databases", e);
+    case INFLUX_DROP_DATABASE:
+        return access_need_admin(a, actor, "drop databases", e);
+    case INFLUX_CREATE_POLICY:
+    case INFLUX_ALTER_POLICY:
+        return access_need(a, actor, ACCESS_DEFINE, database, bytes_str(""), e);
+    case INFLUX_SHOW_POLICIES:
+        return database.size == 0 || may_see(a, actor, q->database)
+                   ? ERR_OK
+                   : access_need(a, actor, ACCESS_ALL, database, bytes_str(""), e);
+    case INFLUX_SHOW_DATABASES:
+        break;
+    }
+    return access_need_login(a, actor, e);
+}
+
+/* --- commands --- */
+
+/* Frees 'body'. */
+static void add_command(struct influx_plan *plan, enum command_kind kind, struct buf *body)
+{
+    command_put(&plan->commands, &(struct command){.kind = kind, .body = buf_bytes(body)});
+    buf_deinit(body);
+}
+
+static void alter_database(struct influx_plan *plan, const struct database *d,
+                           const struct influx_query *q)
+{
+    struct buf body = {0};
+    wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_DATABASE, d->name);
+    wire_put_uint(&body, PB_ALTER_DATABASE_REQUEST_RETENTION_MS, q->duration_ms);
+    wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_POLICY, q->policy);
+    add_command(plan, COMMAND_ALTER_DATABASE, &body);
+}
+
+static void alter_table(struct influx_plan *plan, const struct table *t, uint64_t retention_ms)
+{
+    struct buf body = {0};
+    wire_put_str(&body, PB_ALTER_TABLE_REQUEST_DATABASE, t->database);
+    wire_put_str(&body, PB_ALTER_TABLE_REQUEST_TABLE, t->name);
+    size_t mark = wire_begin(&body, PB_ALTER_TABLE_REQUEST_RETENTION);
+    wire_put_uint(&body, PB_RETENTION_MS, retention_ms);
+    wire_end(&body, mark);
+    add_command(plan, COMMAND_ALTER_TABLE, &body);
+}
+
+/* --- changes --- */
+
+static enum err_code check_retention(const struct catalog *c, uint64_t retention_ms, struct err *e)
+{
+    if (catalog_cluster_version(c) < CLUSTER_VERSION_2) {
+        return cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_2, "a database's retention");
+    }
+    return table_check_retention(retention_ms, e);
+}
+
+/* 'name' is that of the command, and is valid. */
+static enum err_code create_database(const struct catalog *c, const char *name,
+                                     const struct influx_query *q, struct influx_plan *plan,
+                                     struct err *e)
+{
+    uint32_t version = catalog_cluster_version(c);
+    enum err_code code = q->duration_ms > 0 ? check_retention(c, q->duration_ms, e) : ERR_OK;
+    if (code == ERR_OK && catalog_database_count(c) >= LIMIT_DATABASES_MAX) {
+        code = err_set(e, ERR_RANGE, "at most %d databases are allowed", LIMIT_DATABASES_MAX);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct buf body = {0};
+    wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_DATABASE, name);
+    wire_put_uint(&body, PB_CREATE_DATABASE_REQUEST_IF_NOT_EXISTS, 1);
+    if (version >= CLUSTER_VERSION_2) {
+        wire_put_uint(&body, PB_CREATE_DATABASE_REQUEST_RETENTION_MS, q->duration_ms);
+        wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_POLICY, q->policy);
+    }
+    add_command(plan, COMMAND_CREATE_DATABASE, &body);
+    return ERR_OK;
+}
+
+static void drop_database(const struct influx_query *q, struct influx_plan *plan)
+{
+    struct buf body = {0};
+    wire_put_str(&body, PB_DROP_DATABASE_REQUEST_DATABASE, q->database);
+    wire_put_uint(&body, PB_DROP_DATABASE_REQUEST_CASCADE, 1);
+    add_command(plan, COMMAND_DROP_DATABASE, &body);
+}
+
+/* The other kinds never take the retention of their database. */
+static bool follows_policy(const struct table *t, const struct database *d)
+{
+    return table_traits(t)->replaces_duplicates && table_is_base_table(t) &&
+           strcmp(t->database, d->name) == 0;
+}
+
+static bool has_tables(const struct catalog *c, const struct database *d)
+{
+    for (size_t i = 0; i < catalog_table_count(c); i++) {
+        if (follows_policy(catalog_table(c, i), d)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct policy_link link_of(const struct influx_query *q)
+{
+    return (struct policy_link){bytes_str(q->database), bytes_str(q->policy)};
+}
+
+static enum err_code adopt_database(const struct database *d, const struct influx_query *q,
+                                    struct influx_plan *plan, struct err *e)
+{
+    if (plan->access != NULL && access_need(plan->access, plan->actor, ACCESS_DEFINE,
+                                            bytes_str(d->name), bytes_str(""), e) != ERR_OK) {
+        return ERR_PERMISSION;
+    }
+    if (database_setting(d, POLICY_LINK_SETTING) != NULL) {
+        return err_set(e, ERR_EXISTS,
+                       "database \"%s\" holds another retention policy: choose another name",
+                       d->name);
+    }
+    struct buf body = {0};
+    alter_database(plan, d, q);
+    policy_put_link(&body, d->name, link_of(q));
+    add_command(plan, COMMAND_DATABASE_SETTING, &body); /* last, so that a retry does it all */
+    plan->warning =
+        "an existing database now holds the policy, shares the rights of its parent and "
+        "is dropped with it; its tables keep their retention";
+    return ERR_OK;
+}
+
+static enum err_code link_policy(const struct catalog *c, const struct influx_query *q,
+                                 struct influx_plan *plan, struct err *e)
+{
+    struct database wanted = {.retention_ms = 0};
+    if (policy_name_database(link_of(q), &wanted, e) != ERR_OK ||
+        policy_check_database(c, &wanted, e) != ERR_OK) {
+        return err_wrap(e, "the retention policy cannot get a database");
+    }
+    const struct database *existing = catalog_find_database(c, bytes_str(wanted.name));
+    if (existing != NULL) {
+        return adopt_database(existing, q, plan, e);
+    }
+    char *name = mem_format("%s/%s", q->database, q->policy);
+    enum err_code code = create_database(c, name, q, plan, e);
+    mem_free(name);
+    return code;
+}
+
+/* Sets *out to the database whose retention is the policy's, or to NULL if there is none. */
+static enum err_code find_policy(const struct catalog *c, const struct database *d,
+                                 const struct influx_query *q, const struct database **out,
+                                 struct err *e)
+{
+    *out = policy_find_linked(c, link_of(q));
+    if (*out != NULL && q->is_default) {
+        return err_set(e, ERR_UNSUPPORTED,
+                       "the policy cannot become the default, because its rows are in the database "
+                       "\"%s\": name that database in writes and queries",
+                       (*out)->name);
+    }
+    if (*out == NULL && strcmp(q->policy, database_policy(d)) == 0) {
+        *out = d;
+    }
+    return ERR_OK;
+}
+
+static enum err_code create_policy(const struct catalog *c, const struct database *d,
+                                   const struct influx_query *q, struct influx_plan *plan,
+                                   struct err *e)
+{
+    const struct database *holder = NULL;
+    if (find_policy(c, d, q, &holder, e) != ERR_OK) {
+        return e->code;
+    }
+    if (holder != NULL) {
+        return q->duration_ms == holder->retention_ms
+                   ? ERR_OK
+                   : err_set(e, ERR_EXISTS,
+                             "retention policy already exists: use ALTER RETENTION POLICY");
+    }
+    if (q->is_default) {
+        enum err_code code = check_retention(c, q->duration_ms, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        alter_database(plan, d, q);
+        if (has_tables(c, d)) {
+            plan->warning =
+                "the policy applies to new tables; existing tables keep their retention";
+        }
+        return ERR_OK;
+    }
+    if (policy_is_separating(d)) {
+        return link_policy(c, q, plan, e);
+    }
+    if (d->retention_ms > 0 && (q->duration_ms == 0 || q->duration_ms > d->retention_ms)) {
+        return err_set(e, ERR_INVALID,
+                       "a database has one retention, and rows of this policy would expire with "
+                       "the shorter default policy: " POLICY_ADVICE);
+    }
+    plan->warning = "only a DEFAULT policy has an effect; rows of this policy follow the default, "
+                    "and replace its rows of the same series and time; " POLICY_ADVICE;
+    return ERR_OK;
+}
+
+static enum err_code alter_policy(const struct catalog *c, const struct database *parent,
+                                  const struct influx_query *q, struct influx_plan *plan,
+                                  struct err *e)
+{
+    const struct database *d = NULL;
+    if (find_policy(c, parent, q, &d, e) != ERR_OK) {
+        return e->code;
+    }
+    if (d == NULL) {
+        return err_set(e, ERR_NOT_FOUND,
+                       "retention policy not found: %.100s; the default policy is %.100s, and "
+                       "CREATE RETENTION POLICY ... DEFAULT replaces it; %s",
+                       q->policy, database_policy(parent), policy_advice(parent));
+    }
+    if (!q->has_duration || q->duration_ms == d->retention_ms) {
+        return ERR_OK;
+    }
+    enum err_code code = check_retention(c, q->duration_ms, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    for (size_t i = 0; i < catalog_table_count(c); i++) {
+        const struct table *t = catalog_table(c, i);
+        if (follows_policy(t, d) && t->retention_ms == d->retention_ms) {
+            alter_table(plan, t, q->duration_ms);
+        }
+    }
+    bool shortens =
+        q->duration_ms > 0 && (d->retention_ms == 0 || q->duration_ms < d->retention_ms);
+    if (shortens && d == parent && !policy_is_separating(d) && has_tables(c, d)) {
+        plan->warning = "rows that were written to other policies share these tables, and expire "
+                        "too; " POLICY_ADVICE;
+    }
+    alter_database(plan, d, q); /* last, so that a retry finds the tables that are left */
+    return ERR_OK;
+}
+
+static enum err_code plan_for_existing(const struct catalog *c, const struct database *d,
+                                       const struct influx_query *q, struct influx_plan *plan,
+                                       struct err *e)
+{
+    switch (q->statement) {
+    case INFLUX_CREATE_DATABASE:
+        if (q->has_duration && q->duration_ms != d->retention_ms) {
+            plan->warning =
+                "the database exists and keeps its retention; use ALTER RETENTION POLICY";
+        }
+        return ERR_OK;
+    case INFLUX_DROP_DATABASE:
+        drop_database(q, plan);
+        return ERR_OK;
+    case INFLUX_CREATE_POLICY:
+        return create_policy(c, d, q, plan, e);
+    case INFLUX_ALTER_POLICY:
+        return alter_policy(c, d, q, plan, e);
+    case INFLUX_SHOW_POLICIES:
+        return ERR_OK;
+    case INFLUX_SHOW_DATABASES:
+        break;
+    }
+    PANIC("statement %d names no database", (int)q->statement);
+}
+
+enum err_code influx_plan_make(const struct catalog *c, const struct influx_query *q,
+                               struct influx_plan *plan, struct err *e)
+{
+    enum err_code code = influx_plan_check(plan->access, plan->actor, q, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (q->statement == INFLUX_SHOW_DATABASES) {
+        return ERR_OK;
+    }
+    if (q->database[0] == '\0') {
+        return err_set(e, ERR_INVALID, "database name required: add ON name, or the parameter db");
+    }
+    const struct database *d = catalog_find_database(c, bytes_str(q->database));
+    if (d != NULL) {
+        return plan_for_existing(c, d, q, plan, e);
+    }
+    if (q->statement == INFLUX_CREATE_DATABASE) {
+        code = schema_check_database(catalog_cluster_version(c), bytes_str(q->database), e);
+        return code == ERR_OK ? create_database(c, q->database, q, plan, e) : code;
+    }
+    return q->statement == INFLUX_DROP_DATABASE
+               ? ERR_OK
+               : err_set(e, ERR_NOT_FOUND, "database not found: %s", q->database);
+}

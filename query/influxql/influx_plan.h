@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a statement of InfluxQL (proto/influx/influx_query.h) means here: the commands to propose, and
+ * the warning to send once they are applied.
+ *
+ * A database has one retention, which InfluxDB's clients see as its default retention policy.
+ *
+ *   CREATE DATABASE ... WITH DURATION    sets it, unless the database exists
+ *   CREATE RETENTION POLICY ... DEFAULT  replaces it for new tables; stored rows stay
+ *   ALTER RETENTION POLICY ... DURATION  changes it, and every table that has it
+ *   CREATE RETENTION POLICY              links a database, with separate_policies
+ *                                        (tsdb/catalog/policy_links.h). Otherwise it has no effect,
+ *                                        and is refused if rows that are written to that policy
+ *                                        would expire earlier than it promises.
+ *
+ * The functions depend only on their arguments. */
+#ifndef TIDEMARK_SQL_INFLUXQL_INFLUX_PLAN_H
+#define TIDEMARK_SQL_INFLUXQL_INFLUX_PLAN_H
+
+#include "proto/influx/influx_query.h"
+#include "tsdb/access/access.h"
+#include "tsdb/catalog/catalog.h"
+
+struct influx_plan {
+    const struct access *access; /* set by the caller, as is the actor; NULL: there are no users */
+    struct actor actor;
+    struct buf commands; /* encoded as in a log entry (proto/command.h), to be proposed in order */
+    const char *warning; /* static; NULL: there is none */
+};
+
+/* Appends the commands. A SHOW statement is only checked. No error is one that a retry could fix. */
+MUST_CHECK enum err_code influx_plan_make(const struct catalog *c, const struct influx_query *q,
+                                          struct influx_plan *plan, struct err *e);
+
+/* ERR_PERMISSION: the actor may not run the statement. 'a' may be NULL. influx_plan_make() checks
+ * this too. */
+MUST_CHECK enum err_code influx_plan_check(const struct access *a, struct actor actor,
+                                           const struct influx_query *q, struct err *e);
+
+bool influx_plan_changes(const struct influx_query *q);
+/* Whether the statement can cause rows to be deleted, now or later. */
+bool influx_plan_deletes(const struct influx_query *q);
+
+#endif

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* DELETE, DROP SERIES and DROP MEASUREMENT as statements of SQL. */
+#include "influxql/influxql.h"
+#include "influxql/influxql_filter.h"
+#include "sql/access/sql_rights.h"
+#include "tsdb/catalog/table.h"
+
+static bool is_named(const struct influxql_statement *s, const struct influxql_measurement *m)
+{
+    for (uint32_t i = 0; i < s->sources.count; i++) {
+        const struct influxql_source *source = s->sources.items[i];
+        if (source->name != NULL && strcmp(source->name, m->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void print_delete(struct influxql_run *run, const struct influxql_measurement *m,
+                         struct buf *out)
+{
+    struct influxql_filter filter = influxql_tag_filter(run, m);
+    bool has_times = filter.range.first != INT64_MIN || filter.range.last != INT64_MAX;
+    if (run->statement->kind == INFLUXQL_DROP_SERIES && has_times) {
+        sql_fail(run->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                 "DROP SERIES doesn't support time in WHERE clause: use DELETE");
+    }
+    buf_printf(out, "DELETE FROM %s WHERE ", m->sql);
+    if (!influxql_filter_print(run->arena, &filter, m, false, out)) {
+        sql_fail(run->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                 "this statement can only compare tags and the time with values");
+    }
+}
+
+/* A statement that does not name a view or an ordinary table leaves it alone. */
+void influxql_plan_deletes(struct influxql_run *run, struct sql_arena *a, struct sql_list *out)
+{
+    bool drops = run->statement->kind == INFLUXQL_DROP_MEASUREMENT;
+    struct sql_list all = influxql_statement_measurements(run, drops ? ACCESS_DEFINE : ACCESS_ALL);
+    for (uint32_t i = 0; i < all.count; i++) {
+        const struct influxql_measurement *m = all.items[i];
+        struct buf text = {0};
+        if (drops && table_is_view(m->table)) {
+            sql_fail(run->context, SQLSTATE_WRONG_OBJECT_TYPE,
+                     "%s is a view: drop it with DROP %sVIEW in SQL", m->name,
+                     table_is_rollup(m->table) ? "MATERIALIZED " : "");
+        }
+        if (drops) {
+            buf_printf(&text, "DROP TABLE IF EXISTS %s", m->sql);
+        } else if (table_traits(m->table)->is_stored_by_time || is_named(run->statement, m)) {
+            (void)sql_need_rights(run->context, ACCESS_DELETE, m->table->database, m->name);
+            print_delete(run, m, &text);
+        } else {
+            continue;
+        }
+        sql_list_add(a, out, sql_keep_buf(a, &text));
+    }
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the parsers of statements and of expressions share. After an error no text is left, so every
+ * loop ends, and the functions return harmless values. */
+#ifndef TIDEMARK_SQL_INFLUXQL_INFLUXQL_PARSER_H
+#define TIDEMARK_SQL_INFLUXQL_INFLUXQL_PARSER_H
+
+#include "influxql/influxql_ast.h"
+#include "proto/influx/influx_lexer.h"
+
+struct influxql_parser {
+    struct sql_arena *arena;
+    struct bytes text;
+    struct bytes rest;
+    struct bytes parameters;
+    unsigned depth;
+};
+
+void influxql_parser_fail(struct influxql_parser *p, const char *state, const char *format, ...)
+    ERR_FORMAT(3, 4);
+void influxql_parser_expected(struct influxql_parser *p, const char *what);
+/* Takes keywords with one blank between them, or none of them. */
+bool influxql_parser_accept(struct influxql_parser *p, const char *words);
+/* Takes a keyword or a symbol, or fails. */
+void influxql_parser_expect(struct influxql_parser *p, const char *token);
+bool influxql_parser_is_at(const struct influxql_parser *p, char c);
+/* Counts one more level. False: there are too many. The caller takes it off in both cases. */
+bool influxql_parser_descend(struct influxql_parser *p);
+
+const char *influxql_parse_name(struct influxql_parser *p);
+struct influxql_expr *influxql_parse_operand(struct influxql_parser *p);
+struct influxql_expr *influxql_parse_expression(struct influxql_parser *p);
+
+#endif

@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The aggregation operators, and sorting. */
+#include <stdlib.h>
+
+#include "promql/evaluation/promql_evaluation.h"
+
+struct grouping {
+    struct promql_task *task;
+    struct promql_map *groups; /* by the labels of the result */
+};
+
+static const struct promql_node *input_of(const struct promql_task *t)
+{
+    return promql_arg(t->node, t->node->args.count - 1);
+}
+
+static struct bytes group_of(struct promql_task *t, struct bytes labels)
+{
+    const struct promql_node *n = t->node;
+    labels = promql_labels_filter(t->scratch, labels, n->labels, n->keeps_labels);
+    return n->keeps_labels ? labels : promql_labels_drop_name(t->scratch, labels);
+}
+
+/* --- sum, avg, min, max, count, group, stddev and stdvar --- */
+
+static void fold_series(void *grouping, const struct promql_series *s)
+{
+    struct grouping *g = grouping;
+    struct promql_task *t = g->task;
+    if (promql_series_is_empty(s)) {
+        return;
+    }
+    struct promql_entry *group = promql_map_put(g->groups, group_of(t, s->labels));
+    if (group->value == NULL) {
+        group->value = sql_new(t->arena, s->count, sizeof(struct promql_accumulator));
+    }
+    struct promql_accumulator *each = group->value;
+    if (s->histograms == NULL) {
+        promql_accumulate_floats((enum promql_statistic)t->node->function->variant, each, s);
+        return;
+    }
+    for (size_t i = 0; i < s->count; i++) {
+        if (promql_has(s, i)) {
+            promql_accumulate(t, t->arena, &each[i], promql_at(s, i));
+            sql_arena_reset(t->scratch);
+        }
+    }
+}
+
+void promql_fold(struct promql_task *t, struct promql_map *groups)
+{
+    promql_each(t, input_of(t), (struct promql_sink){fold_series, &(struct grouping){t, groups}});
+}
+
+void promql_run_aggregate(struct promql_task *t)
+{
+    struct promql_map groups = {.arena = t->arena};
+    promql_fold_in_shares(t, &groups);
+    for (uint32_t i = 0; i < groups.entries.count; i++) {
+        const struct promql_entry *group = promql_map_at(&groups, i);
+        const struct promql_accumulator *each = group->value;
+        struct promql_series *out = promql_begin(t, group->key);
+        for (size_t step = 0; step < out->count; step++) {
+            promql_set(t->scratch, out, step, promql_conclude(t, &each[step], (struct bytes){0}));
+        }
+        promql_emit(t, out);
+        sql_arena_reset(t->scratch);
+    }
+}
+
+/* --- count_values --- */
+
+static void count_series(void *grouping, const struct promql_series *s)
+{
+    struct grouping *g = grouping;
+    struct promql_task *t = g->task;
+    struct bytes name = promql_arg(t->node, 0)->text;
+    struct bytes labels = group_of(t, s->labels);
+    bool is_dropped = !t->node->keeps_labels && promql_names_have(t->node->labels, name);
+    struct promql_series *out = NULL;
+    for (size_t i = 0; i < s->count; i++) {
+        if (!promql_has(s, i)) {
+            out = NULL;
+            continue;
+        }
+        if (out == NULL || s->histograms != NULL ||
+            metric_value_bits(s->values[i]) != metric_value_bits(s->values[i - 1])) {
+            const char *value = is_dropped ? "" : promql_print_sample(t->scratch, promql_at(s, i));
+            struct promql_entry *group = promql_map_put(
+                g->groups, promql_labels_set(t->scratch, labels, name, bytes_str(value)));
+            if (group->value == NULL) {
+                group->value = promql_series_new(t->arena, group->key, t->grid);
+            }
+            out = group->value;
+        }
+        out->values[i] = promql_has(out, i) ? out->values[i] + 1 : 1;
+    }
+}
+
+void promql_run_count_values(struct promql_task *t)
+{
+    struct promql_map groups = {.arena = t->arena};
+    struct grouping g = {t, &groups};
+    promql_label_name(t, promql_arg(t->node, 0));
+    promql_each(t, input_of(t), (struct promql_sink){count_series, &g});
+    for (uint32_t i = 0; i < groups.entries.count; i++) {
+        promql_emit(t, promql_map_at(&groups, i)->value);
+    }
+}
+
+/* --- quantile, topk and bottomk --- */
+
+/* Each value is a list of the series of a group. */
+static struct promql_map collect_groups(struct promql_task *t)
+{
+    struct promql_map groups = {.arena = t->arena};
+    struct sql_list all = promql_collect(t, input_of(t));
+    for (uint32_t i = 0; i < all.count; i++) {
+        struct promql_series *s = all.items[i];
+        if (s->histograms != NULL) {
+            promql_note(t, PROMQL_INFO, input_of(t), "ignored histogram in %s aggregation",
+                        t->node->function->name);
+        }
+        struct promql_entry *group = promql_map_put(&groups, group_of(t, s->labels));
+        if (group->value == NULL) {
+            group->value = sql_new(t->arena, 1, sizeof(struct sql_list));
+        }
+        sql_list_add(t->arena, group->value, s);
+        sql_arena_reset(t->scratch);
+    }
+    return groups;
+}
+
+void promql_run_quantile(struct promql_task *t)
+{
+    const double *quantiles = promql_quantiles(t, promql_arg(t->node, 0));
+    struct promql_map groups = collect_groups(t);
+    for (uint32_t i = 0; i < groups.entries.count; i++) {
+        const struct sql_list *members = promql_map_at(&groups, i)->value;
+        struct promql_series *out = promql_begin(t, promql_map_at(&groups, i)->key);
+        double *values = sql_take(t->scratch, members->count * sizeof *values);
+        for (size_t step = 0; step < out->count; step++) {
+            size_t count = 0;
+            for (uint32_t k = 0; k < members->count; k++) {
+                const struct promql_series *s = members->items[k];
+                values[count] = s->values[step];
+                count += promql_has_float(s, step);
+            }
+            if (count > 0) {
+                out->values[step] = promql_quantile_of(quantiles[step], values, count);
+            }
+        }
+        promql_emit(t, out);
+        sql_arena_reset(t->scratch);
+    }
+}
+
+struct rank {
+    double score; /* the greatest comes first, and NaN last */
+    uint32_t index;
+};
+
+static int compare_ranks(const void *a, const void *b)
+{
+    const struct rank *x = a;
+    const struct rank *y = b;
+    int order = isnan(x->score) || isnan(y->score) ? !isnan(y->score) - !isnan(x->score)
+                                                   : (x->score < y->score) - (x->score > y->score);
+    return order != 0 ? order : (x->index > y->index) - (x->index < y->index);
+}
+
+/* Puts the best floats of one time in order, and returns their number. 'ranks' has room for all. */
+static size_t rank_series(const struct promql_task *t, struct sql_list series, size_t step,
+                          size_t wanted, struct rank *ranks)
+{
+    size_t count = 0;
+    bool is_full = false; /* ranks[wanted - 1] is the score to beat */
+    sql_charge((size_t)series.count * 4 * SQL_WORK_STEP);
+    for (uint32_t i = 0; i < series.count && wanted > 0; i++) {
+        const struct promql_series *s = series.items[i];
+        struct rank r = {s->values[step] * t->node->function->variant, i};
+        if (!promql_has_float(s, step) || (is_full && compare_ranks(&r, &ranks[wanted - 1]) > 0)) {
+            continue;
+        }
+        ranks[count++] = r;
+        if (count == 2 * wanted) {
+            qsort(ranks, count, sizeof *ranks, compare_ranks);
+            count = wanted;
+            is_full = true;
+        }
+    }
+    qsort(ranks, count, sizeof *ranks, compare_ranks);
+    return count < wanted ? count : wanted;
+}
+
+static void emit_best(struct promql_task *t, struct sql_list members, const double *limits)
+{
+    struct rank *ranks = sql_take(t->scratch, members.count * sizeof *ranks);
+    struct promql_series **outputs = sql_new(t->scratch, members.count, sizeof(void *));
+    struct sql_list chosen = {0};
+    for (size_t step = 0; step < t->grid.count; step++) {
+        size_t wanted = (size_t)fmin(fmax(limits[step], 0), members.count);
+        size_t count = rank_series(t, members, step, wanted, ranks);
+        for (size_t i = 0; i < count; i++) {
+            const struct promql_series *s = members.items[ranks[i].index];
+            struct promql_series **out = &outputs[ranks[i].index];
+            if (*out == NULL) {
+                *out = promql_begin(t, s->labels);
+                sql_list_add(t->scratch, &chosen, *out);
+            }
+            (*out)->values[step] = s->values[step];
+        }
+    }
+    for (uint32_t i = 0; i < chosen.count; i++) {
+        promql_emit(t, chosen.items[i]);
+    }
+}
+
+void promql_run_top(struct promql_task *t)
+{
+    const double *limits = promql_scalar(t, promql_arg(t->node, 0));
+    for (size_t step = 0; step < t->grid.count; step++) {
+        if (!(limits[step] < 0x1p63)) {
+            promql_fail(t->arena->context, SQLSTATE_INVALID_PARAMETER_VALUE,
+                        "Parameter value is %s", isnan(limits[step]) ? "NaN" : "too large");
+        }
+    }
+    struct promql_map groups = collect_groups(t);
+    for (uint32_t i = 0; i < groups.entries.count; i++) {
+        emit_best(t, *(const struct sql_list *)promql_map_at(&groups, i)->value, limits);
+        sql_arena_reset(t->scratch);
+    }
+}
+
+/* --- sort() and sort_desc() --- */
+
+void promql_run_sort(struct promql_task *t)
+{
+    struct sql_list all = promql_collect(t, input_of(t));
+    const struct promql_request *request = t->evaluator->request;
+    if (request->end_ms > request->start_ms) {
+        promql_note(t, PROMQL_WARNING, t->node,
+                    "sort is ineffective for range queries since results are always ordered by "
+                    "labels");
+    }
+    double *limits = sql_take(t->arena, t->grid.count * sizeof *limits);
+    for (size_t step = 0; step < t->grid.count; step++) {
+        limits[step] = all.count;
+    }
+    emit_best(t, all, limits);
+}

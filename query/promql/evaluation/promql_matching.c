@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Binary operators between two vectors. One side is collected, and the other passes by. */
+#include "promql/evaluation/promql_evaluation.h"
+
+/* The series of the collected side that have the same matching labels. */
+struct group {
+    struct sql_list members;
+    bool *is_used; /* at each time; for one-to-one matching and the set operators */
+};
+
+struct matcher {
+    struct promql_task *task;
+    struct promql_map groups;
+    const struct promql_entry **ambiguous; /* at each time, a group with two samples; may be NULL */
+};
+
+static struct bytes key_of(struct promql_task *t, struct bytes labels)
+{
+    const struct promql_node *n = t->node;
+    labels = promql_labels_filter(t->scratch, labels, n->labels, n->keeps_labels);
+    return n->keeps_labels ? labels : promql_labels_drop_name(t->scratch, labels);
+}
+
+static struct promql_entry *put_group(struct matcher *m, struct bytes labels)
+{
+    struct promql_task *t = m->task;
+    struct promql_entry *entry = promql_map_put(&m->groups, key_of(t, labels));
+    if (entry->value == NULL) {
+        struct group *g = sql_new(t->arena, 1, sizeof *g);
+        g->is_used = sql_new(t->arena, t->grid.count, sizeof *g->is_used);
+        entry->value = g;
+    }
+    return entry;
+}
+
+/* --- and, or, unless --- */
+
+static void mark_series(void *matcher, const struct promql_series *s)
+{
+    struct matcher *m = matcher;
+    struct group *g = put_group(m, s->labels)->value;
+    for (size_t i = 0; i < s->count; i++) {
+        g->is_used[i] |= promql_has(s, i);
+    }
+    if (m->task->node->op->name[0] == 'o') {
+        promql_emit(m->task, s);
+    }
+}
+
+static void filter_series(void *matcher, const struct promql_series *s)
+{
+    struct matcher *m = matcher;
+    struct promql_task *t = m->task;
+    const struct group *g = promql_map_get(&m->groups, key_of(t, s->labels));
+    bool needs_match = t->node->op->name[0] == 'a';
+    struct promql_series *out = promql_begin(t, s->labels);
+    for (size_t i = 0; i < s->count; i++) {
+        if ((g != NULL && g->is_used[i]) == needs_match) {
+            promql_set(t->scratch, out, i, promql_at(s, i));
+        }
+    }
+    promql_emit(t, out);
+}
+
+static void run_set_operator(struct matcher *m)
+{
+    const struct promql_node *n = m->task->node;
+    size_t first = n->op->name[0] == 'o' ? 0 : 1;
+    promql_each(m->task, promql_arg(n, first), (struct promql_sink){mark_series, m});
+    promql_each(m->task, promql_arg(n, 1 - first), (struct promql_sink){filter_series, m});
+}
+
+/* --- the other operators --- */
+
+static void collect_side(struct matcher *m, const struct promql_node *side)
+{
+    struct promql_task *t = m->task;
+    struct sql_list all = promql_collect(t, side);
+    m->ambiguous = sql_new(t->arena, t->grid.count, sizeof(void *));
+    for (uint32_t k = 0; k < all.count; k++) {
+        struct promql_series *s = all.items[k];
+        const struct promql_entry *entry = put_group(m, s->labels);
+        struct group *g = entry->value;
+        sql_list_add(t->arena, &g->members, s);
+        for (size_t i = 0; i < s->count; i++) {
+            m->ambiguous[i] = g->is_used[i] && promql_has(s, i) ? entry : m->ambiguous[i];
+            g->is_used[i] |= promql_has(s, i);
+        }
+        sql_arena_reset(t->scratch);
+    }
+    for (uint32_t k = 0; k < m->groups.entries.count; k++) {
+        struct group *g = promql_map_at(&m->groups, k)->value;
+        memset(g->is_used, 0, t->grid.count * sizeof *g->is_used);
+    }
+}
+
+static _Noreturn void refuse_ambiguous(const struct matcher *m, size_t step)
+{
+    struct promql_task *t = m->task;
+    const struct group *g = m->ambiguous[step]->value;
+    struct bytes both[2] = {0};
+    for (uint32_t i = 0, count = 0; i < g->members.count && count < 2; i++) {
+        const struct promql_series *s = g->members.items[i];
+        if (promql_has(s, step)) {
+            both[count++] = s->labels;
+        }
+    }
+    bool is_reversed = promql_labels_compare(both[0], both[1]) > 0;
+    promql_fail(t->arena->context, SQLSTATE_CARDINALITY_VIOLATION,
+                "found duplicate series for the match group %s on the %s hand-side of the "
+                "operation: [%s, %s];many-to-many matching not allowed: matching labels must be "
+                "unique on one side",
+                promql_print_labels(t->scratch, m->ambiguous[step]->key),
+                t->node->many_side > 0 ? "left" : "right",
+                promql_print_labels(t->scratch, both[is_reversed]),
+                promql_print_labels(t->scratch, both[!is_reversed]));
+}
+
+static struct bytes result_labels(struct promql_task *t, struct bytes many, struct bytes one)
+{
+    const struct promql_node *n = t->node;
+    if (n->op->class == PROMQL_ARITHMETIC || n->returns_bool) {
+        many = promql_labels_drop_name(t->scratch, many);
+    }
+    if (n->many_side == 0) {
+        many = promql_labels_filter(t->scratch, many, n->labels, n->keeps_labels);
+    }
+    for (uint32_t i = 0; i < n->included.count; i++) {
+        struct bytes name = *(const struct bytes *)n->included.items[i];
+        many = promql_labels_set(t->scratch, many, name, promql_labels_get(one, name));
+    }
+    return many;
+}
+
+static void join_pair(struct promql_task *t, struct group *g, const struct promql_series *many,
+                      const struct promql_series *one)
+{
+    int side = t->node->many_side;
+    struct promql_series *out = promql_begin(t, result_labels(t, many->labels, one->labels));
+    for (size_t i = 0; i < out->count; i++) {
+        if (!promql_has(many, i) || !promql_has(one, i)) {
+            continue;
+        }
+        if (side == 0 && g->is_used[i]) {
+            promql_fail(t->arena->context, SQLSTATE_CARDINALITY_VIOLATION,
+                        "multiple matches for labels: many-to-one matching must be explicit "
+                        "(group_left/group_right)");
+        }
+        g->is_used[i] = true;
+        promql_set(t->scratch, out, i,
+                   side > 0 ? promql_apply(t, promql_at(one, i), promql_at(many, i))
+                            : promql_apply(t, promql_at(many, i), promql_at(one, i)));
+    }
+    promql_emit(t, out);
+}
+
+static void join_series(void *matcher, const struct promql_series *s)
+{
+    struct matcher *m = matcher;
+    struct promql_task *t = m->task;
+    for (size_t i = 0; i < s->count; i++) {
+        if (m->ambiguous[i] != NULL && promql_has(s, i)) {
+            refuse_ambiguous(m, i);
+        }
+    }
+    struct group *g = promql_map_get(&m->groups, key_of(t, s->labels));
+    for (uint32_t i = 0; g != NULL && i < g->members.count; i++) {
+        join_pair(t, g, s, g->members.items[i]);
+        sql_arena_reset(t->scratch);
+    }
+}
+
+void promql_run_matching(struct promql_task *t)
+{
+    struct matcher m = {.task = t, .groups = {.arena = t->arena}};
+    if (t->node->op->class == PROMQL_SET) {
+        run_set_operator(&m);
+        return;
+    }
+    size_t many = t->node->many_side > 0 ? 1 : 0;
+    collect_side(&m, promql_arg(t->node, 1 - many));
+    promql_each(t, promql_arg(t->node, many), (struct promql_sink){join_series, &m});
+}

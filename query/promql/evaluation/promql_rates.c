@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The functions that compare the samples of a window: rate(), delta(), resets() and their kin. */
+#include "promql/evaluation/promql_evaluation.h"
+#include "tsdb/query/aggregate.h"
+
+static bool is_for_counters(const struct promql_window *w)
+{
+    return (w->task->node->function->flags & PROMQL_COUNTER) != 0;
+}
+
+static struct promql_sample give_up(const struct promql_window *w, const char *reason)
+{
+    promql_note_metric(w->task, PROMQL_WARNING, w->node, reason, w->samples.labels);
+    return PROMQL_NONE;
+}
+
+static bool is_reset(const struct promql_window *w, const struct metric_histogram *before,
+                     const struct metric_histogram *after)
+{
+    return after->reset_hint != METRIC_RESET_NO &&
+           promql_histogram_is_reset(w->task->scratch, before, after);
+}
+
+static void check_flavor(const struct promql_window *w, const struct metric_histogram *h)
+{
+    if (is_for_counters(w) == (h->reset_hint == METRIC_RESET_GAUGE)) {
+        struct bytes name = promql_labels_get(w->samples.labels, PROMQL_NAME);
+        promql_note(w->task, PROMQL_WARNING, w->node,
+                    "this native histogram metric is not a %s: %s",
+                    is_for_counters(w) ? "counter" : "gauge", promql_quote(w->task->scratch, name));
+    }
+}
+
+/* NULL, with a warning: the two have no common layout. */
+static struct metric_histogram *combine(const struct promql_window *w,
+                                        const struct metric_histogram *x,
+                                        const struct metric_histogram *y,
+                                        double (*apply)(double x, double y))
+{
+    struct metric_histogram *h = promql_histogram_combine(w->task->scratch, x, y, apply);
+    if (h == NULL) {
+        give_up(w, PROMQL_MIXED_SCHEMAS);
+    } else if (!promql_histogram_same_bounds(x, y)) {
+        promql_note(w->task, PROMQL_INFO, w->node,
+                    "mismatched custom buckets were reconciled during %s",
+                    apply == promql_add ? "addition" : "subtraction");
+    }
+    return h;
+}
+
+struct promql_sample promql_interpolate(const struct promql_window *w, size_t i, int64_t time_ms,
+                                        bool is_counter)
+{
+    struct sql_arena *a = w->task->scratch;
+    const int64_t *times = w->samples.times;
+    double share = (double)(time_ms - times[i]) / (double)(times[i + 1] - times[i]);
+    struct promql_sample x = promql_at(&w->samples, i);
+    struct promql_sample y = promql_at(&w->samples, i + 1);
+    if ((x.histogram == NULL) != (y.histogram == NULL)) {
+        return give_up(w, PROMQL_MIXED_TYPES);
+    }
+    if (x.histogram == NULL) {
+        double from = is_counter && y.value < x.value ? 0 : x.value;
+        return promql_float(from + ((y.value - from) * share));
+    }
+    struct metric_histogram *h = combine(w, y.histogram, x.histogram, promql_subtract);
+    if (h != NULL && is_counter && is_reset(w, x.histogram, y.histogram)) {
+        h = promql_histogram_scale(a, y.histogram, promql_multiply, share);
+    } else if (h != NULL) {
+        h = promql_histogram_combine(
+            a, x.histogram, promql_histogram_scale(a, h, promql_multiply, share), promql_add);
+    }
+    if (h != NULL && h->reset_hint != METRIC_RESET_GAUGE) {
+        h->reset_hint = METRIC_RESET_UNKNOWN;
+    }
+    return promql_histogram(h);
+}
+
+/* --- rate(), increase() and delta() --- */
+
+static double change_of_floats(const struct promql_window *w)
+{
+    const double *values = w->samples.values;
+    double change = values[w->samples.count - 1] - values[0];
+    for (size_t i = 1; !w->only_rises && is_for_counters(w) && i < w->samples.count; i++) {
+        change += values[i] < values[i - 1] ? values[i - 1] : 0;
+    }
+    return change;
+}
+
+/* NULL: there is none. */
+static struct metric_histogram *change_of_histograms(const struct promql_window *w)
+{
+    const struct metric_histogram *const *all = w->samples.histograms;
+    size_t count = w->samples.count;
+    bool is_counter = is_for_counters(w);
+    check_flavor(w, all[0]);
+    check_flavor(w, all[count - 1]);
+    /* Nothing of the first sample counts if a reset follows, not even its layout. */
+    struct metric_histogram base = *all[0];
+    if (is_counter && is_reset(w, all[0], all[1]) &&
+        (w->node->edges == PROMQL_EDGES_PLAIN ||
+         promql_is_custom(all[0]) == promql_is_custom(all[1]))) {
+        base = (struct metric_histogram){
+            .schema = all[1]->schema, .bounds = all[1]->bounds, .bound_count = all[1]->bound_count};
+    }
+    struct metric_histogram *change = combine(w, all[count - 1], &base, promql_subtract);
+    for (size_t i = 1; is_counter && change != NULL && i + 1 < count; i++) {
+        check_flavor(w, all[i]);
+        if (promql_is_custom(all[i]) != promql_is_custom(change)) {
+            give_up(w, PROMQL_MIXED_SCHEMAS);
+            return NULL;
+        }
+        if (all[i]->schema < change->schema) {
+            metric_histogram_reduce(change, all[i]->schema);
+        }
+        if (is_reset(w, all[i], all[i + 1])) {
+            change = combine(w, change, all[i], promql_add);
+        }
+    }
+    if (change != NULL) {
+        change->reset_hint = METRIC_RESET_GAUGE;
+    }
+    return change;
+}
+
+/* The seconds between the outer samples of a window, and by how many their change is extended to
+ * its ends. If an end is much farther than the samples are from each other, the series is taken to
+ * end half a distance out. A frozen bucket keeps only its outer samples, so a gap of its width is no
+ * sign of an end. */
+struct reach {
+    double sampled;
+    double before;
+    double after;
+};
+
+static bool is_frozen(const struct promql_frozen *f, int64_t ms)
+{
+    return f->count > 0 && ms <= f->times[f->count - 1];
+}
+
+/* Whether buckets have a sample within a width on each side of a window's end. Later samples must
+ * not count, or a step would depend on the end of its query. */
+static bool goes_on(const struct promql_frozen *f, int64_t last_ms, int64_t end_ms)
+{
+    if (!is_frozen(f, last_ms + 1) || end_ms - last_ms >= f->width_ms) {
+        return false;
+    }
+    const struct rows all = {.count = f->count, .times = (int64_t *)(uintptr_t)f->times};
+    return f->times[rows_find_after(&all, 0, last_ms)] <= end_ms + f->width_ms;
+}
+
+static struct reach reach_of(const int64_t *times, size_t count, int64_t start_ms, int64_t end_ms,
+                             const struct promql_frozen *frozen)
+{
+    double sampled = (double)(times[count - 1] - times[0]) / 1000;
+    double distance = sampled / (double)(count - 1);
+    double before = (double)(times[0] - start_ms) / 1000;
+    double after = (double)(end_ms - times[count - 1]) / 1000;
+    bool has_start = before < distance * 1.1 ||
+                     (is_frozen(frozen, times[0]) && times[0] - start_ms < frozen->width_ms);
+    bool has_end = after < distance * 1.1 || goes_on(frozen, times[count - 1], end_ms);
+    return (struct reach){sampled, has_start ? before : distance / 2,
+                          has_end ? after : distance / 2};
+}
+
+/* A counter is not extended below zero. */
+static double extend(struct reach r, bool is_counter, double first, double change)
+{
+    if (is_counter && change > 0 && first >= 0 && r.sampled * (first / change) < r.before) {
+        r.before = r.sampled * (first / change);
+    }
+    return (r.sampled + r.before + r.after) / r.sampled;
+}
+
+static double extension_of(const struct promql_window *w, double first, double change)
+{
+    return extend(reach_of(w->samples.times, w->samples.count, w->start_ms, w->end_ms, &w->frozen),
+                  is_for_counters(w), first, change);
+}
+
+static double divisor_of(const struct promql_window *w)
+{
+    return w->task->node->function->variant == PROMQL_PER_SECOND ? (double)w->node->range_ms / 1000
+                                                                 : 1;
+}
+
+bool promql_slide_changes(const struct promql_window *all, struct promql_series *out)
+{
+    const int64_t *times = all->samples.times;
+    const double *values = all->samples.values;
+    size_t count = all->samples.count;
+    bool is_counter = is_for_counters(all);
+    for (size_t i = 1; is_counter && i < count; i++) {
+        if (values[i] < values[i - 1]) {
+            return false;
+        }
+    }
+    double seconds = divisor_of(all);
+    for (size_t step = 0, first = 0, end = 0; step < out->count; step++) {
+        int64_t end_ms = out->times[step] - all->node->offset_ms;
+        int64_t start_ms = end_ms - all->node->range_ms;
+        first = promql_skip_until(&all->samples, first, start_ms);
+        end = promql_skip_until(&all->samples, end, end_ms);
+        if (end < first + 2) {
+            continue;
+        }
+        double change = values[end - 1] - values[first];
+        if (change != 0) {
+            struct reach r = reach_of(times + first, end - first, start_ms, end_ms, &all->frozen);
+            change *= extend(r, is_counter, values[first], change) / seconds;
+        }
+        out->values[step] = promql_float(change).value;
+    }
+    return true;
+}
+
+struct promql_sample promql_over_change(const struct promql_window *w)
+{
+    if (w->histogram_count > 0 && w->histogram_count < w->samples.count) {
+        return give_up(w, PROMQL_MIXED_TYPES);
+    }
+    if (w->samples.count < 2) {
+        return PROMQL_NONE;
+    }
+    double seconds = divisor_of(w);
+    if (w->histogram_count == 0) {
+        double change = change_of_floats(w);
+        return promql_float(change * (extension_of(w, w->samples.values[0], change) / seconds));
+    }
+    const struct metric_histogram *change = change_of_histograms(w);
+    if (change == NULL) {
+        return PROMQL_NONE;
+    }
+    double factor = extension_of(w, w->samples.histograms[0]->count, change->count) / seconds;
+    return promql_histogram(
+        promql_histogram_scale(w->task->scratch, change, promql_multiply, factor));
+}
+
+/* --- irate() and idelta() --- */
+
+struct promql_sample promql_over_last_change(const struct promql_window *w)
+{
+    size_t last = w->samples.count - 1;
+    if (last == 0) {
+        return PROMQL_NONE;
+    }
+    struct promql_sample x = promql_at(&w->samples, last - 1);
+    struct promql_sample y = promql_at(&w->samples, last);
+    bool is_counter = is_for_counters(w);
+    double seconds =
+        is_counter ? (double)(w->samples.times[last] - w->samples.times[last - 1]) / 1000 : 1;
+    if ((x.histogram == NULL) != (y.histogram == NULL)) {
+        return give_up(w, PROMQL_MIXED_TYPES);
+    }
+    if (x.histogram == NULL) {
+        return promql_float((is_counter && y.value < x.value ? y.value : y.value - x.value) /
+                            seconds);
+    }
+    check_flavor(w, x.histogram);
+    check_flavor(w, y.histogram);
+    const struct metric_histogram *change =
+        is_counter && is_reset(w, x.histogram, y.histogram)
+            ? y.histogram
+            : combine(w, y.histogram, x.histogram, promql_subtract);
+    if (change == NULL) {
+        return PROMQL_NONE;
+    }
+    struct metric_histogram *h =
+        promql_histogram_scale(w->task->scratch, change, promql_divide, seconds);
+    h->reset_hint = METRIC_RESET_GAUGE;
+    return promql_histogram(h);
+}
+
+/* --- resets() and changes() --- */
+
+struct promql_sample promql_over_resets(const struct promql_window *w)
+{
+    double count = 0;
+    for (size_t i = 1; i < w->samples.count; i++) {
+        struct promql_sample x = promql_at(&w->samples, i - 1);
+        struct promql_sample y = promql_at(&w->samples, i);
+        if (x.histogram != NULL && y.histogram != NULL) {
+            count += is_reset(w, x.histogram, y.histogram) ||
+                     (x.histogram->reset_hint == METRIC_RESET_GAUGE) !=
+                         (y.histogram->reset_hint == METRIC_RESET_GAUGE);
+        } else {
+            count += x.histogram != y.histogram || y.value < x.value;
+        }
+    }
+    return promql_float(count);
+}
+
+struct promql_sample promql_over_changes(const struct promql_window *w)
+{
+    double count = 0;
+    for (size_t i = 1; i < w->samples.count; i++) {
+        struct promql_sample x = promql_at(&w->samples, i - 1);
+        struct promql_sample y = promql_at(&w->samples, i);
+        if (x.histogram != NULL && y.histogram != NULL) {
+            count += !promql_histogram_equal(x.histogram, y.histogram);
+        } else {
+            count += x.histogram != y.histogram ||
+                     (x.value != y.value && !(isnan(x.value) && isnan(y.value)));
+        }
+    }
+    return promql_float(count);
+}

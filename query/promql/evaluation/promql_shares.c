@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Divides the series under an aggregation among the cores.
+ *
+ * Each share has its own context, with a part of the memory that is left, and folds consecutive
+ * series. The shares are then merged in order. If one runs out of memory, all are dropped, and the
+ * statement's thread does the work alone. */
+#include "promql/evaluation/promql_evaluation.h"
+
+enum { SHARES_MAX = 16, USUAL_SCRAPE_MS = 15000 };
+enum { SERIES_SAMPLES = 200 }; /* finding the blocks of a series takes as long as reading so many */
+
+struct division;
+
+struct share {
+    struct division *division;
+    struct sql_settings settings;
+    struct sql_context context;
+    struct sql_arena arena;
+    struct sql_arena scratch;
+    struct promql_evaluator evaluator;
+    struct promql_task task;
+    struct promql_map groups;
+};
+
+struct division {
+    const struct sql_settings *settings; /* of the statement */
+    struct share *shares;
+    size_t count;
+    atomic_bool is_dropped;
+    struct share *failed; /* the first that did */
+};
+
+/* The selector, if each result of the node depends on one of its series alone. */
+static const struct promql_node *find_selector(const struct promql_node *n)
+{
+    while (n->kind == PROMQL_BINARY &&
+           (promql_arg(n, 0)->kind == PROMQL_NUMBER || promql_arg(n, 1)->kind == PROMQL_NUMBER)) {
+        n = promql_arg(n, promql_arg(n, 0)->kind == PROMQL_NUMBER ? 1 : 0);
+    }
+    if (n->kind == PROMQL_CALL && n->function->run == promql_run_over_time && n->args.count == 1) {
+        n = promql_arg(n, 0);
+    }
+    return n->kind == PROMQL_SELECTOR && n->has_one_name ? n : NULL;
+}
+
+static size_t count_shares(const struct promql_task *t, struct sql_list stored,
+                           struct promql_period period)
+{
+    const struct sql_helpers *helpers = t->arena->context->settings->helpers;
+    for (uint32_t i = 0; i < stored.count; i++) {
+        if (((const struct promql_stored *)stored.items[i])->table == PROMQL_HISTOGRAMS) {
+            return 1;
+        }
+    }
+    double samples = (double)(period.to_ms - period.from_ms) / (double)USUAL_SCRAPE_MS;
+    if (((double)SERIES_SAMPLES + samples + (double)t->grid.count) * stored.count <
+        (double)helpers->rows_min) {
+        return 1;
+    }
+    size_t count = helpers->core_count < SHARES_MAX ? helpers->core_count : SHARES_MAX;
+    return count < stored.count ? count : stored.count;
+}
+
+static const char *ask_interrupted(void *share)
+{
+    const struct division *d = ((const struct share *)share)->division;
+    if (atomic_load_explicit(&d->is_dropped, memory_order_relaxed)) {
+        return "the share is dropped";
+    }
+    return d->settings->interrupted != NULL ? d->settings->interrupted(d->settings->session) : NULL;
+}
+
+static void init_share(struct share *s, struct division *d, const struct promql_task *t,
+                       struct sql_list stored)
+{
+    const struct sql_context *c = t->arena->context;
+    s->division = d;
+    s->settings = (struct sql_settings){.database = c->settings->database,
+                                        .access = c->settings->access,
+                                        .actor = c->settings->actor,
+                                        .memory_limit = (sql_memory_left(c) / d->count) + 1,
+                                        .pool = c->settings->pool,
+                                        .session = s,
+                                        .interrupted = ask_interrupted};
+    sql_context_init(&s->context, &s->settings, c->catalog);
+    s->context.view = c->view;
+    s->arena.context = &s->context;
+    s->scratch.context = &s->context;
+    s->groups.arena = &s->arena;
+    s->evaluator = (struct promql_evaluator){.request = t->evaluator->request,
+                                             .notes = {{.arena = &s->arena}, {.arena = &s->arena}},
+                                             .selected = t->evaluator->selected,
+                                             .stored = stored,
+                                             .views = t->evaluator->views};
+    s->task = (struct promql_task){&s->evaluator, t->node, t->grid, .arena = &s->arena,
+                                   .scratch = &s->scratch};
+}
+
+static void release_shares(void *division)
+{
+    const struct division *d = division;
+    for (struct share *s = d->shares; s < d->shares + d->count; s++) {
+        sql_arena_deinit(&s->scratch);
+        sql_arena_deinit(&s->arena);
+        sql_context_deinit(&s->context);
+    }
+}
+
+static void fold_share(void *share)
+{
+    struct share *s = share;
+    promql_fold(&s->task, &s->groups);
+}
+
+static void run_share(void *division, size_t index)
+{
+    struct division *d = division;
+    struct share *s = &d->shares[index];
+    if ((!sql_guard_run(&s->context, fold_share, s) || sql_failed(&s->context)) &&
+        !atomic_exchange(&d->is_dropped, true)) {
+        d->failed = s;
+    }
+}
+
+static void merge_share(struct promql_task *t, struct promql_map *groups, const struct share *s)
+{
+    for (uint32_t i = 0; i < s->groups.entries.count; i++) {
+        const struct promql_entry *from = promql_map_at(&s->groups, i);
+        struct promql_entry *to = promql_map_put(groups, from->key);
+        if (to->value == NULL) {
+            to->value = sql_new(t->arena, t->grid.count, sizeof(struct promql_accumulator));
+        }
+        promql_merge_floats(t, to->value, from->value);
+    }
+    for (enum promql_level level = 0; level < PROMQL_LEVEL_COUNT; level++) {
+        const struct promql_map *notes = &s->evaluator.notes[level];
+        for (uint32_t i = 0; i < notes->entries.count; i++) {
+            const struct promql_entry *note = promql_map_at(notes, i);
+            const struct promql_node at = {.position = *(const uint32_t *)note->value};
+            promql_note(t, level, &at, "%.*s", (int)note->key.size, note->key.data);
+        }
+    }
+}
+
+/* False: the shares did not have enough memory. */
+static bool divide(struct promql_task *t, struct promql_map *groups, size_t count)
+{
+    struct sql_context *c = t->arena->context;
+    struct sql_list all = t->evaluator->stored;
+    struct division d = {c->settings, sql_new(t->arena, count, sizeof *d.shares), .count = count};
+    for (size_t i = 0; i < count; i++) {
+        size_t first = all.count * i / count;
+        size_t end = all.count * (i + 1) / count;
+        init_share(&d.shares[i], &d, t,
+                   (struct sql_list){all.items + first, (uint32_t)(end - first), 0});
+    }
+    struct sql_undo undo = {.release = release_shares, .object = &d};
+    sql_undo_push(&undo);
+    bool was_paused = sql_guard_pause();
+    c->settings->helpers->run(c->settings->helpers->threads, count, run_share, &d);
+    sql_guard_resume(was_paused);
+    if (d.failed != NULL && !sqlstate_is(d.failed->context.error.state, SQLSTATE_OUT_OF_MEMORY)) {
+        c->error = d.failed->context.error;
+        promql_leave(c);
+    }
+    for (size_t i = 0; i < count && d.failed == NULL; i++) {
+        merge_share(t, groups, &d.shares[i]);
+    }
+    sql_undo_pop(&undo);
+    release_shares(&d);
+    return d.failed == NULL;
+}
+
+void promql_fold_in_shares(struct promql_task *t, struct promql_map *groups)
+{
+    const struct sql_helpers *helpers = t->arena->context->settings->helpers;
+    const struct promql_node *selector = find_selector(promql_arg(t->node, 0));
+    if (selector == NULL || helpers == NULL || helpers->core_count < 2) {
+        promql_fold(t, groups);
+        return;
+    }
+    struct promql_period period = promql_period_of(t, selector);
+    t->evaluator->stored = promql_select(t->arena, selector->matchers, period);
+    t->evaluator->views = promql_find_views(t->arena, period);
+    t->evaluator->selected = selector;
+    size_t count = count_shares(t, t->evaluator->stored, period);
+    if (count < 2 || !divide(t, groups, count)) {
+        promql_fold(t, groups);
+    }
+    t->evaluator->selected = NULL;
+}

@@ -1,0 +1,382 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Sums, means, extremes, variances, quantiles and regressions of samples. Sums carry their rounding
+ * error along, so that the order of the samples hardly matters. */
+#include <stdlib.h>
+
+#include "promql/evaluation/promql_evaluation.h"
+
+/* A mean is summed at this scale once its sum would overflow. A power of two loses nothing. */
+#define SCALE 0x1p-64
+
+struct promql_histogram_sum {
+    struct metric_histogram sum;
+    struct metric_histogram error;
+    double count;
+    unsigned hints; /* a bit for each that was seen */
+    bool has_error;
+    bool is_scaled;
+    bool is_incompatible;
+    bool is_reconciled;
+};
+
+static enum promql_statistic statistic_of(const struct promql_task *t)
+{
+    return (enum promql_statistic)t->node->function->variant;
+}
+
+/* What x + y loses by rounding. */
+static inline double error_of_sum(double x, double y)
+{
+    double sum = x + y;
+    if (!isfinite(sum)) {
+        return 0;
+    }
+    return fabs(x) >= fabs(y) ? (x - sum) + y : (y - sum) + x;
+}
+
+static inline void add_exactly(struct promql_accumulator *a, double value)
+{
+    a->error += error_of_sum(a->value, value);
+    a->value += value;
+}
+
+static double total_of(const struct promql_accumulator *a)
+{
+    return a->value + a->error;
+}
+
+/* --- floats. The count of a mean is negative while it is scaled. --- */
+
+static struct promql_accumulator scale_mean(struct promql_accumulator a)
+{
+    return a.count < 0 ? a
+                       : (struct promql_accumulator){-a.count, a.value * SCALE, a.error * SCALE,
+                                                     a.histograms};
+}
+
+/* 'more' has at least one float. */
+static inline void add_to_mean(struct promql_accumulator *a, struct promql_accumulator more)
+{
+    if (a->count < 0 || more.count < 0 ||
+        (isinf(a->value + more.value) && isfinite(a->value) && isfinite(more.value))) {
+        *a = scale_mean(*a);
+        more = scale_mean(more);
+    }
+    add_exactly(a, more.value);
+    a->error += more.error;
+    a->count += more.count;
+}
+
+static inline void add_float(enum promql_statistic statistic, struct promql_accumulator *a,
+                             double value)
+{
+    switch (statistic) {
+    case PROMQL_SUM:
+        add_exactly(a, value);
+        break;
+    case PROMQL_AVG:
+        add_to_mean(a, (struct promql_accumulator){1, value, 0, NULL});
+        return;
+    case PROMQL_MIN:
+        a->value = a->count == 0 || value < a->value || isnan(a->value) ? value : a->value;
+        break;
+    case PROMQL_MAX:
+        a->value = a->count == 0 || value > a->value || isnan(a->value) ? value : a->value;
+        break;
+    case PROMQL_STDDEV:
+    case PROMQL_STDVAR: {
+        double distance = value - a->value;
+        a->value += distance / (a->count + 1);
+        a->error += distance * (value - a->value);
+        break;
+    }
+    case PROMQL_COUNT:
+    case PROMQL_GROUP:
+        break;
+    }
+    a->count++;
+}
+
+void promql_accumulate_floats(enum promql_statistic statistic, struct promql_accumulator *each,
+                              const struct promql_series *s)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        if (promql_has(s, i)) {
+            add_float(statistic, &each[i], s->values[i]);
+        }
+    }
+}
+
+static void merge_floats(enum promql_statistic statistic, struct promql_accumulator *a,
+                         const struct promql_accumulator *more)
+{
+    double count = a->count + more->count;
+    if (a->count == 0) {
+        *a = *more;
+    } else if (statistic == PROMQL_AVG) {
+        add_to_mean(a, *more);
+    } else if (statistic == PROMQL_STDDEV || statistic == PROMQL_STDVAR) {
+        double distance = more->value - a->value;
+        a->value += distance * (more->count / count);
+        a->error += more->error + (distance * distance * (a->count * more->count / count));
+        a->count = count;
+    } else {
+        add_float(statistic, a, more->value);
+        a->error += more->error;
+        a->count = count;
+    }
+}
+
+void promql_merge_floats(const struct promql_task *t, struct promql_accumulator *each,
+                         const struct promql_accumulator *more)
+{
+    sql_charge(t->grid.count * SQL_WORK_STEP);
+    for (size_t i = 0; i < t->grid.count; i++) {
+        if (more[i].count != 0) {
+            merge_floats(statistic_of(t), &each[i], &more[i]);
+        }
+    }
+}
+
+static double conclude_floats(enum promql_statistic statistic, const struct promql_accumulator *a)
+{
+    switch (statistic) {
+    case PROMQL_SUM:
+        return total_of(a);
+    case PROMQL_AVG:
+        return a->count < 0 ? total_of(a) / -a->count / SCALE : total_of(a) / a->count;
+    case PROMQL_MIN:
+    case PROMQL_MAX:
+        return a->value;
+    case PROMQL_STDDEV:
+        return sqrt(a->error / a->count);
+    case PROMQL_STDVAR:
+        return a->error / a->count;
+    case PROMQL_COUNT:
+        return a->count;
+    case PROMQL_GROUP:
+        break;
+    }
+    return 1;
+}
+
+/* --- histograms --- */
+
+static bool is_zero(const struct metric_histogram *h)
+{
+    return h->count == 0 && h->sum == 0 && h->zero_count == 0 && h->positive.count == 0 &&
+           h->negative.count == 0;
+}
+
+static void add_histogram(struct promql_task *t, struct sql_arena *keep,
+                          struct promql_histogram_sum *s, const struct metric_histogram *h)
+{
+    struct sql_arena *a = t->scratch;
+    s->hints |= 1U << h->reset_hint;
+    if (s->count++ == 0) {
+        promql_histogram_assign(keep, &s->sum, h);
+        return;
+    }
+    if (statistic_of(t) == PROMQL_AVG && !s->is_scaled &&
+        (isinf(s->sum.count + h->count) || isinf(s->sum.sum + h->sum))) {
+        s->is_scaled = true;
+        promql_histogram_assign(keep, &s->sum,
+                                promql_histogram_scale(a, &s->sum, promql_multiply, SCALE));
+        promql_histogram_assign(keep, &s->error,
+                                promql_histogram_scale(a, &s->error, promql_multiply, SCALE));
+    }
+    h = s->is_scaled ? promql_histogram_scale(a, h, promql_multiply, SCALE) : h;
+    const struct metric_histogram *sum = promql_histogram_combine(a, &s->sum, h, promql_add);
+    if (sum == NULL) {
+        s->is_incompatible = true;
+        return;
+    }
+    s->is_reconciled |= !promql_histogram_same_bounds(&s->sum, h);
+    const struct metric_histogram *error = promql_histogram_combine(a, &s->sum, h, error_of_sum);
+    if (!is_zero(error)) {
+        error = s->has_error ? promql_histogram_combine(a, error, &s->error, promql_add) : error;
+        promql_histogram_assign(keep, &s->error, promql_histogram_copy(a, error));
+        s->has_error = true;
+    }
+    promql_histogram_assign(keep, &s->sum, promql_histogram_copy(a, sum));
+}
+
+static enum metric_reset_hint hint_of(const struct promql_histogram_sum *s)
+{
+    if ((s->hints & (1U << METRIC_RESET_GAUGE)) != 0) {
+        return METRIC_RESET_GAUGE;
+    }
+    return s->hints == 1U << s->sum.reset_hint ? s->sum.reset_hint : METRIC_RESET_UNKNOWN;
+}
+
+static struct promql_sample conclude_histograms(struct promql_task *t,
+                                                const struct promql_histogram_sum *s,
+                                                struct bytes labels)
+{
+    const unsigned conflict = (1U << METRIC_RESET_YES) | (1U << METRIC_RESET_NO);
+    const struct promql_node *at = promql_arg(t->node, 0);
+    struct sql_arena *a = t->scratch;
+    if (s->is_incompatible) {
+        promql_note_metric(t, PROMQL_WARNING, at, PROMQL_MIXED_SCHEMAS, labels);
+        return PROMQL_NONE;
+    }
+    if (s->is_reconciled) {
+        promql_note(t, PROMQL_INFO, at,
+                    "mismatched custom buckets were reconciled during aggregation");
+    }
+    if ((s->hints & conflict) == conflict) {
+        promql_note(t, PROMQL_WARNING, at,
+                    "conflicting counter resets during histogram aggregation");
+    }
+    struct metric_histogram *h = s->has_error
+                                     ? promql_histogram_combine(a, &s->sum, &s->error, promql_add)
+                                     : promql_histogram_copy(a, &s->sum);
+    h->reset_hint = hint_of(s);
+    if (statistic_of(t) == PROMQL_AVG) {
+        h = promql_histogram_scale(a, h, promql_divide, s->is_scaled ? s->count * SCALE : s->count);
+    }
+    return promql_histogram(h);
+}
+
+/* --- both --- */
+
+void promql_accumulate(struct promql_task *t, struct sql_arena *keep, struct promql_accumulator *a,
+                       struct promql_sample sample)
+{
+    enum promql_statistic statistic = statistic_of(t);
+    if (sample.histogram == NULL || statistic == PROMQL_COUNT || statistic == PROMQL_GROUP) {
+        add_float(statistic, a, sample.value);
+    } else if (statistic == PROMQL_SUM || statistic == PROMQL_AVG) {
+        if (a->histograms == NULL) {
+            a->histograms = sql_new(keep, 1, sizeof *a->histograms);
+        }
+        add_histogram(t, keep, a->histograms, sample.histogram);
+    } else {
+        promql_note(t, PROMQL_INFO, promql_arg(t->node, 0), "ignored histogram in %s aggregation",
+                    t->node->function->name);
+    }
+}
+
+struct promql_sample promql_conclude(struct promql_task *t, const struct promql_accumulator *a,
+                                     struct bytes labels)
+{
+    if (a->histograms == NULL) {
+        return a->count != 0 ? promql_float(conclude_floats(statistic_of(t), a)) : PROMQL_NONE;
+    }
+    if (a->count == 0) {
+        return conclude_histograms(t, a->histograms, labels);
+    }
+    bool aggregates = (t->node->function->flags & PROMQL_AGGREGATES) != 0;
+    promql_note_metric(t, PROMQL_WARNING, promql_arg(t->node, 0),
+                       aggregates ? PROMQL_MIXED_TYPES " for aggregation" : PROMQL_MIXED_TYPES,
+                       labels);
+    return PROMQL_NONE;
+}
+
+/* The sum of a window without branches, and with Knuth's form of the rounding error. False: it is
+ * not finite, which needs the care of add_float(). */
+static bool sum_quickly(const struct promql_series *s, struct promql_accumulator *out)
+{
+    double sum = 0;
+    double error = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        double next = sum + s->values[i];
+        double taken = next - sum;
+        error += (sum - (next - taken)) + (s->values[i] - taken);
+        sum = next;
+    }
+    if (!isfinite(sum) || !isfinite(error)) {
+        return false;
+    }
+    *out = (struct promql_accumulator){(double)s->count, sum, error, NULL};
+    return true;
+}
+
+struct promql_sample promql_over_statistic(const struct promql_window *w)
+{
+    struct promql_accumulator a = {0};
+    enum promql_statistic statistic = statistic_of(w->task);
+    if (statistic == PROMQL_COUNT || statistic == PROMQL_GROUP) {
+        a.count = (double)w->samples.count;
+    } else if (w->histogram_count == 0) {
+        bool is_done =
+            (statistic == PROMQL_SUM || statistic == PROMQL_AVG) && sum_quickly(&w->samples, &a);
+        for (size_t i = 0; !is_done && i < w->samples.count; i++) {
+            add_float(statistic, &a, w->samples.values[i]);
+        }
+    } else {
+        for (size_t i = 0; i < w->samples.count; i++) {
+            promql_accumulate(w->task, w->task->scratch, &a, promql_at(&w->samples, i));
+        }
+    }
+    a.count += a.count < 0 ? -w->folded_count : w->folded_count;
+    return promql_conclude(w->task, &a, w->samples.labels);
+}
+
+/* --- quantiles --- */
+
+/* NaN is the least. */
+static int compare_floats(const void *a, const void *b)
+{
+    double x = *(const double *)a;
+    double y = *(const double *)b;
+    if (isnan(x) || isnan(y)) {
+        return !isnan(x) - !isnan(y);
+    }
+    return (x > y) - (x < y);
+}
+
+double promql_quantile_of(double q, double *values, size_t count)
+{
+    if (!(q >= 0 && q <= 1)) {
+        return isnan(q) ? NAN : copysign(INFINITY, q);
+    }
+    sql_charge(count * 8 * SQL_WORK_STEP);
+    qsort(values, count, sizeof *values, compare_floats);
+    double rank = q * (double)(count - 1);
+    size_t lower = (size_t)rank;
+    double weight = rank - (double)lower;
+    if (weight == 0) {
+        return values[lower]; /* its neighbour may be infinite */
+    }
+    return (values[lower] * (1 - weight)) + (values[lower + 1] * weight);
+}
+
+struct promql_sample promql_over_quantile(const struct promql_window *w)
+{
+    size_t count = w->samples.count;
+    double *values = sql_take(w->task->scratch, count * sizeof *values);
+    memcpy(values, w->samples.values, count * sizeof *values);
+    return promql_float(promql_quantile_of(w->parameter, values, count));
+}
+
+/* --- deriv(), and predict_linear(), which has a second argument --- */
+
+struct promql_sample promql_over_regression(const struct promql_window *w)
+{
+    const struct promql_series *s = &w->samples;
+    if (s->count < 2) {
+        return PROMQL_NONE;
+    }
+    bool predicts = w->task->node->args.count > 1;
+    int64_t origin_ms = predicts ? w->time_ms : s->times[0]; /* small numbers are more exact */
+    struct promql_accumulator x = {0};
+    struct promql_accumulator y = {0};
+    struct promql_accumulator xy = {0};
+    struct promql_accumulator xx = {0};
+    bool is_constant = isfinite(s->values[0]);
+    for (size_t i = 0; i < s->count; i++) {
+        double seconds = (double)(s->times[i] - origin_ms) / 1000;
+        is_constant &= s->values[i] == s->values[0];
+        add_exactly(&x, seconds);
+        add_exactly(&y, s->values[i]);
+        add_exactly(&xy, seconds * s->values[i]);
+        add_exactly(&xx, seconds * seconds);
+    }
+    double n = (double)s->count;
+    double slope = is_constant ? 0
+                               : (total_of(&xy) - (total_of(&x) * total_of(&y) / n)) /
+                                     (total_of(&xx) - (total_of(&x) * total_of(&x) / n));
+    double intercept = is_constant ? s->values[0] : (total_of(&y) / n) - (slope * total_of(&x) / n);
+    return promql_float(predicts ? (slope * w->parameter) + intercept : slope);
+}

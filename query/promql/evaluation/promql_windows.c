@@ -1,0 +1,450 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the samples of selectors and subqueries, and slides a window over each series. */
+#include "base/text/calendar.h"
+#include "base/text/duration.h"
+#include "base/text/utc_text.h"
+#include "promql/evaluation/promql_evaluation.h"
+
+struct slider {
+    struct promql_task *task;
+    const struct promql_node *node; /* the selector or subquery */
+    struct promql_sink output;
+    void (*slide)(struct slider *s, const struct promql_series *samples);
+    const double *parameters; /* may be NULL */
+    bool gives_times;
+    struct promql_history history;
+    struct promql_frozen frozen; /* of the current series */
+};
+
+/* Where the window of a time of the grid ends. */
+static int64_t end_at(const struct promql_task *t, const struct promql_node *n, size_t step)
+{
+    return (n->has_at ? n->at_ms : t->grid.times[step]) - n->offset_ms;
+}
+
+static int64_t lookback_of(const struct slider *s)
+{
+    return s->task->evaluator->request->lookback_ms;
+}
+
+/* --- the samples --- */
+
+/* Finds the resets of counter histograms once, so that each window need not. */
+static void mark_resets(const struct slider *s, struct promql_series *samples)
+{
+    struct sql_arena *a = s->task->scratch;
+    const struct metric_histogram **marked = sql_new(a, samples->count, sizeof(void *));
+    const struct metric_histogram *before = NULL;
+    for (size_t i = 0; i < samples->count; i++) {
+        const struct metric_histogram *h = samples->histograms[i];
+        marked[i] = h;
+        if (h != NULL && h->reset_hint != METRIC_RESET_GAUGE) {
+            struct metric_histogram *copy = sql_take(a, sizeof *copy);
+            *copy = *h;
+            copy->reset_hint = METRIC_RESET_UNKNOWN;
+            if (before != NULL && !promql_histogram_is_reset(a, before, h)) {
+                copy->reset_hint = METRIC_RESET_NO;
+            } else if (before != NULL && s->node->marks_resets &&
+                       s->node->kind == PROMQL_SELECTOR) {
+                copy->reset_hint = METRIC_RESET_YES;
+            }
+            marked[i] = copy;
+        }
+        before = promql_has(samples, i) ? h : before;
+    }
+    samples->histograms = marked;
+}
+
+static void warn_of_history(const struct slider *s)
+{
+    char frozen[UTC_TEXT_SIZE];
+    char width[DURATION_TEXT_SIZE];
+    promql_note(s->task, PROMQL_WARNING, s->node,
+                "samples before %s come from the materialized view %s, whose resolution is %s; a "
+                "rate needs a range of twice that",
+                utc_text_print(calendar_floor_div(s->history.view->frozen_ms, 1000), 0, frozen),
+                promql_quote(s->task->scratch, bytes_str(s->history.view->offer.view->name)),
+                duration_print((uint64_t)s->history.view->width_ms, width));
+}
+
+static bool drops_stale_markers(const struct slider *s)
+{
+    const struct promql_function *f = s->task->node->function;
+    if (f != NULL && (f->flags & PROMQL_SEES_STALE) != 0 && s->node->kind == PROMQL_SELECTOR) {
+        return false;
+    }
+    return s->node->type == PROMQL_MATRIX || s->node->edges == PROMQL_SMOOTHED;
+}
+
+static void take_samples(void *slider, const struct promql_series *given)
+{
+    struct slider *s = slider;
+    struct promql_series samples = *given;
+    sql_charge(samples.count * SQL_WORK_STEP);
+    s->frozen = (struct promql_frozen){0};
+    if (s->history.count > 0) {
+        s->frozen =
+            (struct promql_frozen){s->history.view->width_ms, samples.times, s->history.count};
+        warn_of_history(s);
+    }
+    if (samples.histograms != NULL) {
+        mark_resets(s, &samples);
+    }
+    if (drops_stale_markers(s)) {
+        samples = promql_series_compact(s->task->scratch, &samples);
+    }
+    if (samples.count > 0) {
+        s->slide(s, &samples);
+    }
+    sql_arena_reset(s->task->scratch);
+}
+
+static void read_subquery(struct slider *s, struct promql_period period)
+{
+    const struct promql_node *n = s->node;
+    int64_t first_ms = (calendar_floor_div(period.from_ms - 1, n->step_ms) + 1) * n->step_ms;
+    if ((period.to_ms - first_ms) / n->step_ms >= PROMQL_LIMIT_SUBQUERY_STEPS) {
+        promql_fail(s->task->arena->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                    "a subquery has more than %d steps; give it a longer step or a shorter range",
+                    PROMQL_LIMIT_SUBQUERY_STEPS);
+    }
+    struct promql_task inner = *s->task;
+    inner.grid = promql_grid_make(inner.arena, first_ms, period.to_ms, n->step_ms);
+    if (inner.grid.count > 0) {
+        promql_each(&inner, promql_arg(n, 0), (struct promql_sink){take_samples, s});
+    }
+}
+
+static bool is_plain(const struct promql_node *n)
+{
+    return n->edges == PROMQL_EDGES_PLAIN && !n->marks_resets;
+}
+
+struct promql_period promql_period_of(const struct promql_task *t, const struct promql_node *n)
+{
+    struct promql_period period = {end_at(t, n, 0) - n->range_ms + 1,
+                                   end_at(t, n, t->grid.count - 1)};
+    int64_t lookback_ms = n->kind == PROMQL_SELECTOR ? t->evaluator->request->lookback_ms : 0;
+    period.from_ms -= n->type == PROMQL_VECTOR || !is_plain(n) ? lookback_ms : 0;
+    period.to_ms += n->edges == PROMQL_SMOOTHED ? lookback_ms : 0;
+    return period;
+}
+
+/* What the function that reads the selector needs of a bucket. */
+static enum promql_summary summary_for(const struct slider *s)
+{
+    const struct promql_function *f = s->task->node->function;
+    if (f == NULL || s->node->type != PROMQL_MATRIX) {
+        return PROMQL_ENDS;
+    }
+    if (f->over == promql_over_change || f->over == promql_over_resets) {
+        bool is_counter = (f->flags & PROMQL_COUNTER) != 0 || f->over == promql_over_resets;
+        return is_counter ? PROMQL_ENDS_AND_PEAK : PROMQL_ENDS;
+    }
+    static const enum promql_summary summaries[PROMQL_STDVAR + 1] = {[PROMQL_SUM] = PROMQL_TOTAL,
+                                                                     [PROMQL_AVG] = PROMQL_TOTAL,
+                                                                     [PROMQL_COUNT] = PROMQL_TOTAL,
+                                                                     [PROMQL_MIN] = PROMQL_LEAST,
+                                                                     [PROMQL_MAX] =
+                                                                         PROMQL_GREATEST};
+    return f->over == promql_over_statistic ? summaries[f->variant] : PROMQL_ENDS;
+}
+
+/* Returns the period to read. It reaches a bucket past the last window, so that each window sees
+ * the same buckets wherever the query ends. */
+static struct promql_period begin_history(struct slider *s, struct promql_period period)
+{
+    struct promql_task *t = s->task;
+    const struct promql_views views = t->evaluator->selected == s->node
+                                          ? t->evaluator->views
+                                          : promql_find_views(t->arena, period);
+    s->history = (struct promql_history){.views = views, .summary = summary_for(s)};
+    for (uint32_t i = 0; i < views.warnings.count; i++) {
+        promql_note(t, PROMQL_WARNING, s->node, "%s", (const char *)views.warnings.items[i]);
+    }
+    period.from_ms -= s->node->type == PROMQL_VECTOR ? views.width_ms : 0;
+    period.to_ms += period.to_ms < views.frozen_ms ? views.width_ms : 0;
+    return period;
+}
+
+static void read_samples(struct slider *s)
+{
+    const struct promql_node *n = s->node;
+    struct promql_task *t = s->task;
+    struct promql_period period = promql_period_of(t, n);
+    if (n->kind == PROMQL_SUBQUERY) {
+        read_subquery(s, period);
+        return;
+    }
+    period = begin_history(s, period);
+    promql_read(&(struct promql_reading){
+        .context = t->arena->context,
+        .stored = t->evaluator->selected == n ? t->evaluator->stored
+                                              : promql_select(t->arena, n->matchers, period),
+        .period = period,
+        .only_newest = n->type == PROMQL_VECTOR && is_plain(n) &&
+                       (t->grid.count == 1 || n->has_at) && s->history.views.chosen.count == 0,
+        .take = take_samples,
+        .self = s,
+        .history = &s->history,
+    });
+}
+
+/* --- instant selectors --- */
+
+static void slide_instants(struct slider *s, const struct promql_series *samples)
+{
+    struct promql_task *t = s->task;
+    struct promql_series *out = promql_begin(t, samples->labels);
+    int64_t lookback_ms = lookback_of(s);
+    size_t end = 0;
+    for (size_t step = 0; step < out->count; step++) {
+        int64_t time_ms = end_at(s->task, s->node, step);
+        end = promql_skip_until(samples, end, time_ms);
+        /* A sample from a bucket stands until the next bucket has one. */
+        int64_t age_max_ms = lookback_ms + (end <= s->frozen.count ? s->frozen.width_ms : 0);
+        if (end == 0 || samples->times[end - 1] <= time_ms - age_max_ms ||
+            !promql_has(samples, end - 1)) {
+            continue;
+        }
+        struct promql_sample sample = promql_at(samples, end - 1);
+        if (s->gives_times) {
+            sample = promql_float((double)samples->times[end - 1] / 1000);
+        } else if (s->node->edges == PROMQL_SMOOTHED && samples->times[end - 1] < time_ms &&
+                   end < samples->count && samples->times[end] <= time_ms + lookback_ms) {
+            const struct promql_window w = {.task = t, .node = s->node, .samples = *samples};
+            bool is_counter =
+                sample.histogram != NULL && sample.histogram->reset_hint != METRIC_RESET_GAUGE;
+            sample = promql_interpolate(&w, end - 1, time_ms, is_counter);
+        }
+        promql_set(t->scratch, out, step, sample);
+    }
+    s->output.take(s->output.self, out);
+}
+
+void promql_run_selector(struct promql_task *t)
+{
+    read_samples(&(struct slider){t, t->node, t->sink, .slide = slide_instants});
+}
+
+void promql_each_time(struct promql_task *t, const struct promql_node *selector,
+                      struct promql_sink sink)
+{
+    read_samples(&(struct slider){t, selector, sink, slide_instants, .gives_times = true});
+}
+
+/* --- ranges --- */
+
+static void set_samples(struct promql_window *w, const struct promql_series *all, size_t first,
+                        size_t end)
+{
+    w->samples = (struct promql_series){all->labels, end - first, all->times + first,
+                                        all->values + first, NULL};
+    w->histogram_count = 0;
+    for (size_t i = first; all->histograms != NULL && i < end; i++) {
+        w->histogram_count += all->histograms[i] != NULL;
+    }
+    if (w->histogram_count > 0) {
+        w->samples.histograms = all->histograms + first;
+    }
+}
+
+/* For anchored and smoothed: gives the window a sample at each of its ends. 'first' and 'end' are
+ * those of the plain window. False: it has no samples. */
+static bool frame(const struct slider *s, struct promql_window *w, const struct promql_series *all,
+                  size_t first, size_t end)
+{
+    struct sql_arena *a = w->task->scratch;
+    const struct promql_function *f = w->task->node->function;
+    bool is_counter = f != NULL && (f->flags & PROMQL_COUNTER) != 0;
+    bool is_smoothed = w->node->edges == PROMQL_SMOOTHED;
+    bool has_before = first > 0 && all->times[first - 1] > w->start_ms - lookback_of(s);
+    bool has_after = is_smoothed && end > 0 && end < all->count &&
+                     all->times[end - 1] < w->end_ms &&
+                     all->times[end] <= w->end_ms + lookback_of(s);
+    if (first == end && !(has_before && has_after)) {
+        return false;
+    }
+    w->samples = *all;
+    struct promql_sample left = promql_at(all, first - has_before);
+    if (is_smoothed && has_before && all->times[first - 1] < w->start_ms) {
+        left = promql_interpolate(w, first - 1, w->start_ms, is_counter);
+    }
+    struct promql_sample right =
+        has_after ? promql_interpolate(w, end - 1, w->end_ms, is_counter) : promql_at(all, end - 1);
+    size_t count = end - first + 2 - (all->times[end - 1] == w->end_ms);
+    int64_t *times = sql_take(a, count * sizeof *times);
+    struct promql_series *out =
+        promql_series_new(a, all->labels, (struct promql_grid){times, count});
+    for (size_t i = 1; i + 1 < count; i++) {
+        times[i] = all->times[first + i - 1];
+        promql_set(a, out, i, promql_at(all, first + i - 1));
+    }
+    times[0] = w->start_ms;
+    times[count - 1] = w->end_ms;
+    promql_set(a, out, 0, left);
+    promql_set(a, out, count - 1, right);
+    set_samples(w, out, 0, count);
+    w->only_rises = false;
+    return promql_has(out, 0) && promql_has(out, count - 1);
+}
+
+/* Where a window is in its series. It only moves forward. */
+struct place {
+    size_t first;
+    size_t end;
+    size_t fall; /* the first sample after 'first' that is less than the one before it */
+};
+
+/* False: it has no samples. */
+static bool move_window(const struct slider *s, struct promql_window *w, struct place *p,
+                        const struct promql_series *all, size_t step)
+{
+    w->time_ms = s->task->grid.times[step];
+    w->end_ms = end_at(s->task, s->node, step);
+    w->start_ms = w->end_ms - s->node->range_ms;
+    p->first = promql_skip_until(all, p->first, w->start_ms);
+    p->end = promql_skip_until(all, p->end > p->first ? p->end : p->first, w->end_ms);
+    if (s->node->edges != PROMQL_EDGES_PLAIN) {
+        return frame(s, w, all, p->first, p->end);
+    }
+    p->fall = p->fall > p->first ? p->fall : p->first + 1;
+    while (p->fall < p->end && !(all->values[p->fall] < all->values[p->fall - 1])) {
+        p->fall++;
+    }
+    w->only_rises = p->fall >= p->end;
+    w->folded_count = 0;
+    for (size_t i = p->first; i < p->end && i < s->history.count; i++) {
+        w->folded_count += s->history.weights[i] - 1;
+    }
+    set_samples(w, all, p->first, p->end);
+    return p->end > p->first;
+}
+
+static void emit_range(struct slider *s, const struct promql_series *samples)
+{
+    struct promql_window w = {.task = s->task, .node = s->node};
+    if (move_window(s, &w, &(struct place){0}, samples, 0)) {
+        promql_emit(s->task, &w.samples);
+    }
+}
+
+void promql_run_range(struct promql_task *t)
+{
+    read_samples(&(struct slider){t, t->node, t->sink, .slide = emit_range});
+}
+
+/* False: it had nothing else. */
+static bool drop_histograms(struct promql_window *w)
+{
+    struct promql_task *t = w->task;
+    const struct promql_series *s = &w->samples;
+    if (w->histogram_count == s->count) {
+        return false;
+    }
+    promql_note_metric(t, PROMQL_INFO, w->node,
+                       "ignored histograms in a range containing both floats and histograms",
+                       s->labels);
+    struct promql_series *floats =
+        promql_series_new(t->scratch, s->labels, (struct promql_grid){s->times, s->count});
+    for (size_t i = 0; i < s->count; i++) {
+        floats->values[i] = s->histograms[i] == NULL ? s->values[i] : floats->values[i];
+    }
+    w->samples = promql_series_compact(t->scratch, floats);
+    w->histogram_count = 0;
+    return true;
+}
+
+static void check_counter_name(const struct slider *s, struct bytes labels)
+{
+    static const char *const suffixes[] = {"_total", "_sum", "_count", "_bucket"};
+    struct bytes name = promql_labels_get(labels, PROMQL_NAME);
+    bool fits = name.size == 0;
+    for (size_t i = 0; i < SQL_COUNT(suffixes); i++) {
+        size_t size = strlen(suffixes[i]);
+        fits |= name.size >= size && memcmp(name.data + name.size - size, suffixes[i], size) == 0;
+    }
+    if (!fits) {
+        promql_note(s->task, PROMQL_INFO, s->node,
+                    "metric might not be a counter, name does not end in "
+                    "_total/_sum/_count/_bucket: %s",
+                    promql_quote(s->task->scratch, name));
+    }
+}
+
+static void slide_windows(struct slider *s, const struct promql_series *samples,
+                          struct promql_series *out)
+{
+    struct promql_task *t = s->task;
+    const struct promql_function *f = t->node->function;
+    /* What one window needs is released before the next. */
+    struct sql_arena scratch = {.context = t->arena->context};
+    struct promql_task one = *t;
+    one.scratch = &scratch;
+    struct promql_window w = {.task = &one, .node = s->node, .frozen = s->frozen};
+    struct place place = {0};
+    for (size_t step = 0; step < out->count; step++) {
+        if (scratch.size > 0) {
+            sql_arena_reset(&scratch);
+        }
+        if (!move_window(s, &w, &place, samples, step) ||
+            (w.histogram_count > 0 && (f->flags & PROMQL_FLOATS_ONLY) != 0 &&
+             !drop_histograms(&w))) {
+            continue;
+        }
+        sql_charge(w.samples.count * 4);
+        w.parameter = s->parameters != NULL ? s->parameters[step] : 0;
+        struct promql_sample sample = f->over(&w);
+        if (sample.histogram != NULL) {
+            sample.histogram = promql_histogram_copy(t->scratch, sample.histogram);
+        }
+        promql_set(t->scratch, out, step, sample);
+    }
+    sql_arena_deinit(&scratch);
+}
+
+static void slide_function(struct slider *s, const struct promql_series *samples)
+{
+    struct promql_task *t = s->task;
+    const struct promql_function *f = t->node->function;
+    struct promql_series *out = promql_begin(t, samples->labels);
+    if ((f->flags & PROMQL_KEEPS_NAME) == 0) {
+        out->labels = promql_labels_drop_name(t->scratch, out->labels);
+    }
+    const struct promql_window all = {
+        .task = t, .node = s->node, .samples = *samples, .frozen = s->frozen};
+    if (f->over != promql_over_change || samples->histograms != NULL || s->node->has_at ||
+        s->node->edges != PROMQL_EDGES_PLAIN || !promql_slide_changes(&all, out)) {
+        slide_windows(s, samples, out);
+    }
+    bool has_floats = false;
+    for (size_t step = 0; step < out->count && !has_floats; step++) {
+        has_floats = promql_has_float(out, step);
+    }
+    if (has_floats && f->over == promql_over_change && (f->flags & PROMQL_COUNTER) != 0) {
+        check_counter_name(s, samples->labels);
+    }
+    promql_emit(t, out);
+}
+
+void promql_run_over_time(struct promql_task *t)
+{
+    const struct promql_function *f = t->node->function;
+    size_t range = f->signature[1] == PROMQL_MATRIX ? 0 : 1;
+    struct slider s = {t, promql_arg(t->node, range), t->sink, .slide = slide_function};
+    bool is_anchored = s.node->edges == PROMQL_ANCHORED;
+    if (s.node->edges != PROMQL_EDGES_PLAIN &&
+        (f->flags & (is_anchored ? PROMQL_TAKES_ANCHORED : PROMQL_TAKES_SMOOTHED)) == 0) {
+        promql_fail(t->arena->context, SQLSTATE_INVALID_PARAMETER_VALUE,
+                    "%s modifier can only be used with: %s - not with %s",
+                    is_anchored ? "anchored" : "smoothed",
+                    is_anchored ? "changes, delta, increase, rate, resets"
+                                : "delta, increase, rate",
+                    f->name);
+    }
+    if (t->node->args.count > 1) {
+        s.parameters = f->over == promql_over_quantile ? promql_quantiles(t, promql_arg(t->node, 0))
+                                                       : promql_scalar(t, promql_arg(t->node, 1));
+    }
+    read_samples(&s);
+}

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "promql/promql_api.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/version.h"
+#include "promql/promql_endpoints.h"
+#include "sql/core/sql_strings.h"
+#include "sql/session/sql_session.h"
+
+#define PROMETHEUS_VERSION "3.16.0" /* whose language and API these follow */
+
+enum {
+    BAD_REQUEST = 400,
+    FORBIDDEN = 403,
+    NOT_FOUND = 404,
+    UNPROCESSABLE = 422,
+    INTERNAL = 500,
+    UNAVAILABLE = 503,
+};
+
+struct endpoint {
+    const char *path; /* a star stands for a name */
+    void (*serve)(struct promql_exchange *x);
+    const char *data; /* in place of 'serve' */
+};
+
+static const struct endpoint endpoints[] = {
+    {"query", promql_serve_query, NULL},
+    {"query_range", promql_serve_query_range, NULL},
+    {"series", promql_serve_series, NULL},
+    {"labels", promql_serve_labels, NULL},
+    {"label/*/values", promql_serve_label_values, NULL},
+    {"metadata", promql_serve_metadata, NULL},
+    {"status/buildinfo", NULL,
+     "{\"application\":\"Tidemark\",\"version\":\"" PROMETHEUS_VERSION
+     "\",\"revision\":\"" TIDEMARK_VERSION "\"}"},
+    /* No rules are evaluated, and no exemplars are stored. */
+    {"rules", NULL, "{\"groups\":[]}"},
+    {"alerts", NULL, "{\"alerts\":[]}"},
+    {"query_exemplars", NULL, "[]"},
+};
+
+struct job {
+    const struct endpoint *endpoint;
+    struct promql_exchange exchange;
+};
+
+static bool fits(const char *pattern, const char *path)
+{
+    const char *star = strchr(pattern, '*');
+    if (star == NULL) {
+        return strcmp(pattern, path) == 0;
+    }
+    return strlen(path) >= strlen(pattern) &&
+           strncmp(pattern, path, (size_t)(star - pattern)) == 0 &&
+           strcmp(star + 1, path + strlen(path) - strlen(star + 1)) == 0;
+}
+
+static const char *error_type(int status, const char *state)
+{
+    if (sqlstate_is(state, SQLSTATE_QUERY_CANCELED)) {
+        return "timeout";
+    }
+    if (status >= INTERNAL) {
+        return status == INTERNAL ? "internal" : "unavailable";
+    }
+    if (status == NOT_FOUND) {
+        return "not_found";
+    }
+    return status == UNPROCESSABLE || status == FORBIDDEN ? "execution" : "bad_data";
+}
+
+static void refuse(struct sql_language_call *call, const char *state, const char *message)
+{
+    struct json_writer j = {.out = &call->body};
+    json_begin_object(&j);
+    json_put_str(&j, "status", "error");
+    json_put_str(&j, "errorType", error_type(call->status, state));
+    json_put_str(&j, "error", message);
+    json_end(&j);
+    json_finish(&j);
+}
+
+static void put_notes(struct json_writer *j, const char *key, struct sql_list notes)
+{
+    if (notes.count > 0) {
+        json_key(j, key);
+        json_begin_array(j);
+        for (uint32_t i = 0; i < notes.count; i++) {
+            json_str(j, notes.items[i]);
+        }
+        json_end(j);
+    }
+}
+
+static void run(struct sql_execution *execution, void *argument)
+{
+    struct job *job = argument;
+    struct promql_exchange *x = &job->exchange;
+    struct json_writer *j = &x->json;
+    x->arena = execution->arena;
+    *j = (struct json_writer){.out = &x->call->body};
+    json_begin_object(j);
+    json_put_str(j, "status", "success");
+    json_key(j, "data");
+    if (job->endpoint->serve != NULL) {
+        job->endpoint->serve(x);
+    } else {
+        buf_put_bytes(json_value(j), bytes_str(job->endpoint->data));
+    }
+    if (x->call->missing_database != NULL) {
+        sql_names_add(x->arena, &x->notes[PROMQL_WARNING],
+                      sql_printf(x->arena, "database %s does not exist; the first write creates it",
+                                 promql_quote(x->arena, bytes_str(x->call->missing_database))));
+    }
+    put_notes(j, "warnings", x->notes[PROMQL_WARNING]);
+    put_notes(j, "infos", x->notes[PROMQL_INFO]);
+    json_end(j);
+    json_finish(j);
+    execution->row_count = x->row_count;
+}
+
+/* The parameter 'timeout' is the session's statement_timeout. */
+static bool set_timeout(struct sql_language_call *call)
+{
+    const char *text = sql_language_parameter(call, "timeout");
+    int64_t ms = 0;
+    if (text == NULL || text[0] == '\0') {
+        return true;
+    }
+    if (!promql_read_length(text, &ms)) {
+        return false;
+    }
+    char statement[64];
+    (void)snprintf(statement, sizeof statement, "SET statement_timeout = %" PRId64,
+                   ms < INT32_MAX ? ms : INT32_MAX);
+    return sql_session_query(call->session, bytes_str(statement));
+}
+
+static void report(struct sql_language_call *call, const struct sql_error *error,
+                   const char *parameter)
+{
+    char message[3 * SQL_ERROR_TEXT_SIZE];
+    bool is_cancelled = sqlstate_is(error->state, SQLSTATE_QUERY_CANCELED);
+    call->status = is_cancelled ? UNAVAILABLE : call->status_of(error->state);
+    int size = 0;
+    if (call->status == BAD_REQUEST && parameter == NULL) {
+        call->status = UNPROCESSABLE;
+    } else if (call->status == BAD_REQUEST) {
+        size = snprintf(message, sizeof message, "invalid parameter \"%s\": ", parameter);
+    }
+    (void)snprintf(message + size, sizeof message - (size_t)size, "%s%s%s", error->message,
+                   error->hint[0] != '\0' ? ". " : "", error->hint);
+    refuse(call, error->state, message);
+}
+
+bool promql_is_health_check(const struct sql_language_call *call)
+{
+    const char *query = sql_language_parameter(call, "query");
+    bool is_arithmetic = query != NULL && query[strspn(query, "0123456789.+-*/() ")] == '\0';
+    return strcmp(call->argument, "status/buildinfo") == 0 ||
+           (strcmp(call->argument, "query") == 0 && is_arithmetic);
+}
+
+static const char *advice_for(const char *unknown_path)
+{
+    if (strcmp(unknown_path, "admin/tsdb/delete_series") == 0) {
+        return "series are deleted with SQL, as in DELETE FROM samples WHERE labels::jsonb->>'pod' "
+               "= 'api-1'; "
+               "do the same on the table histograms, and then on each materialized view of samples";
+    }
+    return "there is no such endpoint; use query, query_range, series, labels, "
+           "label/NAME/values or metadata";
+}
+
+static void respond(struct sql_language_call *call)
+{
+    struct job job = {endpoints, {.call = call, .path = call->argument}};
+    while (!fits(job.endpoint->path, job.exchange.path)) {
+        if (++job.endpoint == endpoints + SQL_COUNT(endpoints)) {
+            call->status = NOT_FOUND;
+            refuse(call, "", advice_for(job.exchange.path));
+            return;
+        }
+    }
+    if (!set_timeout(call)) {
+        call->status = BAD_REQUEST;
+        refuse(call, "", "invalid parameter \"timeout\": expected a positive duration such as 30s");
+        return;
+    }
+    const char *query = sql_language_parameter(call, "query");
+    const struct sql_language_work work = {bytes_str(query != NULL ? query : job.endpoint->path),
+                                           job.endpoint->serve != NULL, run, &job};
+    struct sql_error error;
+    if (!sql_language_run(call, &work, &error)) {
+        report(call, &error, job.exchange.parameter);
+    }
+}
+
+const struct sql_language promql_language = {"promql", respond, refuse};

@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The endpoints series, labels, label/NAME/values and metadata.
+ *
+ * An item is listed if one of its series has a sample in the period. Only series that would add
+ * an item are read, so a list of a few values among many series reads little. */
+#include <stdlib.h>
+
+#include "promql/promql_endpoints.h"
+#include "sql/functions/text/sql_chars.h"
+#include "tsdb/metrics/series_probe.h"
+
+enum { PENDING_MIN = 16, PENDING_MAX = 4096, PROBE_WORK = 16 * SQL_WORK_STEP };
+enum listed { LABEL_SETS, NAMES, VALUES };
+
+struct lister {
+    struct promql_exchange *exchange;
+    enum listed listed;
+    struct bytes name; /* whose values are listed */
+    struct promql_period period;
+    struct promql_history history;
+    size_t limit;
+    struct promql_map items;
+    struct sql_arena scratch;
+    struct sql_list pending; /* series that are still to be read */
+    size_t pending_max;
+    struct series_probe *probes[PROMQL_TABLE_COUNT]; /* NULL until they are needed */
+};
+
+/* Whether the series has an item that is not listed yet. With 'adds' they are listed first. */
+static bool find_news(struct lister *l, struct bytes labels, bool adds)
+{
+    struct metric_label label = {0};
+    struct bytes rest = labels;
+    while (promql_labels_next(&rest, &label)) {
+        if (l->listed == VALUES && !bytes_equal(label.name, l->name)) {
+            continue;
+        }
+        const struct bytes items[] = {[LABEL_SETS] = labels, [NAMES] = label.name, label.value};
+        if (adds) {
+            promql_map_put(&l->items, items[l->listed])->value = l;
+        } else if (promql_map_get(&l->items, items[l->listed]) == NULL) {
+            return true;
+        }
+        rest.size = l->listed == NAMES ? rest.size : 0;
+    }
+    return false;
+}
+
+static void add_items(void *lister, const struct promql_series *s)
+{
+    find_news(lister, s->labels, true);
+}
+
+static void read_pending(struct lister *l)
+{
+    promql_read(&(struct promql_reading){l->scratch.context, l->pending, l->period, true, add_items,
+                                         l, &l->history, .only_times = true});
+    l->pending = (struct sql_list){0};
+    l->pending_max = l->pending_max < PENDING_MAX ? l->pending_max + PENDING_MIN : PENDING_MAX;
+    sql_arena_reset(&l->scratch);
+}
+
+static void close_probes(void *lister)
+{
+    for (size_t i = 0; i < PROMQL_TABLE_COUNT; i++) {
+        series_probe_close(((struct lister *)lister)->probes[i]);
+    }
+}
+
+static void open_probe(struct lister *l, enum promql_table table)
+{
+    struct sql_context *c = l->scratch.context;
+    const struct series_gaps g = promql_gaps_of(c, promql_find_samples(c, table), l->period);
+    bool was_paused = sql_guard_pause();
+    l->probes[table] = series_probe_open(g.view, g.table, g.from, g.until);
+    sql_guard_resume(was_paused);
+}
+
+static bool is_proven(struct lister *l, const struct promql_stored *s)
+{
+    if (l->probes[s->table] == NULL) {
+        open_probe(l, s->table);
+    }
+    sql_charge(PROBE_WORK);
+    bool was_paused = sql_guard_pause();
+    bool found = series_probe_finds(l->probes[s->table], s->series);
+    sql_guard_resume(was_paused);
+    return found;
+}
+
+static void consider(void *lister, const struct promql_stored *found)
+{
+    struct lister *l = lister;
+    if (l->items.entries.count > l->limit || !find_news(l, found->labels, false)) {
+        return;
+    }
+    if (is_proven(l, found)) {
+        find_news(l, found->labels, true);
+        return;
+    }
+    struct promql_stored *copy = sql_take(&l->scratch, sizeof *copy);
+    *copy = *found;
+    copy->labels = promql_copy(&l->scratch, found->labels);
+    sql_list_add(&l->scratch, &l->pending, copy);
+    if (l->pending.count >= l->pending_max) {
+        read_pending(l);
+    }
+}
+
+static bool lacks(void *lister, struct bytes item)
+{
+    struct lister *l = lister;
+    if (l->pending.count > 0) {
+        read_pending(l);
+    }
+    return l->items.entries.count <= l->limit && promql_map_get(&l->items, item) == NULL;
+}
+
+/* Each item is a list of matchers. */
+static struct sql_list read_selectors(struct promql_exchange *x, bool is_required)
+{
+    struct sql_list selectors = {0};
+    x->parameter = "match[]";
+    for (size_t i = 0; i < x->call->parameter_count; i++) {
+        if (strcmp(x->call->parameters[i].name, x->parameter) == 0) {
+            struct sql_list *matchers = sql_take(x->arena, sizeof *matchers);
+            *matchers = promql_parse_selector(x->arena, bytes_str(x->call->parameters[i].value));
+            sql_list_add(x->arena, &selectors, matchers);
+        }
+    }
+    if (selectors.count == 0 && is_required) {
+        promql_refuse_parameter(x, "a series selector");
+    }
+    if (selectors.count == 0) {
+        sql_list_add(x->arena, &selectors, sql_new(x->arena, 1, sizeof(struct sql_list)));
+    }
+    return selectors;
+}
+
+static int compare_texts(const void *a, const void *b)
+{
+    return bytes_compare((*(const struct promql_entry *const *)a)->key,
+                         (*(const struct promql_entry *const *)b)->key);
+}
+
+static int compare_label_sets(const void *a, const void *b)
+{
+    return promql_labels_compare((*(const struct promql_entry *const *)a)->key,
+                                 (*(const struct promql_entry *const *)b)->key);
+}
+
+static void sort_entries(struct sql_list entries, int (*compare)(const void *a, const void *b))
+{
+    if (entries.count > 1) {
+        qsort((void *)entries.items, entries.count, sizeof(void *), compare);
+    }
+}
+
+static void serve_list(struct promql_exchange *x, enum listed listed, struct bytes name)
+{
+    struct sql_context *c = x->arena->context;
+    struct lister l = {x,
+                       listed,
+                       name,
+                       .items = {.arena = x->arena},
+                       .scratch = {.context = c},
+                       .pending_max = PENDING_MIN};
+    l.period.from_ms = promql_time_parameter(x, "start", -PROMQL_LIMIT_TIME_MS);
+    l.period.to_ms = promql_time_parameter(x, "end", PROMQL_LIMIT_TIME_MS);
+    l.limit = promql_limit_parameter(x, "limit");
+    if (listed == LABEL_SETS && l.limit >= PENDING_MAX) {
+        l.pending_max = PENDING_MAX; /* no series spares the reading of another */
+    }
+    struct sql_list selectors = read_selectors(x, listed == LABEL_SETS);
+    x->parameter = NULL;
+    l.history.views = promql_find_views(x->arena, l.period);
+    sql_list_extend(x->arena, &x->notes[PROMQL_WARNING], l.history.views.warnings);
+    const struct promql_items items = {listed == NAMES, name, lacks};
+    struct sql_undo undo = {.release = close_probes, .object = &l};
+    sql_undo_push(&undo);
+    for (uint32_t i = 0; i < selectors.count && l.period.from_ms <= l.period.to_ms; i++) {
+        const struct sql_list *matchers = selectors.items[i];
+        promql_search(&(struct promql_search){c, *matchers, l.period, consider, &l,
+                                              listed == LABEL_SETS ? NULL : &items});
+    }
+    sql_undo_pop(&undo);
+    close_probes(&l);
+    read_pending(&l);
+    sql_arena_deinit(&l.scratch);
+    sort_entries(l.items.entries, listed == LABEL_SETS ? compare_label_sets : compare_texts);
+    promql_truncate(x, &l.items.entries, l.limit);
+    json_begin_array(&x->json);
+    for (uint32_t i = 0; i < l.items.entries.count; i++) {
+        if (listed == LABEL_SETS) {
+            promql_json_labels(&x->json, promql_map_at(&l.items, i)->key);
+        } else {
+            json_text(&x->json, promql_map_at(&l.items, i)->key);
+        }
+    }
+    json_end(&x->json);
+}
+
+void promql_serve_series(struct promql_exchange *x)
+{
+    serve_list(x, LABEL_SETS, (struct bytes){0});
+}
+
+void promql_serve_labels(struct promql_exchange *x)
+{
+    serve_list(x, NAMES, (struct bytes){0});
+}
+
+/* In a name that begins with U__, __ is an underscore and _2e_ the character of that code. A name
+ * that breaks these rules stands for itself. */
+static struct bytes unescape_name(struct sql_arena *a, struct bytes name)
+{
+    if (name.size < 3 || memcmp(name.data, "U__", 3) != 0) {
+        return name;
+    }
+    struct buf out = {0};
+    for (size_t i = 3; i < name.size; i++) {
+        if (name.data[i] != '_') {
+            buf_put_u8(&out, name.data[i]);
+            continue;
+        }
+        size_t first = ++i;
+        int32_t code = 0;
+        for (; i < name.size && i - first < 6 && bytes_hex_digit(name.data[i]) >= 0; i++) {
+            code = (code * 16) + bytes_hex_digit(name.data[i]);
+        }
+        if (i == name.size || name.data[i] != '_' || !promql_is_character((uint32_t)code)) {
+            buf_deinit(&out);
+            return name;
+        }
+        sql_char_put(&out, i == first ? '_' : code);
+    }
+    name = promql_copy(a, buf_bytes(&out));
+    buf_deinit(&out);
+    return name;
+}
+
+void promql_serve_label_values(struct promql_exchange *x)
+{
+    const char *first = strchr(x->path, '/') + 1;
+    struct bytes name = bytes_of(first, strlen(first) - strlen("/values"));
+    serve_list(x, VALUES, unescape_name(x->arena, name));
+}
+
+/* --- metadata --- */
+
+enum { NAME, TYPE, UNIT, HELP, FIELD_COUNT };
+
+static const char *const fields[FIELD_COUNT] = {METRIC_METADATA_NAME_TAG, METRIC_METADATA_TYPE_TAG,
+                                                METRIC_METADATA_UNIT_TAG, METRIC_METADATA_HELP_TAG};
+
+/* Each value of the map is a list of descriptions, which are arrays of the fields. */
+static void read_metadata(struct promql_map *metrics, const struct table *t, const char *wanted)
+{
+    struct sql_arena *a = metrics->arena;
+    size_t places[FIELD_COUNT];
+    for (size_t i = 0; i < FIELD_COUNT; i++) {
+        places[i] = promql_find_tag(a->context, t, fields[i]);
+    }
+    struct promql_scan scan;
+    promql_scan_open(&scan, a->context, t, (struct tsdb_query){.newest = true},
+                     (struct promql_period){-PROMQL_LIMIT_TIME_MS, PROMQL_LIMIT_TIME_MS});
+    while (promql_scan_next(&scan)) {
+        for (size_t row = 0; row < scan.batch->series_count; row++) {
+            struct bytes name = scan_batch_tag(scan.batch, row, places[NAME]).text;
+            if (wanted != NULL && !bytes_equal(name, bytes_str(wanted))) {
+                continue;
+            }
+            struct bytes *description = sql_new(a, FIELD_COUNT, sizeof *description);
+            for (size_t i = 0; i < FIELD_COUNT; i++) {
+                description[i] = scan_batch_tag(scan.batch, row, places[i]).text;
+            }
+            struct promql_entry *entry = promql_map_put(metrics, name);
+            if (entry->value == NULL) {
+                entry->value = sql_new(a, 1, sizeof(struct sql_list));
+            }
+            sql_list_add(a, entry->value, description);
+        }
+    }
+    promql_scan_close(&scan);
+}
+
+/* The newest comes first. */
+static void put_descriptions(struct json_writer *j, const struct sql_list *all, size_t limit)
+{
+    json_begin_array(j);
+    for (uint32_t i = 0; i < all->count && i < limit; i++) {
+        const struct bytes *description = all->items[all->count - 1 - i];
+        json_begin_object(j);
+        for (size_t field = TYPE; field < FIELD_COUNT; field++) {
+            json_key(j, fields[field]);
+            json_text(j, description[field].size > 0 ? description[field] : bytes_str(""));
+        }
+        json_end(j);
+    }
+    json_end(j);
+}
+
+void promql_serve_metadata(struct promql_exchange *x)
+{
+    const char *given = promql_parameter(x, "limit");
+    size_t limit = given != NULL && given[0] == '-' ? SIZE_MAX : promql_limit_parameter(x, "limit");
+    size_t limit_per_metric = promql_limit_parameter(x, "limit_per_metric");
+    const char *wanted = promql_parameter(x, "metric");
+    x->parameter = NULL;
+    struct promql_map metrics = {.arena = x->arena};
+    promql_find_samples(x->arena->context, PROMQL_FLOATS); /* for the right, if no table exists */
+    const struct table *t = promql_find_table(x->arena->context, METRIC_METADATA_TABLE);
+    if (t != NULL) {
+        read_metadata(&metrics, t, wanted);
+    }
+    sort_entries(metrics.entries, compare_texts);
+    promql_truncate(x, &metrics.entries, limit);
+    json_begin_object(&x->json);
+    for (uint32_t i = 0; i < metrics.entries.count; i++) {
+        json_key_text(&x->json, promql_map_at(&metrics, i)->key);
+        put_descriptions(&x->json, promql_map_at(&metrics, i)->value, limit_per_metric);
+    }
+    json_end(&x->json);
+}

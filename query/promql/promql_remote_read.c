@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "promql/promql_remote_read.h"
+
+#include "ingest/metrics/metric_options.h"
+#include "ingest/prometheus/remote_read.h"
+#include "promql/stored/promql_stored.h"
+#include "proto/ingest/body_encoding.h"
+#include "proto/wire.h"
+#include "sql/session/sql_session.h"
+
+enum { BAD_REQUEST = 400, CONTENT_TOO_LARGE = 413 };
+enum { RESPONSE_SIZE_MAX = 1024 * 1024 * 1024, SAMPLES_PER_CHECK = 4096 };
+
+struct exchange {
+    struct bytes request;
+    struct buf *response;
+    struct metric_options options;
+    struct sql_execution *execution;
+};
+
+static void check_size(const struct exchange *x)
+{
+    struct sql_context *c = x->execution->arena->context;
+    promql_check(c);
+    if (x->response->size > RESPONSE_SIZE_MAX) {
+        promql_fail(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                    "the response would exceed 1 GiB: read fewer series or a shorter period");
+    }
+}
+
+static void put_series(void *self, const struct promql_series *s)
+{
+    struct exchange *x = self;
+    size_t mark = wire_begin(x->response, REMOTE_READ_SERIES);
+    struct bytes rest = s->labels;
+    for (struct metric_label label; promql_labels_next(&rest, &label);) {
+        remote_read_put_label(x->response, label);
+    }
+    for (size_t i = 0; i < s->count; i++) {
+        if (i % SAMPLES_PER_CHECK == 0) {
+            check_size(x);
+        }
+        struct promql_sample sample = promql_at(s, i);
+        remote_read_put_sample(x->response, s->times[i], sample.value, sample.histogram);
+    }
+    wire_end(x->response, mark);
+    x->execution->row_count += s->count;
+}
+
+static int64_t within_limit(int64_t ms)
+{
+    ms = ms < PROMQL_LIMIT_TIME_MS ? ms : PROMQL_LIMIT_TIME_MS;
+    return ms > -PROMQL_LIMIT_TIME_MS ? ms : -PROMQL_LIMIT_TIME_MS;
+}
+
+/* Prometheus adds a matcher for each of its external labels, but the series of a pair are stored
+ * without the label of the replica. They still have the label of the cluster. */
+static struct sql_list select_series(const struct exchange *x, struct remote_query *q,
+                                     struct promql_period period)
+{
+    struct sql_arena *a = x->execution->arena;
+    struct bytes replica_label = metric_options_replica_label(&x->options);
+    struct bytes cluster_label = metric_options_cluster_label(&x->options);
+    struct bytes replica = {0};
+    struct sql_list matchers = {0};
+    for (struct remote_matcher m; remote_read_next_matcher(q, &m);) {
+        if (replica.size == 0 && m.label.value.size > 0 && strcmp(m.symbol, "=") == 0 &&
+            bytes_equal(m.label.name, replica_label)) {
+            replica = m.label.value;
+        } else {
+            sql_list_add(a, &matchers,
+                         promql_matcher_make(a, m.label.name, m.symbol, m.label.value));
+        }
+    }
+    if (q->from_ms > q->to_ms) {
+        return (struct sql_list){0};
+    }
+    struct sql_list found = promql_select(a, matchers, period);
+    if (replica.size == 0) {
+        return found;
+    }
+    struct sql_list kept = {0};
+    for (uint32_t i = 0; i < found.count; i++) {
+        struct promql_stored *s = found.items[i];
+        struct bytes own = promql_labels_get(s->labels, replica_label);
+        if (own.size > 0 ? bytes_equal(own, replica)
+                         : promql_labels_get(s->labels, cluster_label).size > 0) {
+            sql_list_add(a, &kept, s);
+        }
+    }
+    return kept;
+}
+
+static void run(struct sql_execution *execution, void *argument)
+{
+    struct exchange *x = argument;
+    struct sql_arena *a = execution->arena;
+    struct cursor request = cursor_of(x->request);
+    x->execution = execution;
+    for (struct remote_query q; remote_read_next_query(&request, &q);) {
+        struct promql_reading reading = {.context = a->context,
+                                         .period = {within_limit(q.from_ms), within_limit(q.to_ms)},
+                                         .take = put_series,
+                                         .self = x};
+        size_t mark = wire_begin(x->response, REMOTE_READ_RESULT);
+        reading.stored = select_series(x, &q, reading.period);
+        if (q.from_ms <= q.to_ms) {
+            promql_read(&reading);
+        }
+        wire_end(x->response, mark);
+        check_size(x);
+    }
+}
+
+static void refuse(struct sql_language_call *call, const char *state, const char *message)
+{
+    (void)state;
+    call->content_type = "text/plain; charset=utf-8";
+    buf_printf(&call->body, "%s\n", message);
+}
+
+static struct bytes parameter_of(const struct sql_language_call *call, const char *name)
+{
+    const char *value = sql_language_parameter(call, name);
+    return bytes_str(value != NULL ? value : "");
+}
+
+static void answer(struct sql_language_call *call, struct bytes request)
+{
+    struct exchange x = {.request = request, .response = &call->body};
+    x.options.cluster_label = parameter_of(call, METRIC_CLUSTER_PARAMETER);
+    x.options.replica_label = parameter_of(call, METRIC_REPLICA_PARAMETER);
+    const struct sql_language_work work = {bytes_str("remote read"), true, run, &x};
+    struct sql_error error;
+    if (!sql_language_run(call, &work, &error)) {
+        call->status = call->status_of(error.state);
+        refuse(call, error.state, error.message);
+        return;
+    }
+    struct buf block = {0};
+    body_encoding_put_snappy(&block, buf_bytes(&call->body));
+    buf_deinit(&call->body);
+    call->body = block;
+    call->content_type = "application/x-protobuf";
+    call->content_encoding = "snappy";
+}
+
+static void respond(struct sql_language_call *call)
+{
+    struct buf request = {0};
+    struct err e;
+    if (body_encoding_unpack(BODY_SNAPPY, call->request_body, PROMQL_REMOTE_READ_SIZE_MAX, &request,
+                             &e) == ERR_OK &&
+        remote_read_check(buf_bytes(&request), &e) == ERR_OK) {
+        answer(call, buf_bytes(&request));
+    } else {
+        call->status = e.code == ERR_RANGE ? CONTENT_TOO_LARGE : BAD_REQUEST;
+        refuse(call, "", e.text);
+    }
+    buf_deinit(&request);
+}
+
+const struct sql_language promql_remote_read = {"remote read", respond, refuse};

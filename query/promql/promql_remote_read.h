@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Prometheus's remote read, as a query language (sql_language.h). A request is one statement. Both
+ * bodies are Snappy blocks (ingest/prometheus/remote_read.h), and an error is a line of text. */
+#ifndef TIDEMARK_SQL_PROMQL_PROMQL_REMOTE_READ_H
+#define TIDEMARK_SQL_PROMQL_PROMQL_REMOTE_READ_H
+
+#include "sql/session/sql_language.h"
+
+enum { PROMQL_REMOTE_READ_SIZE_MAX = 1024 * 1024 }; /* of a request, also when it is unpacked */
+
+extern const struct sql_language promql_remote_read;
+
+#endif

@@ -1,0 +1,484 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the series that fit the matchers of a selector.
+ *
+ * The label index gives candidates. Those that are known to have no samples in the period are
+ * dropped, and each of the others is tested against all matchers. */
+#include "promql/stored/promql_stored.h"
+#include "sql/executor/scan/scans.h"
+#include "sql/functions/text/sql_chars.h"
+#include "tsdb/metrics/label_search.h"
+#include "tsdb/view.h"
+
+enum {
+    STEP_SERIES = 256,
+    VALUES_PER_SERIES = 4, /* a pattern tests so many in the time that one series takes */
+    USUAL_KEY_SIZE = 160,
+    ORDERED_SERIES_MIN = 32,  /* fewer gain nothing from the order of VGroups */
+    ORDERED_SERIES_MAX = 512, /* at a time, so that they stay in the processor's cache */
+};
+
+struct searcher {
+    const struct promql_search *search;
+    enum promql_table table;
+    struct series_gaps gaps; /* also has the table and its view */
+    bool uses_gaps;
+    struct label_search candidates;
+    size_t places[METRIC_TAG_COUNT];
+    struct sql_list matchers[METRIC_TAG_COUNT]; /* by the tag that holds their label */
+    struct bytes last[METRIC_TAG_LABELS];       /* the value of each tag that was tested last */
+    bool last_fits[METRIC_TAG_LABELS];
+    struct metric_labels labels;
+    struct sql_arena arena;
+    struct sql_arena scratch;
+};
+
+static void release(void *searcher)
+{
+    struct searcher *s = searcher;
+    metric_labels_deinit(&s->labels);
+    label_search_reset(&s->candidates);
+}
+
+/* --- testing candidates --- */
+
+/* Neighbouring series often come from the same target, so a pattern seldom runs. */
+static bool tag_fits(struct searcher *s, size_t tag, struct bytes value)
+{
+    if (s->last[tag].data == NULL || !bytes_equal(s->last[tag], value)) {
+        s->last[tag] = value;
+        s->last_fits[tag] = true;
+        for (uint32_t i = 0; i < s->matchers[tag].count && s->last_fits[tag]; i++) {
+            s->last_fits[tag] = promql_matches(s->matchers[tag].items[i], value);
+        }
+    }
+    return s->last_fits[tag];
+}
+
+/* Invalid labels fail only the queries that may mean them. */
+static bool may_fit(struct searcher *s, const struct bytes tags[METRIC_TAG_COUNT])
+{
+    struct sql_list matchers = s->matchers[METRIC_TAG_LABELS];
+    struct bytes json = tags[METRIC_TAG_LABELS];
+    for (size_t tag = 0; tag < METRIC_TAG_LABELS; tag++) {
+        if (!tag_fits(s, tag, tags[tag])) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < matchers.count && json.size > 0; i++) {
+        const struct promql_matcher *m = matchers.items[i];
+        if (m->is_equality && m->values[0].size > 0 &&
+            sql_chars_find(json, 0, m->values[0]) == SQL_NOT_FOUND &&
+            memchr(json.data, '\\', json.size) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* False: it also has an empty tag or a further one, which add no label. */
+static bool read_tags(const struct searcher *s, const struct series *series,
+                      struct bytes tags[METRIC_TAG_COUNT])
+{
+    struct cursor c = cursor_of(series_tags(series, s->gaps.view->index));
+    uint32_t id = 0;
+    bool is_plain = true;
+    for (struct bytes value; tags_next(&c, &id, &value);) {
+        size_t tag = 0;
+        while (tag < METRIC_TAG_COUNT && s->gaps.table->tags[s->places[tag]].id != id) {
+            tag++;
+        }
+        if (tag < METRIC_TAG_COUNT && value.size > 0) {
+            tags[tag] = value;
+        } else {
+            is_plain = false;
+        }
+    }
+    return is_plain;
+}
+
+/* A label whose own tag is empty may stand in the tag 'labels'. */
+static bool is_for_json(const struct bytes tags[METRIC_TAG_COUNT], size_t tag)
+{
+    return tag == METRIC_TAG_LABELS || tags[tag].size == 0;
+}
+
+static bool labels_fit(struct sql_list matchers, struct bytes labels)
+{
+    for (uint32_t i = 0; i < matchers.count; i++) {
+        const struct promql_matcher *m = matchers.items[i];
+        if (!promql_matches(m, promql_labels_get(labels, m->name))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool has_rows(const struct searcher *s, const struct series *series)
+{
+    struct promql_scan scan;
+    bool has = false;
+    promql_scan_open(&scan, s->search->context, s->gaps.table,
+                     (struct tsdb_query){.series = &series, .series_count = 1, .newest = true},
+                     (struct promql_period){-PROMQL_LIMIT_TIME_MS, PROMQL_LIMIT_TIME_MS});
+    while (!has && promql_scan_next(&scan)) {
+        has = scan.batch->row_count > 0;
+    }
+    promql_scan_close(&scan);
+    return has;
+}
+
+/* Reads any spelling. False: the labels are invalid, and the query does not need them. */
+static bool parse_labels(struct searcher *s, const struct bytes tags[METRIC_TAG_COUNT],
+                         struct promql_stored *found)
+{
+    struct err e;
+    bool was_paused = sql_guard_pause();
+    enum err_code code = metric_labels_from_tags(&s->labels, tags, &e);
+    sql_guard_resume(was_paused);
+    if (code == ERR_OK) {
+        found->labels = promql_labels_pack(&s->scratch, &s->labels);
+        return true;
+    }
+    if (may_fit(s, tags) && has_rows(s, found->series)) {
+        promql_fail(s->search->context, SQLSTATE_INVALID_PARAMETER_VALUE,
+                    "a series of metric %s in table \"%s\" has invalid labels: %s; delete its rows",
+                    promql_quote(&s->scratch, tags[METRIC_TAG_NAME]), s->gaps.table->name, e.text);
+    }
+    return false;
+}
+
+static void examine(struct searcher *s, const struct series *series, uint32_t position)
+{
+    struct bytes tags[METRIC_TAG_COUNT] = {0};
+    bool has_plain_tags = read_tags(s, series, tags);
+    for (size_t tag = 0; tag < METRIC_TAG_LABELS; tag++) {
+        if (s->matchers[tag].count > 0 && !is_for_json(tags, tag) && !tag_fits(s, tag, tags[tag])) {
+            return;
+        }
+    }
+    struct promql_stored found = {
+        .series = series, .position = position, .table = s->table, .vgroup = series->vgroup};
+    found.is_plain =
+        has_plain_tags && promql_labels_of_plain_tags(&s->scratch, tags, &found.labels);
+    if (!found.is_plain && !parse_labels(s, tags, &found)) {
+        return;
+    }
+    for (size_t tag = 0; tag < METRIC_TAG_COUNT; tag++) {
+        if (is_for_json(tags, tag) && !labels_fit(s->matchers[tag], found.labels)) {
+            return;
+        }
+    }
+    s->search->visit(s->search->self, &found);
+}
+
+/* Examines some candidates from 'first' on. */
+static void examine_step(struct searcher *s, size_t first)
+{
+    uint32_t positions[STEP_SERIES];
+    const struct series *series[STEP_SERIES];
+    size_t count = 0;
+    for (; count < STEP_SERIES && first + count < s->candidates.count; count++) {
+        positions[count] = (uint32_t)label_search_position(&s->candidates, first + count);
+    }
+    sql_charge(count * SQL_WORK_STEP);
+    count = s->uses_gaps ? series_gaps_filter(&s->gaps, positions, count) : count;
+    for (size_t i = 0; i < count; i++) {
+        series[i] = series_set_at(s->gaps.table->series, positions[i]);
+        series_prefetch(series[i], USUAL_KEY_SIZE);
+    }
+    for (size_t i = 0; i < count; i++) {
+        examine(s, series[i], positions[i]);
+    }
+    sql_arena_reset(&s->scratch);
+}
+
+static void examine_all(struct searcher *s)
+{
+    for (size_t at = 0; at < s->candidates.count; at += STEP_SERIES) {
+        examine_step(s, at);
+    }
+    label_search_reset(&s->candidates);
+}
+
+/* --- the label index --- */
+
+/* NULL: the tag is not primary. */
+static struct label_index *index_of(const struct searcher *s, enum metric_tag tag)
+{
+    bool was_paused = sql_guard_pause();
+    struct label_index *x =
+        label_search_index(&s->candidates, s->places[tag], tag == METRIC_TAG_LABELS);
+    sql_guard_resume(was_paused);
+    promql_check(s->search->context);
+    return x;
+}
+
+/* The index that lists all series with that label. NULL: there is none. */
+static struct label_index *index_for(const struct searcher *s, struct bytes name)
+{
+    enum metric_tag tag = metric_tag_of(name);
+    struct label_index *x = index_of(s, tag);
+    if (x == NULL || tag == METRIC_TAG_LABELS || !label_index_has_empty_tags(x)) {
+        return x;
+    }
+    const struct label_index *json = index_of(s, METRIC_TAG_LABELS);
+    return json != NULL && label_index_find_name(json, name) == NULL ? x : NULL;
+}
+
+static struct bytes name_in_index(struct bytes name)
+{
+    return metric_tag_of(name) == METRIC_TAG_LABELS ? name : (struct bytes){0};
+}
+
+static void narrow(struct searcher *s, struct label_term *terms, size_t count)
+{
+    bool was_paused = sql_guard_pause();
+    label_search_narrow(&s->candidates, terms, count);
+    sql_guard_resume(was_paused);
+    promql_check(s->search->context);
+}
+
+/* Whether it fits just the values of its list. The empty value would be the first. */
+static bool is_list(const struct promql_matcher *m)
+{
+    return !m->is_negated && m->value_count > 0 && m->values[0].size > 0;
+}
+
+static void narrow_by_lists(struct searcher *s)
+{
+    struct sql_list matchers = s->search->matchers;
+    struct label_term *terms = sql_take(&s->arena, matchers.count * sizeof *terms);
+    size_t count = 0;
+    for (uint32_t i = 0; i < matchers.count; i++) {
+        const struct promql_matcher *m = matchers.items[i];
+        struct label_index *x = is_list(m) ? index_for(s, m->name) : NULL;
+        if (x != NULL) {
+            terms[count++] =
+                label_term_of(x, name_in_index(m->name), m->values, m->value_count,
+                              sql_take(&s->arena, (m->value_count + 1) * sizeof(void *)));
+        }
+    }
+    narrow(s, terms, count);
+}
+
+static const struct label_value *newest_value(const struct label_name *n)
+{
+    return n != NULL ? atomic_load(&n->newest) : NULL;
+}
+
+/* The values of a name that fit the matcher, or all without one. 'n' may be NULL. */
+static struct label_term find_values(struct searcher *s, struct label_index *x,
+                                     const struct label_name *n, const struct promql_matcher *m)
+{
+    const struct label_value *v = newest_value(n);
+    size_t count_max = n != NULL ? atomic_load(&n->value_count) : 0;
+    struct label_term term = label_term_of(x, (struct bytes){0}, NULL, 0,
+                                           sql_take(&s->arena, (count_max + 1) * sizeof(void *)));
+    for (; v != NULL; v = v->older) {
+        if (m == NULL || promql_matches(m, v->text)) {
+            term.values[term.value_count++] = v;
+        }
+    }
+    return term;
+}
+
+/* Tests each value of the label once, if that is less work than to test each candidate. A matcher
+ * such as pod!="" seldom rules out many series of one metric. */
+static void narrow_by_values(struct searcher *s, const struct promql_matcher *m)
+{
+    bool is_selective = m->pattern != NULL || m->prefix.size > 0 || s->candidates.positions == NULL;
+    if (is_list(m) || !is_selective || promql_matches(m, bytes_str(""))) {
+        return;
+    }
+    struct label_index *x = index_for(s, m->name);
+    if (x == NULL) {
+        return;
+    }
+    const struct label_name *n = label_index_find_name(x, name_in_index(m->name));
+    if (n == NULL || atomic_load(&n->value_count) / VALUES_PER_SERIES < s->candidates.count) {
+        struct label_term term = find_values(s, x, n, m);
+        narrow(s, &term, 1);
+    }
+}
+
+/* --- lists of names and values --- */
+
+/* Visits the series of a value until the list has the item. */
+static void find_item(struct searcher *s, struct label_index *x, const struct label_value *v,
+                      struct bytes item)
+{
+    const struct promql_search *search = s->search;
+    struct label_term term = {.index = x, .values = &v, .value_count = 1};
+    if (search->items->are_names) {
+        label_search_sample(&s->candidates, &term);
+        examine_all(s);
+    }
+    if (!search->items->lacks(search->self, item)) {
+        return;
+    }
+    narrow(s, &term, 1);
+    size_t steps = (s->candidates.count + STEP_SERIES - 1) / STEP_SERIES;
+    for (; steps > 0 && search->items->lacks(search->self, item); steps--) {
+        examine_step(s, (steps - 1) * STEP_SERIES);
+    }
+    label_search_reset(&s->candidates);
+}
+
+static void find_items(struct searcher *s, struct label_index *x, const struct label_name *n,
+                       struct bytes name)
+{
+    const struct promql_items *items = s->search->items;
+    if (!items->are_names) { /* the newest series of a value usually has samples if any has */
+        struct label_term all = find_values(s, x, n, NULL);
+        label_search_sample(&s->candidates, &all);
+        examine_all(s);
+    }
+    for (const struct label_value *v = newest_value(n); v != NULL; v = v->older) {
+        struct bytes item = items->are_names ? name : v->text;
+        if (items->lacks(s->search->self, item)) {
+            find_item(s, x, v, item);
+        } else if (items->are_names) {
+            return;
+        }
+    }
+}
+
+/* False: a tag has no index. SQL may have put any name into the tag 'labels'. */
+static bool list_items(struct searcher *s)
+{
+    const struct promql_items *items = s->search->items;
+    for (enum metric_tag tag = 0; tag < METRIC_TAG_COUNT; tag++) {
+        if (!items->are_names && tag != METRIC_TAG_LABELS && tag != metric_tag_of(items->name)) {
+            continue;
+        }
+        struct label_index *x = index_of(s, tag);
+        if (x == NULL) {
+            return false;
+        }
+        struct label_term malformed = find_values(s, x, NULL, NULL);
+        narrow(s, &malformed, 1);
+        examine_all(s);
+        for (const struct label_name *n = label_index_newest_name(x); n != NULL; n = n->older) {
+            struct bytes name =
+                tag == METRIC_TAG_LABELS ? n->text : bytes_str(metric_tag_name(tag));
+            if (items->are_names || bytes_equal(name, items->name)) {
+                find_items(s, x, n, name);
+            }
+        }
+    }
+    return true;
+}
+
+/* --- the search --- */
+
+static void search_table(struct searcher *s, const struct table *t)
+{
+    const struct promql_search *search = s->search;
+    struct sql_context *c = search->context;
+    s->gaps = promql_gaps_of(c, t, search->period);
+    t = s->gaps.table;
+    for (enum metric_tag tag = 0; tag < METRIC_TAG_COUNT; tag++) {
+        s->places[tag] = promql_find_tag(c, t, metric_tag_name(tag));
+    }
+    /* A series may have buckets in the period, and no rows. */
+    s->uses_gaps = s->table != PROMQL_FLOATS || !promql_has_frozen(c, t, search->period);
+    label_search_init(&s->candidates, t, view_series_count(s->gaps.view, t), sql_scan_stop(c));
+    if (search->items != NULL && search->matchers.count == 0 && list_items(s)) {
+        return;
+    }
+    narrow_by_lists(s);
+    for (uint32_t i = 0; i < search->matchers.count; i++) {
+        narrow_by_values(s, search->matchers.items[i]);
+    }
+    examine_all(s);
+}
+
+void promql_search(const struct promql_search *search)
+{
+    struct sql_context *c = search->context;
+    struct searcher s = {.search = search, .arena = {.context = c}, .scratch = {.context = c}};
+    struct sql_undo undo = {.release = release, .object = &s};
+    sql_undo_push(&undo);
+    for (uint32_t i = 0; i < search->matchers.count; i++) {
+        struct promql_matcher *m = search->matchers.items[i];
+        sql_list_add(&s.arena, &s.matchers[metric_tag_of(m->name)], m);
+    }
+    for (s.table = 0; s.table < PROMQL_TABLE_COUNT; s.table++) {
+        const struct table *t = promql_find_samples(c, s.table);
+        if (t != NULL) {
+            search_table(&s, t);
+        }
+    }
+    promql_check(c); /* a pattern may have failed */
+    sql_undo_pop(&undo);
+    release(&s);
+    sql_arena_deinit(&s.arena);
+    sql_arena_deinit(&s.scratch);
+}
+
+struct selection {
+    struct sql_arena *arena;
+    struct sql_list all;
+    bool may_have_twins;
+};
+
+static void add_to_selection(void *self, const struct promql_stored *found)
+{
+    struct selection *s = self;
+    struct promql_stored *stored = sql_take(s->arena, sizeof *stored);
+    *stored = *found;
+    stored->labels = promql_copy(s->arena, found->labels);
+    sql_list_add(s->arena, &s->all, stored);
+    const struct promql_stored *first = s->all.items[0];
+    s->may_have_twins |= !found->is_plain || found->table != first->table;
+}
+
+static void link_twins(struct sql_context *c, struct sql_list *all)
+{
+    struct sql_arena arena = {.context = c};
+    struct promql_map by_labels = {.arena = &arena};
+    for (uint32_t i = 0; i < all->count; i++) {
+        struct promql_stored *stored = all->items[i];
+        struct promql_entry *entry = promql_map_put(&by_labels, stored->labels);
+        stored->twin = entry->value;
+        entry->value = stored;
+    }
+    all->count = by_labels.entries.count;
+    for (uint32_t i = 0; i < all->count; i++) {
+        all->items[i] = promql_map_at(&by_labels, i)->value;
+    }
+    sql_arena_deinit(&arena);
+}
+
+/* A scan keeps the index pages and bundles of its last series, and each VGroup has other parts. */
+static void order_by_vgroup(void **items, size_t count)
+{
+    void *copy[ORDERED_SERIES_MAX];
+    size_t starts[VGROUP_COUNT + 1] = {0};
+    for (size_t i = 0; i < count; i++) {
+        copy[i] = items[i];
+        starts[((const struct promql_stored *)copy[i])->vgroup + 1]++;
+    }
+    for (size_t vgroup = 1; vgroup < VGROUP_COUNT; vgroup++) {
+        starts[vgroup] += starts[vgroup - 1];
+    }
+    for (size_t i = 0; i < count; i++) {
+        items[starts[((const struct promql_stored *)copy[i])->vgroup]++] = copy[i];
+    }
+}
+
+struct sql_list promql_select(struct sql_arena *a, struct sql_list matchers,
+                              struct promql_period period)
+{
+    struct selection s = {.arena = a};
+    promql_search(
+        &(struct promql_search){a->context, matchers, period, add_to_selection, &s, NULL});
+    if (s.may_have_twins) {
+        link_twins(a->context, &s.all);
+    }
+    for (size_t at = 0; at + ORDERED_SERIES_MIN <= s.all.count; at += ORDERED_SERIES_MAX) {
+        size_t left = s.all.count - at;
+        order_by_vgroup(s.all.items + at, left < ORDERED_SERIES_MAX ? left : ORDERED_SERIES_MAX);
+    }
+    return s.all;
+}

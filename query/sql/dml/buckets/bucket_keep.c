@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A DELETE of all rows before a time freezes the buckets of the views that have a start_offset
+ * (docs/internals/safety-rules-rollups.md R14).
+ *
+ * A view keeps the whole buckets that are older than its offset, up to the bucket of the last
+ * deleted row. If that is a month or a local day that is only partly older, it keeps the stored
+ * buckets that are older and lose rows, as expiry does. The statement waits until they are stored.
+ * Its step freezes them even if one has become dirty since, because the DELETE must not fail for a
+ * view. The commit then warns. */
+#include "sql/catalog/sql_stored_type.h"
+#include "sql/dml/buckets/bucket_changes.h"
+#include "sql/functions/sql_cast.h"
+#include "sql/transaction/transaction_state.h"
+#include "tsdb/rollup/rollup_apply.h"
+#include "tsdb/rollup/rollup_state.h"
+
+const struct table *sql_next_view_of(const struct catalog *catalog, const struct table *t,
+                                     size_t *place)
+{
+    while (*place < catalog_table_count(catalog)) {
+        const struct table *view = catalog_table(catalog, (*place)++);
+        if (table_is_rollup(view) && view->declared.rollup.source_id == t->id) {
+            return view;
+        }
+    }
+    return NULL;
+}
+
+bool sql_has_start_offset(const struct catalog *catalog, const struct table *t)
+{
+    const struct table *view = NULL;
+    for (size_t place = 0; (view = sql_next_view_of(catalog, t, &place)) != NULL;) {
+        if (view->declared.rollup.start_offset.is_set) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* now() - start_offset, as a stored time. INT64_MIN: that is no valid time. */
+static int64_t offset_start(struct sql_execution *x, const struct table *t,
+                            const struct rollup_offset *offset)
+{
+    const struct sql_interval age = {offset->months, offset->days, offset->micros, 0};
+    struct sql_context c;
+    sql_context_init(&c, x->context->settings, x->context->catalog);
+    struct sql_arena a = {.context = &c};
+    struct sql_stored_type type = sql_stored_type_of(t, table_column_index(0));
+    int64_t now = sql_trusted_time(x->context, c.settings->now);
+    union sql_value time = sql_integer(sql_time_add(&c, c.settings->zone, now, &age, -1));
+    sql_wide first = !sql_failed(&c) && sql_cast(&a, SQL_TIMESTAMPTZ, type.type, &time)
+                         ? sql_stored_words_of(&a, &type, time).first
+                         : INT64_MIN;
+    sql_arena_deinit(&a);
+    sql_context_deinit(&c);
+    return first < INT64_MAX ? (int64_t)first : INT64_MAX;
+}
+
+int64_t sql_keepable_end(struct sql_execution *x, const struct table *t, const struct table *view)
+{
+    const struct rollup_definition *d = &view->declared.rollup;
+    int64_t old = d->start_offset.is_set ? offset_start(x, t, &d->start_offset) : INT64_MIN;
+    int64_t stored = rollup_watermark_at(view, sql_now_ms(x->context));
+    return old < stored ? rollup_round_down(&(struct bucket_scale){d->width, d->origin}, old)
+                        : stored;
+}
+
+static int64_t kept_end(struct sql_execution *x, const struct table *t, const struct table *view,
+                        int64_t last)
+{
+    const struct bucket_scale scale = {view->declared.rollup.width, view->declared.rollup.origin};
+    struct view_buckets buckets = sql_view_buckets(x->arena, view);
+    int64_t end = sql_keepable_end(x, t, view);
+    if (last >= end) {
+        return end;
+    }
+    int64_t whole = view_buckets_round_up(&buckets, last + 1);
+    return whole <= end ? whole : rollup_round_up(&scale, last + 1);
+}
+
+void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_t first,
+                          int64_t last)
+{
+    struct sql_context *c = x->context;
+    const struct table *view = NULL;
+    for (size_t place = 0;
+         sql_continue(c) && (view = sql_next_view_of(c->catalog, t, &place)) != NULL;) {
+        /* A new view has stored nothing, so it follows, and the commit says so. */
+        if (!view->declared.rollup.start_offset.is_set ||
+            sql_transaction_has_created(x->transaction, table_relation_id(view))) {
+            continue;
+        }
+        int64_t end = kept_end(x, t, view, last);
+        if (end <= first) { /* no bucket before it loses a row */
+            continue;
+        }
+        (void)sql_await_buckets(x, view, end - 1);
+        if (sql_transaction_keep_buckets(x->transaction, c, t, view, end - 1)) {
+            sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                               "\"%.63s\" keeps its buckets before %s as frozen ones, because they "
+                               "are older than its start_offset",
+                               view->name, sql_view_time_text(x->arena, view, end));
+        }
+    }
+}

@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells the user of a DELETE that frozen buckets of its series remain, and which buckets a DELETE
+ * or a TRUNCATE leaves incomplete.
+ *
+ * The rows of those buckets are gone, so the steps of the DELETE do not show that its conditions
+ * reach them. The conditions are therefore tested on made-up rows, which have only a time and the
+ * tags of a series. The lower bounds of the time must hold at the end of the frozen buckets. The
+ * conditions on tags must hold for a series, and the upper bounds at its oldest frozen bucket. */
+#include "sql/access/sql_rights.h"
+#include "sql/catalog/sql_stored_type.h"
+#include "sql/core/sql_guard.h"
+#include "sql/dml/buckets/bucket_changes.h"
+#include "sql/transaction/transaction_state.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/query/series_reader.h"
+#include "tsdb/query/series_span.h"
+#include "tsdb/rollup/rollup_copy.h"
+#include "tsdb/rollup/rollup_state.h"
+#include "tsdb/view.h"
+
+enum { TESTED_ROWS_MAX = 256 }; /* at a time */
+
+/* Each query gives a row for each supplied row that passes. */
+struct sql_bucket_remains {
+    const struct table *table;
+    const struct sql_query *starts;
+    const struct sql_query *of_tags;
+    const struct sql_query *ends;
+    bool has_others;
+};
+
+struct made_rows {
+    size_t count;
+    const struct series *series[TESTED_ROWS_MAX]; /* NULL: the row has no tags */
+    int64_t times[TESTED_ROWS_MAX];
+};
+
+static const struct sql_query *bind_test(const struct sql_changed_table *t, struct sql_list nodes)
+{
+    struct sql_arena *a = t->binding->arena;
+    struct sql_list values = {0};
+    sql_list_add(a, &values, sql_make_name(a, t->table->columns[0].name));
+    struct sql_select *select = sql_select_of(a, values);
+    select->from = sql_make_supplied(a, t->table, t->from->alias);
+    select->where = sql_make_and(a, nodes);
+    return sql_binding_query(t->binding, select, NULL, 0);
+}
+
+const struct sql_bucket_remains *sql_bind_bucket_remains(const struct sql_changed_table *t,
+                                                         const struct sql_condition_parts *parts)
+{
+    struct sql_bucket_remains *r = sql_new(t->binding->arena, 1, sizeof *r);
+    *r = (struct sql_bucket_remains){.table = t->table, .has_others = parts->has_others};
+    r->starts = bind_test(t, parts->starts);
+    r->of_tags = bind_test(t, parts->of_tags);
+    r->ends = bind_test(t, parts->ends);
+    return r;
+}
+
+/* --- testing made-up rows --- */
+
+static struct sql_batch make_batch(struct sql_arena *a, const struct tsdb_view *v,
+                                   const struct table *t, const struct made_rows *rows)
+{
+    size_t width = table_field_count(t);
+    size_t count = rows->count;
+    union sql_value *values = sql_new(a, width * count, sizeof *values);
+    uint8_t *nulls = memset(sql_take(a, width * count), 1, width * count);
+    struct sql_vector *vectors = sql_new(a, width, sizeof *vectors);
+    struct sql_datum *tags = sql_new(a, t->tag_count, sizeof *tags);
+    struct sql_stored_type type = sql_stored_type_of(t, table_column_index(0));
+    for (size_t i = 0; i < width; i++) {
+        vectors[i] = (struct sql_vector){values + (i * count), nulls + (i * count)};
+    }
+    for (size_t row = 0; row < count; row++) {
+        const struct series *s = rows->series[row];
+        struct sql_stored_value time = {.word = (uint64_t)rows->times[row]};
+        values[row] = sql_stored_decode(a, &type, time).value;
+        nulls[row] = 0;
+        sql_read_tags(a, t, s != NULL ? series_tags(s, v->index) : (struct bytes){0}, tags);
+        for (size_t i = 0; i < t->tag_count; i++) {
+            size_t at = (table_tag_index(t, i).in_storage * count) + row;
+            values[at] = tags[i].value;
+            nulls[at] = tags[i].null ? 1 : 0;
+        }
+    }
+    return (struct sql_batch){count, vectors};
+}
+
+/* Returns whether any row passes. 'passed' may be NULL, or else gets the times of those rows. A
+ * condition may be invalid for a series that has no rows. That is no error of the DELETE, and such
+ * rows count as passed. */
+static bool test_rows(struct sql_execution *x, const struct table *t, const struct sql_query *query,
+                      const struct made_rows *rows, bool passed[TESTED_ROWS_MAX])
+{
+    struct sql_context *c = x->context;
+    struct sql_arena a = {.context = c};
+    struct sql_batch batch;
+    bool any = false;
+    if (rows->count == 0 || sql_failed(c)) {
+        return false;
+    }
+    struct sql_cursor *cursor = sql_cursor_open(c, query, x->view, x->parameters);
+    sql_cursor_supply(cursor, make_batch(&a, x->view, t, rows));
+    while (sql_cursor_next(cursor, &batch)) {
+        any = true;
+        for (size_t row = 0; passed != NULL && row < batch.row_count; row++) {
+            passed[sql_first_stored_time(t, batch.columns[0].values[row].integer)] = true;
+        }
+    }
+    sql_cursor_close(cursor);
+    sql_arena_deinit(&a);
+    if (sql_failed(c) && (sqlstate_is(c->error.state, SQLSTATE_CLASS_DATA_EXCEPTION) ||
+                          sqlstate_is(c->error.state, SQLSTATE_CARDINALITY_VIOLATION))) {
+        c->error = (struct sql_error){0};
+        any = true;
+        for (size_t row = 0; passed != NULL && row < rows->count; row++) {
+            passed[row] = true;
+        }
+    }
+    return any;
+}
+
+/* --- the search --- */
+
+/* The start of the oldest stored bucket of a series within those times. It is estimated if the
+ * buckets may be cold or cannot be read, because the DELETE does not depend on them. */
+static bool find_oldest(const struct tsdb_view *v, const struct scan_request *request,
+                        const struct series *twin, int64_t *out)
+{
+    int64_t cold_last = 0;
+    struct series_span span = {0};
+    bool was_paused = sql_guard_pause();
+    struct series_reader *reader = series_reader_new(v, request);
+    struct rows rows;
+    struct err e;
+    rows_init(&rows, request->table, NULL, 0);
+    series_reader_begin(reader, twin);
+    bool can_read = !series_span_cold_until(v, request->table, &cold_last);
+    for (bool done = false; can_read && !done && rows.count == 0;) {
+        can_read = series_reader_next(reader, &rows, 1, &done, &e) == ERR_OK;
+    }
+    if (!can_read) {
+        (void)series_span_add(&span, v, request, &twin, 1);
+    } else if (rows.count > 0) {
+        span = (struct series_span){.row_count = 1, .first = rows.times[0]};
+    }
+    rows_deinit(&rows);
+    series_reader_close(reader);
+    sql_guard_resume(was_paused);
+    *out = span.first;
+    return span.row_count > 0 && span.first <= request->until;
+}
+
+/* Tests the next series from *position on. In the test of the tags, the time of a row is its number,
+ * so that the result tells which rows have passed. */
+static bool test_series(struct sql_execution *x, const struct sql_bucket_remains *r,
+                        const struct scan_request *frozen, const struct sql_query *of_times,
+                        size_t *position)
+{
+    const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
+    size_t count = view_series_count(x->view, t);
+    struct made_rows all = {0};
+    struct made_rows oldest = {0};
+    bool passed[TESTED_ROWS_MAX] = {false};
+    for (; *position < count && all.count < TESTED_ROWS_MAX; all.count++) {
+        all.series[all.count] = series_set_at(t->series, (*position)++);
+        all.times[all.count] = (int64_t)all.count;
+    }
+    (void)test_rows(x, t, r->of_tags, &all, passed);
+    for (size_t i = 0; i < all.count; i++) {
+        const struct series *twin =
+            passed[i] ? rollup_twin(frozen->table, all.series[i]->id) : NULL;
+        if (twin != NULL && find_oldest(x->view, frozen, twin, &oldest.times[oldest.count])) {
+            oldest.count++;
+        }
+    }
+    return of_times != NULL ? test_rows(x, t, of_times, &oldest, NULL) : oldest.count > 0;
+}
+
+static bool holds_at(struct sql_execution *x, const struct sql_bucket_remains *r,
+                     const struct sql_query *bounds, int64_t time)
+{
+    return test_rows(x, r->table, bounds, &(struct made_rows){1, {NULL}, {time}}, NULL);
+}
+
+/* 'of_times' tests the time of a series' oldest bucket. NULL: any time passes. */
+static bool selects_buckets(struct sql_execution *x, const struct sql_bucket_remains *r,
+                            const struct scan_request *frozen, const struct sql_query *of_times)
+{
+    const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
+    bool found = false;
+    for (size_t position = 0;
+         !found && sql_continue(x->context) && position < view_series_count(x->view, t);) {
+        found = test_series(x, r, frozen, of_times, &position);
+    }
+    return found;
+}
+
+static bool has_remains(struct sql_execution *x, const struct sql_bucket_remains *r,
+                        const struct table *view)
+{
+    int64_t end = rollup_frozen_in(x->view, view);
+    if (end == INT64_MIN || !holds_at(x, r, r->starts, end - 1)) {
+        return false;
+    }
+    struct view_buckets buckets = sql_view_buckets(x->arena, view);
+    const struct scan_request frozen = {.table = view->store,
+                                        .from = view_buckets_round_up(&buckets, view->time_floor),
+                                        .until = end - 1};
+    return frozen.from < end && selects_buckets(x, r, &frozen, r->ends);
+}
+
+/* --- buckets that are frozen only in part --- */
+
+/* Expiry freezes a month day by day. A stacked view has such a bucket too if the frozen buckets of
+ * a view beneath it end within one of its own. */
+struct cut_bucket {
+    const struct table *view;
+    const struct table *holder; /* the view that has the frozen part */
+    struct scan_request frozen; /* that part, in the holder's store */
+    int64_t last;               /* of the bucket */
+};
+
+/* 'purged': the table whose old buckets the statement keeps, or NULL. False: there is none. */
+static bool find_cut(struct sql_execution *x, const struct tsdb_view *v, const struct table *view,
+                     const struct table *purged, struct cut_bucket *out)
+{
+    const struct catalog *catalog = v->version->catalog;
+    int64_t end = INT64_MIN;
+    *out = (struct cut_bucket){.view = view};
+    for (const struct table *level = catalog_table_of_id(catalog, view->id);
+         level != NULL && table_is_rollup(level);
+         level = catalog_table_of_id(catalog, level->declared.rollup.parent_id)) {
+        int64_t frozen = rollup_frozen_in(v, level);
+        int64_t kept = purged != NULL ? sql_keepable_end(x, purged, level) : INT64_MIN;
+        if (frozen > end || kept > end) {
+            end = frozen > kept ? frozen : kept;
+            out->holder = level;
+        }
+    }
+    if (out->holder == NULL || !sql_may_see(x->context->settings, view->database, view->name)) {
+        return false;
+    }
+    struct view_buckets buckets = sql_view_buckets(x->arena, view);
+    int64_t start = view_buckets_round_down(&buckets, end);
+    out->frozen =
+        (struct scan_request){.table = out->holder->store, .from = start, .until = end - 1};
+    out->last = view_buckets_round_up(&buckets, end) - 1;
+    return start < end && start >= view->time_floor && !sql_failed(x->context);
+}
+
+static void warn_of_cut(struct sql_execution *x, const struct cut_bucket *b, bool is_certain)
+{
+    sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                       "the bucket %s of \"%.63s\" %s incomplete: it keeps its frozen part before "
+                       "%s, and loses the deleted rows after that. To remove that part, use DELETE "
+                       "on \"%.63s\", or RECOMPUTE FROZEN if the bucket still has rows",
+                       sql_view_time_text(x->arena, b->view, b->frozen.from), b->view->name,
+                       is_certain ? "is now" : "may now be",
+                       sql_view_time_text(x->arena, b->view, b->frozen.until + 1), b->holder->name);
+}
+
+/* A DELETE cuts a bucket if its times reach across the end of the frozen part, or cover all that
+ * follows it. Any other leaves a bucket that counts exactly the rows that nobody has deleted. */
+static void report_cuts(struct sql_execution *x, const struct sql_bucket_remains *r, bool is_purge)
+{
+    const struct table *view = NULL;
+    for (size_t place = 0;
+         !sql_failed(x->context) &&
+         (view = sql_next_view_of(sql_view_catalog(x->view), r->table, &place)) != NULL;) {
+        struct cut_bucket b;
+        if (!find_cut(x, x->view, view, is_purge ? r->table : NULL, &b)) {
+            continue;
+        }
+        int64_t live = b.frozen.until + 1;
+        if (holds_at(x, r, r->starts, live) && holds_at(x, r, r->ends, live) &&
+            (holds_at(x, r, r->starts, live - 1) || holds_at(x, r, r->ends, b.last)) &&
+            selects_buckets(x, r, &b.frozen, NULL)) {
+            warn_of_cut(x, &b, !r->has_others);
+        }
+    }
+}
+
+static bool has_frozen_part(const struct tsdb_view *v, const struct cut_bucket *b)
+{
+    bool found = false;
+    for (size_t i = 0; !found && i < view_series_count(v, b->frozen.table); i++) {
+        int64_t oldest = 0;
+        found = find_oldest(v, &b->frozen, series_set_at(b->frozen.table->series, i), &oldest);
+    }
+    return found;
+}
+
+void sql_report_truncated_buckets(struct sql_execution *x, const struct table *t)
+{
+    const struct catalog *catalog = x->context->catalog;
+    struct tsdb_view *v = NULL;
+    struct err e;
+    if (sql_failed(x->context) || sql_next_view_of(catalog, t, &(size_t){0}) == NULL) {
+        return;
+    }
+    if (x->backend->pin(x->backend->self, false, &v, &e) != ERR_OK) {
+        (void)sql_fail_with(x->context, &e);
+        return;
+    }
+    bool was_paused = sql_guard_pause(); /* nothing may leave while the view is pinned */
+    const struct table *view = NULL;
+    for (size_t place = 0; (view = sql_next_view_of(catalog, t, &place)) != NULL;) {
+        struct cut_bucket b;
+        if (find_cut(x, v, view, NULL, &b) && has_frozen_part(v, &b)) {
+            warn_of_cut(x, &b, true);
+        }
+    }
+    sql_guard_resume(was_paused);
+    x->backend->unpin(x->backend->self, v);
+}
+
+void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_remains *r,
+                               bool is_purge)
+{
+    /* Whether a condition on a value has selected the expired rows cannot be known. */
+    if (r->has_others && x->row_count == 0) {
+        return;
+    }
+    if (x->row_count > 0) {
+        report_cuts(x, r, is_purge);
+    }
+    const struct table *view = NULL;
+    for (size_t place = 0;
+         !sql_failed(x->context) &&
+         (view = sql_next_view_of(sql_view_catalog(x->view), r->table, &place)) != NULL;) {
+        bool is_meant = is_purge && view->declared.rollup.start_offset.is_set;
+        if (!is_meant && has_remains(x, r, view)) {
+            write_losses_add(&x->transaction->losses,
+                             &(struct write_losses){.of[WRITE_LOSS_FROZEN_DELETES] = {
+                                                        .count = 1, .table_id = view->id}});
+            return;
+        }
+    }
+}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds out which columns an expression reads, by binding it where only those columns exist. The
+ * binder's own rules then decide about aliases and about names inside subqueries. */
+#include "sql/dml/row_changes.h"
+
+enum visible { NO_COLUMN, THE_TIME, THE_TAGS, TAGS_AND_OTHERS };
+
+static struct sql_from *make_source(struct sql_arena *a, const struct sql_changed_table *t,
+                                    enum visible visible)
+{
+    if (visible == TAGS_AND_OTHERS) {
+        return sql_make_join(a, make_source(a, t, THE_TAGS), t->others);
+    }
+    struct sql_list columns = {0};
+    if (visible == THE_TIME) {
+        sql_list_add(a, &columns, sql_make_name(a, t->table->columns[0].name));
+    } else if (visible == THE_TAGS) {
+        sql_add_tag_names(a, t->table, false, &columns);
+    }
+    const char *alias = t->from->alias != NULL ? t->from->alias : t->from->table.name;
+    return columns.count > 0 ? sql_make_subquery(a, columns, t->from, alias, (struct sql_list){0})
+                             : NULL;
+}
+
+/* A volatile expression may differ from row to row, like a column. */
+static bool reads_only(const struct sql_changed_table *t, struct sql_node *value,
+                       enum visible visible)
+{
+    const struct sql_context *outer = t->binding->arena->context;
+    struct sql_context c;
+    sql_context_init(&c, outer->settings, outer->catalog);
+    c.target_rights = outer->target_rights;
+    c.own_scan_position = outer->own_scan_position;
+    struct sql_arena a = {.context = &c};
+    struct sql_list one = {0};
+    sql_list_add(&a, &one, sql_make_node(&a, SQL_NODE_NUMBER, "1", NULL, NULL));
+    struct sql_statement probe = {.select = sql_select_of(&a, one)};
+    probe.select->from = make_source(&a, t, visible);
+    probe.select->where = sql_make_node(&a, SQL_NODE_IS, "null", value, NULL);
+    struct sql_bind_options options = {.parameter_types = t->binding->parameter_types,
+                                       .parameter_count = t->binding->parameter_count,
+                                       .outer_with = t->binding->outer_with};
+    const struct sql_query *query = sql_bind(&a, &probe, &options);
+    bool found = query != NULL && !query->is_volatile;
+    sql_arena_deinit(&a);
+    sql_context_deinit(&c);
+    return found;
+}
+
+bool sql_depends_only_on_tags(const struct sql_changed_table *t, struct sql_node *value)
+{
+    return reads_only(t, value, t->others != NULL ? TAGS_AND_OTHERS : THE_TAGS);
+}
+
+static bool is_comparison(const struct sql_node *node)
+{
+    static const char *const operators[] = {"=", "<", "<=", ">", ">="};
+    bool found = false;
+    for (size_t i = 0; i < SQL_COUNT(operators) && node->kind == SQL_NODE_OPERATOR; i++) {
+        found = found || strcmp(node->text, operators[i]) == 0;
+    }
+    return found && node->args.count == 2;
+}
+
+/* Of a condition that reads the time alone: whether it holds in one unbroken range of times. */
+static bool is_range(const struct sql_changed_table *t, const struct sql_node *node)
+{
+    if (!is_comparison(node) && node->kind != SQL_NODE_BETWEEN) {
+        return false;
+    }
+    size_t names = 0;
+    for (uint32_t i = 0; i < node->args.count; i++) {
+        struct sql_node *operand = node->args.items[i];
+        if (operand->kind == SQL_NODE_NAME) {
+            names++;
+        } else if (!reads_only(t, operand, NO_COLUMN)) {
+            return false;
+        }
+    }
+    return names == 1;
+}
+
+static void classify(const struct sql_changed_table *t, struct sql_node *node,
+                     struct sql_conditions *out)
+{
+    if (node->kind == SQL_NODE_AND) {
+        for (uint32_t i = 0; i < node->args.count && !out->has_others; i++) {
+            classify(t, node->args.items[i], out);
+        }
+    } else if (reads_only(t, node, THE_TAGS)) {
+        out->reads_tags = true;
+    } else {
+        out->has_others = !reads_only(t, node, THE_TIME) || !is_range(t, node);
+    }
+}
+
+struct sql_conditions sql_split_conditions(const struct sql_changed_table *t,
+                                           struct sql_node *where)
+{
+    struct sql_conditions out = {0};
+    if (where != NULL) {
+        classify(t, where, &out);
+    }
+    return out;
+}
+
+/* --- conditions by what they select --- */
+
+static struct sql_node *make_bound(struct sql_arena *a, const char *comparison,
+                                   struct sql_node *time, struct sql_node *value)
+{
+    return sql_make_node(a, SQL_NODE_OPERATOR, comparison, time, value);
+}
+
+/* Of a condition that reads the time alone. Returns whether it is only an upper bound. */
+static bool sort_time_condition(const struct sql_changed_table *t, struct sql_node *node,
+                                struct sql_condition_parts *out)
+{
+    struct sql_arena *a = t->binding->arena;
+    bool is_between = node->kind == SQL_NODE_BETWEEN;
+    bool has_range = is_range(t, node);
+    bool is_left = has_range && ((struct sql_node *)node->args.items[0])->kind == SQL_NODE_NAME;
+    if (!has_range || (is_between && (node->flag || !is_left))) {
+        sql_list_add(a, &out->ends, node);
+        return false;
+    }
+    if (is_between || node->text[0] == '=') {
+        out->is_of_time &= is_between; /* a single time is a correction, even the oldest one */
+        struct sql_node *time = node->args.items[is_left ? 0 : 1];
+        struct sql_node *low = node->args.items[is_left ? 1 : 0];
+        sql_list_add(a, &out->starts, make_bound(a, ">=", time, low));
+        sql_list_add(a, &out->ends,
+                     make_bound(a, "<=", time, is_between ? node->args.items[2] : low));
+        return false;
+    }
+    bool is_end = (node->text[0] == '<') == is_left;
+    sql_list_add(a, is_end ? &out->ends : &out->starts, node);
+    return is_end;
+}
+
+static void sort_condition(const struct sql_changed_table *t, struct sql_node *node,
+                           struct sql_condition_parts *out)
+{
+    if (node->kind == SQL_NODE_AND) {
+        for (uint32_t i = 0; i < node->args.count; i++) {
+            sort_condition(t, node->args.items[i], out);
+        }
+    } else if (reads_only(t, node, THE_TAGS)) {
+        sql_list_add(t->binding->arena, &out->of_tags, node);
+        out->is_of_time &= reads_only(t, node, NO_COLUMN);
+    } else if (reads_only(t, node, THE_TIME)) {
+        out->is_prefix &= sort_time_condition(t, node, out);
+    } else {
+        out->has_others = true;
+    }
+}
+
+struct sql_condition_parts sql_sort_conditions(const struct sql_changed_table *t,
+                                               struct sql_node *where)
+{
+    struct sql_condition_parts out = {
+        .has_others = t->others != NULL, .is_of_time = true, .is_prefix = true};
+    if (where != NULL) {
+        sort_condition(t, where, &out);
+    }
+    out.is_of_time &= out.ends.count > 0 && !out.has_others;
+    out.is_prefix &= out.is_of_time;
+    return out;
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Updates and removes single rows of any table.
+ *
+ * The caller names each row by its SQL values. The editor encodes them, so keys and new values are
+ * exactly those that would be stored. It then looks the row up in the view, so each column that the
+ * statement does not assign keeps its bits.
+ *
+ * A step hides all rows of a series and time, and an update step cannot change those two. So the
+ * steps come in this order:
+ *
+ *   1. removals, also of the rows that move, and updates of the rows that stay where they are
+ *   2. writes of the moved rows and of the inserted ones
+ *   3. copies of the unchanged rows that share a series and time with a changed one
+ *
+ * Only a table that keeps equal times has such neighbours. Its rows are told apart by all their
+ * values, and its changes are collected until the close. Those of other tables become steps as they
+ * come.
+ *
+ * If an earlier part of the statement has changed the table, the editor looks the rows up in a view
+ * with those changes. It skips a row that is gone there, or that such a part has written.
+ *
+ * Functions that return false have set the context's error. */
+#ifndef TIDEMARK_SQL_CHANGES_ROW_EDITOR_H
+#define TIDEMARK_SQL_CHANGES_ROW_EDITOR_H
+
+#include "sql/dml/row_changes.h"
+
+struct sql_edit {
+    struct sql_targets assigned; /* none: the rows are removed */
+    bool has_repeats; /* a row of a table that keeps equal times may be given more than once */
+    /* The caller has seen the changes of earlier parts, and sets the tags of series itself. */
+    bool is_upsert;
+};
+
+/* Whether the field is a tag that all rows of a series share, and no part of their key. */
+bool sql_belongs_to_series(const struct table *t, struct stored_index index);
+
+/* The fields whose old values the editor needs, in storage order. */
+struct sql_targets sql_edit_selected_fields(struct sql_arena *a, const struct sql_edit *edit);
+
+struct sql_row_editor;
+
+struct sql_row_editor *sql_row_editor_open(struct sql_execution *x, struct sql_edit edit);
+/* Changes a row of the execution's view. 'after' NULL: removes it. 'before' NULL: inserts a row
+ * into a table that keeps equal times. */
+bool sql_row_editor_put(struct sql_row_editor *r, const struct sql_full_row *before,
+                        const struct sql_full_row *after);
+/* Applies row_rules.h to the rows so far. */
+bool sql_row_editor_flush(struct sql_row_editor *r);
+/* The bytes of the changes that are not steps yet. */
+uint64_t sql_row_editor_measure(struct sql_row_editor *r);
+/* Makes steps of all changes so far, and returns their number. Only the next two may follow. */
+uint64_t sql_row_editor_end_batch(struct sql_row_editor *r);
+/* Goes on in a later transaction, which has this view and table. With 'is_stale' the given rows are
+ * still those of the execution's view, and one that has changed since then is a conflict. */
+void sql_row_editor_begin_batch(struct sql_row_editor *r, const struct tsdb_view *view,
+                                const struct table *table, bool is_stale);
+uint64_t sql_row_editor_close(struct sql_row_editor *r); /* returns the number of rows */
+
+/* --- edit_query.c: editing the rows that a query selects --- */
+
+struct sql_edit_plan {
+    struct sql_edit edit;
+    struct sql_targets selected;
+    const struct sql_query
+        *query; /* the assigned, selected and joined values; NULL after an error */
+};
+
+/* 'assignments' NULL: the rows are removed. 'where' may be NULL. */
+const struct sql_edit_plan *sql_bind_edit(const struct sql_changed_table *t, struct sql_node *where,
+                                          const struct sql_assignments *assignments);
+uint64_t sql_run_edit(struct sql_execution *x, const struct sql_edit_plan *plan);
+
+#endif

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Figures that only the node knows, for functions and views.
+ *
+ * To add a group of figures:
+ *
+ * 1. Add a kind here, and name its struct of plain data. The caller may put a question into it.
+ * 2. Add a row to node/sql/sql_node_figures.c, which fills the struct on the loop or on a lane.
+ * 3. Call sql_figures_read() from the function or the view. */
+#ifndef TIDEMARK_SQL_SESSION_SQL_FIGURES_H
+#define TIDEMARK_SQL_SESSION_SQL_FIGURES_H
+
+#include "base/limits.h"
+#include "sql/core/sql_context.h"
+
+enum sql_figures_kind {
+    SQL_FIGURES_NODE,    /* struct sql_progress_figures */
+    SQL_FIGURES_LOG,     /* struct sql_log_figures */
+    SQL_FIGURES_ARCHIVE, /* struct archive_status of tsdb/state/archive_state.h */
+    SQL_FIGURES_SLOT,    /* struct sql_slot_figures */
+    SQL_FIGURES_TIER,    /* struct sql_tier_figures */
+    SQL_FIGURES_ERASURE, /* struct sql_erasure_figures */
+    SQL_FIGURES_CLOCK,   /* struct sql_clock_figures */
+    SQL_FIGURES_END
+};
+
+/* How far this node is in the log. */
+struct sql_progress_figures {
+    uint64_t last_index;    /* appended here */
+    uint64_t durable_index; /* synced here */
+    uint64_t commit_index;  /* as far as this node has heard */
+    uint64_t applied_index;
+    uint64_t checkpoint_index;
+    uint64_t checkpoint_time_ms; /* since 1970; 0: not known */
+    uint64_t applied_time_us;    /* the commit time of the last applied entry; 0: it has none */
+    uint64_t age_ms; /* since the applied state was last known to be current; UINT64_MAX: never */
+    int64_t recovery_start_us, recovery_end_us; /* of this start, since 1970; 0: not yet */
+    uint64_t checkpoints_timed, checkpoints_requested, checkpoints_ms; /* since this start */
+
+    uint64_t node_id;
+    uint64_t segment_size;
+    uint32_t timeline;
+    bool standalone; /* it commits without Raft */
+    bool has_leader; /* it knows one, or needs none */
+    bool leads;
+    bool log_is_busy;
+    char leader_address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* for peers; "": not known */
+};
+
+struct sql_log_calls {
+    uint64_t count;
+    uint64_t us, us_max;
+};
+
+enum { SQL_LOG_FILE_NAME_SIZE = 25 };
+
+/* The counters are those of both logs since the start. The rest is of the log that commits. */
+struct sql_log_figures {
+    uint64_t index; /* the question: where does the log go on after this entry? */
+    char file[SQL_LOG_FILE_NAME_SIZE]; /* "": the log does not reach that entry, or no longer */
+    uint64_t offset;
+
+    bool is_local; /* the local WAL, not the Raft log */
+    uint64_t last_index;
+    uint64_t durable_index;
+    uint64_t records, size, buffers_full;
+    struct sql_log_calls writes, syncs;
+};
+
+/* Both count from 1970. 0: the node does not know the voters' clocks. */
+struct sql_clock_figures {
+    uint64_t voters_ms;
+    uint64_t trusted_ms; /* the time that expiry follows */
+};
+
+struct sql_slot_figures {
+    const char *slot; /* the question */
+    bool active;      /* a stream of this node reads it */
+};
+
+enum { SQL_TIER_NUMBERS_MAX = 32, SQL_TIER_CLAIMS_MAX = 8, SQL_TIER_TEXT_SIZE = 400 };
+
+struct sql_tier_number {
+    const char *column; /* of pg_stat_tier */
+    uint64_t value;
+};
+
+struct sql_tier_blocker {
+    const char *cause; /* "": nothing blocks */
+    char text[SQL_TIER_TEXT_SIZE];
+};
+
+/* The pointers are to literals. */
+struct sql_tier_figures {
+    char store[SQL_TIER_TEXT_SIZE]; /* the URL; "": none */
+    struct sql_tier_number numbers[SQL_TIER_NUMBERS_MAX];
+    size_t number_count;
+    struct sql_tier_blocker cooling, thawing, deleting;
+    char held_detail[SQL_TIER_TEXT_SIZE];
+    uint64_t foreign_claims[SQL_TIER_CLAIMS_MAX];
+    size_t foreign_claim_count;
+    char last_error[SQL_TIER_TEXT_SIZE];
+};
+
+struct sql_erasure_member {
+    char name[LIMIT_NAME_SIZE_MAX + 1];
+    bool is_spare; /* it gets no log */
+    bool is_down;  /* as far as this node can tell */
+    bool has_set_aside;
+    bool waits_for_archive;
+    uint64_t index_done; /* of the last erasure that it has carried out */
+    const char *wait;    /* a literal: what a later one waits for there */
+};
+
+struct sql_erasure_figures {
+    struct sql_erasure_member members[LIMIT_NODES_MAX];
+    size_t count;
+};
+
+/* Bytes of the files in the data directory. They come from sql_backend.measure_disk(). */
+struct sql_disk_figures {
+    uint64_t checkpoints, raft_log, local_wal, cache, exports, set_aside, other;
+};
+
+/* Waits for the node. Fails with 0A000 where no node serves the statement. */
+bool sql_figures_read(struct sql_context *c, enum sql_figures_kind kind, void *figures);
+/* Corrects a reading of this node's clock, if that clock is far from the time that expiry follows.
+ * Waits for the node, and never fails. */
+int64_t sql_trusted_time(const struct sql_context *c, int64_t time_ns);
+/* now(), or the trusted time if that is earlier. Nothing expires early by it. */
+int64_t sql_earliest_now(const struct sql_context *c);
+
+#endif

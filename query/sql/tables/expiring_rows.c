@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Counts the rows and buckets that are older than a new retention. */
+#include "sql/tables/expiring_rows.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/text/duration.h"
+#include "sql/access/sql_rights.h"
+#include "sql/dml/buckets/bucket_changes.h"
+#include "tsdb/catalog/time_unit.h"
+#include "tsdb/query/scan.h"
+#include "tsdb/rollup/rollup_stored.h"
+
+/* These limits keep the statement quick. A batch examines about a million rows. */
+enum { BATCHES_MAX = 64, BUCKETS_MAX = 10 * 1000 * 1000 };
+
+struct tally {
+    uint64_t count;
+    bool is_complete;
+};
+
+static struct tally count_rows(struct tsdb_view *v, const struct table *t, int64_t cutoff)
+{
+    const struct tsdb_query query = {.database = bytes_str(t->database),
+                                     .table = bytes_str(t->name),
+                                     .has_until = true,
+                                     .until = cutoff,
+                                     .count_only = true};
+    struct tally tally = {0};
+    struct tsdb_scan *scan = NULL;
+    const struct scan_batch *batch = NULL;
+    struct err e;
+    if (tsdb_scan_open_query(v, &query, &scan, &e) != ERR_OK) {
+        return tally;
+    }
+    for (size_t i = 0; i < BATCHES_MAX && !tally.is_complete &&
+                       tsdb_scan_next_batch(scan, LIMIT_MIB, &batch, &e) == ERR_OK;
+         i++) {
+        tally = (struct tally){batch->rows_total, batch->done};
+    }
+    tsdb_scan_close(scan);
+    return tally;
+}
+
+static struct tally count_buckets(struct tsdb_view *v, const struct table *view, int64_t cutoff)
+{
+    struct rollup_tally stored;
+    struct err e;
+    enum err_code code = rollup_stored_tally(v, view, cutoff - 1, BUCKETS_MAX, &stored, &e);
+    return (struct tally){stored.count, code == ERR_OK && stored.count < BUCKETS_MAX};
+}
+
+/* The count takes no snapshot for the transaction, and never waits for the object store. */
+static struct tally count_before(struct sql_execution *x, uint64_t table_id, int64_t cutoff)
+{
+    const struct sql_backend *b = x->backend;
+    struct tsdb_view *v = NULL;
+    struct err e;
+    if (b->pin(b->self, true, &v, &e) != ERR_OK) {
+        return (struct tally){0};
+    }
+    const struct table *t = catalog_table_of_id(v->version->catalog, table_id);
+    struct tally tally = {.is_complete = t == NULL || cutoff <= t->time_floor};
+    if (!tally.is_complete && !view_touches_cold(v, t->id, t->time_floor, cutoff - 1) &&
+        (sql_rights_on(x->context->settings, t->database, t->name) & ACCESS_SELECT) != 0) {
+        tally = table_is_rollup(t) ? count_buckets(v, t, cutoff) : count_rows(v, t, cutoff);
+    }
+    b->unpin(b->self, v);
+    return tally;
+}
+
+static struct tally count_expiring(struct sql_execution *x, const struct table *before,
+                                   const struct table *after)
+{
+    struct table shortened = *(table_is_rollup(before) ? before->store : before);
+    if (table_has_row_ids(&shortened) || table_time_unit_ns(&shortened) == 0) {
+        return (struct tally){0}; /* only this statement gives the rows an age */
+    }
+    shortened.retention_ms = after->retention_ms;
+    shortened.retention_start_ms = 0;
+    return count_before(x, before->id, table_floor_at(&shortened, sql_now_ms(x->context)));
+}
+
+const char *expiring_rows_describe(struct sql_execution *x, const struct table *before,
+                                   const struct table *after)
+{
+    bool is_shorter = before->retention_ms == 0 || after->retention_ms < before->retention_ms ||
+                      after->retention_start_ms < before->retention_start_ms;
+    if (after->retention_ms == 0 || !is_shorter || sql_failed(x->context)) {
+        return NULL;
+    }
+    struct tally tally = count_expiring(x, before, after);
+    if (tally.count == 0 && tally.is_complete) {
+        return NULL;
+    }
+    char amount[32] = "all";
+    if (tally.count > 0) {
+        (void)snprintf(amount, sizeof amount, "%s%" PRIu64, tally.is_complete ? "" : "at least ",
+                       tally.count);
+    }
+    char period[DURATION_TEXT_SIZE];
+    char *warning = sql_new(x->arena, SQL_ERROR_TEXT_SIZE, 1);
+    (void)snprintf(warning, SQL_ERROR_TEXT_SIZE,
+                   "%s %s%s of \"%.63s\" older than %s will expire%s. A longer retention does not "
+                   "bring expired data back",
+                   amount, table_is_rollup(before) ? "bucket" : "row", tally.count == 1 ? "" : "s",
+                   before->name, duration_print(after->retention_ms, period),
+                   after->retention_start_ms > sql_now_ms(x->context) ? " when the retention starts"
+                                                                      : "");
+    return warning;
+}
+
+void expiring_rows_report(struct sql_execution *x, const char *warning)
+{
+    if (warning != NULL && !sql_failed(x->context)) {
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "%s", warning);
+    }
+}

@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Drafts of relations, and what their put does to the rows. */
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "proto/cluster_version.h"
+#include "sql/constraints/key_checks.h"
+#include "sql/dml/row_changes.h"
+#include "sql/tables/expiring_rows.h"
+#include "sql/tables/table_changes.h"
+#include "sql/transaction/relations/relation_steps.h"
+
+void sql_notify(const struct sql_execution *x, const char *format, ...)
+{
+    char message[SQL_ERROR_TEXT_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(message, sizeof message, format, arguments);
+    va_end(arguments);
+    sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION, "%s", message);
+}
+
+static void release_table(void *t)
+{
+    table_unref(t);
+}
+
+void table_draft_begin(struct table_draft *d, struct sql_execution *x, enum table_kind kind,
+                       const char *database, const char *name)
+{
+    *d = (struct table_draft){.x = x, .table = table_edit_new(kind, database, name)};
+    sql_defer(x->context, release_table, d->table);
+}
+
+bool table_draft_create(struct table_draft *d, struct sql_execution *x, enum table_kind kind,
+                        const char *database, const char *name)
+{
+    static const char *const features[] = {
+        [TABLE_REPLACING] = "a table with defaults, constraints or these types",
+        [TABLE_ORDINARY] = "a table without a time in its key",
+        [TABLE_HYPERTABLE] = "a hypertable",
+        [TABLE_VIEW] = "a view",
+        [TABLE_SEQUENCE] = "a sequence",
+    };
+    *d = (struct table_draft){.x = x};
+    if (sql_failed(x->context) || !sql_relations_are_available(x->context, features[kind])) {
+        return false;
+    }
+    table_draft_begin(d, x, kind, database, name);
+    d->table->id = sql_relation_new_id(x, database);
+    return d->table->id != 0;
+}
+
+/* A view may have come to depend on the relation while the statement waited for the lock. */
+bool sql_relation_hold(struct sql_execution *x, const struct table *t)
+{
+    if (sql_failed(x->context) || !sql_relation_lock(x, t, LOCK_ACCESS_EXCLUSIVE)) {
+        return false;
+    }
+    struct catalog *newer = sql_transaction_definitions(x->transaction);
+    const struct table *now = catalog_table_of_id(newer, t->id);
+    if (now != NULL && now->version == t->version) {
+        sql_relation_use_catalog(x, newer);
+    } else {
+        catalog_unref(newer); /* a command has changed it without a lock, so the put fails */
+    }
+    return true;
+}
+
+bool table_draft_change(struct table_draft *d, struct sql_execution *x, const struct table *t)
+{
+    *d = (struct table_draft){.x = x, .before = t};
+    if (sql_failed(x->context) ||
+        !sql_relations_are_available(x->context, "this change of a table") ||
+        !sql_relation_hold(x, t)) {
+        return false;
+    }
+    d->authority = sql_authority_of(x->context, t);
+    d->table = table_copy(t);
+    sql_defer(x->context, release_table, d->table);
+    return true;
+}
+
+bool sql_relation_renew(struct sql_execution *x, const struct table *t, const char *authority)
+{
+    return !sql_failed(x->context) && sql_relation_put(x, t, table_copy(t), authority) != NULL;
+}
+
+const struct table *sql_relation_now(const struct sql_execution *x, const struct table *t)
+{
+    const struct table *now = catalog_relation(x->context->catalog, table_relation_id(t));
+    return now != NULL ? now : t; /* the put then finds that it is gone */
+}
+
+/* --- rewriting --- */
+
+void draft_add_source(struct table_draft *d, const char *field, struct sql_node *value)
+{
+    struct field_source *source = sql_take(d->x->arena, sizeof *source);
+    *source = (struct field_source){sql_string(d->x->arena, bytes_str(field)), value};
+    sql_list_add(d->x->arena, &d->sources, source);
+}
+
+static struct sql_node *source_of(const struct table_draft *d, const char *field)
+{
+    for (uint32_t i = 0; i < d->sources.count; i++) {
+        const struct field_source *source = d->sources.items[i];
+        if (strcmp(source->field, field) == 0) {
+            return source->value != NULL
+                       ? source->value
+                       : sql_make_node(d->x->arena, SQL_NODE_NULL, NULL, NULL, NULL);
+        }
+    }
+    return sql_make_name(d->x->arena, sql_string(d->x->arena, bytes_str(field)));
+}
+
+static const struct table *rewrite(struct table_draft *d)
+{
+    struct sql_arena *a = d->x->arena;
+    struct table *ordered = table_copy(d->table);
+    struct sql_list values = {0};
+    table_index_positions(ordered);
+    for (size_t i = 0; i < table_declared_count(ordered); i++) {
+        const char *name = table_declared_field(ordered, (struct declared_index){i}).name;
+        sql_list_add(a, &values, source_of(d, name));
+    }
+    table_unref(ordered);
+    struct sql_select *select = sql_select_of(a, values);
+    select->from = sql_new(a, 1, sizeof *select->from);
+    select->from->table =
+        (struct sql_table_name){d->before->database, "public", d->before->name, 0};
+    struct sql_list converted = {0};
+    for (uint32_t i = 0; i < d->sources.count; i++) {
+        sql_names_add(a, &converted, ((const struct field_source *)d->sources.items[i])->field);
+    }
+    return sql_relation_fill(d->x, d->before, table_ref(d->table), select, converted);
+}
+
+/* A materialized view keeps series that have no rows. Later rows would get their null in a new tag. */
+static bool fills_kept_series(const struct table_draft *d, const struct field_source *source)
+{
+    const struct catalog *catalog = d->x->context->catalog;
+    struct stored_index index;
+    return source->value != NULL && find_column(d->table, source->field, &index) &&
+           table_field(d->table, index).is_tag &&
+           catalog_cluster_version(catalog) >= CLUSTER_VERSION_4 &&
+           sql_dependent_rollup(catalog, d->before, NULL) != NULL;
+}
+
+/* A new field that may be null, and has no default, needs nothing of the rows. */
+static bool needs_rewrite(const struct table_draft *d)
+{
+    bool has_values = false;
+    bool fills_series = false;
+    const char *lacking = NULL;
+    for (uint32_t i = 0; i < d->sources.count; i++) {
+        const struct field_source *source = d->sources.items[i];
+        struct stored_index index;
+        has_values |= source->value != NULL;
+        fills_series |= fills_kept_series(d, source);
+        if (source->value == NULL && find_column(d->table, source->field, &index) &&
+            table_field(d->table, index).not_null) {
+            lacking = source->field;
+        }
+    }
+    bool is_empty = true;
+    if ((has_values || lacking != NULL) && !sql_relation_is_empty(d->x, d->before, &is_empty)) {
+        return false;
+    }
+    if (!is_empty && lacking != NULL) {
+        return sql_fail_stored_nulls(d->x->context, d->table, lacking);
+    }
+    return !is_empty || d->changes_storage || fills_series;
+}
+
+/* --- validating --- */
+
+static void validate_kinds(const struct table_draft *d, const struct table *t,
+                           enum constraint_kind first, enum constraint_kind last)
+{
+    for (uint32_t i = 0; i < d->unproved_constraints.count && !sql_failed(d->x->context); i++) {
+        const char *name = sql_name_at(d->unproved_constraints, i);
+        const struct constraint *k = last <= CONSTRAINT_UNIQUE_INDEX
+                                         ? references_index_of(t, name)
+                                         : declarations_constraint_named(t, name);
+        if (k != NULL && k->kind >= first && k->kind <= last && !k->is_unvalidated) {
+            sql_relation_validate(d->x, t, k);
+        }
+    }
+}
+
+/* In the order in which PostgreSQL finds violations. */
+static void validate(const struct table_draft *d, const struct table *t)
+{
+    validate_kinds(d, t, CONSTRAINT_PRIMARY_KEY, CONSTRAINT_UNIQUE_INDEX);
+    for (uint32_t i = 0; i < d->unproved_not_null.count && !sql_failed(d->x->context); i++) {
+        sql_relation_validate_not_null(d->x, t, sql_name_at(d->unproved_not_null, i));
+    }
+    validate_kinds(d, t, CONSTRAINT_CHECK, CONSTRAINT_CHECK);
+    validate_kinds(d, t, CONSTRAINT_FOREIGN_KEY, CONSTRAINT_FOREIGN_KEY);
+}
+
+/* A key that has got other values may have lost some that other tables refer to. */
+static void validate_referrers(const struct table_draft *d, const struct table *t)
+{
+    const struct catalog *catalog = d->x->context->catalog;
+    struct referrer at = {0};
+    while (!sql_failed(d->x->context) &&
+           references_next_referrer(catalog, table_relation_id(t), &at)) {
+        const struct constraint *key = declarations_constraint(t, at.key->parent_key);
+        if (at.table->id != t->id && key != NULL && constraint_lists_any(key, d->retyped) &&
+            sql_relation_renew(d->x, sql_relation_now(d->x, at.table), t->name) &&
+            !at.key->is_unvalidated) {
+            const struct table *child = sql_relation_now(d->x, at.table);
+            sql_relation_validate(d->x, child, declarations_constraint(child, at.key->id));
+        }
+    }
+}
+
+const struct table *table_draft_put(struct table_draft *d)
+{
+    struct sql_context *c = d->x->context;
+    bool rewrites = !sql_failed(c) && d->before != NULL && needs_rewrite(d);
+    if (sql_failed(c)) {
+        return NULL;
+    }
+    const char *expiring =
+        d->before != NULL ? expiring_rows_describe(d->x, d->before, d->table) : NULL;
+    const struct table *t =
+        rewrites ? rewrite(d)
+                 : sql_relation_put(d->x, d->before, table_ref(d->table), d->authority);
+    if (t != NULL && rewrites) {
+        validate_referrers(d, t);
+    } else if (t != NULL && d->before != NULL) {
+        validate(d, t);
+    }
+    if (sql_failed(c) || t == NULL) {
+        return NULL;
+    }
+    expiring_rows_report(d->x, expiring);
+    if (d->notice != NULL) {
+        sql_notify(d->x, "%s", d->notice);
+    }
+    if (table_traits(t)->replaces_duplicates && t->declared.needs_sql &&
+        (d->before == NULL || !d->before->declared.needs_sql)) {
+        sql_notify(d->x,
+                   "lines for \"%.63s\" are checked as by INSERT, which is slower and adds no "
+                   "columns; gRPC's Write refuses it",
+                   t->name);
+    }
+    return t;
+}

@@ -1,0 +1,352 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The tables that a transaction closes to validate, copy or lock their rows, and the hidden
+ * tables that it fills (tsdb/apply/definitions.h).
+ *
+ * The commit is refused unless each closure has stood since it began. So no row can arrive between
+ * the view of a validation and the constraint that it proves. */
+#include "base/mem.h"
+#include "proto/cluster_version.h"
+#include "sql/session/sql_trial.h"
+#include "sql/sql.h"
+#include "sql/transaction/transaction_state.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/rollup/rollup_copy.h"
+#include "tsdb/transaction/conflicts.h"
+
+enum { POLL_MS = 20 };
+
+static bool is_own(const struct sql_transaction *t, const struct table *table)
+{
+    for (size_t i = 0; i < t->closures.count; i++) {
+        if (t->closures.items[i].table_id == table->id &&
+            t->closures.items[i].index == table->declared.closed_index) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* 0: it is open or gone. */
+static uint64_t closed_index_of(const struct sql_transaction *t, uint64_t table_id)
+{
+    struct catalog *applied = t->backend->catalog(t->backend->self);
+    const struct table *table = catalog_table_of_id(applied, table_id);
+    uint64_t index = table != NULL ? table->declared.closed_index : 0;
+    catalog_unref(applied);
+    return index;
+}
+
+/* Returns the index of the closure; 0 after an error. */
+static uint64_t propose(struct sql_transaction *t, struct sql_context *c, struct table_control k,
+                        const struct table *authority)
+{
+    k.database = bytes_str(authority->database);
+    k.table = bytes_str(authority->name);
+    k.lease = sql_locks_lease(t->locks, c);
+    struct tsdb_result result;
+    struct err e;
+    if (k.lease == 0) {
+        return 0;
+    }
+    if (sql_transaction_control(t, &k, &result, &e) != ERR_OK) {
+        (void)(e.code == ERR_STATE ? sql_transaction_ask_rerun(t, c, e.text)
+                                   : sql_fail_with(c, &e));
+        return 0;
+    }
+    t->closures.items = mem_grow(t->closures.items, &t->closures.capacity, t->closures.count + 1,
+                                 sizeof *t->closures.items);
+    struct sql_closure *added = &t->closures.items[t->closures.count++];
+    *added = (struct sql_closure){.table_id = k.table_id,
+                                  .index = result.index,
+                                  .is_filling = k.action == CONTROL_BEGIN_FILLING,
+                                  .was_seen = closed_index_of(t, k.table_id) == result.index};
+    memcpy(added->database, authority->database, sizeof added->database);
+    memcpy(added->table, authority->name, sizeof added->table);
+    return result.index;
+}
+
+/* The last time whose rows a rewrite copies. The other buckets of a view are computed again, so the
+ * refresher may store them meanwhile. INT64_MIN: there is none. */
+static int64_t last_copied_time(const struct sql_transaction *t, const struct tsdb_view *now,
+                                const struct table *table)
+{
+    if (!table_is_rollup(table)) {
+        return INT64_MAX;
+    }
+    int64_t before = rollup_frozen_in(t->reads.snapshot->view, table);
+    int64_t after = rollup_frozen_in(now, table);
+    int64_t frozen = before > after ? before : after;
+    return frozen > INT64_MIN ? frozen - 1 : INT64_MIN;
+}
+
+/* A delete of nearly all those times conflicts with every change of them. */
+static bool check_unchanged(struct sql_transaction *t, struct sql_context *c,
+                            const struct tsdb_view *now, const struct table *table)
+{
+    int64_t last = last_copied_time(t, now, table);
+    if (last == INT64_MIN) {
+        return true;
+    }
+    struct buf body = {0};
+    struct buf steps = {0};
+    transaction_put_change(&body, &(struct series_change){.database = bytes_str(table->database),
+                                                          .table = bytes_str(table->name),
+                                                          .all_series = true,
+                                                          .first = INT64_MIN + 1,
+                                                          .last = last});
+    transaction_put_step(&steps, &(struct step){STEP_DELETE, buf_bytes(&body)});
+    const struct conflict_search search = {
+        .before = t->reads.snapshot->view, .now = now, .steps = buf_bytes(&steps)};
+    bool conflicts = false;
+    struct err e;
+    enum err_code code = conflicts_check_between(&search, &conflicts, &e);
+    buf_deinit(&body);
+    buf_deinit(&steps);
+    if (code == ERR_OK &&
+        series_set_retagged_index(table->series) > tsdb_view_index(t->reads.snapshot->view)) {
+        code = err_set(&e, ERR_STATE, "a concurrent transaction has changed tags of table \"%s\"",
+                       table->name);
+    }
+    return code == ERR_OK ||
+           (code == ERR_STATE ? sql_transaction_fail_conflict(t, c, &e) : sql_fail_with(c, &e));
+}
+
+static bool see_all_rows(struct sql_transaction *t, struct sql_context *c, uint64_t table_id)
+{
+    struct tsdb_view *now = sql_transaction_pin_newer(t, c, SQL_ALL_COMMITS);
+    if (now == NULL || sql_transaction_may_move(t)) {
+        return now != NULL && sql_transaction_move_snapshot(t, c, now, false);
+    }
+    const struct table *table = catalog_table_of_id(sql_view_catalog(now), table_id);
+    bool ok = table == NULL || check_unchanged(t, c, now, table);
+    t->backend->unpin(t->backend->self, now);
+    return ok;
+}
+
+bool sql_transaction_close_table(struct sql_transaction *t, struct sql_context *c,
+                                 const struct table *table)
+{
+    struct catalog *applied = t->backend->catalog(t->backend->self);
+    const struct table *shared = catalog_table_of_id(applied, table->id);
+    bool ok = true;
+    if (sql_is_weakened(t->backend, SQL_WEAKEN_CLOSURES)) {
+        ok = see_all_rows(t, c, table->id);
+    } else if (shared != NULL && !shared->declared.is_filling) {
+        const struct table_control k = {
+            .action = CONTROL_CLOSE, .table_id = shared->id, .table_version = shared->version};
+        const struct table *authority =
+            t->statement->parent != NULL ? t->statement->parent : shared;
+        ok = (is_own(t, shared) || propose(t, c, k, authority) != 0) &&
+             see_all_rows(t, c, shared->id);
+    }
+    catalog_unref(applied);
+    return ok;
+}
+
+uint64_t sql_transaction_begin_filling(struct sql_transaction *t, struct sql_context *c,
+                                       const struct table *hidden, const struct table *table)
+{
+    struct buf encoded = {0};
+    table_encode(hidden, &encoded);
+    const struct table_control k = {
+        .action = CONTROL_BEGIN_FILLING, .table_id = hidden->id, .added = buf_bytes(&encoded)};
+    uint64_t index = propose(t, c, k, table);
+    buf_deinit(&encoded);
+    return index;
+}
+
+/* --- ending --- */
+
+static struct table_control reopening(const struct sql_closure *k)
+{
+    return (struct table_control){
+        .action = CONTROL_REOPEN, .table_id = k->table_id, .closed_index = k->index};
+}
+
+void sql_transaction_put_reopenings(const struct sql_transaction *t, struct buf *steps)
+{
+    struct buf body = {0};
+    for (size_t i = 0; i < t->closures.count; i++) {
+        if (!t->closures.items[i].is_filling) {
+            const struct table_control k = reopening(&t->closures.items[i]);
+            buf_reset(&body);
+            table_control_put(&body, &k);
+            transaction_put_step(steps, &(struct step){STEP_CONTROL, buf_bytes(&body)});
+        }
+    }
+    buf_deinit(&body);
+}
+
+/* It also follows a cancelled statement, which must not cancel this. */
+void sql_transaction_keep_closures(struct sql_transaction *t, size_t count)
+{
+    bool has_failed = false;
+    for (size_t i = count; i < t->closures.count && !has_failed; i++) {
+        const struct sql_closure *closure = &t->closures.items[i];
+        struct table_control k = reopening(closure);
+        k.database = bytes_str(closure->database);
+        k.table = bytes_str(closure->table);
+        struct err e;
+        sql_session_ignore_interruptions(t->session, true);
+        bool may_stand =
+            !closure->was_seen || closed_index_of(t, closure->table_id) == closure->index;
+        has_failed = may_stand && sql_transaction_control(t, &k, NULL, &e) != ERR_OK;
+        sql_session_ignore_interruptions(t->session, false);
+    }
+    if (has_failed) {
+        sql_locks_give_up_lease(t->locks);
+    }
+    t->closures.count = count < t->closures.count ? count : t->closures.count;
+}
+
+/* --- writers of time-series tables and users of sequences, which take no lock as a rule --- */
+
+static bool is_closed_by_other(const struct sql_transaction *t, const struct table *table)
+{
+    return table->declared.closed_index != 0 && !is_own(t, table) && t->backend->pause != NULL;
+}
+
+/* The closer has the table's lock, so this wait joins the search for deadlocks. A closure outlasts
+ * that lock until the end of its lease is applied. */
+static bool await_reopening(struct sql_transaction *t, struct sql_context *c,
+                            const struct table *table)
+{
+    const struct lock lock = {
+        .key = table_relation_id(table), .space = LOCK_SPACE_TABLE, .mode = LOCK_ROW_EXCLUSIVE};
+    const struct lock_request request = {&lock, 1, LOCK_WAIT, NULL};
+    (void)(sql_locks_acquire(t->locks, c, &request, table->name, NULL) &&
+           sql_locks_catch_up(t->locks, c));
+    while (sql_continue(c) && closed_index_of(t, table->id) == table->declared.closed_index) {
+        t->backend->pause(t->backend->self, POLL_MS);
+    }
+    return !sql_failed(c);
+}
+
+bool sql_transaction_await_closure(struct sql_transaction *t, struct sql_context *c,
+                                   const struct table *relation)
+{
+    return is_closed_by_other(t, relation) && await_reopening(t, c, relation);
+}
+
+bool sql_transaction_stop_writers(struct sql_transaction *t, struct sql_context *c,
+                                  const struct table *table)
+{
+    struct catalog *applied = t->backend->catalog(t->backend->self);
+    const struct table *shared = catalog_table_of_id(applied, table->id);
+    if (shared != NULL && !shared->declared.is_filling && !is_own(t, shared)) {
+        const struct table_control k = {
+            .action = CONTROL_CLOSE, .table_id = shared->id, .table_version = shared->version};
+        (void)sql_transaction_await_closure(t, c, shared);
+        (void)(sql_failed(c) || propose(t, c, k, shared) != 0);
+    }
+    catalog_unref(applied);
+    return !sql_failed(c);
+}
+
+static void note_unlocked(struct sql_transaction *t, const struct table *table)
+{
+    for (size_t i = t->now.unlocked_count; i-- > 0;) {
+        if (t->closures.unlocked[i].id == table->id) {
+            return;
+        }
+    }
+    t->closures.unlocked = mem_grow(t->closures.unlocked, &t->closures.unlocked_capacity,
+                                    t->now.unlocked_count + 1, sizeof *t->closures.unlocked);
+    t->closures.unlocked[t->now.unlocked_count++] =
+        (struct sql_table_version){.id = table->id, .version = table->version};
+}
+
+bool sql_transaction_await_open(struct sql_transaction *t, struct sql_context *c,
+                                const struct table *table)
+{
+    if (table_has_row_ids(table)) {
+        return true;
+    }
+    note_unlocked(t, table);
+    if (t->statement == NULL || !is_closed_by_other(t, table)) {
+        return true;
+    }
+    if (!await_reopening(t, c, table) || t->statement->is_final || !sql_transaction_may_move(t)) {
+        return !sql_failed(c); /* the commit finds out whether the table has changed */
+    }
+    return sql_transaction_refresh(t, c) &&
+           sql_transaction_ask_rerun(t, c, "another session has altered the table");
+}
+
+static bool await_closed(struct sql_transaction *t, struct sql_context *c,
+                         const struct catalog *catalog)
+{
+    for (size_t i = 0; i < t->now.unlocked_count; i++) {
+        const struct table *now = catalog_table_of_id(catalog, t->closures.unlocked[i].id);
+        if (now != NULL && is_closed_by_other(t, now)) {
+            c->error = (struct sql_error){0};
+            return await_reopening(t, c, now);
+        }
+    }
+    return false;
+}
+
+/* A rewrite gives the table a new id. */
+static void report_altered(struct sql_transaction *t, struct sql_context *c,
+                           const struct catalog *catalog)
+{
+    for (size_t i = 0; i < t->now.unlocked_count; i++) {
+        const struct table *now = catalog_table_of_id(catalog, t->closures.unlocked[i].id);
+        if (now == NULL ||
+            (now->declared.needs_sql && now->version != t->closures.unlocked[i].version)) {
+            struct err e;
+            (void)err_set(&e, ERR_STATE, "a table that it changes was altered or dropped");
+            c->error = (struct sql_error){0};
+            (void)sql_transaction_fail_conflict(t, c, &e);
+            return;
+        }
+    }
+}
+
+/* With all acknowledged definitions; the caller's. NULL: the node cannot tell. */
+static struct catalog *newest_catalog(const struct sql_transaction *t)
+{
+    const struct sql_backend *b = t->backend;
+    struct tsdb_view *view = NULL;
+    struct err e;
+    if (b->pin(b->self, false, &view, &e) != ERR_OK) {
+        return NULL;
+    }
+    struct catalog *catalog = catalog_ref((struct catalog *)(uintptr_t)sql_view_catalog(view));
+    b->unpin(b->self, view);
+    return catalog;
+}
+
+/* Outside a block no statement has validated its rows, so they may have been invalid all along. The
+ * next run finds that, unless the transaction alters the table itself each time. */
+bool sql_transaction_has_outdated_steps(struct sql_transaction *t)
+{
+    bool may_be_own =
+        t->state == SQL_IMPLICIT && (t->now.defined_count > 0 || t->now.deferred_count > 0);
+    struct catalog *catalog = t->now.unlocked_count > 0 && !may_be_own ? newest_catalog(t) : NULL;
+    bool is_outdated = false;
+    for (size_t i = 0; catalog != NULL && i < t->now.unlocked_count; i++) {
+        const struct table *now = catalog_table_of_id(catalog, t->closures.unlocked[i].id);
+        is_outdated |= now != NULL && now->version > t->closures.unlocked[i].version;
+    }
+    catalog_unref(catalog);
+    return is_outdated;
+}
+
+bool sql_transaction_await_refused(struct sql_transaction *t, struct sql_context *c)
+{
+    bool is_full = sqlstate_is(c->error.state, SQLSTATE_OUT_OF_MEMORY);
+    bool may_be_altered = is_full || sqlstate_is(c->error.state, SQLSTATE_SERIALIZATION_FAILURE);
+    struct catalog *catalog =
+        t->now.unlocked_count > 0 && may_be_altered ? newest_catalog(t) : NULL;
+    if (catalog == NULL) {
+        return false;
+    }
+    if (t->definitions.steps.size == 0 && t->now.deferred_count == 0 &&
+        catalog_cluster_version(catalog) >= CLUSTER_VERSION_3) {
+        report_altered(t, c, catalog);
+    }
+    bool is_open = is_full && !t->conflicted && await_closed(t, c, catalog);
+    catalog_unref(catalog);
+    return is_open;
+}

@@ -1,0 +1,401 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Turns a transaction into log commands: one for all its rows, and one for each deferred
+ * definition. Cluster version 1 has no TRANSACTION command, so there the rows must fit in one WRITE
+ * or one DELETE, and conflicts are not detected.
+ *
+ * The state refuses a transaction whose snapshot is older than the last checkpoint. The commit then
+ * looks for conflicts itself, and proposes the steps again with a new snapshot (conflicts.h). It
+ * does the same if a reservation on a key is contested (key_checks.h). */
+#include "proto/cluster_version.h"
+#include "sql/catalog/sql_catalog.h"
+#include "sql/constraints/key_checks.h"
+#include "sql/session/sql_account.h"
+#include "tsdb/transaction/conflicts.h"
+#include "tsdb/transaction/single_command.h"
+#include "tsdb/transaction/transaction_apply.h"
+
+enum {
+    ATTEMPTS_MAX = 16,                 /* each but the last has met a checkpoint */
+    PRECHECKED_SIZE = 256 * LIMIT_KIB, /* a larger transaction is not logged in vain, as a rule */
+};
+
+bool sql_transaction_fail_commit(struct sql_transaction *t, struct sql_context *c,
+                                 const struct err *e)
+{
+    /* A column that is missing may be one that only its default has filled. */
+    bool is_outdated =
+        (e->code == ERR_INVALID || (e->code == ERR_NOT_FOUND && t->now.has_versions)) &&
+        sql_transaction_has_outdated_steps(t);
+    t->conflicted |= is_outdated;
+    if (is_outdated || e->code == ERR_NOT_FOUND || e->code == ERR_STATE || e->code == ERR_EXISTS) {
+        sql_fail(c, SQLSTATE_SERIALIZATION_FAILURE,
+                 "could not commit, because a definition has changed meanwhile: %s", e->text);
+        sql_hint(c, "Run the transaction again.");
+        return false;
+    }
+    return e->code == ERR_RANGE ? sql_fail(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "%s", e->text)
+                                : sql_fail_with(c, e);
+}
+
+/* Every command of a commit goes through here, so that no loss is missed. */
+static enum err_code propose_for(struct sql_transaction *t, enum command_kind kind,
+                                 struct bytes body, struct tsdb_result *result, struct err *e)
+{
+    enum err_code code = t->backend->propose(t->backend->self, kind, body, result, e);
+    if (code == ERR_OK) {
+        write_losses_add(&t->losses, &result->losses);
+    }
+    return code;
+}
+
+static enum err_code propose(struct sql_transaction *t, enum command_kind kind, struct bytes body,
+                             struct err *e)
+{
+    struct tsdb_result result;
+    return propose_for(t, kind, body, &result, e);
+}
+
+void sql_transaction_warn_of_losses(struct sql_transaction *t)
+{
+    if (!write_losses_any(&t->losses)) {
+        return;
+    }
+    sql_account_losses(t->session, &t->losses);
+    for (size_t kind = 0; kind < WRITE_LOSS_WARNED_COUNT; kind++) {
+        if (t->losses.of[kind].count == 0) {
+            continue;
+        }
+        struct catalog *catalog = t->backend->catalog(t->backend->self);
+        struct buf text = {0};
+        write_losses_describe(&t->losses, (enum write_loss_kind)kind, catalog, &text);
+        catalog_unref(catalog);
+        sql_session_notice(t->session, "WARNING", SQLSTATE_WARNING, "%.*s", (int)text.size,
+                           (const char *)text.data);
+        buf_deinit(&text);
+    }
+    t->losses = (struct write_losses){0};
+}
+
+void sql_transaction_take_losses(struct sql_transaction *t, struct write_losses *sum)
+{
+    write_losses_add(sum, &t->losses);
+    t->losses = (struct write_losses){0};
+}
+
+static bool refuse_version_1(struct sql_context *c)
+{
+    struct err e;
+    (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_2, "this transaction");
+    sql_fail_with(c, &e);
+    sql_hint(c,
+             "Until then a transaction can insert up to %d MiB into one table, or delete a time "
+             "range of one whole table.",
+             LIMIT_MESSAGE_SIZE_MAX / LIMIT_MIB);
+    return false;
+}
+
+static bool propose_version_1(struct sql_transaction *t, struct sql_context *c)
+{
+    struct catalog *catalog = t->backend->catalog(t->backend->self);
+    enum command_kind kind = COMMAND_TRANSACTION;
+    struct buf single = {0};
+    struct err e;
+    enum err_code code = single_command_make(catalog, buf_bytes(&t->steps), &kind, &single, &e);
+    catalog_unref(catalog);
+    bool ok = code != ERR_UNSUPPORTED || refuse_version_1(c);
+    if (ok) {
+        if (code == ERR_OK) {
+            code = propose(t, kind, buf_bytes(&single), &e);
+        }
+        ok = code == ERR_OK || sql_transaction_fail_commit(t, c, &e);
+    }
+    buf_deinit(&single);
+    return ok;
+}
+
+bool sql_transaction_fail_conflict(struct sql_transaction *t, struct sql_context *c,
+                                   const struct err *e)
+{
+    t->conflicted = true;
+    sql_fail(c, SQLSTATE_SERIALIZATION_FAILURE,
+             "could not serialize access due to concurrent update: %s", e->text);
+    sql_hint(c, "Run the transaction again.");
+    return false;
+}
+
+static bool has_read(const struct sql_transaction *t)
+{
+    return t->reads.snapshot != NULL && t->steps.size > 0;
+}
+
+/* Moves the snapshot to the present, if the steps have no conflict up to there. The rows may be the
+ * same while a rival has taken a key under another row id, so 'rechecks' repeats the key checks. */
+static bool renew_snapshot(struct sql_transaction *t, struct sql_context *c, bool rechecks)
+{
+    struct tsdb_view *now = sql_transaction_pin_newer(t, c, SQL_ALL_COMMITS);
+    if (now == NULL) {
+        return false;
+    }
+    bool ok = sql_transaction_check_conflicts(t, c, now, 0);
+    (void)sql_transaction_move_snapshot(t, c, now, true);
+    t->reads.is_blind = false;
+    if (ok && rechecks && !sql_key_checks_repeat(t, c)) {
+        t->conflicted = true;
+        ok = false;
+    }
+    sql_transaction_drop_overlay(t);
+    return ok;
+}
+
+/* Whether definitions follow the rows, and the log can say so. A restore to the transaction's id
+ * then goes on until propose_end(). */
+static bool continues(const struct sql_transaction *t)
+{
+    return t->now.deferred_count > 0 && t->now.rows_first &&
+           catalog_cluster_version(t->deferred.items[0].catalog) >= CLUSTER_VERSION_3;
+}
+
+/* The changes are committed whether or not this succeeds. */
+static void propose_end(struct sql_transaction *t)
+{
+    struct buf body = {0};
+    struct err e;
+    transaction_put_stamp(&body, &(struct stamp){.id = t->id});
+    (void)propose(t, COMMAND_TRANSACTION, buf_bytes(&body), &e);
+    buf_deinit(&body);
+}
+
+static enum err_code propose_with_stamp(struct sql_transaction *t, struct err *e)
+{
+    size_t size = t->steps.size;
+    const struct stamp stamp = {
+        .id = t->id, .snapshot = has_read(t) ? t->reads.floor : 0, .continues = continues(t)};
+    struct tsdb_result result = {0};
+    struct buf joined = {0};
+    sql_transaction_put_counters(t, &t->steps);
+    sql_key_checks_put_reservations(t, &t->steps);
+    sql_transaction_put_reopenings(t, &joined);
+    /* Without a stamp, plain appends can share a log entry with those of other sessions. */
+    if (stamp.id != 0 || stamp.snapshot != 0 || stamp.continues || t->now.has_changes ||
+        t->now.has_ordinary_rows || t->steps.size > size || joined.size > 0) {
+        transaction_put_stamp(&t->steps, &stamp);
+    }
+    if (joined.size > 0) {
+        buf_put_bytes(&joined, buf_bytes(&t->steps));
+    }
+    enum err_code code = propose_for(t, COMMAND_TRANSACTION,
+                                     buf_bytes(joined.size > 0 ? &joined : &t->steps), &result, e);
+    buf_deinit(&joined);
+    t->steps.size = size;
+    if (code == ERR_OK && stamp.continues && t->id == 0) {
+        t->id = result.index;
+    }
+    return code;
+}
+
+static bool propose_checked(struct sql_transaction *t, struct sql_context *c)
+{
+    struct err e;
+    enum err_code code = ERR_STATE;
+    for (unsigned attempt = 0; attempt < ATTEMPTS_MAX && code == ERR_STATE; attempt++) {
+        if ((attempt > 0 || t->steps.size > PRECHECKED_SIZE) &&
+            !renew_snapshot(t, c, attempt > 0)) {
+            return false;
+        }
+        code = propose_with_stamp(t, &e);
+    }
+    return code == ERR_OK || (code == ERR_STATE ? sql_transaction_fail_conflict(t, c, &e)
+                                                : sql_transaction_fail_commit(t, c, &e));
+}
+
+/* Only a definition can have changed. */
+static bool propose_unchecked(struct sql_transaction *t, struct sql_context *c)
+{
+    struct err e;
+    enum err_code code = propose_with_stamp(t, &e);
+    t->conflicted = code == ERR_STATE && t->now.has_versions;
+    return code == ERR_OK || sql_transaction_fail_commit(t, c, &e);
+}
+
+static bool is_version_1(const struct sql_transaction *t)
+{
+    struct catalog *catalog = t->backend->catalog(t->backend->self);
+    bool is = catalog_cluster_version(catalog) < CLUSTER_VERSION_2;
+    catalog_unref(catalog);
+    return is;
+}
+
+static bool try_rows(struct sql_transaction *t, struct sql_context *c)
+{
+    struct bytes steps = buf_bytes(&t->steps);
+    struct cursor cursor = cursor_of(steps);
+    struct step first;
+    struct err e;
+    if (steps.size == 0 && t->id == 0) {
+        return true;
+    }
+    bool needs_stamp = t->id != 0 || t->now.has_changes || sql_transaction_may_conflict(t) ||
+                       continues(t) || t->closures.count > 0;
+    if (needs_stamp && !is_version_1(t)) {
+        return has_read(t) ? propose_checked(t, c) : propose_unchecked(t, c);
+    }
+    sql_transaction_drop_snapshot(t);
+    if (transaction_next_step(&cursor, &first, &e) == ERR_OK && cursor.size == 0 &&
+        first.kind == STEP_WRITE && first.body.size <= LIMIT_MESSAGE_SIZE_MAX) {
+        return propose(t, COMMAND_WRITE, first.body, &e) == ERR_OK ||
+               sql_transaction_fail_commit(t, c, &e);
+    }
+    return is_version_1(t) ? propose_version_1(t, c)
+                           : propose(t, COMMAND_TRANSACTION, steps, &e) == ERR_OK ||
+                                 sql_transaction_fail_commit(t, c, &e);
+}
+
+static bool creates_materialized_view(struct sql_transaction *t)
+{
+    struct catalog *catalog = sql_transaction_definitions(t);
+    bool found = false;
+    for (size_t i = 0; !found && i < catalog_table_count(catalog); i++) {
+        const struct table *view = catalog_table(catalog, i);
+        found = table_is_rollup(view) && sql_transaction_has_created(t, table_relation_id(view));
+    }
+    catalog_unref(catalog);
+    return found;
+}
+
+/* A dump creates a view before it adds the old rows, in one transaction or in several. */
+static bool restores_dump(struct sql_transaction *t, const struct sql_context *c)
+{
+    return t->steps.size > 0 && sql_is_dump_session(c) &&
+           (!t->now.has_changes || creates_materialized_view(t));
+}
+
+static bool propose_rows(struct sql_transaction *t, struct sql_context *c)
+{
+    const struct write_loss followed = t->losses.of[WRITE_LOSS_FOLLOWED];
+    bool restores = restores_dump(t, c);
+    while (!try_rows(t, c)) {
+        if (!sql_transaction_await_refused(t, c)) {
+            return false;
+        }
+    }
+    if (restores) {
+        t->losses.of[WRITE_LOSS_FOLLOWED] = followed;
+    }
+    return true;
+}
+
+uint64_t sql_transaction_id(struct sql_transaction *t, struct sql_context *c, bool reserves)
+{
+    if (t->id != 0 || !reserves) {
+        return t->id;
+    }
+    struct buf body = {0};
+    struct tsdb_result result = {0};
+    struct err e;
+    transaction_put_stamp(&body, &(struct stamp){.begins = true});
+    enum err_code code =
+        is_version_1(t)
+            ? cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_2, "a transaction id")
+            : t->backend->propose(t->backend->self, COMMAND_TRANSACTION, buf_bytes(&body), &result,
+                                  &e);
+    buf_deinit(&body);
+    if (code == ERR_OK) {
+        t->id = result.index;
+        sql_transaction_show(t);
+    } else {
+        sql_fail_with(c, &e);
+    }
+    return t->id;
+}
+
+static bool propose_definition(struct sql_transaction *t, struct sql_context *c,
+                               const struct sql_deferred *d)
+{
+    struct err e;
+    enum err_code code = propose(t, d->kind, buf_bytes(&d->body), &e);
+    bool drops = d->kind == COMMAND_DROP_TABLE || d->kind == COMMAND_DROP_DATABASE;
+    return code == ERR_OK || (drops && code == ERR_NOT_FOUND) ||
+           sql_transaction_fail_commit(t, c, &e);
+}
+
+/* What is known to fail must fail before a definition takes effect. */
+static bool check_rows(struct sql_transaction *t, struct sql_context *c)
+{
+    const struct catalog *catalog = t->deferred.items[t->now.deferred_count - 1].catalog;
+    struct buf single = {0};
+    enum command_kind kind = COMMAND_TRANSACTION;
+    struct err e;
+    enum err_code code =
+        catalog_cluster_version(catalog) < CLUSTER_VERSION_2
+            ? single_command_make(catalog, buf_bytes(&t->steps), &kind, &single, &e)
+            : transaction_check(catalog, buf_bytes(&t->steps), &e);
+    buf_deinit(&single);
+    return code == ERR_OK ||
+           (code == ERR_UNSUPPORTED ? refuse_version_1(c) : sql_transaction_fail_commit(t, c, &e));
+}
+
+/* 40001 would invite the client to repeat what has taken effect. */
+static bool fail_in_part(struct sql_context *c, bool has_rows, size_t definition_count)
+{
+    if (has_rows || definition_count > 0) {
+        struct sql_error cause = c->error;
+        c->error = (struct sql_error){0};
+        sql_fail(c, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
+                 "the commit stopped after %s%zu of its deferred definitions: %s",
+                 has_rows ? "its rows and " : "", definition_count, cause.message);
+        sql_hint(c,
+                 "Those changes stay. Check the tables, and run the remaining statements again.");
+    }
+    return false;
+}
+
+static bool propose_all(struct sql_transaction *t, struct sql_context *c)
+{
+    size_t count = t->now.deferred_count;
+    bool rows_first = count == 0 || t->now.rows_first;
+    if (rows_first ? !propose_rows(t, c) : t->steps.size > 0 && !check_rows(t, c)) {
+        return false;
+    }
+    size_t done = 0;
+    while (done < count && propose_definition(t, c, &t->deferred.items[done])) {
+        done++;
+    }
+    if (continues(t) && t->id != 0) {
+        propose_end(t);
+    }
+    if (done < count) {
+        return fail_in_part(c, rows_first, done);
+    }
+    return rows_first || propose_rows(t, c) || fail_in_part(c, false, count);
+}
+
+/* A standalone node keeps definitions at every WAL level, but it takes a transaction for rows.
+ *
+ * The next statement binds to the catalog that this node has applied. With an outdated one it would
+ * run twice, and skip values of its sequences. */
+void sql_transaction_finish_definitions(struct sql_transaction *t)
+{
+    const struct sql_backend *b = t->backend;
+    struct tsdb_view *view = NULL;
+    struct err e;
+    if (b->sync != NULL && b->sync(b->self, &e) != ERR_OK) {
+        sql_session_notice(t->session, "WARNING", SQLSTATE_WARNING,
+                           "the definitions are committed, but a crash may still lose them: %s",
+                           e.text);
+    }
+    if (b->pin(b->self, false, &view, &e) == ERR_OK) {
+        b->unpin(b->self, view);
+    }
+}
+
+bool sql_transaction_propose(struct sql_transaction *t, struct sql_context *c)
+{
+    bool committed = sql_key_checks_run_deferred(t, c, true);
+    sql_transaction_drop_overlay(t);
+    committed = committed && propose_all(t, c);
+    if (committed && t->definitions.steps.size > 0) {
+        sql_transaction_finish_definitions(t);
+    }
+    sql_transaction_drop_snapshot(t);
+    return committed;
+}

@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides when a definition takes effect that gRPC has too, and that is therefore encoded as a
+ * command. Every other definition is a step that waits for the commit (definition_steps.c).
+ *
+ *   the definition                          takes effect
+ *   loses data, or follows one that waits   as a step of the transaction
+ *   would make earlier steps invalid        the same
+ *   any other                               at once, as a transaction of its own
+ *
+ * DROP DATABASE cannot be a step, and nothing can below cluster version 3. Such a definition is
+ * deferred: the commit proposes it as a command of its own, and all that follow it too. The
+ * transaction sees a private catalog meanwhile. */
+#include <stdio.h>
+
+#include "base/mem.h"
+#include "proto/cluster_version.h"
+#include "sql/transaction/transaction_state.h"
+#include "tsdb/transaction/transaction_apply.h"
+
+void sql_transaction_keep_deferred(struct sql_transaction *t, size_t count)
+{
+    while (t->now.deferred_count > count) {
+        struct sql_deferred *d = &t->deferred.items[--t->now.deferred_count];
+        buf_deinit(&d->body);
+        catalog_unref(d->catalog);
+    }
+}
+
+struct catalog *sql_transaction_shared_definitions(struct sql_transaction *t)
+{
+    size_t count = t->now.deferred_count;
+    if (count > 0) {
+        return catalog_ref(t->deferred.items[count - 1].catalog);
+    }
+    struct catalog *applied = t->backend->catalog(t->backend->self);
+    struct catalog *defined = catalog_ref(sql_transaction_defined_on(t, applied));
+    catalog_unref(applied);
+    return defined;
+}
+
+struct catalog *sql_transaction_definitions(struct sql_transaction *t)
+{
+    return sql_temporary_join_catalog(t, sql_transaction_shared_definitions(t));
+}
+
+/* The catalog after the commands before 'end', the caller's; NULL: the state would refuse one. */
+static struct catalog *predict(struct sql_transaction *t, const struct sql_definition *d,
+                               const struct sql_definition *end, struct err *refusal)
+{
+    struct catalog *catalog = sql_transaction_shared_definitions(t);
+    if (t->now.deferred_count == 0) {
+        t->deferred.table_id_seen = catalog_table_id_next(catalog) - 1;
+    }
+    for (; d != end && catalog != NULL; d = d->next) {
+        const struct command command = {.kind = d->kind, .body = d->body};
+        struct catalog *after = NULL;
+        enum err_code code = catalog_change(catalog, &command, 1, &after, refusal);
+        catalog_unref(catalog);
+        catalog = code == ERR_OK ? after : NULL;
+    }
+    return catalog;
+}
+
+/* --- deferred --- */
+
+static bool check_deferral(const struct sql_transaction *t, struct sql_context *c,
+                           const struct sql_definition *d)
+{
+    if (t->now.deferred_count > 0 && !t->now.rows_first && t->steps.size > 0) {
+        sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION,
+                 "a transaction cannot change rows between %s and %s",
+                 t->deferred.items[0].statement, d->statement);
+        sql_hint(c, "Commit the transaction first, or move the definitions to its start or end.");
+        return false;
+    }
+    return t->now.deferred_count < SQL_DEFERRED_DEFINITIONS_MAX ||
+           sql_fail(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                    "at most %d definitions may wait for one commit", SQL_DEFERRED_DEFINITIONS_MAX);
+}
+
+/* The snapshot comes first, because an overlay needs a catalog that is at least as new. */
+static bool defer(struct sql_transaction *t, struct sql_context *c, const struct sql_definition *d,
+                  struct err *refusal)
+{
+    bool allowed = check_deferral(t, c, d) && sql_transaction_pin(t, c, false);
+    struct catalog *after = allowed ? predict(t, d, d->next, refusal) : NULL;
+    if (after == NULL) {
+        return false;
+    }
+    t->deferred.items = mem_grow(t->deferred.items, &t->deferred.capacity,
+                                 t->now.deferred_count + 1, sizeof *t->deferred.items);
+    struct sql_deferred *added = &t->deferred.items[t->now.deferred_count++];
+    *added = (struct sql_deferred){.kind = d->kind, .catalog = after};
+    buf_put_bytes(&added->body, d->body);
+    (void)snprintf(added->statement, sizeof added->statement, "%s", d->statement);
+    t->now.rows_first = t->steps.size > 0;
+    sql_transaction_use_catalog(t, catalog_ref(after));
+    return true;
+}
+
+/* --- at once --- */
+
+/* Whether the steps so far would be refused after the definition, as after renaming a column. */
+static bool breaks_steps(struct sql_transaction *t, const struct sql_definition *d)
+{
+    struct err e;
+    struct catalog *after =
+        t->steps.size > 0 && t->definitions.steps.size == 0 && d->kind == COMMAND_ALTER_TABLE
+            ? predict(t, d, NULL, &e)
+            : NULL;
+    bool breaks = after != NULL && transaction_check(after, buf_bytes(&t->steps), &e) != ERR_OK;
+    catalog_unref(after);
+    return breaks;
+}
+
+/* The backend cannot tell such a limit from a full queue, so it would retry for a while. */
+static bool exceeds_catalog(struct sql_transaction *t, const struct sql_definition *d,
+                            struct err *refusal)
+{
+    struct err e = {0};
+    struct catalog *after = predict(t, d, NULL, &e);
+    bool exceeds = after == NULL && e.code == ERR_FULL;
+    catalog_unref(after);
+    if (exceeds) {
+        *refusal = e;
+    }
+    return exceeds;
+}
+
+static struct definition_step step_of(const struct sql_definition *d)
+{
+    struct command_object o = command_object(&(struct command){.kind = d->kind, .body = d->body});
+    return (struct definition_step){
+        .database = o.database, .table = o.table, .command = d->kind, .body = d->body};
+}
+
+/* A single step goes as its bare command, as a single write does (commit.c). The node then treats
+ * it as metadata, which it takes on a full disk and keeps at every WAL level. */
+static enum err_code commit_apart(struct sql_transaction *t, const struct sql_definition *d,
+                                  struct err *e)
+{
+    struct tsdb_result result;
+    if (d->next == NULL) {
+        return t->backend->propose(t->backend->self, d->kind, d->body, &result, e);
+    }
+    struct buf steps = {0};
+    struct buf body = {0};
+    for (; d != NULL; d = d->next) {
+        const struct definition_step step = step_of(d);
+        buf_reset(&body);
+        definition_step_put(&body, &step);
+        transaction_put_step(&steps, &(struct step){STEP_DEFINITION, buf_bytes(&body)});
+    }
+    transaction_put_stamp(&steps, &(struct stamp){0});
+    enum err_code code =
+        t->backend->propose(t->backend->self, COMMAND_TRANSACTION, buf_bytes(&steps), &result, e);
+    buf_deinit(&body);
+    buf_deinit(&steps);
+    if (code == ERR_OK) {
+        sql_transaction_finish_definitions(t);
+    }
+    return code;
+}
+
+static bool define_now(struct sql_transaction *t, struct sql_context *c,
+                       const struct sql_definition *d, struct err *refusal)
+{
+    bool creates = d->kind == COMMAND_CREATE_TABLE || d->kind == COMMAND_CREATE_DATABASE;
+    if (creates && exceeds_catalog(t, d, refusal)) {
+        return false;
+    }
+    enum err_code code = commit_apart(t, d, refusal);
+    if (code == ERR_FULL && d->kind == COMMAND_ALTER_TABLE && exceeds_catalog(t, d, refusal)) {
+        return false;
+    }
+    if (code != ERR_OK) {
+        bool by_state = code == ERR_INVALID || code == ERR_NOT_FOUND || code == ERR_EXISTS ||
+                        code == ERR_RANGE || code == ERR_STATE;
+        return by_state ? false : sql_fail_with(c, refusal);
+    }
+    t->now.defined_count++;
+    if (t->reads.snapshot != NULL) {
+        sql_transaction_use_catalog(t, t->backend->catalog(t->backend->self));
+    }
+    return true;
+}
+
+/* --- choosing --- */
+
+static bool can_be_step(struct sql_transaction *t, enum command_kind kind)
+{
+    struct catalog *catalog = t->backend->catalog(t->backend->self);
+    uint32_t version = catalog_cluster_version(catalog);
+    catalog_unref(catalog);
+    return version >= CLUSTER_VERSION_3 && t->now.deferred_count == 0 &&
+           (kind == COMMAND_ALTER_TABLE || kind == COMMAND_DROP_TABLE || kind == COMMAND_ACCESS);
+}
+
+static bool define_later(struct sql_transaction *t, struct sql_context *c,
+                         const struct sql_definition *d, bool as_steps, struct err *refusal)
+{
+    const struct sql_progress start = t->now;
+    bool ok = true;
+    for (; ok && d != NULL; d = d->next) {
+        const struct definition_step step = step_of(d);
+        ok = as_steps ? sql_transaction_add_definition(t, c, &step, refusal)
+                      : defer(t, c, d, refusal);
+    }
+    if (!ok) {
+        sql_transaction_rewind(t, &start);
+    }
+    return ok;
+}
+
+bool sql_transaction_has_definition_steps(const struct sql_transaction *t)
+{
+    return t->definitions.steps.size > 0;
+}
+
+bool sql_transaction_define(struct sql_transaction *t, struct sql_context *c,
+                            const struct sql_definition *definition, struct err *refusal)
+{
+    if (definition->kind == COMMAND_ACCESS && t->now.deferred_count > 0) {
+        sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION, "%s cannot follow %s in a transaction",
+                 definition->statement, t->deferred.items[0].statement);
+        sql_hint(c, "Commit the transaction first.");
+        return false;
+    }
+    bool waits =
+        definition->destructive || t->now.deferred_count > 0 || breaks_steps(t, definition);
+    if ((waits || t->definitions.steps.size > 0) && can_be_step(t, definition->kind)) {
+        return define_later(t, c, definition, true, refusal);
+    }
+    if (waits && t->definitions.steps.size > 0) {
+        sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION,
+                 "%s cannot follow a definition of a table in a transaction",
+                 definition->statement);
+        sql_hint(c, "Commit the transaction first.");
+        return false;
+    }
+    if (waits) {
+        return define_later(t, c, definition, false, refusal);
+    }
+    return define_now(t, c, definition, refusal);
+}

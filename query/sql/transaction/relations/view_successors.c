@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/transaction/relations/view_successors.h"
+
+#include "proto/cluster_version.h"
+#include "sql/catalog/sql_class.h"
+#include "sql/core/sql_strings.h"
+#include "sql/dml/buckets/bucket_changes.h"
+#include "sql/dml/row_changes.h"
+#include "sql/sql.h"
+#include "sql/states/view_engine.h"
+#include "sql/transaction/relations/relation_steps.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/rollup/rollup_copy.h"
+
+enum { LOAD_SIZE = LIMIT_MIB };
+
+struct successor {
+    const struct table *old;
+    struct table *new;     /* finished */
+    uint64_t hidden_index; /* 0: it has no hidden view */
+};
+
+/* --- the definitions --- */
+
+/* Whether the field has the same stored values and the same role in both tables. */
+static bool keeps_field(const struct view_successors *s, const char *name)
+{
+    struct stored_index before = {0};
+    struct stored_index after = {0};
+    if (!table_find_field(s->removed, bytes_str(name), &before) ||
+        !table_find_field(s->added, bytes_str(name), &after)) {
+        return false;
+    }
+    return !sql_names_have(s->converted, name) &&
+           table_field(s->removed, before).is_tag == table_field(s->added, after).is_tag &&
+           (before.in_storage == 0) == (after.in_storage == 0);
+}
+
+/* A state view tests a primary tag when it computes a bucket, and any other when it is read. */
+static bool keeps_primacy(const struct view_successors *s, const struct table *view,
+                          const char *name)
+{
+    struct stored_index before = {0};
+    struct stored_index after = {0};
+    return !rollup_has_states(&view->declared.rollup) ||
+           (table_find_field(s->removed, bytes_str(name), &before) &&
+            table_find_field(s->added, bytes_str(name), &after) &&
+            table_field(s->removed, before).is_key == table_field(s->added, after).is_key);
+}
+
+static bool check_fields(const struct view_successors *s, const struct table *view)
+{
+    struct sql_context *c = s->x->context;
+    for (size_t i = 0; i < view->declared.dependency_count; i++) {
+        const struct dependency *d = &view->declared.dependencies[i];
+        if (d->relation_id == table_relation_id(s->removed) && d->field != NULL &&
+            !(keeps_field(s, d->field) && keeps_primacy(s, view, d->field))) {
+            sql_fail(c, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                     "cannot change how \"%s\" is stored, because a materialized view reads it",
+                     d->field);
+            sql_hint(c, "The time, the tags and the aggregated columns of a view keep their roles. "
+                        "DROP MATERIALIZED VIEW removes the view with its frozen buckets.");
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool check_view(const struct view_successors *s, const struct table *view)
+{
+    struct sql_context *c = s->x->context;
+    if (catalog_cluster_version(c->catalog) < CLUSTER_VERSION_4) {
+        sql_fail(c, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                 "this change would rewrite table \"%s\", which a materialized view uses",
+                 s->removed->name);
+        sql_hint(c, "That needs cluster version 4. Run `tidemark upgrade finalize`.");
+    } else if (sql_has_bucket_steps(s->x->transaction, view)) {
+        sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION,
+                 "cannot rewrite table \"%s\", because this transaction has changed the buckets of "
+                 "its materialized views",
+                 s->removed->name);
+        sql_hint(c, "Commit the transaction first, or change the table at its start.");
+    }
+    return !sql_failed(c) && check_fields(s, view);
+}
+
+/* The right on the table admits closing its views. */
+static bool close_view(const struct view_successors *s, const struct table *view)
+{
+    struct sql_execution *x = s->x;
+    struct sql_statement_run *run = x->transaction->statement;
+    const struct table *before = run->parent;
+    run->parent = s->removed;
+    bool ok = sql_relation_lock_both(x, view, NULL) &&
+              sql_transaction_close_table(x->transaction, x->context, view);
+    run->parent = before;
+    return ok;
+}
+
+static void release_table(void *t)
+{
+    table_unref(t);
+}
+
+/* 'parent' is the successor of the view that it is stacked on, or NULL. */
+static void add_successor(struct view_successors *s, const struct table *view,
+                          const struct table *parent)
+{
+    struct sql_execution *x = s->x;
+    if (!check_view(s, view) || !close_view(s, view)) {
+        return;
+    }
+    struct table *t = table_copy(view);
+    sql_defer(x->context, release_table, t);
+    struct rollup_definition *d = &t->declared.rollup;
+    d->source_id = s->added->id;
+    d->parent_id = parent != NULL ? parent->id : 0;
+    for (size_t i = 0; i < d->measure_count; i++) {
+        size_t place = table_place_of_id(s->removed, d->measures[i].column_id);
+        place = table_find_column(s->added, bytes_str(s->removed->columns[place].name), place);
+        d->measures[i].column_id = s->added->columns[place].id;
+    }
+    t->id = sql_relation_new_id(x, t->database);
+    if (t->id != 0 && sql_relation_succeed(x, view, t)) {
+        struct successor *item = sql_take(x->arena, sizeof *item);
+        *item = (struct successor){.old = view, .new = t};
+        sql_list_add(x->arena, &s->items, item);
+    }
+}
+
+/* Of the views that read the table itself, or else that view. */
+static void add_readers(struct view_successors *s, const struct catalog *catalog,
+                        const struct successor *parent)
+{
+    for (size_t i = 0; i < catalog_table_count(catalog) && !sql_failed(s->x->context); i++) {
+        const struct table *view = catalog_table(catalog, i);
+        const struct rollup_definition *d = &view->declared.rollup;
+        if (table_is_rollup(view) && d->source_id == s->removed->id &&
+            d->parent_id == (parent != NULL ? parent->old->id : 0)) {
+            add_successor(s, view, parent != NULL ? parent->new : NULL);
+        }
+    }
+}
+
+bool view_successors_begin(struct view_successors *s)
+{
+    const struct catalog *catalog = s->x->context->catalog;
+    if (s->removed == NULL) {
+        return !sql_failed(s->x->context);
+    }
+    add_readers(s, catalog, NULL);
+    for (uint32_t i = 0; i < s->items.count; i++) {
+        add_readers(s, catalog, s->items.items[i]);
+    }
+    return !sql_failed(s->x->context);
+}
+
+/* --- the frozen buckets --- */
+
+bool view_successors_need_copy(const struct view_successors *s)
+{
+    for (uint32_t i = 0; i < s->items.count; i++) {
+        const struct successor *item = s->items.items[i];
+        if (rollup_frozen_in(s->x->view, item->old) > INT64_MIN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The default of a new tag, in its text form. NULL: it is null, or there is an error. */
+static const struct bytes *default_of_tag(const struct view_successors *s, size_t place)
+{
+    struct sql_execution *x = s->x;
+    struct sql_tag_encoder encoder;
+    struct sql_list values = {0};
+    const struct bytes *kept = NULL;
+    sql_tag_encoder_init(&encoder, x->arena, s->added);
+    sql_list_add(x->arena, &values,
+                 sql_default_of(x->arena, s->added, table_tag_index(s->added, place)));
+    const struct sql_query *query =
+        sql_bind_stored(x->arena, values, NULL, &encoder.targets.columns[place]);
+    struct sql_cursor *cursor =
+        query != NULL ? sql_cursor_open(x->context, query, x->view, NULL) : NULL;
+    struct sql_batch batch;
+    struct bytes text = {0};
+    if (cursor != NULL) {
+        sql_cursor_supply(cursor, (struct sql_batch){.row_count = 1});
+    }
+    if (cursor != NULL && sql_cursor_next(cursor, &batch) &&
+        !sql_datum_at(batch.columns[0], 0).null &&
+        sql_row_writer_tag_text(encoder.writer, place, query->columns[0].type,
+                                sql_datum_at(batch.columns[0], 0).value, &text)) {
+        kept = sql_text(x->arena, text).text;
+    }
+    sql_cursor_close(cursor);
+    sql_tag_encoder_deinit(&encoder);
+    return kept;
+}
+
+/* A series keeps its first tags, so a new tag gets its default also in a series without rows. A tag
+ * whose values come from the rows is unknown there, and null. */
+static struct rollup_tag_source *tag_sources(const struct view_successors *s)
+{
+    struct rollup_tag_source *tags = sql_new(s->x->arena, s->added->tag_count, sizeof *tags);
+    for (size_t i = 0; i < s->added->tag_count && !sql_failed(s->x->context); i++) {
+        const char *name = s->added->tags[i].name;
+        struct stored_index before = {0};
+        tags[i].name = name;
+        if (!table_find_field(s->removed, bytes_str(name), &before)) {
+            tags[i].text = default_of_tag(s, i);
+        } else if (keeps_field(s, name)) {
+            tags[i].kept = &s->removed->tags[table_field(s->removed, before).place];
+        }
+    }
+    return tags;
+}
+
+/* Commits the records in 'body' to a hidden view, and empties it. */
+static void load(const struct view_successors *s, const struct table *hidden, struct buf *body)
+{
+    struct buf step = {0};
+    struct buf steps = {0};
+    sql_put_bucket_change(body, hidden, (struct rollup_change){.action = ROLLUP_LOAD});
+    definition_step_put(&step, &(struct definition_step){.database = bytes_str(hidden->database),
+                                                         .table = bytes_str(s->removed->name),
+                                                         .command = COMMAND_ROLLUP,
+                                                         .body = buf_bytes(body)});
+    transaction_put_step(&steps, &(struct step){STEP_DEFINITION, buf_bytes(&step)});
+    sql_relation_commit_hidden(s->x, &steps);
+    buf_deinit(&steps);
+    buf_deinit(&step);
+    buf_reset(body);
+}
+
+static void copy_buckets(const struct view_successors *s, const struct table *view,
+                         const struct table *hidden, const struct rollup_tag_source *tags)
+{
+    struct sql_context *c = s->x->context;
+    struct rollup_engine *engine = sql_view_engine_open(c->settings->io);
+    struct rollup_copy *copy =
+        rollup_copy_open(s->x->view, view, tags, s->added->tag_count, engine);
+    struct buf body = {0};
+    for (bool done = false; !done && sql_continue(c);) {
+        struct bytes record = {0};
+        struct err e;
+        if (rollup_copy_next(copy, &record, &done, &e) != ERR_OK) {
+            sql_fail_with(c, &e);
+            break;
+        }
+        if (record.size > 0) {
+            rollup_change_put_record(&body, record);
+        }
+        if (body.size >= LOAD_SIZE || (done && body.size > 0)) {
+            load(s, hidden, &body);
+        }
+    }
+    buf_deinit(&body);
+    rollup_copy_close(copy);
+    sql_view_engine_close(engine);
+}
+
+/* A successor keeps the cutoff, so that it hides the rest of an expired bucket too. */
+bool view_successors_copy(struct view_successors *s)
+{
+    struct sql_execution *x = s->x;
+    const struct rollup_tag_source *tags = tag_sources(s);
+    for (uint32_t i = 0; i < s->items.count && !sql_failed(x->context); i++) {
+        struct successor *item = s->items.items[i];
+        const struct table *view = catalog_table_of_id(sql_view_catalog(x->view), item->old->id);
+        if (view == NULL) {
+            return sql_transaction_ask_rerun(x->transaction, x->context, "a view was dropped");
+        }
+        struct table *hidden = sql_relation_hidden_copy(item->new, true);
+        if (hidden->retention_ms > 0) {
+            hidden->time_floor = view->time_floor;
+        }
+        item->hidden_index = sql_relation_begin_hidden(x, hidden, s->removed);
+        if (item->hidden_index != 0) {
+            copy_buckets(s, view, hidden, tags);
+        }
+        table_unref(hidden);
+    }
+    return !sql_failed(x->context);
+}
+
+bool view_successors_exchange(struct view_successors *s)
+{
+    struct sql_execution *x = s->x;
+    for (uint32_t i = 0; i < s->items.count && !sql_failed(x->context); i++) {
+        const struct successor *item = s->items.items[i];
+        item->new->declared.closed_index = item->hidden_index; /* see table_exchange.h */
+        (void)sql_relation_exchange(x, item->old, item->new, s->removed->name);
+    }
+    if (s->items.count > 0 && !sql_failed(x->context) && x->row_count > 0) {
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "the materialized views of \"%.63s\" stay exact, but are slower until "
+                           "their buckets are stored again. Frozen buckets are kept",
+                           s->added->name);
+    }
+    return !sql_failed(x->context);
+}

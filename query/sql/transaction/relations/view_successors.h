@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Carries the materialized views of a table through its rewrite (safety-rules-rollups.md R13).
+ *
+ * A view's buckets belong to the series of one stored table, and a rewrite makes another. So each
+ * view gets a successor: the same relation under a new id, which reads the new table. The refresher
+ * computes its buckets again from the rows, and reads are exact meanwhile. Frozen buckets have no
+ * rows, so they are copied. They come from the view of the state that the rows come from, and go to
+ * hidden successors on the hidden table. The commit exchanges the table and all views at once.
+ *
+ *   begin ──► copy the rows ──► copy, if any are frozen ──► exchange the table ──► exchange
+ *
+ * Functions that return false have set the context's error. */
+#ifndef TIDEMARK_SQL_CHANGES_RELATIONS_VIEW_SUCCESSORS_H
+#define TIDEMARK_SQL_CHANGES_RELATIONS_VIEW_SUCCESSORS_H
+
+#include "sql/transaction/sql_relations.h"
+
+struct view_successors {
+    struct sql_execution *x;
+    const struct table *removed; /* may be NULL */
+    const struct table *added;
+    struct sql_list converted; /* the names of the fields whose values change */
+    struct sql_list items;     /* each after the view that it is stacked on */
+};
+
+/* The first four fields are set, and 'added' is finished. Locks and closes the views. Fails with
+ * 2BP01 if one could not read the new table. */
+bool view_successors_begin(struct view_successors *s);
+/* Both use the execution's view, from which the rows were copied. The second needs all rows in the
+ * hidden table. */
+bool view_successors_need_copy(const struct view_successors *s);
+bool view_successors_copy(struct view_successors *s);
+bool view_successors_exchange(struct view_successors *s);
+
+#endif

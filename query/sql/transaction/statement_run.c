@@ -1,0 +1,411 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The life of a statement inside its transaction (sql_transaction.h).
+ *
+ * A statement notes the locks that its changes need, and takes them all in one request when it has
+ * run. A rival may have committed between its snapshot and the grant. So its rows and definitions
+ * are then compared with a newer view, and its keys are checked on that view. */
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "sql/constraints/key_checks.h"
+#include "sql/session/sql_trial.h"
+#include "sql/session/sql_variables.h"
+#include "sql/sql.h"
+#include "tsdb/catalog/references.h"
+
+enum {
+    ATTEMPTS_MAX = 1000, /* each but the first follows a change by another transaction */
+    /* Beyond it a transaction locks tables in place of rows, and leaves keys to their reservations. */
+    FINE_LOCKS_MAX = 10000,
+};
+
+/* --- effects on the session ---
+ *
+ * Only the last attempt of a statement leaves its mark on advisory locks and settings. A referential
+ * action counts as a part of the statement that has caused it. The first statement that changes
+ * something outside a block may be run again by its commit, so its effects stay open until the
+ * next statement or the end of the transaction. */
+
+static void begin_attempts(struct sql_transaction *t)
+{
+    if (t->attempts.is_open && t->attempts.is_retrying) {
+        return;
+    }
+    sql_transaction_end_attempts(t);
+    t->attempts.is_open = true;
+    t->attempts.variables = sql_session_savepoint(t->session).variables;
+    sql_locks_begin_attempts(t->locks);
+}
+
+void sql_transaction_undo_attempt(struct sql_transaction *t)
+{
+    if (t->attempts.is_open) {
+        sql_locks_undo_attempt(t->locks);
+        sql_session_rewind(t->session,
+                           (struct sql_session_savepoint){.variables = t->attempts.variables,
+                                                          .portal_serial = UINT64_MAX});
+    }
+}
+
+void sql_transaction_end_attempts(struct sql_transaction *t)
+{
+    if (t->attempts.is_open) {
+        sql_locks_end_attempts(t->locks);
+        sql_variables_free_savepoint(t->attempts.variables);
+        t->attempts.variables = NULL;
+        t->attempts.is_open = false;
+    }
+}
+
+static bool commit_may_rerun(const struct sql_transaction *t, const struct sql_statement_run *s)
+{
+    return t->state == SQL_IMPLICIT && s->start.steps_size == 0 && t->steps.size > 0;
+}
+
+/* --- beginning and ending --- */
+
+static void push_statement(struct sql_transaction *t, struct sql_execution *x)
+{
+    struct sql_statement_run *s = mem_alloc(sizeof *s);
+    *s = (struct sql_statement_run){.outer = t->statement, .execution = x, .start = t->now};
+    t->statement = s;
+}
+
+void sql_transaction_begin_statement(struct sql_transaction *t, struct sql_execution *x)
+{
+    begin_attempts(t);
+    push_statement(t, x);
+}
+
+void sql_transaction_begin_action(struct sql_transaction *t, struct sql_execution *x)
+{
+    push_statement(t, x);
+    t->statement->is_action = true;
+}
+
+void sql_transaction_end_statement(struct sql_transaction *t)
+{
+    struct sql_statement_run *s = t->statement;
+    t->statement = s->outer;
+    if (s->is_action) { /* its cause can still run again, on a newer snapshot */
+        s->outer->reads_replacing |= s->reads_replacing;
+        s->outer->wants_rerun |= s->wants_rerun;
+    } else {
+        t->reads.is_fixed |= s->reads_replacing && t->reads.snapshot != NULL;
+        if (!commit_may_rerun(t, s)) {
+            sql_transaction_end_attempts(t);
+        }
+    }
+    index_map_deinit(&s->checks);
+    sql_row_locks_close(s->row_locks);
+    mem_free(s->wanted.locks);
+    mem_free(s);
+}
+
+struct sql_execution *sql_transaction_execution(const struct sql_transaction *t)
+{
+    return t->statement->execution;
+}
+
+bool sql_transaction_ask_rerun(struct sql_transaction *t, struct sql_context *c, const char *why)
+{
+    if (t->statement != NULL && !sql_failed(c)) {
+        t->statement->wants_rerun = true;
+    }
+    sql_fail(c, SQLSTATE_SERIALIZATION_FAILURE,
+             "could not serialize access due to concurrent update: %s", why);
+    sql_hint(c, "Run the transaction again.");
+    return false;
+}
+
+/* --- parts --- */
+
+void sql_transaction_begin_part(struct sql_transaction *t, bool has_several_changes)
+{
+    struct sql_statement_run *s = t->statement;
+    s->has_parts = true;
+    s->earlier_table_count = s->part_tables.count;
+    s->has_several_changes |= has_several_changes; /* a part may have a WITH of its own */
+    s->earlier_change_count = s->part_changes.count;
+    s->returning = NULL;
+}
+
+static bool is_listed(struct sql_list tables, uint32_t count, const struct table *table)
+{
+    bool found = false;
+    for (uint32_t i = 0; i < count; i++) {
+        found |= ((const struct table *)tables.items[i])->id == table->id;
+    }
+    return found;
+}
+
+bool sql_transaction_revisits(const struct sql_transaction *t, const struct table *table)
+{
+    return is_listed(t->statement->part_tables, t->statement->earlier_table_count, table);
+}
+
+void sql_transaction_note_table(struct sql_transaction *t, const struct table *table)
+{
+    struct sql_statement_run *s = t->statement;
+    if (s != NULL && s->has_parts && !is_listed(s->part_tables, s->part_tables.count, table)) {
+        sql_list_add(s->execution->arena, &s->part_tables, (void *)(uintptr_t)table);
+    }
+}
+
+/* --- wanting locks --- */
+
+static void add_lock(struct sql_statement_run *s, struct lock lock)
+{
+    s->wanted.locks = mem_grow(s->wanted.locks, &s->wanted.capacity, s->wanted.count + 1,
+                               sizeof *s->wanted.locks);
+    s->wanted.locks[s->wanted.count++] = lock;
+}
+
+static struct lock table_lock(uint64_t relation_id, enum lock_mode mode)
+{
+    return (struct lock){.key = relation_id, .space = LOCK_SPACE_TABLE, .mode = (uint8_t)mode};
+}
+
+/* A stronger lock on the table makes the one on a row or key needless. */
+static bool is_covered(const struct sql_transaction *t, struct lock lock)
+{
+    return sql_locks_holds(t->locks, table_lock(lock.scope, LOCK_EXCLUSIVE)) ||
+           sql_locks_holds(t->locks, lock);
+}
+
+void sql_transaction_want_lock(struct sql_transaction *t, struct lock lock)
+{
+    struct sql_statement_run *s = t->statement;
+    if (lock.space != LOCK_SPACE_ROW && lock.space != LOCK_SPACE_KEY) {
+        if (!sql_locks_holds(t->locks, lock)) {
+            add_lock(s, lock);
+        }
+        return;
+    }
+    const struct sql_trial *trial = sql_trial_of(t->backend);
+    if (trial != NULL && trial->skips_fine_locks) {
+        return;
+    }
+    size_t *wanted = lock.space == LOCK_SPACE_ROW ? &s->wanted.row_count : &s->wanted.key_count;
+    size_t max = lock.space == LOCK_SPACE_ROW ? FINE_LOCKS_MAX : FINE_LOCKS_MAX / 2;
+    if (*wanted + sql_locks_count(t->locks, (enum lock_space)lock.space) < max) {
+        if (!is_covered(t, lock)) {
+            add_lock(s, lock);
+            ++*wanted;
+        }
+    } else if (lock.space == LOCK_SPACE_ROW && s->wanted.escalated_id != lock.scope) {
+        s->wanted.escalated_id = lock.scope;
+        sql_transaction_want_lock(t, table_lock(lock.scope, LOCK_EXCLUSIVE));
+    }
+}
+
+void sql_transaction_want_table(struct sql_transaction *t, const struct table *table,
+                                enum lock_mode mode)
+{
+    struct sql_statement_run *s = t->statement;
+    struct lock lock = table_lock(table_relation_id(table), mode);
+    if (sql_transaction_has_created(t, lock.key) || sql_locks_holds(t->locks, lock)) {
+        return;
+    }
+    for (size_t i = 0; i < s->wanted.count; i++) {
+        const struct lock *have = &s->wanted.locks[i];
+        if (have->space == lock.space && have->key == lock.key && have->mode == lock.mode) {
+            return;
+        }
+    }
+    add_lock(s, lock);
+    struct sql_table_version *relied = sql_new(s->execution->arena, 1, sizeof *relied);
+    *relied = (struct sql_table_version){table->id, table->version,
+                                         sql_string(s->execution->arena, bytes_str(table->name))};
+    sql_list_add(s->execution->arena, &s->wanted.tables, relied);
+}
+
+/* --- taking them --- */
+
+/* One order for all makes deadlocks between single statements impossible. A stronger mode comes
+ * first, because two holders of the weaker one could not both get it. */
+static int compare_locks(const void *a, const void *b)
+{
+    const struct lock *x = a;
+    const struct lock *y = b;
+    if (x->space != y->space) {
+        return x->space < y->space ? -1 : 1;
+    }
+    if (x->scope != y->scope) {
+        return x->scope < y->scope ? -1 : 1;
+    }
+    if (x->key != y->key) {
+        return x->key < y->key ? -1 : 1;
+    }
+    return (int)y->mode - (int)x->mode;
+}
+
+static bool acquire(struct sql_transaction *t, struct sql_context *c, uint64_t *index)
+{
+    struct sql_statement_run *s = t->statement;
+    if (s->wanted.count == 0) {
+        return true;
+    }
+    qsort(s->wanted.locks, s->wanted.count, sizeof *s->wanted.locks, compare_locks);
+    const struct lock_request request = {s->wanted.locks, s->wanted.count, LOCK_WAIT, NULL};
+    const struct sql_table_version *first =
+        s->wanted.tables.count > 0 ? s->wanted.tables.items[0] : NULL;
+    bool ok = sql_locks_acquire(t->locks, c, &request, first != NULL ? first->name : NULL, index);
+    s->wanted.count = s->wanted.row_count = s->wanted.key_count = 0;
+    s->wanted.escalated_id = 0;
+    return ok;
+}
+
+static bool check_definitions(struct sql_transaction *t, struct sql_context *c,
+                              const struct catalog *base)
+{
+    struct sql_statement_run *s = t->statement;
+    const struct catalog *catalog =
+        sql_transaction_defined_on(t, (struct catalog *)(uintptr_t)base);
+    struct sql_list tables = s->wanted.tables;
+    s->wanted.tables.count = 0;
+    for (uint32_t i = 0; i < tables.count; i++) {
+        const struct sql_table_version *relied = tables.items[i];
+        const struct table *now = catalog_table_of_id(catalog, relied->id);
+        if (now == NULL || now->version != relied->version) {
+            return sql_transaction_ask_rerun(t, c, "a table of the statement was altered");
+        }
+    }
+    return true;
+}
+
+static bool check_rows(struct sql_transaction *t, struct sql_context *c,
+                       const struct tsdb_view *view)
+{
+    struct sql_statement_run *s = t->statement;
+    bool defines = t->now.definitions_size > s->start.definitions_size;
+    if (t->reads.snapshot == NULL || defines || !s->changes_rows ||
+        sql_transaction_check_conflicts(t, c, view, s->start.steps_size)) {
+        return true;
+    }
+    s->wants_rerun = t->conflicted;
+    return false;
+}
+
+/* After a grant with that index. */
+static bool check_granted(struct sql_transaction *t, struct sql_context *c, uint64_t index)
+{
+    if (t->reads.snapshot != NULL && tsdb_view_index(t->reads.snapshot->view) >= index) {
+        struct catalog *applied = t->backend->catalog(t->backend->self);
+        bool is_current = check_definitions(t, c, applied);
+        catalog_unref(applied);
+        return is_current;
+    }
+    bool is_repeatable = strcmp(sql_transaction_isolation(t), "repeatable read") == 0;
+    struct tsdb_view *now = sql_transaction_pin_newer(
+        t, c, t->reads.snapshot == NULL && is_repeatable ? SQL_ALL_COMMITS : index);
+    if (now == NULL) {
+        return false;
+    }
+    bool ok = check_definitions(t, c, sql_view_catalog(now)) && check_rows(t, c, now) &&
+              sql_row_locks_check(t, c, now);
+    if (ok && sql_transaction_may_move(t)) {
+        return sql_transaction_move_snapshot(t, c, now, false);
+    }
+    t->backend->unpin(t->backend->self, now);
+    return ok;
+}
+
+bool sql_transaction_take_locks(struct sql_transaction *t, struct sql_context *c)
+{
+    struct sql_statement_run *s = t->statement;
+    uint64_t index = 0;
+    if ((s->wanted.count == 0 && s->row_locks == NULL) || sql_failed(c) ||
+        !sql_row_locks_try(t, c, &index)) {
+        return !sql_failed(c);
+    }
+    if (s->has_skipped) { /* it must not wait for the rows that it is going to skip */
+        s->only_skips = check_granted(t, c, index);
+        return s->only_skips && sql_transaction_ask_rerun(t, c, "a selected row is locked");
+    }
+    return acquire(t, c, &index) && check_granted(t, c, index);
+}
+
+bool sql_transaction_forbid_rerun(struct sql_transaction *t, struct sql_context *c)
+{
+    if (!sql_transaction_take_locks(t, c)) {
+        return false;
+    }
+    for (struct sql_statement_run *s = t->statement; s != NULL; s = s->outer) {
+        s->is_final = true;
+    }
+    return true;
+}
+
+/* --- the end of a run --- */
+
+static bool check_references(struct sql_transaction *t, struct sql_context *c)
+{
+    struct catalog *catalog = sql_transaction_shared_definitions(t);
+    struct err e;
+    enum err_code code = references_check(catalog, &e);
+    catalog_unref(catalog);
+    return code == ERR_OK || sql_fail(c, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST, "%s", e.text);
+}
+
+bool sql_transaction_settle(struct sql_transaction *t, struct sql_context *c)
+{
+    const struct sql_statement_run *s = t->statement;
+    if (!sql_transaction_take_locks(t, c)) {
+        return false;
+    }
+    if (t->now.definitions_size > s->start.definitions_size && !check_references(t, c)) {
+        return false;
+    }
+    /* The checks of a referential action join those of the statement that has caused it. */
+    return s->is_action || sql_key_checks_run_new(t, c);
+}
+
+static bool prepare_rerun(struct sql_transaction *t, struct sql_context *c)
+{
+    struct sql_statement_run *s = t->statement;
+    struct sql_trial *trial = sql_trial_of(t->backend);
+    if (trial != NULL) {
+        trial->rerun_count++;
+    }
+    struct sql_progress start = s->start;
+    start.defined_count = t->now.defined_count;
+    start.access = t->now.access;
+    c->error = (struct sql_error){0};
+    sql_transaction_rewind(t, &start);
+    if (!s->is_action) {
+        sql_transaction_undo_attempt(t);
+    }
+    index_map_deinit(&s->checks);
+    sql_row_locks_reset(s->row_locks);
+    *s = (struct sql_statement_run){.outer = s->outer,
+                                    .execution = s->execution,
+                                    .start = start,
+                                    .attempt = s->attempt + 1,
+                                    .has_new_snapshot = s->has_new_snapshot,
+                                    .is_action = s->is_action,
+                                    .parent = s->is_action ? s->parent : NULL,
+                                    .row_locks = s->row_locks,
+                                    .wanted.locks = s->wanted.locks,
+                                    .wanted.capacity = s->wanted.capacity};
+    if (t->reads.snapshot == NULL || !sql_transaction_may_move(t)) {
+        return true;
+    }
+    struct tsdb_view *now = sql_transaction_pin_newer(t, c, 0);
+    return now != NULL && sql_transaction_move_snapshot(t, c, now, false);
+}
+
+bool sql_transaction_end_attempt(struct sql_transaction *t)
+{
+    struct sql_statement_run *s = t->statement;
+    struct sql_context *c = s->execution->context;
+    if (!sql_failed(c) && sql_transaction_settle(t, c)) {
+        sql_transaction_check_invariants(t, c);
+        return false;
+    }
+    if (!s->wants_rerun || s->is_final || s->attempt == ATTEMPTS_MAX) {
+        return false;
+    }
+    s->reads_replacing = false; /* nothing that it has read stays */
+    return (s->only_skips || sql_transaction_may_move(t)) && prepare_rerun(t, c);
+}

@@ -1,0 +1,548 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Stores the rows of one CSV file.
+ *
+ *   bytes ──► decoder ──► charset ──► reader ──► row writer ──► commit
+ *                                                    └──► file of rejected rows
+ *
+ * The reader and the row writer have a context of their own. An error of the data in it rejects
+ * one row, and is then forgotten. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/mem.h"
+#include "base/text/ascii.h"
+#include "csv/csv_charset.h"
+#include "csv/csv_decoder.h"
+#include "csv/value_text.h"
+#include "sql/dml/sql_row_writer.h"
+#include "sql/transaction/transaction_state.h"
+#include "sql/transfer/exact_text.h"
+#include "sql/transfer/import_state.h"
+#include "sql/types/sql_skipped_times.h"
+
+enum {
+    HOPELESS_ROW_COUNT = 1000, /* if so many rows come before a good one, the dialect is wrong */
+    LARGE_ROW_SIZE = LIMIT_MESSAGE_SIZE_MAX / 4, /* gets a request of its own */
+};
+
+/* A target that has a sequence, and the value of the current request that is furthest along it. */
+struct numbered_target {
+    const struct table *sequence; /* NULL: it has none, or meta.sql has set it */
+    int64_t value;
+    bool has_value;
+};
+
+struct import_file {
+    struct importer *importer;
+    struct import_table *table;
+    char name[IO_PATH_MAX];
+    struct sql_context context;
+    struct sql_arena arena;
+    struct csv_decoder *decoder;
+    struct csv_charset *charset; /* NULL: UTF-8 */
+    struct sql_copy_reader reader;
+    struct import_row row; /* the current one, of the reader or of 'dates' */
+    struct import_dates dates;
+    uint64_t skip_count; /* rows at the start that are skipped, empty ones included */
+    uint64_t seen_count; /* rows so far, without empty lines */
+    bool awaits_header;
+    struct sql_targets targets;
+    enum value_type *exact_types; /* for each target that exact_text_read() serves; else 0 */
+    struct numbered_target *numbered;
+    bool keeps_blank_rows; /* a row of only nulls or blanks is data */
+    uint64_t request_line; /* of the first row of the current request; 0: it has none */
+    uint64_t line_stored;  /* of its last row */
+    bool request_has_failed;
+    struct sql_row_writer *writer;
+    uint64_t committed_count;
+    struct buf rejects; /* not yet passed on */
+};
+
+static bool is_running(const struct import_file *f)
+{
+    return !sql_failed(&f->context) && !sql_failed(f->importer->x->context);
+}
+
+/* Each attempt is a statement, which takes its locks and checks anew. */
+static bool commit_rows(struct sql_execution *x, const struct table *table, struct bytes request)
+{
+    struct sql_context *c = x->context;
+    for (unsigned attempt = 1;; attempt++) {
+        struct buf copy = {0};
+        buf_put_bytes(&copy, request);
+        sql_transaction_begin_statement(x->transaction, x);
+        bool committed = sql_transaction_write(x->transaction, c, table, &copy) &&
+                         sql_transaction_finish(x->transaction, c);
+        sql_transaction_end_statement(x->transaction);
+        if (committed || !import_may_repeat(x, attempt)) {
+            return committed;
+        }
+    }
+}
+
+static bool commit_request(void *self, struct bytes request)
+{
+    struct import_file *f = self;
+    struct sql_execution *x = f->importer->x;
+    for (size_t i = 0; i < f->targets.count; i++) {
+        struct numbered_target *n = &f->numbered[i];
+        if (n->has_value && !import_sequence_pass(x, n->sequence, n->value)) {
+            return false;
+        }
+        n->has_value = false;
+    }
+    if (!commit_rows(x, f->targets.table, request)) {
+        f->request_has_failed = true;
+        return false;
+    }
+    f->request_line = 0;
+    f->importer->has_added_rows |= !table_traits(f->targets.table)->replaces_duplicates;
+    if (f->importer->creates) { /* its new views are meant to count the old rows */
+        x->transaction->losses.of[WRITE_LOSS_FOLLOWED] = (struct write_loss){0};
+    }
+    if (!table_is_rollup(f->targets.table)) { /* records of buckets are no rows to the user */
+        f->importer->row_count += sql_row_writer_row_count(f->writer) - f->committed_count;
+    }
+    f->committed_count = sql_row_writer_row_count(f->writer);
+    return sql_continue(x->context);
+}
+
+/* An export of only the rows has no meta.sql, but its files have these names. */
+static bool is_exported(const struct import_file *f)
+{
+    const char *slash = strrchr(f->name, '/');
+    return f->importer->is_own_export ||
+           strncmp(slash != NULL ? slash + 1 : f->name, "n1.", 3) == 0;
+}
+
+static bool bind_targets(struct import_file *f, struct sql_list columns)
+{
+    if (f->writer != NULL) {
+        sql_row_writer_close(f->writer);
+        f->writer = NULL;
+    }
+    if (!sql_targets_bind(&f->arena, f->table->name, columns, &f->targets)) {
+        return false;
+    }
+    const struct table *t = f->targets.table;
+    f->exact_types = sql_new(&f->arena, f->targets.count, sizeof *f->exact_types);
+    f->numbered = sql_new(&f->arena, f->targets.count, sizeof *f->numbered);
+    f->keeps_blank_rows = table_has_row_ids(t);
+    for (size_t i = 0; i < f->targets.count; i++) {
+        struct table_field field = table_field(t, f->targets.indexes[i]);
+        enum value_type type = field.type;
+        f->keeps_blank_rows &= !field.not_null || type == VALUE_STRING;
+        if (field.declared->sequence_id != 0 && !(f->importer->creates && is_exported(f))) {
+            f->numbered[i].sequence =
+                catalog_relation(f->context.catalog, field.declared->sequence_id);
+        }
+        if (type == VALUE_TIMESTAMP || value_is_unsigned(type) ||
+            (!field.is_tag && value_is_real(type))) {
+            f->exact_types[i] = type;
+        }
+    }
+    f->writer = sql_row_writer_open(&f->context, f->importer->x->transaction, &f->targets);
+    sql_row_writer_divert(f->writer, commit_request, f);
+    return true;
+}
+
+struct import_file *import_file_open(struct importer *im, struct import_table *table,
+                                     struct bytes name)
+{
+    struct import_file *f = mem_zalloc(sizeof *f);
+    f->importer = im;
+    f->table = table;
+    (void)snprintf(f->name, sizeof f->name, "%.*s", (int)name.size, (const char *)name.data);
+    sql_context_init(&f->context, im->x->context->settings, im->x->context->catalog);
+    f->context.target_rights = im->x->context->target_rights;
+    f->arena.context = &f->context;
+    import_dates_init(&f->dates, &f->context);
+    f->skip_count = transfer_number(&im->options, TRANSFER_SKIP, 0);
+    f->awaits_header = true;
+    const char *charset = transfer_charset(&im->options);
+    /* A text with zero bytes at the start of a file would look like UTF-16. */
+    f->decoder = csv_decoder_open(CSV_COMPRESSION_AUTO, im->is_own_export || charset != NULL
+                                                            ? CSV_ENCODING_UTF8
+                                                            : CSV_ENCODING_AUTO);
+    struct sql_copy_format format;
+    struct err e;
+    if (charset != NULL && csv_charset_open(charset, "UTF-8", &f->charset, &e) != ERR_OK) {
+        sql_fail_with(&f->context, &e);
+    }
+    if (!transfer_format(&f->context, &im->options, &format) || !bind_targets(f, table->columns) ||
+        !is_running(f)) {
+        import_file_close(f);
+        return NULL;
+    }
+    format.of_import = true;
+    format.keeps_empty = f->keeps_blank_rows && f->targets.count == 1 && format.null.size == 0;
+    sql_copy_reader_init(&f->reader, &f->context, &format, f->targets.count);
+    return f;
+}
+
+/* --- rejected rows --- */
+
+/* Each directory with rejected rows gets one file. */
+static bool begin_rejects(const struct import_file *f)
+{
+    struct importer *im = f->importer;
+    const struct sql_backend *backend = im->x->backend;
+    struct bytes dir = export_dir_of(bytes_str(f->name));
+    if (im->reject_name != NULL && bytes_equal(dir, export_dir_of(bytes_str(im->reject_name)))) {
+        return true;
+    }
+    struct buf name = {0};
+    buf_printf(&name, "%.*s%sreject.n1.%" PRId64 ".txt", (int)dir.size, f->name,
+               dir.size > 0 ? "/" : "",
+               (backend->now_ns(backend->self) / 1000) + (int64_t)im->reject_file_count++);
+    im->reject_name = sql_string(im->x->arena, buf_bytes(&name));
+    if (im->first_reject == NULL) {
+        buf_reset(&name);
+        bool in_dir = im->dir != NULL && im->dir[0] != 0;
+        buf_printf(&name, "%s%s%s", in_dir ? im->dir : "", in_dir ? "/" : "", im->reject_name);
+        im->first_reject = sql_string(im->x->arena, buf_bytes(&name));
+    }
+    buf_deinit(&name);
+    return (im->dir == NULL || im->rejects.writer != NULL ||
+            transfer_output_open(&im->rejects, im->dir, true)) &&
+           transfer_output_put(&im->rejects, EXPORT_FILE, bytes_str(im->reject_name));
+}
+
+static void flush_rejects(struct import_file *f)
+{
+    if (f->rejects.size > 0 && begin_rejects(f)) {
+        transfer_output_put(&f->importer->rejects, EXPORT_DATA, buf_bytes(&f->rejects));
+    }
+    buf_reset(&f->rejects);
+}
+
+static void note_reject(struct import_file *f, const char *column)
+{
+    size_t start = f->rejects.size;
+    buf_printf(&f->rejects, "# %s, line %" PRIu64 "%s%s: %s", f->name, f->row.line,
+               column != NULL ? ", column " : "", column != NULL ? column : "",
+               f->context.error.message);
+    for (size_t i = start; i < f->rejects.size; i++) {
+        f->rejects.data[i] = f->rejects.data[i] < ' ' ? ' ' : f->rejects.data[i];
+    }
+    buf_put_u8(&f->rejects, '\n');
+    buf_put_bytes(&f->rejects, f->row.raw);
+    buf_put_u8(&f->rejects, '\n');
+    if (f->rejects.size >= EXPORT_PIECE_SIZE) {
+        flush_rejects(f);
+    }
+}
+
+/* The context has the reason. */
+static void reject(struct import_file *f, const char *column)
+{
+    struct importer *im = f->importer;
+    struct sql_error *error = &f->context.error;
+    if (!sqlstate_is(error->state, SQLSTATE_CLASS_DATA_EXCEPTION) &&
+        !sqlstate_is(error->state, SQLSTATE_CLASS_INTEGRITY_CONSTRAINT_VIOLATION)) {
+        return;
+    }
+    sql_row_writer_drop_row(f->writer);
+    if (!import_dates_check_reject(&f->dates, &f->targets, &f->row)) {
+        return;
+    }
+    if (im->reject_count == 0) {
+        im->first_cause = *error;
+    }
+    bool limited = transfer_has(&im->options, TRANSFER_REJECTED_ROWS);
+    uint64_t limit = transfer_number(&im->options, TRANSFER_REJECTED_ROWS,
+                                     im->accepted_count == 0 ? HOPELESS_ROW_COUNT : UINT64_MAX);
+    if (im->reject_count < limit) {
+        im->reject_count++;
+        note_reject(f, column);
+        *error = (struct sql_error){0};
+        return;
+    }
+    struct sql_error cause = *error;
+    *error = (struct sql_error){0};
+    if (!sql_row_writer_finish(f->writer)) {
+        return;
+    }
+    sql_fail(&f->context, cause.state, "%s%s%s%s", column != NULL ? "column " : "",
+             column != NULL ? column : "", column != NULL ? ": " : "", cause.message);
+    sql_hint(
+        &f->context,
+        limited
+            ? "The limit of %" PRIu64 " rejected rows is reached. Correct the file, or "
+              "raise rejected_rows (--max-rejects). 'tidemark import FILE' detects other formats."
+            : "The first %" PRIu64 " rows were all rejected. Check the delimiter and the "
+              "order of the columns.",
+        limit);
+}
+
+/* --- rows --- */
+
+static const char *find_column(const struct sql_targets *targets, struct bytes name)
+{
+    const char *similar = NULL;
+    for (size_t i = 0; i < targets->count; i++) {
+        if (bytes_equal(name, bytes_str(targets->columns[i].name))) {
+            return targets->columns[i].name;
+        }
+        bool matches = ascii_is_word(ascii_trim_spaces(name), targets->columns[i].name);
+        if (matches) {
+            similar = targets->columns[i].name;
+        }
+    }
+    return similar;
+}
+
+/* A row that holds only names of columns is a header, and gives their order in this file. */
+static bool take_header(struct import_file *f)
+{
+    const struct sql_copy_reader *r = &f->reader;
+    struct sql_list columns = {0};
+    for (size_t i = 0; i < r->field_count; i++) {
+        const char *name = i < r->width ? find_column(&f->targets, r->fields[i].text) : NULL;
+        if (name == NULL) {
+            return false;
+        }
+        sql_list_add(&f->arena, &columns, (void *)(uintptr_t)name);
+    }
+    bind_targets(f, columns);
+    return true;
+}
+
+/* Spreadsheets end their files with rows that have only delimiters. */
+static bool is_blank(const struct sql_copy_reader *r)
+{
+    size_t i = 0;
+    while (i < r->raw.size && (r->raw.data[i] == ' ' || r->raw.data[i] == r->format.delimiter)) {
+        i++;
+    }
+    return i == r->raw.size;
+}
+
+static bool is_data(struct import_file *f)
+{
+    f->seen_count++;
+    bool may_be_blank = f->keeps_blank_rows && f->reader.field_count == f->targets.count;
+    if (!may_be_blank && is_blank(&f->reader)) {
+        return false;
+    }
+    bool is_header = f->awaits_header && take_header(f);
+    bool skipped = f->seen_count + f->reader.empty_count <= f->skip_count;
+    f->awaits_header = f->awaits_header && skipped && !is_header;
+    return !is_header && !skipped;
+}
+
+static void note_number(struct numbered_target *n, struct bytes text)
+{
+    int64_t value = 0;
+    if (value_text_int64(ascii_trim_spaces(text), &value) &&
+        (!n->has_value || import_sequence_is_beyond(n->sequence, value, n->value))) {
+        n->value = value;
+        n->has_value = true;
+    }
+}
+
+static inline bool put_field(struct import_file *f, size_t i)
+{
+    const struct csv_field *field = &f->row.fields[i];
+    uint64_t word = 0;
+    if (field->null) {
+        return sql_row_writer_put_null(f->writer, i);
+    }
+    if (f->numbered[i].sequence != NULL) {
+        note_number(&f->numbered[i], field->text);
+    }
+    if (f->exact_types[i] != 0 &&
+        exact_text_read(f->exact_types[i], f->targets.table->precision, field->text, &word)) {
+        return sql_row_writer_put_word(f->writer, i, word);
+    }
+    if (!f->row.is_ascii && !sql_copy_field_is_valid(&f->context, field->text,
+                                                     f->targets.columns[i].type == SQL_TEXT)) {
+        return false;
+    }
+    return sql_row_writer_put_text(f->writer, i, field->text);
+}
+
+static void fail_field_count(struct import_file *f)
+{
+    const struct import_row *r = &f->row;
+    const char *advice = "";
+    if (r->field_count == 1 && memchr(r->raw.data, '\t', r->raw.size) != NULL) {
+        advice = "; it may need the option delimiter = '\\t'";
+    } else if (r->field_count == 1 && memchr(r->raw.data, ';', r->raw.size) != NULL) {
+        advice = "; it may need the option delimiter = ';'";
+    }
+    sql_fail(&f->context, SQLSTATE_BAD_COPY_FILE_FORMAT,
+             "the row has %zu field%s for %zu columns%s", r->field_count,
+             r->field_count == 1 ? "" : "s", f->targets.count, advice);
+}
+
+static void store_row(struct import_file *f)
+{
+    size_t count = f->targets.count;
+    f->table->rows_read++;
+    if (f->row.field_count != count) {
+        fail_field_count(f);
+        reject(f, NULL);
+        return;
+    }
+    if (f->row.raw.size >= LARGE_ROW_SIZE && !sql_row_writer_finish(f->writer)) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (!put_field(f, i)) {
+            reject(f, f->targets.columns[i].name);
+            return;
+        }
+    }
+    if (f->request_line == 0) {
+        f->request_line = f->row.line;
+    }
+    f->line_stored = f->row.line;
+    f->importer->accepted_count += sql_row_writer_end_row(f->writer) ? 1 : 0;
+}
+
+static void store_held_rows(struct import_file *f)
+{
+    struct import_dates *d = &f->dates;
+    if (d->state != IMPORT_DATES_HOLDING) {
+        return;
+    }
+    f->row = *(const struct import_row *)d->held.items[0]; /* for the place of an error */
+    bool decided = import_dates_decide(d);
+    for (uint32_t i = 0; decided && i < d->held.count && is_running(f); i++) {
+        f->row = *(const struct import_row *)d->held.items[i];
+        store_row(f);
+    }
+}
+
+static void read_rows(struct import_file *f)
+{
+    const struct sql_copy_reader *r = &f->reader;
+    while (is_running(f)) {
+        bool found = sql_copy_reader_next(&f->reader);
+        f->row = (struct import_row){r->fields, r->field_count, r->line, r->raw, r->is_ascii};
+        if (!found) {
+            return;
+        }
+        if (!is_data(f)) {
+            continue;
+        }
+        if (!import_dates_hold(&f->dates, &f->targets, &f->row)) {
+            store_row(f);
+        } else if (is_running(f) && import_dates_are_full(&f->dates)) {
+            store_held_rows(f);
+        }
+    }
+}
+
+/* An empty text ends the file. */
+static void take_text(struct import_file *f, struct bytes text)
+{
+    bool last = text.size == 0;
+    if (f->charset != NULL) {
+        (void)csv_charset_convert(f->charset, text, &text); /* a bad byte rejects its row */
+    }
+    sql_copy_reader_feed(&f->reader, text);
+    if (last) {
+        sql_copy_reader_end(&f->reader);
+    }
+    read_rows(f);
+}
+
+static void decode(struct import_file *f)
+{
+    struct bytes text;
+    struct err e;
+    while (is_running(f) && sql_continue(f->importer->x->context)) {
+        if (csv_decoder_next(f->decoder, &text, &e) != ERR_OK) {
+            sql_fail(&f->context, SQLSTATE_BAD_COPY_FILE_FORMAT, "%s", e.text);
+        } else if (text.size == 0) {
+            return;
+        } else {
+            take_text(f, text);
+        }
+    }
+}
+
+static void pass_error(struct import_file *f)
+{
+    struct sql_execution *x = f->importer->x;
+    if (sql_failed(&f->context) && !sql_failed(x->context)) {
+        x->context->error = f->context.error;
+        x->context->error.position = 0;
+    }
+}
+
+void import_file_feed(struct import_file *f, struct bytes data)
+{
+    csv_decoder_feed(f->decoder, data);
+    decode(f);
+    pass_error(f);
+}
+
+void import_add_hint(struct sql_context *c, const char *text)
+{
+    char *hint = c->error.hint;
+    size_t size = strlen(hint);
+    (void)snprintf(hint + size, sizeof c->error.hint - size, "%s%s", size > 0 ? " " : "", text);
+}
+
+static void explain_error(const struct import_file *f)
+{
+    struct sql_execution *x = f->importer->x;
+    struct buf where = {0};
+    buf_printf(&where, "IMPORT %s", f->name);
+    /* Constraints are checked for a whole request. */
+    uint64_t first = f->request_has_failed ? f->request_line : f->row.line;
+    uint64_t last = f->request_has_failed ? f->line_stored : f->row.line;
+    if (first < last) {
+        buf_printf(&where, ", lines %" PRIu64 " to %" PRIu64, first, last);
+    } else if (last > 0) {
+        buf_printf(&where, ", line %" PRIu64, last);
+    }
+    if (f->request_has_failed &&
+        sqlstate_is(x->context->error.state, SQLSTATE_CLASS_INTEGRITY_CONSTRAINT_VIOLATION)) {
+        import_add_hint(x->context, "Correct the row: rejected_rows (--max-rejects) does not cover "
+                                    "keys and checks.");
+    }
+    buf_printf(&where, "; rows stored: %" PRIu64, f->importer->row_count);
+    x->where = sql_string(x->arena, buf_bytes(&where));
+    buf_deinit(&where);
+}
+
+void import_file_close(struct import_file *f)
+{
+    if (f == NULL) {
+        return;
+    }
+    if (is_running(f)) {
+        csv_decoder_end(f->decoder);
+        decode(f);
+    }
+    if (is_running(f)) {
+        take_text(f, bytes_str(""));
+    }
+    if (is_running(f)) {
+        store_held_rows(f);
+    }
+    (void)(is_running(f) && sql_row_writer_finish(f->writer));
+    pass_error(f);
+    flush_rejects(f);
+    if (!is_running(f)) {
+        explain_error(f);
+    }
+    if (f->writer != NULL) {
+        sql_row_writer_close(f->writer);
+    }
+    if (f->reader.context != NULL) {
+        sql_copy_reader_deinit(&f->reader);
+    }
+    csv_charset_close(f->charset);
+    csv_decoder_close(f->decoder);
+    buf_deinit(&f->rejects);
+    import_dates_deinit(&f->dates);
+    sql_arena_deinit(&f->arena);
+    sql_skipped_times_pass_on(&f->context, f->importer->x->context);
+    sql_context_deinit(&f->context);
+    mem_free(f);
+}

@@ -1,0 +1,530 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* VACUUM and ANALYZE.
+ *
+ * Each proposes one VACUUM command (tsdb/vacuum/vacuum.h). ANALYZE first counts the rows. VACUUM
+ * then waits until this node has carried the command out. It holds no view meanwhile, because that
+ * would keep the old files. VACUUM (ERASE) takes further steps (sql_erasure.h). */
+#include <inttypes.h>
+
+#include "base/mem.h"
+#include "proto/cluster_version.h"
+#include "sql/catalog/sql_class.h"
+#include "sql/catalog/sql_vacuum_figures.h"
+#include "sql/dml/buckets/bucket_changes.h"
+#include "sql/dml/sql_row_writer.h"
+#include "sql/session/sql_figures.h"
+#include "sql/transaction/transaction_state.h"
+#include "sql/vacuum/sql_erasure.h"
+#include "tsdb/vacuum/vacuum.h"
+#include "tsdb/view.h"
+
+enum { POLL_MS = 10, PROGRESS_MS = 5000, STALLED_MS = 60 * 1000 };
+
+struct vacuum_tree {
+    struct vacuum_order order;
+    bool verbose;
+    bool erases;
+    struct sql_list tables; /* struct sql_table_name; none: all of the database */
+};
+
+/* --- parsing --- */
+
+static bool parse_switch(struct sql_parser *p)
+{
+    if (sql_accept(p, "false") || sql_accept(p, "off")) {
+        return false;
+    }
+    if (p->token.kind != SQL_TOKEN_WORD && !sql_at(p, ",") && !sql_at(p, ")")) {
+        return sql_parse_integer(p) != 0;
+    }
+    (void)(sql_accept(p, "true") || sql_accept(p, "on"));
+    return true;
+}
+
+/* The flag of the next word. 'ignored' stands in for the options that have nothing to do here. */
+static bool *accept_option(struct sql_parser *p, struct vacuum_tree *v, bool *ignored)
+{
+    if (sql_accept(p, "verbose")) {
+        return &v->verbose;
+    }
+    if (!v->order.vacuums) {
+        return NULL;
+    }
+    if (sql_accept(p, "analyze") || sql_accept(p, "analyse")) {
+        return &v->order.analyzes;
+    }
+    if (sql_accept(p, "full")) {
+        return &v->order.full;
+    }
+    return sql_accept(p, "freeze") ? ignored : NULL;
+}
+
+/* Options of PostgreSQL that only have a form in parentheses, and have nothing to do here. */
+static bool accept_ignored_option(struct sql_parser *p, const struct vacuum_tree *v)
+{
+    static const char *const options[] = {"disable_page_skipping", "index_cleanup", "truncate",
+                                          "process_toast", "parallel"};
+    for (size_t i = 0; i < SQL_COUNT(options) && v->order.vacuums; i++) {
+        if (sql_accept(p, options[i])) {
+            return true;
+        }
+    }
+    return sql_accept(p, "skip_locked");
+}
+
+/* COLD and ERASE have no form without parentheses, where they are names of tables. */
+static bool *accept_listed_option(struct sql_parser *p, struct vacuum_tree *v, bool *ignored)
+{
+    if (v->order.vacuums && sql_accept(p, "cold")) {
+        return &v->order.cold;
+    }
+    if (v->order.vacuums && sql_accept(p, "erase")) {
+        return &v->erases;
+    }
+    return accept_ignored_option(p, v) ? ignored : accept_option(p, v, ignored);
+}
+
+static void parse_options(struct sql_parser *p, struct vacuum_tree *v)
+{
+    bool ignored = false;
+    bool *flag = NULL;
+    if (!sql_accept(p, "(")) {
+        while ((flag = accept_option(p, v, &ignored)) != NULL) {
+            *flag = true;
+        }
+        return;
+    }
+    do {
+        flag = accept_listed_option(p, v, &ignored);
+        if (flag == NULL) {
+            sql_syntax_error(p);
+            sql_hint(p->arena->context, "The options are %s.",
+                     v->order.vacuums
+                         ? "VERBOSE, ANALYZE, FULL, COLD, ERASE, FREEZE and SKIP_LOCKED"
+                         : "VERBOSE and SKIP_LOCKED");
+            return;
+        }
+        *flag = parse_switch(p);
+    } while (sql_accept(p, ","));
+    sql_expect(p, ")");
+}
+
+static void *parse_tables(struct sql_parser *p, struct vacuum_order order)
+{
+    struct vacuum_tree *v = sql_new(p->arena, 1, sizeof *v);
+    v->order = order;
+    parse_options(p, v);
+    if (v->erases) {
+        v->order.full = v->order.cold = v->order.erases_tags = true;
+    }
+    for (bool more = sql_at_name(p); more; more = sql_accept(p, ",")) {
+        struct sql_table_name *name = sql_new(p->arena, 1, sizeof *name);
+        *name = sql_parse_table_name(p);
+        sql_list_add(p->arena, &v->tables, name);
+        if (sql_at(p, "(")) {
+            (void)sql_parse_names(p); /* there are no statistics of columns */
+        }
+    }
+    return v;
+}
+
+static void *parse_vacuum(struct sql_parser *p)
+{
+    return parse_tables(p, (struct vacuum_order){.vacuums = true});
+}
+
+static void *parse_analyze(struct sql_parser *p)
+{
+    return parse_tables(p, (struct vacuum_order){.analyzes = true});
+}
+
+/* --- the command --- */
+
+/* A table of the statement. */
+struct visit {
+    uint64_t table_id;
+    const char *name; /* with its database */
+    uint64_t live_rows;
+    uint64_t dead_rows;
+    uint64_t undo_size;
+};
+
+static struct tsdb_view *pin(struct sql_execution *x, bool stale)
+{
+    struct tsdb_view *view = NULL;
+    struct err e;
+    if (x->backend->pin(x->backend->self, stale, &view, &e) != ERR_OK) {
+        sql_fail_with(x->context, &e);
+        return NULL;
+    }
+    return view;
+}
+
+/* Blocks that nothing overlaps or hides are counted without being read. */
+static uint64_t count_rows(struct sql_context *c, const struct tsdb_view *view,
+                           const struct table *t)
+{
+    struct row_merge *merge = row_merge_new(&(struct row_range){t, NULL, 0, INT64_MIN, INT64_MAX});
+    struct rows rows;
+    uint64_t count = 0;
+    rows_init(&rows, t, NULL, 0);
+    for (size_t i = 0, end = view_series_count(view, t); i < end && !sql_failed(c); i++) {
+        row_merge_begin(merge);
+        view_add_sources(view, series_set_at(t->series, i), merge);
+        for (bool done = false; !done && sql_continue(c);) {
+            struct part_source *block = row_merge_whole_block(merge);
+            struct err e;
+            rows_clear(&rows);
+            if (block != NULL) {
+                count += part_source_peek(block)->row_count;
+                part_source_skip(block);
+            } else if (row_merge_next(merge, &rows, rows_batch_max(1), &done, &e) != ERR_OK) {
+                sql_fail_with(c, &e);
+            }
+            count += rows.count;
+        }
+    }
+    rows_deinit(&rows);
+    row_merge_close(merge);
+    return count;
+}
+
+static void add_visit(struct sql_execution *x, const struct tsdb_view *view, const struct table *t,
+                      struct sql_list *visits)
+{
+    const struct vacuum_tree *v = x->tree;
+    struct visit *visit = sql_new(x->arena, 1, sizeof *visit);
+    char *name = mem_format("%s.%s", t->database, t->name);
+    *visit = (struct visit){.table_id = t->id,
+                            .name = sql_string(x->arena, bytes_str(name)),
+                            .live_rows = v->order.analyzes ? count_rows(x->context, view, t) : 0,
+                            .dead_rows = vacuum_dead_rows(view->version, t),
+                            .undo_size = undo_list_total(view->version->undo, t->id).size};
+    mem_free(name);
+    sql_list_add(x->arena, visits, visit);
+}
+
+/* A table that the transaction has created or rewritten has no committed rows to count. */
+static void add_named_visit(struct sql_execution *x, const struct tsdb_view *view,
+                            const struct table *named, struct sql_list *visits)
+{
+    const struct table *committed = catalog_table_of_id(view->version->catalog, named->id);
+    if (committed != NULL && !committed->declared.is_filling) {
+        add_visit(x, view, committed, visits);
+    }
+}
+
+static void check_version(struct sql_execution *x)
+{
+    const struct vacuum_tree *v = x->tree;
+    uint32_t needed = v->order.cold ? CLUSTER_VERSION_3 : CLUSTER_VERSION_2;
+    const char *option = v->order.cold ? " (COLD)" : "";
+    if (v->erases) {
+        needed = CLUSTER_VERSION_4;
+        option = " (ERASE)";
+    }
+    if (catalog_cluster_version(x->context->catalog) < needed) {
+        struct err e;
+        (void)cluster_version_refuse(&e, ERR_STATE, needed, "%s%s", x->tag, option);
+        sql_fail_with(x->context, &e);
+    }
+}
+
+/* The values of a table are also in the buckets of its materialized views, and in the change log. */
+static void add_derived_visits(struct sql_execution *x, const struct tsdb_view *view,
+                               struct sql_list *visits)
+{
+    const struct catalog *catalog = view->version->catalog;
+    for (uint32_t i = 0, count = visits->count; i < count; i++) {
+        const struct visit *visit = visits->items[i];
+        const struct table *t = catalog_table_of_id(catalog, visit->table_id);
+        const struct table *rollup = NULL;
+        for (size_t at = 0; (rollup = sql_next_view_of(catalog, t, &at)) != NULL;) {
+            add_visit(x, view, rollup->store, visits);
+        }
+    }
+    if (catalog_internal_table(catalog) != NULL) {
+        add_visit(x, view, catalog_internal_table(catalog), visits);
+    }
+}
+
+static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_view *view)
+{
+    const struct vacuum_tree *v = x->tree;
+    const struct catalog *bound = x->context->catalog;
+    struct sql_list visits = {0};
+    struct sql_class k;
+    x->context->catalog = view->version->catalog;
+    check_version(x);
+    for (size_t at = 0; v->tables.count == 0 && sql_class_next_stored(x->context, &at, &k);) {
+        add_visit(x, view, k.stored, &visits);
+    }
+    struct catalog *own = sql_temporary_join_catalog(
+        x->transaction,
+        catalog_ref(sql_transaction_defined_on(x->transaction, view->version->catalog)));
+    x->context->catalog = own;
+    for (uint32_t i = 0; i < v->tables.count; i++) {
+        struct sql_targets all;
+        struct sql_table_name name = *(const struct sql_table_name *)v->tables.items[i];
+        /* vacuumdb also names the system catalogs, which store nothing. */
+        bool is_found = sql_class_of_name(x->context, name, &k);
+        bool is_catalog = is_found && k.virtual != NULL;
+        if (is_found && v->erases && k.kind == 'm') {
+            uint64_t source_id = k.stored->declared.rollup.source_id;
+            add_named_visit(x, view, catalog_table_of_id(own, source_id), &visits);
+        } else if (is_found && !is_catalog && k.kind != 'r') {
+            sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                               "skipping \"%s\", which is not a table", name.name);
+        } else if (!is_catalog && sql_targets_bind(x->arena, name, (struct sql_list){0}, &all)) {
+            add_named_visit(x, view, all.table, &visits);
+        }
+    }
+    x->context->catalog = bound;
+    catalog_unref(own);
+    if (v->erases && (visits.count > 0 || v->tables.count == 0)) {
+        add_derived_visits(x, view, &visits);
+    }
+    return visits;
+}
+
+/* Returns the index of the command; 0 after an error. */
+static uint64_t propose(struct sql_execution *x, struct vacuum_order order, struct sql_list visits)
+{
+    struct buf body = {0};
+    struct tsdb_result result;
+    struct err e;
+    order.time_ms = (uint64_t)(x->backend->now_ns(x->backend->self) / 1000000);
+    vacuum_put_order(&body, &order);
+    for (uint32_t i = 0; i < visits.count; i++) {
+        const struct visit *visit = visits.items[i];
+        vacuum_put_table(&body, visit->table_id, visit->live_rows);
+    }
+    bool ok = x->backend->propose(x->backend->self, COMMAND_VACUUM, buf_bytes(&body), &result,
+                                  &e) == ERR_OK ||
+              sql_fail_with(x->context, &e);
+    buf_deinit(&body);
+    return ok ? result.index : 0;
+}
+
+/* --- waiting --- */
+
+struct watch {
+    uint64_t generation; /* of the memory tables, which changes with each checkpoint */
+    uint64_t stalled_ms; /* when to warn */
+    uint64_t progress_ms;
+    uint64_t thawing_ms; /* when to ask whether something blocks that */
+};
+
+static struct stored_amount freed_of(const struct tsdb_view *view, const struct visit *visit)
+{
+    const struct vacuum_table *record = vacuum_state_find(view->version->vacuum, visit->table_id);
+    return record != NULL ? record->freed : (struct stored_amount){0};
+}
+
+static void tell_progress(struct sql_execution *x, const struct tsdb_view *view,
+                          struct sql_list visits, struct watch *w)
+{
+    uint64_t now_ms = x->backend->monotonic_ms(x->backend->self);
+    if (view->version->active->generation != w->generation) {
+        w->generation = view->version->active->generation;
+        w->stalled_ms = now_ms + STALLED_MS;
+    } else if (now_ms >= w->stalled_ms) {
+        w->stalled_ms = UINT64_MAX;
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                           "the vacuum has finished no part for %d s: the part is large, or it "
+                           "waits for disk space or a repair (see `tidemark status`)",
+                           STALLED_MS / 1000);
+    }
+    if (((const struct vacuum_tree *)x->tree)->verbose && now_ms >= w->progress_ms) {
+        uint64_t size = 0;
+        for (uint32_t i = 0; i < visits.count; i++) {
+            size += freed_of(view, visits.items[i]).size;
+        }
+        w->progress_ms = now_ms + PROGRESS_MS;
+        sql_session_notice(x->session, "INFO", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "vacuuming: %" PRIu64 " bytes freed so far", size);
+    }
+}
+
+static void tell_thawing(struct sql_execution *x, struct watch *w)
+{
+    uint64_t now_ms = x->backend->monotonic_ms(x->backend->self);
+    if (!((const struct vacuum_tree *)x->tree)->order.cold || now_ms < w->thawing_ms) {
+        return;
+    }
+    struct sql_tier_figures f = {0};
+    w->thawing_ms = now_ms + PROGRESS_MS;
+    if (sql_figures_read(x->context, SQL_FIGURES_TIER, &f) && f.thawing.text[0] != '\0') {
+        w->thawing_ms = UINT64_MAX;
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                           "the vacuum waits for cold parts: %s", f.thawing.text);
+    }
+}
+
+static bool await_end(struct sql_execution *x, uint64_t index, struct sql_list visits)
+{
+    const struct sql_backend *b = x->backend;
+    const struct vacuum_tree *v = x->tree;
+    struct watch w = {.progress_ms = b->monotonic_ms(b->self) + PROGRESS_MS};
+    bool ended = false;
+    w.thawing_ms = w.progress_ms;
+    while (!ended && (v->erases ? sql_erasure_can_go_on(x) : sql_continue(x->context))) {
+        b->pause(b->self, POLL_MS);
+        tell_thawing(x, &w);
+        struct tsdb_view *view = pin(x, true);
+        if (view != NULL) {
+            ended = vacuum_state_has_done(view->version->vacuum, index, v->order.cold);
+            tell_progress(x, view, visits, &w);
+            b->unpin(b->self, view);
+        }
+    }
+    struct err e; /* The run ends when its last checkpoint begins. Files go when that one ends. */
+    if (ended && b->checkpoint(b->self, &e) != ERR_OK) {
+        sql_fail_with(x->context, &e);
+    }
+    if (sql_failed(x->context) && !v->erases) {
+        sql_hint(x->context, "The vacuum goes on in the background.");
+    }
+    return !sql_failed(x->context);
+}
+
+/* --- reports --- */
+
+static void report_table(struct sql_execution *x, const struct tsdb_view *view,
+                         const struct visit *visit)
+{
+    struct stored_amount freed = freed_of(view, visit);
+    struct stored_amount left = vacuum_stored_amount(view->version->parts, visit->table_id);
+    sql_session_notice(x->session, "INFO", SQLSTATE_SUCCESSFUL_COMPLETION,
+                       "finished vacuuming \"%s\": removed %" PRIu64 " rows and %" PRIu64
+                       " bytes from disk, %" PRIu64 " rows and %" PRIu64
+                       " bytes remain; undo released: %" PRIu64 " rows, %" PRIu64 " bytes",
+                       visit->name, freed.row_count, freed.size, left.row_count, left.size,
+                       visit->dead_rows, visit->undo_size);
+}
+
+static void report_holders(struct sql_execution *x, const struct tsdb_view *view, uint64_t index)
+{
+    struct sql_list sessions = sql_vacuum_sessions(x->arena);
+    const struct sql_activity_record *oldest = NULL;
+    for (uint32_t i = 0; i < sessions.count; i++) {
+        const struct sql_activity_record *s = sessions.items[i];
+        if (s->transaction.xmin != 0 &&
+            (oldest == NULL || s->transaction.xmin < oldest->transaction.xmin)) {
+            oldest = s;
+        }
+    }
+    if (view->held_size > 0 && oldest != NULL) {
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "%" PRIu64 " bytes of old files stay on this node while older snapshots "
+                           "read them: oldest xmin %" PRIu64 ", of process %" PRId32,
+                           view->held_size, oldest->transaction.xmin, oldest->process_id);
+    } else if (view->held_size > 0) {
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "%" PRIu64 " bytes of old files stay on this node while scans read them",
+                           view->held_size);
+    } else if (((const struct vacuum_tree *)x->tree)->verbose) {
+        sql_session_notice(
+            x->session, "INFO", SQLSTATE_SUCCESSFUL_COMPLETION,
+            "removable cutoff: %" PRIu64 "; no snapshot on this node holds files back", index);
+    }
+}
+
+static void vacuum(struct sql_execution *x, uint64_t index, struct sql_list visits)
+{
+    bool verbose = ((const struct vacuum_tree *)x->tree)->verbose;
+    for (uint32_t i = 0; verbose && i < visits.count; i++) {
+        const struct visit *visit = visits.items[i];
+        sql_session_notice(x->session, "INFO", SQLSTATE_SUCCESSFUL_COMPLETION, "vacuuming \"%s\"",
+                           visit->name);
+    }
+    struct tsdb_view *view = await_end(x, index, visits) ? pin(x, true) : NULL;
+    if (view == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; verbose && i < visits.count; i++) {
+        report_table(x, view, visits.items[i]);
+    }
+    if (!((const struct vacuum_tree *)x->tree)->erases) { /* that waits for the holders */
+        report_holders(x, view, index);
+    }
+    x->backend->unpin(x->backend->self, view);
+}
+
+/* Returns the index of the command; 0 after an error. */
+static uint64_t start(struct sql_execution *x, struct sql_list visits)
+{
+    const struct vacuum_tree *v = x->tree;
+    uint64_t index = sql_failed(x->context) ? 0 : propose(x, v->order, visits);
+    for (uint32_t i = 0; index != 0 && v->verbose && v->order.analyzes && i < visits.count; i++) {
+        const struct visit *visit = visits.items[i];
+        sql_session_notice(x->session, "INFO", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "analyzed \"%s\": %" PRIu64 " live rows, about %" PRIu64 " dead rows",
+                           visit->name, visit->live_rows, visit->dead_rows);
+    }
+    if (index != 0 && v->order.vacuums) {
+        vacuum(x, index, visits);
+    }
+    return index;
+}
+
+static void vacuum_again(struct sql_execution *x, bool full, struct sql_list visits)
+{
+    struct vacuum_order order = {.vacuums = true, .full = full, .cold = true};
+    (void)await_end(x, propose(x, order, visits), visits);
+}
+
+static void erase(struct sql_execution *x, struct sql_list visits)
+{
+    uint64_t *ids = sql_new(x->arena, visits.count + 1, sizeof *ids);
+    for (uint32_t i = 0; i < visits.count; i++) {
+        ids[i] = ((const struct visit *)visits.items[i])->table_id;
+    }
+    struct sql_erasure *er = sql_erasure_begin(x, ids, visits.count);
+    uint64_t index = start(x, visits);
+    if (sql_erasure_recall(er, index)) {
+        vacuum_again(x, false, visits);
+    }
+    if (sql_erasure_has_lost_table(er)) {
+        vacuum_again(x, true, (struct sql_list){0}); /* a full one takes all dropped tables */
+    }
+    sql_erasure_finish(er, index);
+    sql_hint(x->context, "The erasure is not complete. Run it again."); /* if it has failed */
+}
+
+static void run(struct sql_execution *x)
+{
+    const struct vacuum_tree *v = x->tree;
+    struct sql_transaction *t = x->transaction;
+    if (v->order.vacuums &&
+        (t->state != SQL_IMPLICIT || t->steps.size > 0 || t->now.deferred_count > 0)) {
+        sql_fail(x->context, SQLSTATE_ACTIVE_SQL_TRANSACTION,
+                 "VACUUM cannot run inside a transaction block");
+        sql_hint(x->context, "Commit first, and send VACUUM as a query of its own.");
+        return;
+    }
+    if (v->order.vacuums) {
+        sql_transaction_drop_snapshot(t); /* of earlier queries in the same text */
+    }
+    struct tsdb_view *view = pin(x, false);
+    if (view == NULL) {
+        return;
+    }
+    struct sql_list visits = list_visits(x, view);
+    x->backend->unpin(x->backend->self, view);
+    if (sql_failed(x->context) || (v->tables.count > 0 && visits.count == 0)) {
+        return;
+    }
+    if (v->erases) {
+        erase(x, visits);
+    } else {
+        (void)start(x, visits);
+    }
+}
+
+static const struct sql_statement_kind kinds[] = {
+    {"vacuum", "VACUUM", 0, parse_vacuum, NULL, run},
+    {"analyze", "ANALYZE", 0, parse_analyze, NULL, run},
+    {"analyse", "ANALYZE", 0, parse_analyze, NULL, run},
+};
+const struct sql_statement_set sql_vacuum_statements = {kinds, SQL_COUNT(kinds)};

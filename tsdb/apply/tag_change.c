@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/apply/tag_change.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "proto/tidemark/v1/data.fields.h"
+#include "tsdb/apply/row_insert.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/changes/change_capture.h"
+#include "tsdb/query/scan_protobuf.h"
+#include "tsdb/query/series_search.h"
+#include "tsdb/rollup/rollup_hooks.h"
+
+struct change {
+    struct scan_request request; /* which series */
+    struct tag_values values;
+};
+
+/* Around the ids of the series that have changed. */
+struct changed_ids {
+    uint64_t first;
+    uint64_t last;
+};
+
+static void add_id(struct changed_ids *ids, uint64_t id)
+{
+    ids->first = id < ids->first ? id : ids->first;
+    ids->last = id > ids->last ? id : ids->last;
+}
+
+static void close_change(struct change *c)
+{
+    tag_values_deinit(&c->values);
+    scan_request_deinit(&c->request);
+}
+
+static enum err_code open_change(struct change *c, const struct catalog *catalog,
+                                 struct bytes request, struct err *e)
+{
+    *c = (struct change){0};
+    enum err_code code = scan_protobuf_read_delete(&c->request, catalog, request, false, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = tag_values_init(&c->values, c->request.table, request, PB_SET_TAGS_REQUEST_VALUES, e);
+    if (code != ERR_OK) {
+        close_change(c);
+    }
+    return code;
+}
+
+enum err_code tag_change_check(const struct catalog *catalog, struct bytes request, struct err *e)
+{
+    struct change c;
+    enum err_code code = open_change(&c, catalog, request, e);
+    if (code == ERR_OK) {
+        close_change(&c);
+    }
+    return code;
+}
+
+/* --- carrying it out --- */
+
+typedef void series_visitor(struct tsdb *db, struct series_set *set, struct series *s,
+                            uint64_t index, struct bytes tags);
+
+static void set_tags(struct tsdb *db, struct series_set *set, struct series *s, uint64_t index,
+                     struct bytes tags)
+{
+    size_t size = sizeof(struct changed_tags) + series_tags(s, UINT64_MAX).size;
+    versions_discard(&db->versions, series_set_tags(set, s, index, tags), size, mem_free);
+}
+
+/* How many series match; *size, what their tags take more than before. NULL: only looks. */
+static uint64_t visit(struct tsdb *db, const struct change *c, uint64_t index,
+                      series_visitor *visitor, int64_t *size)
+{
+    struct series_set *set = c->request.table->series;
+    struct series_search search;
+    struct buf tags = {0};
+    struct changed_ids ids = {UINT64_MAX, 0};
+    uint64_t found = 0;
+    *size = 0;
+    series_search_init_current(&search, &c->request);
+    while (series_search_next(&search) != NULL) {
+        struct series *s = series_set_at(set, series_search_position(&search));
+        found++;
+        if (tag_values_change(&c->values, series_tags(s, UINT64_MAX), &tags)) {
+            *size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
+            if (visitor != NULL) {
+                change_capture_tags(db, c->request.table, series_tags(s, UINT64_MAX),
+                                    buf_bytes(&tags));
+                visitor(db, set, s, index, buf_bytes(&tags));
+                add_id(&ids, s->id);
+            }
+        }
+    }
+    series_search_deinit(&search);
+    buf_deinit(&tags);
+    rollup_note_tags(db, c->request.table->id, ids.first, ids.last, index);
+    return found;
+}
+
+static void end_change(struct tsdb *db, struct series_set *set, uint64_t index, int64_t size)
+{
+    series_set_resize(set, size);
+    void *past = series_set_forget_past(set, index);
+    versions_discard(&db->versions, past, series_past_size(past), series_free_past);
+    db->series_size += (uint64_t)size;
+    db_grow_manifest(db, size > 0 ? (uint64_t)size : 0);
+    versions_put(&db->versions, versions_copy(&db->versions)); /* so that the old ones go */
+}
+
+void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const struct bytes *keys,
+                         size_t key_count, uint64_t index)
+{
+    struct series_set *set = values->table->series;
+    struct buf tags = {0};
+    struct changed_ids ids = {UINT64_MAX, 0};
+    int64_t size = 0;
+    for (size_t i = 0; i < key_count; i++) {
+        struct series *s = series_set_find(set, series_key_hash(keys[i]), keys[i]);
+        if (s != NULL && tag_values_change(values, series_tags(s, UINT64_MAX), &tags)) {
+            size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
+            change_capture_tags(db, values->table, series_tags(s, UINT64_MAX), buf_bytes(&tags));
+            set_tags(db, set, s, index, buf_bytes(&tags));
+            add_id(&ids, s->id);
+        }
+    }
+    buf_deinit(&tags);
+    rollup_note_tags(db, values->table->id, ids.first, ids.last, index);
+    end_change(db, set, index, size);
+}
+
+void tag_change_erase_dropped(struct tsdb *db, const struct table *t, uint64_t index)
+{
+    if (t->tag_id_next == t->tag_count) {
+        return; /* it has never lost a tag */
+    }
+    struct tag_values unchanged;
+    enum err_code code = tag_values_init(&unchanged, t, (struct bytes){0}, 0, NULL);
+    CHECK(code == ERR_OK);
+    struct buf tags = {0};
+    int64_t size = 0;
+    for (size_t i = 0; i < series_set_count(t->series); i++) {
+        struct series *s = series_set_at(t->series, i);
+        if (tag_values_change(&unchanged, series_tags(s, UINT64_MAX), &tags)) {
+            size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
+            set_tags(db, t->series, s, index, buf_bytes(&tags));
+        }
+    }
+    buf_deinit(&tags);
+    tag_values_deinit(&unchanged);
+    end_change(db, t->series, index, size);
+}
+
+enum err_code tag_change_apply(struct tsdb *db, struct bytes request, uint64_t index,
+                               uint64_t *series, struct err *e)
+{
+    struct change c;
+    int64_t size = 0;
+    *series = 0;
+    enum err_code code = open_change(&c, db->versions.current->catalog, request, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    *series = visit(db, &c, index, NULL, &size);
+    code = row_insert_check_room(db, 0, size > 0 ? (uint64_t)size : 0, e);
+    if (code == ERR_OK) {
+        struct series_set *set = c.request.table->series;
+        (void)visit(db, &c, index, set_tags, &size);
+        end_change(db, set, index, size);
+    }
+    close_change(&c);
+    return code;
+}

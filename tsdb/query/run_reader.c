@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/query/run_reader.h"
+
+#include "base/check.h"
+#include "base/idle_memory.h"
+#include "base/mem.h"
+#include "tsdb/codec/column_loops.h"
+#include "tsdb/codec/string_handle.h"
+#include "tsdb/store/column_cache.h"
+
+enum {
+    STEP_ROWS = 1024,
+    COLUMNS_MAX = 128,    /* a cursor holds several stripes of each */
+    VALUE_SIZE = 4,       /* in the cache, about */
+    BLOCK_ROWS_MIN = 256, /* for a stripe of its own */
+    SPARSE_ROWS_MAX = 32, /* of a step, whose cache misses in all columns should overlap */
+    IDLE_STEPS = 15,      /* that a sieve skips after one in which most rows have passed */
+};
+
+struct run_reader {
+    const struct scan_request *request;
+    struct column_cursor *cursor;
+    struct column_run run; /* what is left of it */
+    uint8_t keep[STEP_ROWS];
+    uint16_t listed[STEP_ROWS];
+    uint8_t idle[]; /* by sieve: the steps to skip */
+};
+
+static bool fits_in_cache(const struct tsdb_view *v, const struct scan_request *r)
+{
+    const struct part_set *parts = v->version->parts;
+    uint64_t row_count = 0;
+    for (size_t vgroup = 0; vgroup < VGROUP_COUNT; vgroup++) {
+        for (size_t i = 0; i < parts->local_counts[vgroup]; i++) {
+            const struct extent *x =
+                extents_find(part_extents(parts->local[vgroup][i]), r->table->id);
+            bool is_read = x != NULL && x->time_last >= r->from && x->time_first <= r->until;
+            row_count += is_read ? x->row_count : 0;
+        }
+    }
+    size_t size = part_cache_limit(v->column_cache) + idle_memory_limit();
+    return row_count <= size / VALUE_SIZE / (r->read_count + 1);
+}
+
+/* Small blocks gain from being read together. Large ones gain only if they stay in the cache. */
+static bool is_served(const struct tsdb_view *v, const struct scan_request *r)
+{
+    bool needs_little = r->predicate_count == 0 && r->limit < STEP_ROWS;
+    if (v->column_cache == NULL || r->newest || needs_little || r->read_count > COLUMNS_MAX) {
+        return false;
+    }
+    return table_has_row_ids(r->table) ||
+           (table_traits(r->table)->keeps_equal_times && r->shares_strings &&
+            r->aggregate_count == 0 && r->order == SCAN_BY_SERIES && fits_in_cache(v, r));
+}
+
+struct run_reader *run_reader_open(const struct tsdb_view *v, const struct scan_request *request,
+                                   const struct rows *like)
+{
+    if (!is_served(v, request)) {
+        return NULL;
+    }
+    struct run_reader *r = mem_zalloc(sizeof *r + request->sieve_count);
+    r->request = request;
+    r->cursor = column_cursor_open(v->column_cache, like);
+    return r;
+}
+
+void run_reader_close(struct run_reader *r)
+{
+    if (r != NULL) {
+        column_cursor_close(r->cursor);
+        mem_free(r);
+    }
+}
+
+bool run_reader_take(struct run_reader *r, struct row_merge *m, int64_t *time)
+{
+    CHECK(!run_reader_has_rows(r));
+    int64_t until = 0;
+    struct part_source *s = row_merge_next_run(m, &until);
+    if (s == NULL ||
+        (s->block.row_count < BLOCK_ROWS_MIN && !table_has_row_ids(r->request->table)) ||
+        !column_cursor_take(r->cursor, s, until, &r->run)) {
+        return false;
+    }
+    if (run_reader_has_rows(r)) {
+        *time = r->run.time_last;
+    }
+    return true;
+}
+
+bool run_reader_has_rows(const struct run_reader *r)
+{
+    return r != NULL && r->run.first < r->run.end;
+}
+
+void run_reader_drop_rows(struct run_reader *r)
+{
+    if (r != NULL) {
+        r->run.first = r->run.end;
+    }
+}
+
+/* --- choosing rows --- */
+
+/* False: the codes cannot answer. */
+static bool test_codes(struct run_reader *r, const struct predicate *p, struct flat_rows rows)
+{
+    const struct flat_column *c = r->run.columns[p->column];
+    if (p->comparison == COMPARISON_IS_NULL || p->comparison == COMPARISON_IS_NOT_NULL) {
+        return false;
+    }
+    if (c->entry_count > 0) {
+        uint8_t passes[FLAT_ENTRIES_MAX];
+        for (size_t i = 0; i < c->entry_count; i++) {
+            passes[i] = predicate_holds_for_text(p, string_handle_text(c->heap, c->entries[i]));
+        }
+        flat_column_keep_entries(c, rows, passes, r->keep);
+    } else if (c->has_strings || value_is_real(p->type) || value_order_bit(p->type) != 0 ||
+               p->comparison == COMPARISON_NOT_EQUAL) {
+        return false;
+    } else {
+        flat_column_keep_range(c, rows, p->low, p->high, r->keep);
+    }
+    const uint8_t *nulls = c->nulls;
+    for (size_t i = 0; nulls != NULL && i < rows.count; i++) {
+        r->keep[i] &= nulls[rows.first + i] ^ 1;
+    }
+    return true;
+}
+
+/* Works in the free space behind 'space'. */
+static void test_values(struct run_reader *r, const struct predicate *p, struct flat_rows rows,
+                        struct rows *space)
+{
+    struct rows_column *to = &space->columns[p->column];
+    size_t heap_size = space->heap.size;
+    bool any_null = to->any_null;
+    flat_column_read(r->run.columns[p->column], rows, true, space, to);
+    predicate_judge(p, space, space->count, space->count + rows.count, r->keep);
+    space->heap.size = heap_size;
+    to->any_null = any_null;
+}
+
+static bool is_among_texts(const struct query_sieve *s, struct bytes text)
+{
+    for (size_t i = 0; i < s->text_count; i++) {
+        if (bytes_equal(text, s->texts[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void sift_texts(struct run_reader *r, const struct query_sieve *s, struct flat_rows rows)
+{
+    const struct flat_column *c = r->run.columns[s->column];
+    if (c->entry_count > 0) {
+        uint8_t passes[FLAT_ENTRIES_MAX];
+        for (size_t i = 0; i < c->entry_count; i++) {
+            passes[i] = is_among_texts(s, string_handle_text(c->heap, c->entries[i]));
+        }
+        flat_column_keep_entries(c, rows, passes, r->keep);
+        return;
+    }
+    /* Whether a stripe has a dictionary depends on its extent, and the result must not. */
+    for (size_t i = 0; i < rows.count; i++) {
+        r->keep[i] = r->keep[i] != 0 && is_among_texts(s, flat_column_text(c, rows.first + i));
+    }
+}
+
+static struct flat_rows sift_words(struct run_reader *r, size_t index, struct flat_rows rows)
+{
+    const struct query_sieve *s = &r->request->sieves[index];
+    if (r->idle[index] > 0) {
+        r->idle[index]--;
+        return rows;
+    }
+    size_t kept = flat_column_list_members(r->run.columns[s->column], rows, s->words, r->listed);
+    r->idle[index] = kept > rows.count - rows.count / 4 && kept > IDLE_STEPS ? IDLE_STEPS : 0;
+    return kept < rows.count ? (struct flat_rows){rows.first, r->listed, kept} : rows;
+}
+
+static struct flat_rows choose_rows(struct run_reader *r, struct flat_rows rows, struct rows *space)
+{
+    const struct scan_request *q = r->request;
+    memset(r->keep, 1, rows.count);
+    for (size_t i = 0; i < q->predicate_count; i++) {
+        if (!test_codes(r, &q->predicates[i], rows)) {
+            test_values(r, &q->predicates[i], rows, space);
+        }
+        if (memchr(r->keep, 1, rows.count) == NULL) {
+            return (struct flat_rows){0};
+        }
+    }
+    for (size_t i = 0; i < q->sieve_count; i++) {
+        if (q->sieves[i].words == NULL) {
+            sift_texts(r, &q->sieves[i], rows);
+        }
+    }
+    if (memchr(r->keep, 0, rows.count) != NULL) {
+        rows.count = column_loops()->list_kept(r->keep, rows.count, r->listed);
+        rows.listed = r->listed;
+    }
+    for (size_t i = 0; i < q->sieve_count && rows.count > 0; i++) {
+        if (q->sieves[i].words != NULL) {
+            rows = sift_words(r, i, rows);
+        }
+    }
+    return rows;
+}
+
+/* --- reading --- */
+
+/* A step takes too little of each column for the processor to load the next one by itself. */
+static void prefetch_tested(const struct run_reader *r, struct flat_rows rows)
+{
+    const struct scan_request *q = r->request;
+    for (size_t i = 0; i < q->predicate_count; i++) {
+        flat_column_prefetch(r->run.columns[q->predicates[i].column], rows);
+    }
+    for (size_t i = 0; i < q->sieve_count; i++) {
+        flat_column_prefetch(r->run.columns[q->sieves[i].column], rows);
+    }
+}
+
+size_t run_reader_read(struct run_reader *r, struct rows *out, size_t count_max)
+{
+    const struct scan_request *q = r->request;
+    size_t count = r->run.end - r->run.first;
+    count = count < count_max ? count : count_max;
+    count = count < STEP_ROWS ? count : STEP_ROWS;
+    if (count == 0) {
+        return 0;
+    }
+    rows_reserve(out, count);
+    prefetch_tested(r, (struct flat_rows){r->run.first + count, NULL, count});
+    struct flat_rows rows = choose_rows(r, (struct flat_rows){r->run.first, NULL, count}, out);
+    r->run.first += count;
+    if (rows.count == 0) {
+        return count;
+    }
+    for (size_t i = 0; rows.count <= SPARSE_ROWS_MAX && i < out->column_count; i++) {
+        flat_column_prefetch(r->run.columns[i], rows);
+    }
+    uint64_t *times = (uint64_t *)out->times + out->count;
+    if (q->ignores_times) {
+        memset(times, 0, rows.count * sizeof *times);
+    } else {
+        flat_column_words(r->run.columns[out->column_count], rows, times);
+    }
+    for (size_t i = 0; i < out->column_count; i++) {
+        struct rows_column *to = &out->columns[i];
+        if (i < q->result_count || q->aggregate_count > 0 || !q->shares_strings) {
+            flat_column_read(r->run.columns[i], rows, q->shares_strings, out, to);
+        } else { /* SQL has named it only in a filter */
+            memset(to->words + out->count, 0, rows.count * sizeof *to->words);
+            memset(to->nulls + out->count, 0, rows.count);
+        }
+    }
+    out->count += rows.count;
+    return count;
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/tsdb_series.h"
+
+#include "tsdb/series/series_growth.h"
+#include "tsdb/state/db.h"
+
+void tsdb_series_set_budget(struct tsdb *db, uint64_t size)
+{
+    atomic_store_explicit(&db->series_budget, size, memory_order_relaxed);
+}
+
+uint64_t tsdb_series_budget(const struct tsdb *db)
+{
+    return atomic_load_explicit(&db->series_budget, memory_order_relaxed);
+}
+
+uint64_t tsdb_series_memory(const struct tsdb *db)
+{
+    return atomic_load_explicit(&db->series_memory, memory_order_relaxed);
+}
+
+static uint64_t budget_reached(const struct tsdb *db)
+{
+    uint64_t budget = tsdb_series_budget(db);
+    return tsdb_series_memory(db) >= budget ? budget : 0;
+}
+
+struct series_limits tsdb_series_limits(struct tsdb *db)
+{
+    struct version *v = versions_pin(&db->versions);
+    struct series_limits limits = series_limits_of(v->catalog, v->settings);
+    version_unpin(v);
+    limits.budget_reached = budget_reached(db);
+    return limits;
+}
+
+enum err_code db_check_series_budget(const struct tsdb *db, const struct version *v,
+                                     const struct command *command, struct err *e)
+{
+    uint64_t budget = budget_reached(db);
+    if (budget == 0 || !command_adds_rows(command->kind)) {
+        return ERR_OK;
+    }
+    struct series_limits limits = series_limits_of(v->catalog, v->settings);
+    limits.budget_reached = budget;
+    return series_growth_check(&limits, v->catalog, command, e);
+}
+
+enum err_code db_check_table_series(const struct tsdb *db, const struct command *command,
+                                    struct err *e)
+{
+    const struct version *v = db->versions.current;
+    if (!command_adds_rows(command->kind) ||
+        settings_value(v->settings, SETTING_KEY_SERIES_MAX_PER_TABLE) == 0) {
+        return ERR_OK;
+    }
+    struct series_limits limits = series_limits_of(v->catalog, v->settings);
+    return series_growth_check(&limits, v->catalog, command, e);
+}
+
+static bool is_near(uint64_t value, uint64_t limit)
+{
+    return limit > 0 && value >= limit - limit / 8;
+}
+
+bool tsdb_series_are_near_limit(struct tsdb *db)
+{
+    struct version *v = versions_pin(&db->versions);
+    struct series_limits limits = series_limits_of(v->catalog, v->settings);
+    struct series_usage usage = series_usage_of(v->catalog);
+    bool near = is_near(usage.count, limits.count_max) || is_near(usage.size, limits.size_max) ||
+                is_near(tsdb_series_memory(db), tsdb_series_budget(db));
+    const struct table *largest = series_largest_table(v->catalog);
+    near |= largest != NULL && is_near(series_set_count(largest->series), limits.table_count_max);
+    version_unpin(v);
+    return near;
+}
+
+uint64_t tsdb_series_files_size(const struct tsdb *db)
+{
+    return atomic_load_explicit(&db->series_files_size, memory_order_relaxed);
+}
+
+uint64_t tsdb_series_removed(const struct tsdb *db)
+{
+    return atomic_load_explicit(&db->series_removed, memory_order_relaxed);
+}
