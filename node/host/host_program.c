@@ -23,6 +23,7 @@
 #include "node/disk/salvage.h"
 #include "node/host/host.h"
 #include "node/service/process_stats.h"
+#include "promql/promql_api.h"
 #include "s3/bucket_io.h"
 #include "s3/s3_store.h"
 
@@ -347,6 +348,7 @@ static enum err_code load(const struct host_program *program, struct config *con
 
 int host_program_run(const struct host_program *program)
 {
+    promql_register_sql_function();
     struct config *config = &(struct config){0};
     struct err e;
     struct archive_replay_options archive = {.shelf.io = program->io};

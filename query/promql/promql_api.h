@@ -17,4 +17,7 @@ extern const struct sql_language promql_language;
  * before the first write has created the database. */
 bool promql_is_health_check(const struct sql_language_call *call);
 
+/* Makes promql() available in SQL. Call it before the process starts a thread. */
+void promql_register_sql_function(void);
+
 #endif

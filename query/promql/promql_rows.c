@@ -161,4 +161,8 @@ static const struct sql_function functions[] = {
     PROMQL("query,start,finish,step", SQL_TEXT, SQL_TIMESTAMPTZ, SQL_TIMESTAMPTZ, SQL_INTERVAL),
 };
 
-const struct sql_function_set sql_promql_functions = {functions, SQL_COUNT(functions)};
+void promql_register_sql_function(void)
+{
+    static const struct sql_function_set set = {functions, SQL_COUNT(functions)};
+    sql_function_set_register(&set);
+}

@@ -75,6 +75,11 @@ static int promql_status_of(const char *state)
     return sqlstate_is(state, SQLSTATE_OUT_OF_MEMORY) ? 503 : 400;
 }
 
+__attribute__((constructor)) static void promql_fixture_register(void)
+{
+    promql_register_sql_function();
+}
+
 UNUSED_OK static void promql_fixture_open(struct promql_fixture *f)
 {
     *f = (struct promql_fixture){.client = &f->session.client};

@@ -57,12 +57,25 @@ static const struct sql_function_set *const sets[] = {
     &sql_tier_functions,
     &sql_uuid_functions,
     &sql_server_functions,
-    &sql_promql_functions,
 };
 /* clang-format on */
 
+/* The set of another component, which follows the built-in sets. */
+static const struct sql_function_set *registered;
+
+void sql_function_set_register(const struct sql_function_set *set)
+{
+    if (registered != set) {
+        CHECK(registered == NULL);
+        registered = set;
+    }
+}
+
 const struct sql_function_set *sql_function_set_at(size_t index)
 {
+    if (index == SQL_COUNT(sets)) {
+        return registered;
+    }
     return index < SQL_COUNT(sets) ? sets[index] : NULL;
 }
 
@@ -77,9 +90,10 @@ size_t sql_function_arity(const struct sql_function *f)
 
 const struct sql_function *sql_function_named(const char *name)
 {
-    for (size_t i = 0; i < SQL_COUNT(sets); i++) {
-        for (size_t j = 0; j < sets[i]->count; j++) {
-            const struct sql_function *f = &sets[i]->functions[j];
+    const struct sql_function_set *set = NULL;
+    for (size_t i = 0; (set = sql_function_set_at(i)) != NULL; i++) {
+        for (size_t j = 0; j < set->count; j++) {
+            const struct sql_function *f = &set->functions[j];
             if (f->name[0] == name[0] && strcmp(f->name, name) == 0) {
                 return f;
             }

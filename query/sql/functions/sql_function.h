@@ -164,8 +164,6 @@ extern const struct sql_function_set sql_advisory_functions;
 extern const struct sql_function_set sql_slot_functions;
 extern const struct sql_function_set sql_change_functions;
 
-/* In promql/. */
-extern const struct sql_function_set sql_promql_functions;
 /* In tables/. */
 extern const struct sql_function_set sql_sequence_functions;
 /* In hypertables/. */
@@ -231,6 +229,9 @@ extern const struct sql_function_set sql_sketch_functions;
 extern const struct sql_function_set sql_hyperloglog_functions;
 extern const struct sql_function_set sql_candlestick_functions;
 
+/* Adds the functions of a component above this one. A process can register one set, and does so
+ * before it starts a thread. */
+void sql_function_set_register(const struct sql_function_set *set);
 /* NULL after the last. */
 const struct sql_function_set *sql_function_set_at(size_t index);
 size_t sql_function_arity(const struct sql_function *f);
