@@ -21,22 +21,22 @@ list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/scripts/cmake")
 include(TidemarkFlags)
 include(TidemarkVersion)
 include(TidemarkLibraft)
-include(TidemarkRoom)
+include(TidemarkComponent)
 include(TidemarkProto)
 enable_testing()
 
-# The order does not matter to the linker; it is that of scripts/rooms.txt.
-set(rooms lib/base lib/io proto wal raft tsdb net/rpc formats/csv formats/parquet net/s3
+# The order does not matter to the linker; it is that of scripts/components.txt.
+set(components lib/base lib/io proto wal raft tsdb net/rpc formats/csv formats/parquet net/s3
     lib/locks query/sql ingest query/promql query/influxql node cli)
 if(TIDEMARK_TESTS)
-    list(APPEND rooms lib/testkit cluster-tests/sim bench cluster-tests scripts docker)
+    list(APPEND components lib/testkit cluster-tests/sim bench cluster-tests scripts docker)
 else()
     # Only what packaging/ installs is built.
     set(on_demand EXCLUDE_FROM_ALL)
 endif()
-foreach(room ${rooms})
-    if(EXISTS "${CMAKE_SOURCE_DIR}/${room}/CMakeLists.txt")
-        add_subdirectory(${room} ${on_demand})
+foreach(component ${components})
+    if(EXISTS "${CMAKE_SOURCE_DIR}/${component}/CMakeLists.txt")
+        add_subdirectory(${component} ${on_demand})
     endif()
 endforeach()
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Real processes: tidemarkd, and tidemarkd-faulty, which loses all unsynced
 # writes when it is killed. See README.md.
-tidemark_room(NAME cluster-tests DEPS base io proto rpc testkit TEST_PROGRAMS tidemarkd)
+tidemark_component(NAME cluster-tests DEPS base io proto rpc testkit TEST_PROGRAMS tidemarkd)
 target_compile_definitions(tidemark_cluster-tests PRIVATE
     _GNU_SOURCE "TEST_PROGRAM_DIR=\"${CMAKE_BINARY_DIR}/bin\"")
 tidemark_program(NAME tidemarkd-faulty SOURCES main_faulty.c DEPS node testkit)

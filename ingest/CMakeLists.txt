@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_room(NAME ingest DEPS base io proto tsdb csv sql LIBS m)
+tidemark_component(NAME ingest DEPS base io proto tsdb csv sql LIBS m)
 # Every machine computes the same doubles: no product and sum in one rounding.
 target_compile_options(tidemark_ingest PRIVATE -ffp-contract=off)

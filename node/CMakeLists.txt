@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_room(NAME node DEPS base io proto wal raft tsdb rpc s3 locks sql ingest promql influxql
+tidemark_component(NAME node DEPS base io proto wal raft tsdb rpc s3 locks sql ingest promql influxql
     LIBS uv TEST_DEPS node_solo node_live)
 add_subdirectory(console)
 target_link_libraries(tidemark_node PUBLIC tidemark_console_files)

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_proto_room()
+tidemark_proto_component()

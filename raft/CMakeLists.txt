@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Three tests compile their own copy of the repair code, with rules that they can switch off.
-tidemark_room(NAME raft DEPS base proto LIBS libraft TEST_DEPS raft_cluster
+tidemark_component(NAME raft DEPS base proto LIBS libraft TEST_DEPS raft_cluster
     TESTS_APART repair_cluster repair_judge repair_obligations)
 
 # Replicas on a seeded network and disk, for the tests of a whole replica.

@@ -88,7 +88,7 @@ class Tree:
             yield from (str(inside / name) for name in files)
 
     def read_rooms(self):
-        table = self.root / "scripts" / "rooms.txt"
+        table = self.root / "scripts" / "components.txt"
         for line in table.read_text().splitlines() if table.exists() else []:
             line = line.split("#")[0].strip()
             if not line:
@@ -99,7 +99,7 @@ class Tree:
             else:
                 self.rooms[name] = set(names.split())
         if not self.rooms:
-            self.report("scripts/rooms.txt", 0, "room", "no table of rooms")
+            self.report("scripts/components.txt", 0, "room", "no table of rooms")
 
     def c_files(self):
         return [f for f in self.files if f.is_c]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_room(NAME tsdb DEPS base io proto LIBS m TEST_DEPS ingest)
+tidemark_component(NAME tsdb DEPS base io proto LIBS m TEST_DEPS ingest)
 tidemark_program(NAME settings_doc SOURCES settings/main_settings_doc.c DEPS tsdb)
 # Every machine computes the same doubles: no product and sum in one rounding.
 target_compile_options(tidemark_tsdb PRIVATE -ffp-contract=off)

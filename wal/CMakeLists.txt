@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_room(NAME wal DEPS base io)
+tidemark_component(NAME wal DEPS base io)
 
 # The same library with switches that take one rule out each, for the test that
 # shows that every rule is needed.

@@ -17,7 +17,7 @@ struct exchange {
 void copy_source_deinit(struct copy_source *s)
 {
     buf_deinit(&s->statement);
-    s3_http_close(s->http);
+    http_client_close(s->http);
 }
 
 void copy_source_put_name(struct copy_source *s, const char *name)
@@ -79,27 +79,27 @@ enum err_code copy_source_run(struct copy_source *s, const char *database, copy_
     /* InfluxDB's max-row-limit does not apply to a chunked response. */
     char *url = mem_format("%s/query?epoch=ns&chunked=true&chunk_size=%d", s->url, CHUNK_ROWS);
     struct exchange x = {.response = {.take = take, .context = context}};
-    const struct s3_http_request request = {.peer = "InfluxDB",
-                                            .method = "POST",
-                                            .url = url,
-                                            .headers = buf_bytes(&headers),
-                                            .body = buf_bytes(&form),
-                                            .ca_bundle = s->ca_file,
-                                            .ca_option = "--source-ca-file",
-                                            .size_max = REFUSAL_SIZE_MAX,
-                                            .stall_ms = s->stall_ms,
-                                            .take = take_piece,
-                                            .taker = &x};
+    const struct http_client_request request = {.peer = "InfluxDB",
+                                                .method = "POST",
+                                                .url = url,
+                                                .headers = buf_bytes(&headers),
+                                                .body = buf_bytes(&form),
+                                                .ca_bundle = s->ca_file,
+                                                .ca_option = "--source-ca-file",
+                                                .size_max = REFUSAL_SIZE_MAX,
+                                                .stall_ms = s->stall_ms,
+                                                .take = take_piece,
+                                                .taker = &x};
     if (s->http == NULL) {
-        s->http = s3_http_open(io_posix());
+        s->http = http_client_open(io_posix());
     }
     long status = 0;
-    enum err_code code = s3_http_send(s->http, &request, &refusal, &status, e);
+    enum err_code code = http_client_send(s->http, &request, &refusal, &status, e);
     if (x.failure.code != ERR_OK) {
         *e = x.failure;
         code = e->code;
     } else if (code == ERR_OK) {
-        const char *version = s3_http_header(s->http, "x-influxdb-version");
+        const char *version = http_client_header(s->http, "x-influxdb-version");
         version += strspn(version, "v");
         s->is_version_2 = version[0] >= '2' && version[0] <= '9';
         code = status == 200 ? copy_response_end(&x.response, e)

@@ -4,7 +4,7 @@
 #define TIDEMARK_CLI_INFLUX_COPY_SOURCE_H
 
 #include "cli/influx/copy_response.h"
-#include "s3/s3_http.h"
+#include "s3/http_client.h"
 
 /* Starts with only the first group of fields set, which are borrowed. */
 struct copy_source {
@@ -14,7 +14,7 @@ struct copy_source {
     uint64_t stall_ms;
 
     struct buf statement; /* the caller writes the next one here */
-    struct s3_http *http;
+    struct http_client *http;
     bool is_version_2; /* or later, as the last response has said */
 };
 
@@ -25,7 +25,7 @@ void copy_source_put_name(struct copy_source *s, const char *name);
 /* Takes the time of a response's first row into an int64_t, which stays as it is without a row. */
 copy_series_take copy_source_take_time;
 /* Sends the statement, and empties it. Times come in nanoseconds. ERR_PERMISSION: InfluxDB refuses
- * the login, or the user lacks a right. Other errors are those of s3_http.h and copy_response.h. */
+ * the login, or the user lacks a right. Other errors are those of http_client.h and copy_response.h. */
 MUST_CHECK enum err_code copy_source_run(struct copy_source *s, const char *database,
                                          copy_series_take *take, void *context, struct err *e);
 

@@ -16,8 +16,8 @@
 #include "io/io_posix.h"
 #include "proto/ingest/body_encoding.h"
 #include "proto/wire.h"
+#include "s3/http_client.h"
 #include "s3/s3_endpoint.h"
-#include "s3/s3_http.h"
 
 #define PASSWORD_VARIABLE "TIDEMARK_SOURCE_PASSWORD"
 #define TOKEN_VARIABLE "TIDEMARK_SOURCE_TOKEN"
@@ -49,7 +49,7 @@ struct server {
     const char *ca_option; /* the flag, with its dashes */
     struct buf headers;    /* those of the flags, as copy_headers.h gives them */
     bool has_answered;     /* a read, with samples or without */
-    struct s3_http *http;
+    struct http_client *http;
     long status; /* of the last response */
     struct buf response;
 };
@@ -91,7 +91,7 @@ static enum err_code refuse(const struct server *s, enum err_code code, struct e
 
 /* Repeats the request for as long as --timeout says, or longer while the server throttles it. */
 static enum err_code send_patiently(struct copy *c, struct server *s,
-                                    const struct s3_http_request *request, struct err *e)
+                                    const struct http_client_request *request, struct err *e)
 {
     uint64_t backoff_ms = RETRY_MS;
     uint64_t failed_ms = 0;
@@ -99,7 +99,7 @@ static enum err_code send_patiently(struct copy *c, struct server *s,
     for (;;) {
         buf_reset(&s->response);
         s->status = 0;
-        enum err_code code = s3_http_send(s->http, request, &s->response, &s->status, e);
+        enum err_code code = http_client_send(s->http, request, &s->response, &s->status, e);
         bool is_throttled = code == ERR_OK && s->status == 429;
         if (is_throttled || (code == ERR_OK && s->status >= 500)) {
             code = refuse(s, ERR_UNAVAILABLE, e);
@@ -107,7 +107,7 @@ static enum err_code send_patiently(struct copy *c, struct server *s,
         uint64_t pause_ms = RETRY_MS;
         if (is_throttled) {
             uint64_t seconds = 0;
-            bool is_told = digits_read(bytes_str(s3_http_header(s->http, "retry-after")),
+            bool is_told = digits_read(bytes_str(http_client_header(s->http, "retry-after")),
                                        UINT32_MAX, &seconds);
             pause_ms = is_told && seconds > 0 ? seconds * 1000 : backoff_ms;
             backoff_ms = 2 * backoff_ms < RETRY_MS_MAX ? 2 * backoff_ms : RETRY_MS_MAX;
@@ -141,15 +141,15 @@ static enum err_code post(struct copy *c, struct server *s, const char *route, s
     buf_put_bytes(&headers, buf_bytes(&s->headers));
     buf_reset(&c->block);
     body_encoding_put_snappy(&c->block, message);
-    const struct s3_http_request request = {.peer = s->name,
-                                            .method = "POST",
-                                            .url = url,
-                                            .headers = buf_bytes(&headers),
-                                            .body = buf_bytes(&c->block),
-                                            .ca_bundle = ca_file != NULL ? ca_file : "",
-                                            .ca_option = s->ca_option,
-                                            .size_max = RESPONSE_SIZE_MAX,
-                                            .stall_ms = STALL_MS};
+    const struct http_client_request request = {.peer = s->name,
+                                                .method = "POST",
+                                                .url = url,
+                                                .headers = buf_bytes(&headers),
+                                                .body = buf_bytes(&c->block),
+                                                .ca_bundle = ca_file != NULL ? ca_file : "",
+                                                .ca_option = s->ca_option,
+                                                .size_max = RESPONSE_SIZE_MAX,
+                                                .stall_ms = STALL_MS};
     enum err_code code = send_patiently(c, s, &request, e);
     buf_deinit(&headers);
     mem_free(url);
@@ -373,7 +373,7 @@ static enum err_code read_arguments(struct copy *c, struct err *e)
 
 static void close_server(struct server *s)
 {
-    s3_http_close(s->http);
+    http_client_close(s->http);
     buf_deinit(&s->response);
     buf_deinit(&s->headers);
     mem_free(s->url);
@@ -386,12 +386,12 @@ static enum cli_exit run_copy(struct cli *cli)
                                .url = mem_strdup(cli_argument(cli, 0)),
                                .authorization = c.source_login.authorization,
                                .ca_option = "--source-ca-file",
-                               .http = s3_http_open(io_posix())};
+                               .http = http_client_open(io_posix())};
     c.target = (struct server){.name = "the target",
                                .url = mem_strdup(cli_argument(cli, 1)),
                                .authorization = cli->credentials.authorization,
                                .ca_option = "--ca-file",
-                               .http = s3_http_open(io_posix())};
+                               .http = http_client_open(io_posix())};
     struct err e;
     enum cli_exit exit =
         read_arguments(&c, &e) == ERR_OK ? copy_all(&c) : cli_usage(cli, "%s", e.text);

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 
-/* Appends "NAME: VALUE", or the one line of "@FILE", in the form of s3_http_request.headers.
+/* Appends "NAME: VALUE", or the one line of "@FILE", in the form of http_client_request.headers.
  * ERR_INVALID, or the errors of io_read_file(). No error quotes the header, which may be secret. */
 MUST_CHECK enum err_code copy_headers_add(struct buf *headers, const char *argument, struct err *e);
 

@@ -5,7 +5,7 @@
 
 #include "base/text/digits.h"
 #include "proto/wire.h"
-#include "s3/s3_http.h"
+#include "s3/http_client.h"
 
 enum { SERIES_SAMPLES = 2, SERIES_HISTOGRAMS = 4 };
 
@@ -37,12 +37,13 @@ static uint64_t count_samples(struct bytes request)
     return count;
 }
 
-static bool read_count(struct s3_http *http, const char *header, uint64_t *count)
+static bool read_count(struct http_client *http, const char *header, uint64_t *count)
 {
-    return digits_read(bytes_str(s3_http_header(http, header)), UINT32_MAX, count);
+    return digits_read(bytes_str(http_client_header(http, header)), UINT32_MAX, count);
 }
 
-bool copy_tally_add(struct copy_tally *t, struct bytes request, struct s3_http *http, long status)
+bool copy_tally_add(struct copy_tally *t, struct bytes request, struct http_client *http,
+                    long status)
 {
     uint64_t floats = 0;
     uint64_t histograms = 0;

@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-struct s3_http;
+struct http_client;
 
 /* Each has a header in the response. */
 enum copy_loss { COPY_EXPIRED, COPY_FROZEN, COPY_TAG_VALUES, COPY_FUTURE, COPY_LOSS_COUNT };
@@ -23,7 +23,8 @@ struct copy_tally {
 
 /* Adds a WriteRequest and the last response of 'http'. False: the response counts no samples, so
  * the write has failed as a whole. */
-bool copy_tally_add(struct copy_tally *t, struct bytes request, struct s3_http *http, long status);
+bool copy_tally_add(struct copy_tally *t, struct bytes request, struct http_client *http,
+                    long status);
 /* Prints the total and the remedy of each kind of loss. */
 void copy_tally_warn(const struct copy_tally *t, FILE *out);
 /* ERR_INVALID if something is missing from a table or a view. */

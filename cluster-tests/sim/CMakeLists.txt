@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_room(NAME sim DEPS base io proto wal raft tsdb rpc locks sql node testkit)
+tidemark_component(NAME sim DEPS base io proto wal raft tsdb rpc locks sql node testkit)
 add_executable(simulator main_sim.c)
 tidemark_own_code(simulator)
 target_link_libraries(simulator PRIVATE tidemark_sim)

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_room(NAME parquet DEPS base LIBS zstd)
+tidemark_component(NAME parquet DEPS base LIBS zstd)

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_room(NAME locks DEPS base)
+tidemark_component(NAME locks DEPS base)

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_room(NAME testkit DEPS base io LIBS cunit)
+tidemark_component(NAME testkit DEPS base io LIBS cunit)

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/text/ascii.h"
 #include "io/shell_command.h"
-#include "s3/s3_http.h"
+#include "s3/http_client.h"
 #include "s3/s3_reply.h"
 #include "s3/s3_signer.h"
 
@@ -24,7 +24,7 @@ struct issuer {
     struct io *io;
     const struct s3_plan *plan;
     const atomic_bool *stop;
-    struct s3_http *http;
+    struct http_client *http;
     struct s3_keys *keys; /* of the last step */
     struct buf token;     /* that proves who asks, with a zero byte; may be empty */
     struct buf headers;   /* this and the body are of the next request */
@@ -39,7 +39,7 @@ static bool is_stopped(const void *stop)
 }
 
 /* Succeeds for the status 200. The caller sets the peer, the method and the URL. */
-static enum err_code ask(struct issuer *s, struct s3_http_request request, struct err *e)
+static enum err_code ask(struct issuer *s, struct http_client_request request, struct err *e)
 {
     request.headers = buf_bytes(&s->headers);
     request.body = buf_bytes(&s->body);
@@ -49,7 +49,7 @@ static enum err_code ask(struct issuer *s, struct s3_http_request request, struc
     request.is_cancelled = is_stopped;
     request.context = s->stop;
     buf_reset(&s->answer);
-    enum err_code code = s3_http_send(s->http, &request, &s->answer, &s->status, e);
+    enum err_code code = http_client_send(s->http, &request, &s->answer, &s->status, e);
     buf_reset(&s->headers);
     buf_reset(&s->body);
     if (code != ERR_OK || s->status == 200) {
@@ -139,7 +139,7 @@ static enum err_code assume(struct issuer *s, const struct s3_role *role, struct
         s3_signer_put_headers(s->keys, &request, &s->headers);
     }
     enum err_code code =
-        ask(s, (struct s3_http_request){.peer = "STS", .method = "POST", .url = url}, e);
+        ask(s, (struct http_client_request){.peer = "STS", .method = "POST", .url = url}, e);
     mem_free(url);
     if (code == ERR_OK) {
         code = take_keys(s, S3_KEYS_OF_STS, e);
@@ -172,7 +172,7 @@ static enum err_code run_process(struct issuer *s, struct err *e)
 static enum err_code ask_container(struct issuer *s, struct err *e)
 {
     const struct s3_plan *p = s->plan;
-    const struct s3_http_request request = {
+    const struct http_client_request request = {
         .peer = "the agent", .method = "GET", .url = p->address, .is_direct = true};
     enum err_code code = ERR_OK;
     if (p->token_file[0] != 0) {
@@ -206,10 +206,10 @@ static enum err_code ask_metadata(struct issuer *s, const char *path, struct byt
     } else {
         buf_printf(&s->headers, "x-aws-ec2-metadata-token-ttl-seconds:300%c", 0);
     }
-    const struct s3_http_request request = {.peer = INSTANCE_PEER,
-                                            .method = has_token ? "GET" : "PUT",
-                                            .url = (const char *)url.data,
-                                            .is_direct = true};
+    const struct http_client_request request = {.peer = INSTANCE_PEER,
+                                                .method = has_token ? "GET" : "PUT",
+                                                .url = (const char *)url.data,
+                                                .is_direct = true};
     enum err_code code = ask(s, request, e);
     buf_deinit(&url);
     return code;
@@ -258,7 +258,8 @@ static enum err_code begin(struct issuer *s, struct err *e)
 enum err_code s3_issuer_fetch(struct io *io, const struct s3_plan *plan, const atomic_bool *stop,
                               struct s3_keys *out, struct err *e)
 {
-    struct issuer s = {.io = io, .plan = plan, .stop = stop, .http = s3_http_open(io), .keys = out};
+    struct issuer s = {
+        .io = io, .plan = plan, .stop = stop, .http = http_client_open(io), .keys = out};
     struct buf *const buffers[] = {&s.token, &s.headers, &s.body, &s.answer};
     struct err why;
     for (size_t i = 0; i < sizeof buffers / sizeof buffers[0]; i++) {
@@ -271,6 +272,6 @@ enum err_code s3_issuer_fetch(struct io *io, const struct s3_plan *plan, const a
     for (size_t i = 0; i < sizeof buffers / sizeof buffers[0]; i++) {
         s3_wipe(buffers[i]);
     }
-    s3_http_close(s.http);
+    http_client_close(s.http);
     return code == ERR_OK ? ERR_OK : err_set(e, code, "%s", why.text);
 }

@@ -12,8 +12,8 @@
 #include "base/secret.h"
 #include "base/text/ascii.h"
 #include "base/text/digits.h"
+#include "s3/http_client.h"
 #include "s3/s3_credentials.h"
-#include "s3/s3_http.h"
 #include "s3/s3_reply.h"
 #include "s3/s3_signer.h"
 
@@ -32,7 +32,7 @@ struct s3_store {
     uint64_t config_us;
     bool missed_keys;    /* the last look found no static keys, although 'config' has some */
     struct s3_keys keys; /* of the last request */
-    struct s3_http *http;
+    struct http_client *http;
     uint64_t pause_percent; /* drawn for each attempt, so that clients do not repeat in step */
 };
 
@@ -68,7 +68,7 @@ static struct bytes body_of(const struct call *c)
 
 static const char *header_of(const struct call *c, const char *name)
 {
-    return s3_http_header(c->store->http, name);
+    return http_client_header(c->store->http, name);
 }
 
 /* A file may be in the middle of its renewal. So the old configuration stays if the new one is
@@ -166,17 +166,17 @@ static enum err_code send_call(struct call *c, struct err *e)
     struct buf address = {0};
     struct buf lines = {0};
     address_call(c, &address, &lines);
-    const struct s3_http_request request = {.peer = "the store",
-                                            .method = c->method,
-                                            .url = (const char *)address.data,
-                                            .headers = buf_bytes(&lines),
-                                            .body = c->body,
-                                            .ca_bundle = s->config->plan.ca_bundle,
-                                            .size_max = c->range.size + REPLY_SIZE_MAX,
-                                            .stall_ms = c->stall_ms,
-                                            .is_cancelled = is_cancelled,
-                                            .context = &s->store};
-    code = s3_http_send(s->http, &request, c->out, &c->status, e);
+    const struct http_client_request request = {.peer = "the store",
+                                                .method = c->method,
+                                                .url = (const char *)address.data,
+                                                .headers = buf_bytes(&lines),
+                                                .body = c->body,
+                                                .ca_bundle = s->config->plan.ca_bundle,
+                                                .size_max = c->range.size + REPLY_SIZE_MAX,
+                                                .stall_ms = c->stall_ms,
+                                                .is_cancelled = is_cancelled,
+                                                .context = &s->store};
+    code = http_client_send(s->http, &request, c->out, &c->status, e);
     s3_wipe(&lines);
     buf_deinit(&address);
     return code != ERR_OK || c->status / 100 == 2 ? code : fail_refused(c, e);
@@ -433,7 +433,7 @@ static void pause_thread(struct object_store *store, uint64_t duration_ms)
 static void close_store(struct object_store *store)
 {
     struct s3_store *s = (struct s3_store *)store;
-    s3_http_close(s->http);
+    http_client_close(s->http);
     s3_config_close(s->config);
     if (s->owns_credentials) {
         s3_credentials_close(s->sources.credentials);
@@ -449,7 +449,7 @@ struct object_store *s3_store_open(const struct s3_sources *sources)
     struct s3_store *s = mem_zalloc(sizeof *s);
     s->store = (struct object_store){.ops = &ops, .io = sources->io};
     s->sources = *sources;
-    s->http = s3_http_open(sources->io);
+    s->http = http_client_open(sources->io);
     s->owns_credentials = sources->credentials == NULL;
     if (s->owns_credentials) {
         s->sources.credentials = s3_credentials_open(sources);

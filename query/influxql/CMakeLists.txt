@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_room(NAME influxql DEPS base io proto tsdb sql LIBS m)
+tidemark_component(NAME influxql DEPS base io proto tsdb sql LIBS m)
 # Every machine computes the same doubles: no product and sum in one rounding.
 target_compile_options(tidemark_influxql PRIVATE -ffp-contract=off)

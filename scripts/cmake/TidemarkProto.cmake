@@ -65,12 +65,12 @@ function(tidemark_proto_sources variable)
     set(${variable} "${generated}" PARENT_SCOPE)
 endfunction()
 
-# The room proto: the generated code in a library of its own, without our
+# The component proto: the generated code in a library of its own, without our
 # warnings, under the codecs written by hand.
-function(tidemark_proto_room)
+function(tidemark_proto_component)
     tidemark_proto_sources(generated)
     if(NOT generated)
-        tidemark_room(NAME proto DEPS base LIBS protobuf-c)
+        tidemark_component(NAME proto DEPS base LIBS protobuf-c)
         return()
     endif()
     add_library(tidemark_proto_generated STATIC ${generated})
@@ -78,5 +78,5 @@ function(tidemark_proto_room)
     target_include_directories(tidemark_proto_generated SYSTEM PUBLIC
         "${TIDEMARK_GENERATED}" "${TIDEMARK_GENERATED_PROTO}")
     target_link_libraries(tidemark_proto_generated PUBLIC protobuf-c)
-    tidemark_room(NAME proto DEPS base LIBS tidemark_proto_generated lz4 zstd)
+    tidemark_component(NAME proto DEPS base LIBS tidemark_proto_generated lz4 zstd)
 endfunction()

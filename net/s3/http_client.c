@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "s3/s3_http.h"
+#include "s3/http_client.h"
 
 #include <curl/curl.h>
 #include <dlfcn.h>
@@ -10,13 +10,13 @@
 
 enum { CONNECT_S = 10, SLOW_US = 500 * 1000, BUFFER_SIZE = 512 * 1024 };
 
-struct s3_http {
+struct http_client {
     struct io *io;
     CURL *curl; /* NULL before the first request */
 };
 
 struct transfer {
-    const struct s3_http_request *request;
+    const struct http_client_request *request;
     struct io *io;
     CURL *curl;
     struct cursor unsent;
@@ -120,7 +120,7 @@ static int watch(void *context, curl_off_t to_receive, curl_off_t received, curl
                  curl_off_t sent)
 {
     struct transfer *t = context;
-    const struct s3_http_request *r = t->request;
+    const struct http_client_request *r = t->request;
     uint64_t now_us = io_monotonic_us(t->io);
     (void)to_receive;
     (void)to_send;
@@ -135,7 +135,7 @@ static int watch(void *context, curl_off_t to_receive, curl_off_t received, curl
 
 static void set_options(struct transfer *t, CURL *curl)
 {
-    const struct s3_http_request *r = t->request;
+    const struct http_client_request *r = t->request;
     (void)libcurl.easy_setopt(curl, CURLOPT_URL, r->url);
     (void)libcurl.easy_setopt(curl, CURLOPT_CUSTOMREQUEST, r->method);
     (void)libcurl.easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
@@ -205,7 +205,7 @@ static enum err_code fail(const struct transfer *t, CURLcode result, const char 
     return err_set(e, ERR_UNAVAILABLE, "cannot reach %s: %s", peer, why);
 }
 
-static enum err_code prepare(struct s3_http *h, struct err *e)
+static enum err_code prepare(struct http_client *h, struct err *e)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     (void)pthread_once(&once, load_libcurl);
@@ -221,14 +221,14 @@ static enum err_code prepare(struct s3_http *h, struct err *e)
     return h->curl != NULL ? ERR_OK : err_set(e, ERR_UNAVAILABLE, "libcurl cannot start");
 }
 
-struct s3_http *s3_http_open(struct io *io)
+struct http_client *http_client_open(struct io *io)
 {
-    struct s3_http *h = mem_zalloc(sizeof *h);
+    struct http_client *h = mem_zalloc(sizeof *h);
     h->io = io;
     return h;
 }
 
-void s3_http_close(struct s3_http *h)
+void http_client_close(struct http_client *h)
 {
     if (h != NULL && h->curl != NULL) {
         libcurl.easy_cleanup(h->curl);
@@ -236,8 +236,8 @@ void s3_http_close(struct s3_http *h)
     mem_free(h);
 }
 
-enum err_code s3_http_send(struct s3_http *h, const struct s3_http_request *request,
-                           struct buf *out, long *status, struct err *e)
+enum err_code http_client_send(struct http_client *h, const struct http_client_request *request,
+                               struct buf *out, long *status, struct err *e)
 {
     *status = 0;
     enum err_code code = prepare(h, e);
@@ -268,7 +268,7 @@ enum err_code s3_http_send(struct s3_http *h, const struct s3_http_request *requ
     return ERR_OK;
 }
 
-const char *s3_http_header(const struct s3_http *h, const char *name)
+const char *http_client_header(const struct http_client *h, const char *name)
 {
     struct curl_header *header = NULL;
     return libcurl.easy_header(h->curl, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK

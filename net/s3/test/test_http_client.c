@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "s3/s3_http.h"
+#include "s3/http_client.h"
 
 #include "s3/test/live_server.h"
 
@@ -13,19 +13,19 @@ static bool never(const void *context)
 
 static enum err_code get(struct io *io, size_t size_max, bool is_direct)
 {
-    struct s3_http *h = s3_http_open(io);
+    struct http_client *h = http_client_open(io);
     struct buf body = {0};
     long status = 0;
-    const struct s3_http_request request = {.peer = "the peer",
-                                            .method = "GET",
-                                            .url = server.url,
-                                            .ca_bundle = "",
-                                            .is_direct = is_direct,
-                                            .size_max = size_max,
-                                            .stall_ms = 30000,
-                                            .is_cancelled = never};
-    enum err_code code = s3_http_send(h, &request, &body, &status, &error);
-    s3_http_close(h);
+    const struct http_client_request request = {.peer = "the peer",
+                                                .method = "GET",
+                                                .url = server.url,
+                                                .ca_bundle = "",
+                                                .is_direct = is_direct,
+                                                .size_max = size_max,
+                                                .stall_ms = 30000,
+                                                .is_cancelled = never};
+    enum err_code code = http_client_send(h, &request, &body, &status, &error);
+    http_client_close(h);
     buf_deinit(&body);
     return code;
 }
@@ -37,7 +37,7 @@ static uint64_t racing_us(struct io *io)
     return clock_monotonic_us(io);
 }
 
-TEST(s3_http, a_request_fails_when_nothing_moves)
+TEST(http_client, a_request_fails_when_nothing_moves)
 {
     struct io_ops ops = *clock_start()->ops;
     ops.monotonic_us = racing_us;
@@ -47,7 +47,7 @@ TEST(s3_http, a_request_fails_when_nothing_moves)
     EXPECT_UINT(server_stop(), 1);
 }
 
-TEST(s3_http, a_body_has_a_limit)
+TEST(http_client, a_body_has_a_limit)
 {
     server_start((const char *const[]){HEAD("200") "\r\nabc", HEAD("200") "\r\nabc", NULL});
     EXPECT_OK(get(io_posix(), 3, false));
@@ -55,7 +55,7 @@ TEST(s3_http, a_body_has_a_limit)
     EXPECT_UINT(server_stop(), 2);
 }
 
-TEST(s3_http, a_direct_request_uses_no_proxy)
+TEST(http_client, a_direct_request_uses_no_proxy)
 {
     server_start((const char *const[]){HEAD("200") "\r\n", HEAD("200") "\r\n", NULL});
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): the server reads no variable */

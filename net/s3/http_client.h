@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Single HTTP requests, through libcurl. It verifies TLS, follows no redirect, and keeps its
  * connection between requests. Calls block. A client belongs to one thread at a time. */
-#ifndef TIDEMARK_BUCKET_S3_HTTP_H
-#define TIDEMARK_BUCKET_S3_HTTP_H
+#ifndef TIDEMARK_S3_HTTP_CLIENT_H
+#define TIDEMARK_S3_HTTP_CLIENT_H
 
 #include "io/io.h"
 
-struct s3_http;
+struct http_client;
 
-struct s3_http_request {
+struct http_client_request {
     const char *peer; /* for messages: "the store" */
     const char *method;
     const char *url;
@@ -30,14 +30,15 @@ struct s3_http_request {
 };
 
 /* Makes no connection. The caller owns the result. */
-struct s3_http *s3_http_open(struct io *io);
-void s3_http_close(struct s3_http *h); /* NULL is fine */
+struct http_client *http_client_open(struct io *io);
+void http_client_close(struct http_client *h); /* NULL is fine */
 
 /* Appends the body to 'out', also a broken one. Succeeds for every status. ERR_UNAVAILABLE: there is
  * no complete response. ERR_INVALID: a repeat cannot help. ERR_CANCELLED. */
-MUST_CHECK enum err_code s3_http_send(struct s3_http *h, const struct s3_http_request *request,
-                                      struct buf *out, long *status, struct err *e);
+MUST_CHECK enum err_code http_client_send(struct http_client *h,
+                                          const struct http_client_request *request,
+                                          struct buf *out, long *status, struct err *e);
 /* After a success, and valid until the next request. "": the response has no such header. */
-const char *s3_http_header(const struct s3_http *h, const char *name);
+const char *http_client_header(const struct http_client *h, const char *name);
 
 #endif

@@ -1,31 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
-# How a room is built and tested. A room's CMakeLists.txt is, in full:
+# How a component is built and tested. A component's CMakeLists.txt is, in full:
 #
-#   tidemark_room(NAME wal DEPS base io)
+#   tidemark_component(NAME wal DEPS base io)
 #
-# tidemark_room(NAME room [DEPS rooms...] [LIBS libraries...] [TEST_DEPS rooms...]
+# tidemark_component(NAME component [DEPS components...] [LIBS libraries...] [TEST_DEPS components...]
 #     [TEST_SOURCES files...] [TEST_PROGRAMS programs...] [TESTS_APART modules...])
 #
-#   <room>/**/*.c          library tidemark_<room>, from all subfolders except test/, sim/
-#                          and scenarios/; main*.c and *_main.c are left out. Linked
-#                          with the libraries of DEPS, and with LIBS (imported
-#                          targets or names) for what it needs outside.
-#   <room>/test/test_X.c   part of the program unit_<room>, which also has the room, testkit,
-#                          TEST_DEPS and TEST_SOURCES, and runs TEST_PROGRAMS. A test in
-#                          TESTS_APART is the program test_X instead. Each file is one
-#                          ctest unit.<room>.X. It also gets the label "threaded" if
-#                          its source starts a thread, a live node or a fake server.
-#   <room>/test/fuzz_X.c   executable fuzz_X around LLVMFuzzerTestOneInput(). In the
-#                          preset "fuzz" it explores; in all others it runs the kept
-#                          inputs in <room>/test/corpus/X/ and mutations of them.
-#                          ctest fuzz.<room>.X
+#   **/*.c          The library tidemark_<component>, from all subfolders except test/, sim/ and
+#                   scenarios/. main*.c and *_main.c are left out. It is linked with the libraries
+#                   of DEPS, and with the outside libraries LIBS.
+#   test/test_X.c   The ctest unit.<component>.X. It is a part of the program unit_<component>,
+#                   which also has testkit, TEST_DEPS and TEST_SOURCES, and runs TEST_PROGRAMS. A
+#                   test in TESTS_APART is the program test_X instead. A test that starts a thread,
+#                   a live node or a fake server gets the label "threaded".
+#   test/fuzz_X.c   The ctest fuzz.<component>.X, a program around LLVMFuzzerTestOneInput(). In
+#                   the preset "fuzz" it explores. In all others it runs the kept inputs in
+#                   test/corpus/X/ and mutations of them.
 #
 # tidemark_program(NAME tidemarkd SOURCES main.c DEPS node)
 #   an executable for users, in <build>/bin
 #
 # tidemark_test(NAME seeds LABEL sim SOURCES main.c DEPS sim node ARGS --seeds 500
 #               [TIMEOUT seconds] [CUNIT])
-#   an executable in <build>/test and the ctest <label>.<room>.<name>, for tests
+#   an executable in <build>/test and the ctest <label>.<component>.<name>, for tests
 #   that are not one module with fakes. CUNIT: the sources hold TEST()s.
 
 set(TIDEMARK_TEST_ENVIRONMENT
@@ -58,23 +55,23 @@ foreach(main test_main fuzz_main)
     tidemark_own_code(tidemark_${main})
 endforeach()
 
-function(tidemark_room)
-    cmake_parse_arguments(PARSE_ARGV 0 room "" "NAME"
+function(tidemark_component)
+    cmake_parse_arguments(PARSE_ARGV 0 component "" "NAME"
         "DEPS;LIBS;TEST_DEPS;TEST_SOURCES;TEST_PROGRAMS;TESTS_APART")
-    if(room_UNPARSED_ARGUMENTS)
-        message(FATAL_ERROR "tidemark_room: unknown '${room_UNPARSED_ARGUMENTS}'")
+    if(component_UNPARSED_ARGUMENTS)
+        message(FATAL_ERROR "tidemark_component: unknown '${component_UNPARSED_ARGUMENTS}'")
     endif()
     file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}"
         "${CMAKE_CURRENT_SOURCE_DIR}/*.c")
     list(FILTER sources EXCLUDE REGEX "^(test|scenarios|sim)/")
     list(FILTER sources EXCLUDE REGEX "(^|/)(main[^/]*|[^/]*_main)\\.c$")
 
-    set(libraries ${room_LIBS})
-    foreach(dep ${room_DEPS})
+    set(libraries ${component_LIBS})
+    foreach(dep ${component_DEPS})
         list(APPEND libraries tidemark_${dep})
     endforeach()
 
-    set(target tidemark_${room_NAME})
+    set(target tidemark_${component_NAME})
     if(sources)
         add_library(${target} STATIC ${sources})
         tidemark_own_code(${target})
@@ -90,34 +87,34 @@ function(tidemark_room)
         string(REGEX REPLACE "^test_" "" module ${name})
         file(STRINGS "${source}" threads LIMIT_COUNT 1 REGEX
             "pthread_create|#include .*(/live_[a-z]+|/fake_server|node/host/[a-z_]+|_threads)\\.h")
-        set(program unit_${room_NAME})
-        if(module IN_LIST room_TESTS_APART)
+        set(program unit_${component_NAME})
+        if(module IN_LIST component_TESTS_APART)
             set(program ${name})
         elseif(threads AND TIDEMARK_SANITIZE STREQUAL "thread")
             # The gate compiles only these tests for ThreadSanitizer.
-            set(program unit_${room_NAME}_threaded)
+            set(program unit_${component_NAME}_threaded)
         endif()
         if(NOT TARGET ${program})
-            tidemark_test_executable(${program} CUNIT "${room_TEST_SOURCES}"
-                ${room_NAME} ${room_TEST_DEPS})
-            if(room_TEST_PROGRAMS)
-                add_dependencies(${program} ${room_TEST_PROGRAMS})
+            tidemark_test_executable(${program} CUNIT "${component_TEST_SOURCES}"
+                ${component_NAME} ${component_TEST_DEPS})
+            if(component_TEST_PROGRAMS)
+                add_dependencies(${program} ${component_TEST_PROGRAMS})
             endif()
         endif()
         target_sources(${program} PRIVATE "${source}")
-        tidemark_add_ctest(unit.${room_NAME}.${module} unit 300 ${program} ${name}.c)
+        tidemark_add_ctest(unit.${component_NAME}.${module} unit 300 ${program} ${name}.c)
         if(threads)
-            tidemark_threaded(unit.${room_NAME}.${module} ${program})
+            tidemark_threaded(unit.${component_NAME}.${module} ${program})
         endif()
     endforeach()
 
     file(GLOB targets CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/test/fuzz_*.c")
     foreach(source ${targets})
-        tidemark_fuzz_target("${source}" ${room_NAME} ${room_TEST_DEPS})
+        tidemark_fuzz_target("${source}" ${component_NAME} ${component_TEST_DEPS})
     endforeach()
 endfunction()
 
-# (name, CUNIT or PLAIN, sources, rooms...): an executable in <build>/test.
+# (name, CUNIT or PLAIN, sources, components...): an executable in <build>/test.
 function(tidemark_test_executable name kind sources)
     add_executable(${name} ${sources})
     if(kind STREQUAL "CUNIT")
@@ -135,8 +132,8 @@ function(tidemark_test_executable name kind sources)
     target_compile_definitions(${name} PRIVATE
         "TEST_DATA_DIR=\"${CMAKE_CURRENT_SOURCE_DIR}/test\""
         "TEST_PROGRAM_DIR=\"${CMAKE_BINARY_DIR}/bin\"")
-    foreach(room ${ARGN} testkit)
-        target_link_libraries(${name} PRIVATE tidemark_${room})
+    foreach(component ${ARGN} testkit)
+        target_link_libraries(${name} PRIVATE tidemark_${component})
     endforeach()
 endfunction()
 
@@ -148,23 +145,23 @@ function(tidemark_add_ctest test label timeout)
         ENVIRONMENT "${TIDEMARK_TEST_ENVIRONMENT}")
 endfunction()
 
-function(tidemark_fuzz_target source room)
+function(tidemark_fuzz_target source component)
     cmake_path(GET source STEM name)
     string(REGEX REPLACE "^fuzz_" "" subject ${name})
     set(corpus "${CMAKE_CURRENT_SOURCE_DIR}/test/corpus/${subject}")
-    tidemark_test_executable(${name} PLAIN "${source}" ${room} ${ARGN})
+    tidemark_test_executable(${name} PLAIN "${source}" ${component} ${ARGN})
     add_dependencies(fuzz_targets ${name})
     if(TIDEMARK_FUZZ)
         target_link_options(${name} PRIVATE -fsanitize=fuzzer)
         set(found "${CMAKE_BINARY_DIR}/corpus/${subject}")
         file(MAKE_DIRECTORY "${found}")
         math(EXPR timeout "${TIDEMARK_FUZZ_SECONDS} + 120")
-        tidemark_add_ctest(fuzz.${room}.${subject} fuzz ${timeout} ${name}
+        tidemark_add_ctest(fuzz.${component}.${subject} fuzz ${timeout} ${name}
             -max_total_time=${TIDEMARK_FUZZ_SECONDS} -timeout=20 -rss_limit_mb=2048
             -print_final_stats=1 "-artifact_prefix=${found}-" "${found}" "${corpus}")
     else()
         target_link_libraries(${name} PRIVATE tidemark_fuzz_main)
-        tidemark_add_ctest(fuzz.${room}.${subject} fuzz 120 ${name} "${corpus}")
+        tidemark_add_ctest(fuzz.${component}.${subject} fuzz 120 ${name} "${corpus}")
     endif()
 endfunction()
 
@@ -174,8 +171,8 @@ function(tidemark_program)
     tidemark_own_code(${program_NAME})
     set_target_properties(${program_NAME} PROPERTIES
         RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
-    foreach(room ${program_DEPS})
-        target_link_libraries(${program_NAME} PRIVATE tidemark_${room})
+    foreach(component ${program_DEPS})
+        target_link_libraries(${program_NAME} PRIVATE tidemark_${component})
     endforeach()
     target_link_libraries(${program_NAME} PRIVATE ${program_LIBS})
 endfunction()
@@ -188,8 +185,8 @@ function(tidemark_test)
     if(NOT test_TIMEOUT)
         set(test_TIMEOUT 600)
     endif()
-    cmake_path(GET CMAKE_CURRENT_SOURCE_DIR FILENAME room)
-    set(target ${test_LABEL}_${room}_${test_NAME})
+    cmake_path(GET CMAKE_CURRENT_SOURCE_DIR FILENAME component)
+    set(target ${test_LABEL}_${component}_${test_NAME})
     if(test_CUNIT)
         set(kind CUNIT)
     else()
@@ -197,6 +194,6 @@ function(tidemark_test)
     endif()
     tidemark_test_executable(${target} ${kind} "${test_SOURCES}" ${test_DEPS})
     target_link_libraries(${target} PRIVATE ${test_LIBS})
-    set(name ${test_LABEL}.${room}.${test_NAME})
+    set(name ${test_LABEL}.${component}.${test_NAME})
     tidemark_add_ctest(${name} ${test_LABEL} ${test_TIMEOUT} ${target} ${test_ARGS})
 endfunction()
