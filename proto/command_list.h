@@ -9,7 +9,7 @@
  *   object           the fields of the body that name its table      proto/command.c
  *   rights           what its sender needs, and the audit log's text tsdb/access/command_rights.c
  *   validate         before it is proposed; NULL: nothing to check   tsdb/apply/command_handlers.c
- *   apply            NULL: tsdb/apply/apply.c handles the whole entry      tsdb/apply/command_handlers.c
+ *   apply            NULL: apply.c handles the whole entry           tsdb/apply/command_handlers.c
  *
  * A new command needs a row here and its functions in tsdb/apply/command_handlers.c. The comment before a
  * row names the format of the body. */

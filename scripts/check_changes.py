@@ -6,11 +6,12 @@ from collections.abc import Container
 
 from check_tree import STRING_OR_COMMENT, Tree
 
-PATH_LINE = re.compile(r'^#(include ".*|(ifndef|define) TIDEMARK_\w+_H)$', re.MULTILINE)
+PATH_LINE = re.compile(r'^(#include ".*|#(ifndef|define) TIDEMARK_\w+_H|HeaderFilterRegex: .*)$',
+                       re.MULTILINE)
 
 
 def code_of(text: str) -> str:
-    """A C file without its comments, includes, include guard and layout."""
+    """A C file or the linter's configuration, without C comments, paths and layout."""
     def kept(found: re.Match[str]) -> str:
         return found[0] if not found[0].startswith("/") or "NOLINT" in found[0] else ""
 
@@ -28,7 +29,7 @@ def changed_files(tree: Tree, base: str) -> set[str]:
         file = tree.by_path.get(paths[-1])
         if file is None or status == "R100":
             continue
-        if (status == "A" or not file.is_c
+        if (status == "A" or not (file.is_c or file.name == ".clang-tidy")
                 or code_of(file.text) != code_of(tree.git("show", f"{base}:{paths[0]}") or "")):
             names.add(file.path)
     return names

@@ -31,7 +31,7 @@ endif()
 if(TIDEMARK_OPTIMIZE)
     set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
 else()
-    set(CMAKE_C_FLAGS_RELEASE "-O0")
+    set(CMAKE_C_FLAGS_RELEASE "-Og")
 endif()
 
 # Objects name their sources from the project's root on, wherever that is: all clones

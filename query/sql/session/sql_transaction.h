@@ -5,7 +5,7 @@
  * call that needs one. Outside a transaction block it ends with sql_transaction_finish() or
  * sql_transaction_fail(). Functions that return false or NULL have set the context's error.
  *
- * sql/dml/ implements these functions. */
+ * sql/transaction/ implements these functions. */
 #ifndef TIDEMARK_SQL_SESSION_SQL_TRANSACTION_H
 #define TIDEMARK_SQL_SESSION_SQL_TRANSACTION_H
 

@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Finds the components whose tests the changes since the base commit can affect.
+
+Prints two lines: the build targets of those components, and the names of all other components.
+The base commit is that of scripts/check.
+"""
+
+import os
+import pathlib
+from collections.abc import Iterable
+
+from check_changes import changed_files
+from check_tidy import default_base
+from check_tree import File, Tree
+
+# These tests run the programs, so the table of includes does not show all that they depend on.
+RUN_PROGRAMS = {"cluster-tests", "bench"}
+
+
+def affected_by(tree: Tree, files: Iterable[File]) -> set[str]:
+    components = {name for name in tree.rooms if "/" not in name}
+    changed = set()
+    for file in files:
+        if file.suffix == ".md":
+            continue
+        if file.room not in components or file.room == "testkit":
+            return components
+        changed.add(file.room)
+    affected = set(changed)
+    while users := {name for name in components - affected if tree.rooms[name] & affected}:
+        affected |= users
+    affected |= {name for name in components if tree.rooms.get(f"{name}/test", set()) & changed}
+    return affected | RUN_PROGRAMS
+
+
+def main() -> None:
+    tree = Tree(pathlib.Path(__file__).parent.parent)
+    base = os.environ.get("TIDEMARK_CHECK_BASE") or default_base(tree)
+    paths = changed_files(tree, base) if base else set(tree.by_path)
+    if tree.findings:
+        raise SystemExit(str(tree.findings[0]))
+    affected = affected_by(tree, (file for file in tree.files if file.path in paths))
+    folders = {file.room: file.room_folder for file in tree.c_files()}
+    print(*sorted(f"{folders[name]}/all" for name in affected if name in folders))
+    print(*sorted(set(folders) - affected), sep="|")
+
+
+if __name__ == "__main__":
+    main()
