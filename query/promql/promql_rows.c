@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The set-returning function promql(). It evaluates its query at the first row. */
+#include "promql/promql_api.h"
 #include "promql/promql_endpoints.h"
 #include "sql/functions/sql_function.h"
 #include "sql/types/sql_jsonb.h"

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/functions/sql_function.h"
 
+#include "base/check.h"
+
 /* clang-format off */
 static const struct sql_function_set *const sets[] = {
     &sql_arithmetic_functions,
