@@ -55,7 +55,7 @@ void promql_fold(struct promql_task *t, struct promql_map *groups)
 void promql_run_aggregate(struct promql_task *t)
 {
     struct promql_map groups = {.arena = t->arena};
-    promql_fold_in_shares(t, &groups);
+    promql_fold_in_slices(t, &groups);
     for (uint32_t i = 0; i < groups.entries.count; i++) {
         const struct promql_entry *group = promql_map_at(&groups, i);
         const struct promql_accumulator *each = group->value;

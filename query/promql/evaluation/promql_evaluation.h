@@ -162,7 +162,10 @@ struct promql_histogram_sum;
 struct promql_accumulator {
     double count; /* of the floats; with COUNT and GROUP, of all samples */
     double value;
-    double error; /* that rounding has left in 'value'; of a variance, the sum of squares */
+    union {
+        double rounding_error;    /* SUM and AVG: what rounding has dropped from 'value' */
+        double squared_distances; /* STDDEV and STDVAR: their sum, from the mean in 'value' */
+    };
     struct promql_histogram_sum *histograms;
 };
 
@@ -200,7 +203,7 @@ void promql_run_histogram_estimate(struct promql_task *t); /* promql_distributio
 
 /* Adds the input of an aggregation to its groups, which have an accumulator for each time. */
 void promql_fold(struct promql_task *t, struct promql_map *groups);
-void promql_fold_in_shares(struct promql_task *t, struct promql_map *groups); /* promql_shares.c */
+void promql_fold_in_slices(struct promql_task *t, struct promql_map *groups); /* promql_slices.c */
 /* The operator of the task's node, without a set operator. */
 struct promql_sample promql_apply(struct promql_task *t, struct promql_sample left,
                                   struct promql_sample right);

@@ -36,13 +36,13 @@ static inline double error_of_sum(double x, double y)
 
 static inline void add_exactly(struct promql_accumulator *a, double value)
 {
-    a->error += error_of_sum(a->value, value);
+    a->rounding_error += error_of_sum(a->value, value);
     a->value += value;
 }
 
 static double total_of(const struct promql_accumulator *a)
 {
-    return a->value + a->error;
+    return a->value + a->rounding_error;
 }
 
 /* --- floats. The count of a mean is negative while it is scaled. --- */
@@ -50,8 +50,8 @@ static double total_of(const struct promql_accumulator *a)
 static struct promql_accumulator scale_mean(struct promql_accumulator a)
 {
     return a.count < 0 ? a
-                       : (struct promql_accumulator){-a.count, a.value * SCALE, a.error * SCALE,
-                                                     a.histograms};
+                       : (struct promql_accumulator){
+                             -a.count, a.value * SCALE, {a.rounding_error * SCALE}, a.histograms};
 }
 
 /* 'more' has at least one float. */
@@ -63,7 +63,7 @@ static inline void add_to_mean(struct promql_accumulator *a, struct promql_accum
         more = scale_mean(more);
     }
     add_exactly(a, more.value);
-    a->error += more.error;
+    a->rounding_error += more.rounding_error;
     a->count += more.count;
 }
 
@@ -75,7 +75,7 @@ static inline void add_float(enum promql_statistic statistic, struct promql_accu
         add_exactly(a, value);
         break;
     case PROMQL_AVG:
-        add_to_mean(a, (struct promql_accumulator){1, value, 0, NULL});
+        add_to_mean(a, (struct promql_accumulator){.count = 1, .value = value});
         return;
     case PROMQL_MIN:
         a->value = a->count == 0 || value < a->value || isnan(a->value) ? value : a->value;
@@ -87,7 +87,7 @@ static inline void add_float(enum promql_statistic statistic, struct promql_accu
     case PROMQL_STDVAR: {
         double distance = value - a->value;
         a->value += distance / (a->count + 1);
-        a->error += distance * (value - a->value);
+        a->squared_distances += distance * (value - a->value);
         break;
     }
     case PROMQL_COUNT:
@@ -118,11 +118,12 @@ static void merge_floats(enum promql_statistic statistic, struct promql_accumula
     } else if (statistic == PROMQL_STDDEV || statistic == PROMQL_STDVAR) {
         double distance = more->value - a->value;
         a->value += distance * (more->count / count);
-        a->error += more->error + (distance * distance * (a->count * more->count / count));
+        a->squared_distances +=
+            more->squared_distances + (distance * distance * (a->count * more->count / count));
         a->count = count;
     } else {
         add_float(statistic, a, more->value);
-        a->error += more->error;
+        a->rounding_error += more->rounding_error;
         a->count = count;
     }
 }
@@ -149,9 +150,9 @@ static double conclude_floats(enum promql_statistic statistic, const struct prom
     case PROMQL_MAX:
         return a->value;
     case PROMQL_STDDEV:
-        return sqrt(a->error / a->count);
+        return sqrt(a->squared_distances / a->count);
     case PROMQL_STDVAR:
-        return a->error / a->count;
+        return a->squared_distances / a->count;
     case PROMQL_COUNT:
         return a->count;
     case PROMQL_GROUP:
@@ -288,7 +289,8 @@ static bool sum_quickly(const struct promql_series *s, struct promql_accumulator
     if (!isfinite(sum) || !isfinite(error)) {
         return false;
     }
-    *out = (struct promql_accumulator){(double)s->count, sum, error, NULL};
+    *out = (struct promql_accumulator){
+        .count = (double)s->count, .value = sum, .rounding_error = error};
     return true;
 }
 

@@ -178,7 +178,7 @@ static struct sql_expr *bind_is(struct sql_binder *b, struct sql_expr *value,
 {
     /* A row IS NULL if all its fields are, and IS NOT NULL if none is. */
     if (node->text[0] == 'n' && value->type == SQL_RECORD) {
-        return sql_resolve(b, node->flag ? "any field is null" : "all fields are null",
+        return sql_resolve(b, node->is_negated ? "any field is null" : "all fields are null",
                            sql_list_of(b->program, value, NULL), NULL, node->position);
     }
     if (node->text[0] == 'n') {
@@ -230,7 +230,7 @@ static struct sql_expr *quantify(struct sql_binder *b, const struct sql_node *no
     array = sql_type_element(array->type) == element
                 ? array
                 : sql_coerce(b, array, SQL_ARRAY_OF(element), SQL_CAST_IMPLICIT);
-    struct sql_expr *e = logic(b, node->flag ? SQL_EXPR_ALL : SQL_EXPR_ANY, left, array);
+    struct sql_expr *e = logic(b, node->is_for_all ? SQL_EXPR_ALL : SQL_EXPR_ANY, left, array);
     e->comparison = comparison_of(name);
     e->function = function;
     return e;
@@ -499,7 +499,7 @@ struct sql_expr *sql_bind_predicate(struct sql_binder *b, struct sql_scope *scop
         return quantify(b, node, left, right);
     }
     struct sql_expr *e = between(b, left, right, args.items[2], node->position);
-    return node->flag
+    return node->is_symmetric
                ? logic(b, SQL_EXPR_OR, e, between(b, left, args.items[2], right, node->position))
                : e;
 }

@@ -74,8 +74,8 @@ static struct sql_expr *bind_case(struct sql_binder *b, struct sql_scope *scope,
                                   const struct sql_node *node)
 {
     struct sql_list parts = sql_bind_list(b, scope, node->args);
-    struct sql_expr *operand = node->flag ? sql_settle(b, parts.items[0]) : NULL;
-    uint32_t first = node->flag ? 1 : 0;
+    struct sql_expr *operand = node->has_operand ? sql_settle(b, parts.items[0]) : NULL;
+    uint32_t first = node->has_operand ? 1 : 0;
     struct sql_list results = sql_list_of(b->program, parts.items[parts.count - 1], NULL);
     for (uint32_t i = first + 1; i < parts.count; i += 2) {
         sql_list_add(b->arena, &results, parts.items[i]);
@@ -307,8 +307,9 @@ static struct sql_expr *subscript_array(struct sql_binder *b, struct sql_expr *a
 static struct sql_expr *bind_subscripts(struct sql_binder *b, struct sql_scope *scope,
                                         const struct sql_node *node, struct sql_list *subscripts)
 {
-    struct sql_expr *value = node->flag ? bind_subscripts(b, scope, node->args.items[0], subscripts)
-                                        : sql_bind_expression(b, scope, node->args.items[0]);
+    struct sql_expr *value = node->is_chained
+                                 ? bind_subscripts(b, scope, node->args.items[0], subscripts)
+                                 : sql_bind_expression(b, scope, node->args.items[0]);
     struct sql_list *bounds = sql_take(b->arena, sizeof *bounds);
     *bounds =
         sql_bind_list(b, scope, (struct sql_list){node->args.items + 1, node->args.count - 1, 0});
@@ -331,7 +332,7 @@ static struct sql_expr *bind_field(struct sql_binder *b, struct sql_scope *scope
     struct sql_expr *record = sql_bind_expression(b, scope, node->args.items[0]);
     struct sql_list values = {0};
     struct sql_list labels = {0};
-    bool named = sql_expand_record(b, record, &values, &labels) && !node->flag;
+    bool named = sql_expand_record(b, record, &values, &labels) && !node->selects_all_fields;
     for (uint32_t i = 0; named && i < labels.count; i++) {
         if (strcmp(labels.items[i], node->text) == 0) {
             return values.items[i];

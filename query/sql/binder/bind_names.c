@@ -99,7 +99,7 @@ static void fail_no_column(struct sql_binder *b, const struct sql_scope *scope, 
     const char *similar = suggestion_find(node->text, words, scope->names.count);
     if (similar != NULL) {
         sql_hint(b->context, "Did you mean the column \"%s\"?", similar);
-    } else if (node->flag && table == NULL) {
+    } else if (node->is_quoted && table == NULL) {
         sql_hint(b->context, "Double quotes enclose names. Put a text in single quotes.");
     }
 }

@@ -122,7 +122,7 @@ static void bind_targets(struct sql_binder *b, struct sql_scope *scope, struct s
     for (uint32_t i = 0; i < targets.count && !sql_failed(b->context); i++) {
         const struct sql_target *t = targets.items[i];
         bool calls = sql_is_call_for_all_columns(t->value);
-        if (t->value->kind == SQL_NODE_FIELD && t->value->flag) {
+        if (t->value->kind == SQL_NODE_FIELD && t->value->selects_all_fields) {
             bind_record_targets(b, scope, t->value, o);
             continue;
         }

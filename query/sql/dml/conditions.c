@@ -120,7 +120,7 @@ static bool sort_time_condition(const struct sql_changed_table *t, struct sql_no
     bool is_between = node->kind == SQL_NODE_BETWEEN;
     bool has_range = is_range(t, node);
     bool is_left = has_range && ((struct sql_node *)node->args.items[0])->kind == SQL_NODE_NAME;
-    if (!has_range || (is_between && (node->flag || !is_left))) {
+    if (!has_range || (is_between && (node->is_symmetric || !is_left))) {
         sql_list_add(a, &out->ends, node);
         return false;
     }

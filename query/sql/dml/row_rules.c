@@ -186,7 +186,8 @@ const struct sql_query *sql_bind_returning(struct sql_binding *b, struct sql_lis
     struct sql_list values = {0};
     for (uint32_t i = 0; i < targets.count; i++) {
         struct sql_node *value = ((const struct sql_target *)targets.items[i])->value;
-        if (value->kind != SQL_NODE_STAR && !(value->kind == SQL_NODE_FIELD && value->flag)) {
+        if (value->kind != SQL_NODE_STAR &&
+            !(value->kind == SQL_NODE_FIELD && value->selects_all_fields)) {
             sql_list_add(a, &values, value);
         }
     }

@@ -239,7 +239,7 @@ static struct sql_node *normal_between(struct sql_normalizer *n, struct sql_node
     struct sql_node *value = normal(n, node->args.items[0], CASTS_NONE);
     node->args.items[0] = value;
     normal_args(n, node, 1, CASTS_OF_OPERAND);
-    if (node->flag || value->kind != SQL_NODE_NAME) {
+    if (node->is_symmetric || value->kind != SQL_NODE_NAME) {
         return node;
     }
     return node_of(n, SQL_NODE_AND, NULL,
@@ -297,7 +297,7 @@ static struct sql_node *normal_in(struct sql_normalizer *n, struct sql_node *nod
     array->args = (struct sql_list){node->args.items + 1, node->args.count - 1, 0};
     struct sql_node *test = node_of(n, SQL_NODE_QUANTIFIED, comparison, node->args.items[0],
                                     left->type == SQL_VARCHAR ? as_varchars(n, array) : array);
-    test->flag = negated;
+    test->is_negated = negated;
     return test;
 }
 
@@ -357,7 +357,7 @@ static void normal_call(struct sql_normalizer *n, struct sql_node *node)
 
 static void normal_case(struct sql_normalizer *n, struct sql_node *node)
 {
-    uint32_t first = node->flag ? 1 : 0;
+    uint32_t first = node->has_operand ? 1 : 0;
     for (uint32_t i = 0; i < node->args.count; i++) {
         bool is_result = i + 1 == node->args.count || (i >= first && (i - first) % 2 == 1);
         node->args.items[i] = normal(n, node->args.items[i], is_result ? CASTS_ALL : CASTS_NONE);

@@ -171,7 +171,7 @@ static void normal_targets(struct sql_normalizer *n, struct sql_select *s, bool 
     struct sql_list targets = {0};
     for (uint32_t i = 0; i < s->targets.count; i++) {
         const struct sql_target *t = s->targets.items[i];
-        if (t->value->kind == SQL_NODE_FIELD && t->value->flag) {
+        if (t->value->kind == SQL_NODE_FIELD && t->value->selects_all_fields) {
             expand_record(n, t->value, &targets);
         } else if (t->value->kind == SQL_NODE_STAR || sql_is_call_for_all_columns(t->value)) {
             expand_star(n, t->value, &targets);

@@ -71,7 +71,7 @@ static struct sql_node *test_node(struct sql_parser *p, struct sql_node *value, 
                                   bool negated, uint32_t position)
 {
     struct sql_node *node = sql_node_new(p, SQL_NODE_IS, position, text, value, NULL);
-    node->flag = negated;
+    node->is_negated = negated;
     return negate_if(p, negated, node);
 }
 
@@ -140,7 +140,7 @@ static struct sql_node *parse_right_side(struct sql_parser *p, struct sql_node *
     }
     sql_advance(p);
     struct sql_node *node = sql_node_new(p, SQL_NODE_QUANTIFIED, position, name, left, NULL);
-    node->flag = all;
+    node->is_for_all = all;
     set_quantified_source(p, node, sql_parse_parenthesized(p, false));
     return node;
 }
@@ -190,7 +190,7 @@ static struct sql_node *parse_predicate(struct sql_parser *p, struct sql_node *l
     bool symmetric = !sql_accept(p, "asymmetric") && sql_accept(p, "symmetric");
     struct sql_node *node = sql_node_new(p, SQL_NODE_BETWEEN, position, NULL, left,
                                          sql_parse_operand(p, SQL_BINDS_OTHER));
-    node->flag = symmetric;
+    node->is_symmetric = symmetric;
     sql_expect(p, "and");
     sql_node_add(p, node, sql_parse_operand(p, SQL_BINDS_OTHER));
     return negate_if(p, negated, node);

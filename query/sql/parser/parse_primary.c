@@ -55,8 +55,8 @@ struct sql_node *sql_parse_parenthesized(struct sql_parser *p, bool as_list)
 static struct sql_node *parse_case(struct sql_parser *p, uint32_t position)
 {
     struct sql_node *node = leaf(p, SQL_NODE_CASE, position, NULL);
-    node->flag = !sql_at(p, "when");
-    if (node->flag) {
+    node->has_operand = !sql_at(p, "when");
+    if (node->has_operand) {
         sql_node_add(p, node, sql_parse_expression(p));
     }
     do {
@@ -159,7 +159,7 @@ static struct sql_node *parse_name_or_call(struct sql_parser *p)
             node->kind = SQL_NODE_STAR;
             return node;
         }
-        node->flag = p->token.kind == SQL_TOKEN_QUOTED;
+        node->is_quoted = p->token.kind == SQL_TOKEN_QUOTED;
         node->text = sql_parse_label(p);
         sql_list_add(p->arena, &node->args, (void *)(uintptr_t)node->text);
     } while (sql_accept(p, "."));
@@ -307,7 +307,7 @@ static struct sql_node *parse_subscripts(struct sql_parser *p, struct sql_node *
     struct sql_node *node = parse_subscript(p, array, position);
     while (sql_accept(p, "[")) {
         node = parse_subscript(p, node, position);
-        node->flag = true;
+        node->is_chained = true;
     }
     return node;
 }
@@ -325,7 +325,7 @@ struct sql_node *sql_parse_primary(struct sql_parser *p)
             bool all = sql_accept(p, "*");
             node = sql_node_new(p, SQL_NODE_FIELD, position, all ? "*" : sql_parse_label(p), node,
                                 NULL);
-            node->flag = all;
+            node->selects_all_fields = all;
         } else {
             return node;
         }

@@ -17,25 +17,25 @@ enum sql_node_kind {
     SQL_NODE_STRING,    /* text */
     SQL_NODE_PARAMETER, /* text: the digits */
     SQL_NODE_DEFAULT,   /* the keyword, in VALUES */
-    SQL_NODE_NAME,      /* args: the parts of a dotted name, as strings. flag: quoted */
+    SQL_NODE_NAME,      /* args: the parts of a dotted name, as strings */
     SQL_NODE_STAR,      /* args: the parts before .*, as strings */
     SQL_NODE_OPERATOR,  /* text; one or two args. LIKE is ~~, ILIKE is ~~* */
     SQL_NODE_AND,       /* any number of args */
     SQL_NODE_OR,
     SQL_NODE_NOT,
-    SQL_NODE_IS,         /* text: "null", "true", "false" or "unknown". flag: under its NOT */
+    SQL_NODE_IS,         /* text: "null", "true", "false" or "unknown" */
     SQL_NODE_DISTINCT,   /* IS DISTINCT FROM */
-    SQL_NODE_BETWEEN,    /* value, low, high. flag: SYMMETRIC */
+    SQL_NODE_BETWEEN,    /* value, low, high */
     SQL_NODE_IN,         /* the value, then the list */
-    SQL_NODE_QUANTIFIED, /* args[0] text ANY (args[1] or select). flag: ALL */
-    SQL_NODE_CASE,       /* [operand,] when, then, ..., else. flag: it has an operand */
+    SQL_NODE_QUANTIFIED, /* args[0] text ANY (args[1] or select) */
+    SQL_NODE_CASE,       /* [operand,] when, then, ..., else */
     SQL_NODE_CAST,       /* type */
     SQL_NODE_CALL,       /* text; call, which may be NULL */
     SQL_NODE_NAMED,      /* text => args[0], as an argument */
     SQL_NODE_ROW,
     SQL_NODE_ARRAY,     /* args, or select */
-    SQL_NODE_SUBSCRIPT, /* array, index; or array, low, high. flag: as the j in a[i][j] */
-    SQL_NODE_FIELD,     /* (args[0]).text. flag: all fields, with * */
+    SQL_NODE_SUBSCRIPT, /* array, index; or array, low, high */
+    SQL_NODE_FIELD,     /* (args[0]).text */
     SQL_NODE_SUBQUERY,  /* select */
     SQL_NODE_EXISTS,    /* select */
     SQL_NODE_GROUPING,  /* in GROUP BY. text: "rollup", "cube" or "sets" */
@@ -99,7 +99,15 @@ struct sql_node {
     enum sql_node_kind kind;
     uint32_t position;
     uint16_t depth;
-    bool flag;
+    union {
+        bool is_quoted;          /* NAME: written in double quotes */
+        bool is_negated;         /* IS: written as IS NOT; the parent node is the NOT */
+        bool is_symmetric;       /* BETWEEN */
+        bool is_for_all;         /* QUANTIFIED: ALL instead of ANY */
+        bool has_operand;        /* CASE */
+        bool is_chained;         /* SUBSCRIPT: follows another subscript, as j in a[i][j] */
+        bool selects_all_fields; /* FIELD: written as (value).* */
+    };
     const char *text;
     struct sql_list args; /* struct sql_node, unless the kind says otherwise */
     union {

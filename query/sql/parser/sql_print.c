@@ -97,7 +97,7 @@ static const struct sql_node *argument(const struct sql_node *node, size_t index
 static bool is_negated_test(const struct sql_node *node)
 {
     return node->kind == SQL_NODE_NOT && argument(node, 0)->kind == SQL_NODE_IS &&
-           argument(node, 0)->flag;
+           argument(node, 0)->is_negated;
 }
 
 static bool is_logic(const struct sql_node *node)
@@ -163,10 +163,10 @@ static void emit_operands(struct sql_printer p, const struct sql_node *node, con
 static void emit_quantified(struct sql_printer p, const struct sql_node *node)
 {
     emit_operand(p, node, 0);
-    if (node->select != NULL && !node->flag && strcmp(node->text, "=") == 0) {
+    if (node->select != NULL && !node->is_for_all && strcmp(node->text, "=") == 0) {
         sql_emit(p, " IN ");
     } else {
-        buf_printf(p.out, " %s %s ", node->text, node->flag ? "ALL" : "ANY");
+        buf_printf(p.out, " %s %s ", node->text, node->is_for_all ? "ALL" : "ANY");
     }
     if (node->select != NULL) {
         sql_emit_subquery(p, node->select);
@@ -179,14 +179,14 @@ static void emit_predicate(struct sql_printer p, const struct sql_node *node)
 {
     emit_operand(p, node, 0);
     if (node->kind == SQL_NODE_IS) {
-        sql_emit(p, node->flag ? " IS NOT " : " IS ");
+        sql_emit(p, node->is_negated ? " IS NOT " : " IS ");
         emit_upper(p, node->text);
     } else if (node->kind == SQL_NODE_IN) {
         sql_emit(p, " IN (");
         sql_emit_nodes(p, (struct sql_list){node->args.items + 1, node->args.count - 1, 0}, ", ");
         sql_emit(p, ")");
     } else {
-        sql_emit(p, node->flag ? " BETWEEN SYMMETRIC " : " BETWEEN ");
+        sql_emit(p, node->is_symmetric ? " BETWEEN SYMMETRIC " : " BETWEEN ");
         emit_operand(p, node, 1);
         sql_emit(p, " AND ");
         emit_operand(p, node, 2);
@@ -370,13 +370,13 @@ static void emit_reference(struct sql_printer p, const struct sql_node *node)
 
 static void emit_case(struct sql_printer p, const struct sql_node *node)
 {
-    sql_emit_line(p, p.indent, node->flag ? "CASE " : "CASE");
+    sql_emit_line(p, p.indent, node->has_operand ? "CASE " : "CASE");
     struct sql_printer inner = p;
     inner.indent += CASE_INDENT;
-    if (node->flag) {
+    if (node->has_operand) {
         sql_emit_node(inner, argument(node, 0));
     }
-    for (uint32_t i = node->flag ? 1 : 0; i + 1 < node->args.count; i += 2) {
+    for (uint32_t i = node->has_operand ? 1 : 0; i + 1 < node->args.count; i += 2) {
         sql_emit_line(p, inner.indent, "WHEN ");
         sql_emit_node(inner, argument(node, i));
         sql_emit(p, " THEN ");
@@ -437,7 +437,7 @@ static void emit_collection(struct sql_printer p, const struct sql_node *node)
 static void emit_subscript(struct sql_printer p, const struct sql_node *node)
 {
     const struct sql_node *value = argument(node, 0);
-    emit_enclosed(p, value, !node->flag && value->kind != SQL_NODE_NAME);
+    emit_enclosed(p, value, !node->is_chained && value->kind != SQL_NODE_NAME);
     sql_emit(p, "[");
     sql_emit_nodes(p, (struct sql_list){node->args.items + 1, node->args.count - 1, 0}, ":");
     sql_emit(p, "]");
@@ -447,7 +447,7 @@ static void emit_field(struct sql_printer p, const struct sql_node *node)
 {
     emit_enclosed(p, argument(node, 0), true);
     sql_emit(p, ".");
-    (node->flag ? sql_emit : sql_emit_name)(p, node->text);
+    (node->selects_all_fields ? sql_emit : sql_emit_name)(p, node->text);
 }
 
 static void emit_named(struct sql_printer p, const struct sql_node *node)

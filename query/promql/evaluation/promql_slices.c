@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Divides the series under an aggregation among the cores.
  *
- * Each share has its own context, with a part of the memory that is left, and folds consecutive
- * series. The shares are then merged in order. If one runs out of memory, all are dropped, and the
+ * Each slice has its own context, with a part of the memory that is left, and folds consecutive
+ * series. The slices are then merged in order. If one runs out of memory, all are dropped, and the
  * statement's thread does the work alone. */
 #include "promql/evaluation/promql_evaluation.h"
 
-enum { SHARES_MAX = 16, USUAL_SCRAPE_MS = 15000 };
+enum { SLICES_MAX = 16, USUAL_SCRAPE_MS = 15000 };
 enum { SERIES_SAMPLES = 200 }; /* finding the blocks of a series takes as long as reading so many */
 
 struct division;
 
-struct share {
+struct slice {
     struct division *division;
     struct sql_settings settings;
     struct sql_context context;
@@ -24,10 +24,10 @@ struct share {
 
 struct division {
     const struct sql_settings *settings; /* of the statement */
-    struct share *shares;
+    struct slice *slices;
     size_t count;
     atomic_bool is_dropped;
-    struct share *failed; /* the first that did */
+    struct slice *failed; /* the first that did */
 };
 
 /* The selector, if each result of the node depends on one of its series alone. */
@@ -43,7 +43,7 @@ static const struct promql_node *find_selector(const struct promql_node *n)
     return n->kind == PROMQL_SELECTOR && n->has_one_name ? n : NULL;
 }
 
-static size_t count_shares(const struct promql_task *t, struct sql_list stored,
+static size_t count_slices(const struct promql_task *t, struct sql_list stored,
                            struct promql_period period)
 {
     const struct sql_helpers *helpers = t->arena->context->settings->helpers;
@@ -57,20 +57,20 @@ static size_t count_shares(const struct promql_task *t, struct sql_list stored,
         (double)helpers->rows_min) {
         return 1;
     }
-    size_t count = helpers->core_count < SHARES_MAX ? helpers->core_count : SHARES_MAX;
+    size_t count = helpers->core_count < SLICES_MAX ? helpers->core_count : SLICES_MAX;
     return count < stored.count ? count : stored.count;
 }
 
-static const char *ask_interrupted(void *share)
+static const char *ask_interrupted(void *slice)
 {
-    const struct division *d = ((const struct share *)share)->division;
+    const struct division *d = ((const struct slice *)slice)->division;
     if (atomic_load_explicit(&d->is_dropped, memory_order_relaxed)) {
-        return "the share is dropped";
+        return "the slice is dropped";
     }
     return d->settings->interrupted != NULL ? d->settings->interrupted(d->settings->session) : NULL;
 }
 
-static void init_share(struct share *s, struct division *d, const struct promql_task *t,
+static void init_slice(struct slice *s, struct division *d, const struct promql_task *t,
                        struct sql_list stored)
 {
     const struct sql_context *c = t->arena->context;
@@ -96,33 +96,33 @@ static void init_share(struct share *s, struct division *d, const struct promql_
                                    .scratch = &s->scratch};
 }
 
-static void release_shares(void *division)
+static void release_slices(void *division)
 {
     const struct division *d = division;
-    for (struct share *s = d->shares; s < d->shares + d->count; s++) {
+    for (struct slice *s = d->slices; s < d->slices + d->count; s++) {
         sql_arena_deinit(&s->scratch);
         sql_arena_deinit(&s->arena);
         sql_context_deinit(&s->context);
     }
 }
 
-static void fold_share(void *share)
+static void fold_slice(void *slice)
 {
-    struct share *s = share;
+    struct slice *s = slice;
     promql_fold(&s->task, &s->groups);
 }
 
-static void run_share(void *division, size_t index)
+static void run_slice(void *division, size_t index)
 {
     struct division *d = division;
-    struct share *s = &d->shares[index];
-    if ((!sql_guard_run(&s->context, fold_share, s) || sql_failed(&s->context)) &&
+    struct slice *s = &d->slices[index];
+    if ((!sql_guard_run(&s->context, fold_slice, s) || sql_failed(&s->context)) &&
         !atomic_exchange(&d->is_dropped, true)) {
         d->failed = s;
     }
 }
 
-static void merge_share(struct promql_task *t, struct promql_map *groups, const struct share *s)
+static void merge_slice(struct promql_task *t, struct promql_map *groups, const struct slice *s)
 {
     for (uint32_t i = 0; i < s->groups.entries.count; i++) {
         const struct promql_entry *from = promql_map_at(&s->groups, i);
@@ -142,36 +142,36 @@ static void merge_share(struct promql_task *t, struct promql_map *groups, const 
     }
 }
 
-/* False: the shares did not have enough memory. */
+/* False: the slices did not have enough memory. */
 static bool divide(struct promql_task *t, struct promql_map *groups, size_t count)
 {
     struct sql_context *c = t->arena->context;
     struct sql_list all = t->evaluator->stored;
-    struct division d = {c->settings, sql_new(t->arena, count, sizeof *d.shares), .count = count};
+    struct division d = {c->settings, sql_new(t->arena, count, sizeof *d.slices), .count = count};
     for (size_t i = 0; i < count; i++) {
         size_t first = all.count * i / count;
         size_t end = all.count * (i + 1) / count;
-        init_share(&d.shares[i], &d, t,
+        init_slice(&d.slices[i], &d, t,
                    (struct sql_list){all.items + first, (uint32_t)(end - first), 0});
     }
-    struct sql_undo undo = {.release = release_shares, .object = &d};
+    struct sql_undo undo = {.release = release_slices, .object = &d};
     sql_undo_push(&undo);
     bool was_paused = sql_guard_pause();
-    c->settings->helpers->run(c->settings->helpers->threads, count, run_share, &d);
+    c->settings->helpers->run(c->settings->helpers->threads, count, run_slice, &d);
     sql_guard_resume(was_paused);
     if (d.failed != NULL && !sqlstate_is(d.failed->context.error.state, SQLSTATE_OUT_OF_MEMORY)) {
         c->error = d.failed->context.error;
         promql_leave(c);
     }
     for (size_t i = 0; i < count && d.failed == NULL; i++) {
-        merge_share(t, groups, &d.shares[i]);
+        merge_slice(t, groups, &d.slices[i]);
     }
     sql_undo_pop(&undo);
-    release_shares(&d);
+    release_slices(&d);
     return d.failed == NULL;
 }
 
-void promql_fold_in_shares(struct promql_task *t, struct promql_map *groups)
+void promql_fold_in_slices(struct promql_task *t, struct promql_map *groups)
 {
     const struct sql_helpers *helpers = t->arena->context->settings->helpers;
     const struct promql_node *selector = find_selector(promql_arg(t->node, 0));
@@ -183,7 +183,7 @@ void promql_fold_in_shares(struct promql_task *t, struct promql_map *groups)
     t->evaluator->stored = promql_select(t->arena, selector->matchers, period);
     t->evaluator->views = promql_find_views(t->arena, period);
     t->evaluator->selected = selector;
-    size_t count = count_shares(t, t->evaluator->stored, period);
+    size_t count = count_slices(t, t->evaluator->stored, period);
     if (count < 2 || !divide(t, groups, count)) {
         promql_fold(t, groups);
     }
