@@ -39,11 +39,6 @@ static bool is_timestamp(enum sql_type type)
     return type == SQL_TIMESTAMP || type == SQL_TIMESTAMPTZ;
 }
 
-static bool is_integer(enum sql_type type)
-{
-    return type >= SQL_INT2 && type <= SQL_INT8;
-}
-
 static bool is_json(enum sql_type type)
 {
     return type == SQL_JSON || type == SQL_JSONB;
@@ -52,7 +47,7 @@ static bool is_json(enum sql_type type)
 /* SQL shows an unsigned column as numeric. */
 static bool holds_integers(const struct record_target *to)
 {
-    return is_integer(type_of(to)) || value_is_unsigned(stored_type_of(to));
+    return sql_type_is_integer(type_of(to)) || value_is_unsigned(stored_type_of(to));
 }
 
 static bool put(const struct record_target *to, union sql_value value)
@@ -174,7 +169,7 @@ static bool put_whole(const struct record_target *to, const struct sql_record_va
     if (is_timestamp(type)) {
         return put_time_units(to, is_signed ? (sql_wide)(int64_t)v->word : (sql_wide)v->word);
     }
-    if (!is_integer(type) && type != SQL_NUMERIC && !is_json(type)) {
+    if (!sql_type_is_integer(type) && type != SQL_NUMERIC && !is_json(type)) {
         return fail_conflict(to, "an integer");
     }
     uint8_t text[DIGITS_SIZE];
@@ -231,7 +226,7 @@ bool sql_record_find_time(const struct table *t, struct stored_index *out)
     }
     if (table_find_field(t, bytes_str("time"), out)) {
         enum sql_type type = sql_stored_column(t, *out).type;
-        if (is_timestamp(type) || type == SQL_DATE || is_integer(type)) {
+        if (is_timestamp(type) || type == SQL_DATE || sql_type_is_integer(type)) {
             return true;
         }
     }

@@ -61,7 +61,7 @@ static inline size_t print_plain(enum sql_type type, union sql_value value, uint
     if (type == SQL_FLOAT8) {
         return digits_of_plain_double(value.real, text);
     }
-    return type >= SQL_INT2 && type <= SQL_INT8 ? digits_of_integer(value.integer, text) : 0;
+    return sql_type_is_integer(type) ? digits_of_integer(value.integer, text) : 0;
 }
 
 /* Appends any value with its size. False: the row, which begins at 'start', becomes too large. */

@@ -113,11 +113,6 @@ static const char *quoted(struct sql_arena *a, const char *name)
     return sql_keep_buf(a, &text);
 }
 
-static bool is_integer(enum sql_type type)
-{
-    return type >= SQL_INT2 && type <= SQL_INT8;
-}
-
 static bool is_timestamp(enum sql_type type)
 {
     return type == SQL_TIMESTAMP || type == SQL_TIMESTAMPTZ;
@@ -125,7 +120,7 @@ static bool is_timestamp(enum sql_type type)
 
 static enum influxql_type field_type(enum sql_type type)
 {
-    if (is_integer(type)) {
+    if (sql_type_is_integer(type)) {
         return INFLUXQL_INTEGER;
     }
     if (type >= SQL_NUMERIC && type <= SQL_FLOAT8) {
@@ -206,7 +201,7 @@ static size_t find_time(const struct influxql_measurement *m)
         const struct influxql_column *column = m->columns.items[i];
         enum sql_type type = column->sql_type;
         if (strcmp(column->name, "time") == 0 &&
-            (is_timestamp(type) || is_integer(type) || type == SQL_DATE)) {
+            (is_timestamp(type) || sql_type_is_integer(type) || type == SQL_DATE)) {
             return i;
         }
         found = found == SIZE_MAX && is_timestamp(type) ? i : found;

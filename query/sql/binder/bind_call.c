@@ -176,7 +176,7 @@ static struct sql_expr *bind_nullif(struct sql_binder *b, struct sql_list args, 
     }
     struct sql_expr *call = sql_resolve(b, "nullif", args, NULL, position);
     bool keeps = own == SQL_FLOAT4 || own == SQL_DATE || own == SQL_TIMESTAMP ||
-                 (own >= SQL_INT2 && own <= SQL_INT8 && type <= SQL_INT8);
+                 (sql_type_is_integer(own) && type <= SQL_INT8);
     return keeps ? sql_coerce(b, call, own, SQL_CAST_EXPLICIT) : call;
 }
 

@@ -272,11 +272,6 @@ static struct sql_expr *match_each(struct sql_binder *b, const struct sql_node *
                             : sql_expr_new(b->program, SQL_EXPR_OR, SQL_BOOL, tests);
 }
 
-static bool is_integer(enum sql_type type)
-{
-    return type >= SQL_INT2 && type <= SQL_INT8;
-}
-
 /* Whether one array of all items gives the same result as = for each. */
 static bool compare_alike(enum sql_type left, struct sql_list items)
 {
@@ -285,7 +280,7 @@ static bool compare_alike(enum sql_type left, struct sql_list items)
     for (uint32_t i = 0; i < items.count; i++) {
         alike &= sql_operand_type(left, sql_expr_at(items, i)->type) == type;
     }
-    return alike || is_integer(type) || type == SQL_NUMERIC;
+    return alike || sql_type_is_integer(type) || type == SQL_NUMERIC;
 }
 
 /* An operand without a type takes that of the whole list where a single comparison could give it too
@@ -295,11 +290,11 @@ static void type_unknowns(struct sql_binder *b, struct sql_list args, enum sql_t
     const struct sql_expr *left = args.items[0];
     bool types_left = left->kind == SQL_EXPR_PARAMETER;
     for (uint32_t i = 1; i < args.count; i++) {
-        types_left |= is_integer(sql_expr_at(args, i)->type);
+        types_left |= sql_type_is_integer(sql_expr_at(args, i)->type);
     }
     for (uint32_t i = 0; i < args.count; i++) {
         if (sql_expr_at(args, i)->type == SQL_UNKNOWN &&
-            (i == 0 ? types_left : is_integer(left->type))) {
+            (i == 0 ? types_left : sql_type_is_integer(left->type))) {
             args.items[i] = sql_coerce(b, args.items[i], widest, SQL_CAST_IMPLICIT);
         }
     }

@@ -16,11 +16,6 @@ struct search {
     struct sql_list found; /* struct sql_expr, of that type */
 };
 
-static bool is_integer(enum sql_type type)
-{
-    return type >= SQL_INT2 && type <= SQL_INT8;
-}
-
 static bool is_time(enum sql_type type)
 {
     return type >= SQL_DATE && type <= SQL_TIMESTAMPTZ;
@@ -29,7 +24,8 @@ static bool is_time(enum sql_type type)
 /* A comparison converts the narrower operand, which may be the time. */
 static const struct sql_expr *without_widening(const struct sql_expr *e)
 {
-    while (sql_is_call(e, "cast") && e->modifier < 0 && (is_integer(e->type) || is_time(e->type)) &&
+    while (sql_is_call(e, "cast") && e->modifier < 0 &&
+           (sql_type_is_integer(e->type) || is_time(e->type)) &&
            sql_cast_level(sql_expr_at(e->args, 0)->type, e->type) == SQL_CAST_IMPLICIT) {
         e = sql_expr_at(e->args, 0);
     }
@@ -63,7 +59,8 @@ static void take_bounds(struct search *s, struct sql_list conditions, const stru
         }
         struct sql_expr *value = e->args.items[1];
         if ((value->traits & unfit) != 0 ||
-            !(is_integer(s->type) ? is_integer(value->type) : is_time(value->type))) {
+            !(sql_type_is_integer(s->type) ? sql_type_is_integer(value->type)
+                                           : is_time(value->type))) {
             continue;
         }
         bool is_inclusive = (e->comparison & SQL_EQUAL) != 0;

@@ -71,7 +71,7 @@ static void swap_time_and_width(struct sql_binder *b, struct sql_expr **args)
 {
     struct sql_expr *width = args[TIME];
     args[TIME] = args[WIDTH];
-    if (width->type >= SQL_INT2 && width->type <= SQL_INT8) {
+    if (sql_type_is_integer(width->type)) {
         struct sql_datum second = {
             .value = sql_interval_value(b->arena, (struct sql_interval){.micros = 1000000})};
         width = sql_bind_operator(b, "*", width, sql_constant(b->program, SQL_INTERVAL, second),
@@ -106,7 +106,7 @@ static struct sql_expr *bind_bucket(struct sql_binder *b, const struct sql_gaps 
     if (type == SQL_DATE && (keeps_timestamp || !gaps->bounded_by_where || !fits_dates(args))) {
         type = SQL_TIMESTAMP;
     }
-    if (!is_timestamp(type) && (type < SQL_INT2 || type > SQL_INT8)) {
+    if (!is_timestamp(type) && !sql_type_is_integer(type)) {
         sql_fail_at(b->context, position, SQLSTATE_UNDEFINED_FUNCTION,
                     "time_bucket_gapfill() needs a timestamp or an integer, not %s",
                     sql_type_name(type));

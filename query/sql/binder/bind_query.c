@@ -57,7 +57,7 @@ enum sql_type sql_target_type(struct sql_binder *b, size_t index, enum sql_type 
         return SQL_NONE;
     }
     const struct sql_column *target = &b->targets[index];
-    if (target->type == SQL_TIMESTAMPTZ && from >= SQL_INT2 && from <= SQL_INT8) {
+    if (target->type == SQL_TIMESTAMPTZ && sql_type_is_integer(from)) {
         return SQL_INT8;
     }
     if (sql_cast_level(from, target->type) > SQL_CAST_ASSIGNMENT) {

@@ -47,7 +47,7 @@ static void bind_range_offset(struct sql_binder *b, struct sql_plan_call *call, 
     struct sql_sort_key *key = call->order.items[0];
     enum sql_type type = key->value->type;
     bool is_time = type >= SQL_DATE && type <= SQL_INTERVAL;
-    if (type >= SQL_INT2 && type <= SQL_INT8) {
+    if (sql_type_is_integer(type)) {
         type = SQL_INT8;
     }
     if (type == SQL_FLOAT4) {

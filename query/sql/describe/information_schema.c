@@ -114,7 +114,7 @@ static void set_type(struct sql_row *r, struct sql_column c, uint32_t size_max)
         sql_row_integer(r, "character_octet_length", size_max);
     } else if (c.type >= SQL_TEXT && c.type <= SQL_BPCHAR) {
         sql_row_integer(r, "character_octet_length", LIMIT_STRING_SIZE_MAX);
-    } else if (c.type >= SQL_INT2 && c.type <= SQL_INT8) {
+    } else if (sql_type_is_integer(c.type)) {
         sql_row_integer(r, "numeric_precision", 8 * (int64_t)sql_type_size(c.type));
         sql_row_integer(r, "numeric_precision_radix", 2);
         sql_row_integer(r, "numeric_scale", 0);

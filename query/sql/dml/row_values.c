@@ -206,7 +206,7 @@ static bool put_typed(struct sql_row_writer *w, struct row_field *f, union sql_v
 
 static bool counts_time(enum sql_type from, enum sql_type to)
 {
-    return to == SQL_TIMESTAMPTZ && from >= SQL_INT2 && from <= SQL_INT8;
+    return to == SQL_TIMESTAMPTZ && sql_type_is_integer(from);
 }
 
 bool sql_targets_accept(struct sql_context *c, const struct sql_targets *targets, size_t target,
@@ -390,7 +390,7 @@ bool sql_row_writer_put_text(struct sql_row_writer *w, size_t target, struct byt
         read_time(w, text, f->type == SQL_TIMESTAMPTZ, &value.integer)) {
         return f->form.is_declared ? put_typed(w, f, value) : put_time(w, f, value.integer);
     }
-    if (f->type >= SQL_INT2 && f->type <= SQL_INT8 && read_integer(text, &value.integer) &&
+    if (sql_type_is_integer(f->type) && read_integer(text, &value.integer) &&
         value_word_is_valid(f->stored, (uint64_t)value.integer)) {
         return put_word(w, f, (uint64_t)value.integer);
     }

@@ -84,7 +84,7 @@ bool sql_eval_by_day(struct sql_operator *op, const struct sql_expr *e, struct s
     const struct sql_expr *column = NULL;
     if (e->kind != SQL_EXPR_CALL || e->traits != SQL_HAS_COLUMN || e->size > EXPRESSION_SIZE_MAX ||
         op->run->program->has_effects || !find_date(e, &column) ||
-        (sql_type_storage(e->type) > SQL_AS_REAL && e->type != SQL_NUMERIC) ||
+        (!sql_is_by_value(sql_type_storage(e->type)) && e->type != SQL_NUMERIC) ||
         slots_of(op->run, e, s.count) == NULL) {
         return false;
     }

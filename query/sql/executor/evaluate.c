@@ -208,7 +208,7 @@ static struct sql_vector eval_compare(struct sql_operator *op, const struct sql_
         }
     }
     unsigned holds = e->comparison;
-    bool is_done = storage <= SQL_AS_REAL;
+    bool is_done = sql_is_by_value(storage);
     if (storage == SQL_AS_INTEGER) {
         sql_loop_compare_integers(holds, a, b, s.count, o.values);
     } else if (storage == SQL_AS_REAL) {
@@ -257,7 +257,7 @@ static bool is_eager(const struct sql_run *run, const struct sql_expr *e)
         return true;
     }
     bool compares_words = e->kind == SQL_EXPR_COMPARE &&
-                          (sql_type_storage(sql_expr_at(e->args, 0)->type) <= SQL_AS_REAL ||
+                          (sql_is_by_value(sql_type_storage(sql_expr_at(e->args, 0)->type)) ||
                            sql_expr_at(e->args, 0)->type == SQL_NUMERIC);
     bool is_logic = e->kind == SQL_EXPR_AND || e->kind == SQL_EXPR_OR || e->kind == SQL_EXPR_NOT ||
                     e->kind == SQL_EXPR_IS_NULL;

@@ -155,7 +155,7 @@ static void hash_column(struct lookup *l, size_t k)
     enum sql_storage storage = sql_type_storage(type);
     const struct sql_vector v = l->keys[k];
     size_t count = l->count;
-    if (l->is_dense && v.nulls == NULL && storage <= SQL_AS_REAL) {
+    if (l->is_dense && v.nulls == NULL && sql_is_by_value(storage)) {
         const union sql_value *values = v.values + l->rows[0];
         for (size_t i = 0; storage == SQL_AS_INTEGER && i < count; i++) {
             l->hashes[i] = mix(l->hashes[i], (uint64_t)values[i].integer);
@@ -237,7 +237,8 @@ static void compare_column(struct lookup *l, size_t k)
     const struct sql_vector stored = sql_rows_vector(&l->table->keys, k, 0);
     const struct sql_vector v = l->keys[k];
     size_t count = l->count;
-    bool by_bits = sql_type_storage(type) <= SQL_AS_REAL && v.nulls == NULL && stored.nulls == NULL;
+    bool by_bits =
+        sql_is_by_value(sql_type_storage(type)) && v.nulls == NULL && stored.nulls == NULL;
     for (size_t i = 0; by_bits && i < count; i++) {
         uint32_t ahead = i + PREFETCH_DISTANCE < count ? l->numbers[i + PREFETCH_DISTANCE] : 0;
         __builtin_prefetch(&stored.values[ahead < COLLIDED ? ahead : 0]);
@@ -333,7 +334,7 @@ static bool has_plain_words(const struct lookup *l)
     const struct sql_rows *stored = &l->table->keys;
     bool plain = l->is_dense && stored->count > 0;
     for (size_t k = 0; k < stored->width && plain; k++) {
-        plain = sql_type_storage(stored->columns[k].type) <= SQL_AS_REAL &&
+        plain = sql_is_by_value(sql_type_storage(stored->columns[k].type)) &&
                 !stored->columns[k].has_nulls && l->keys[k].nulls == NULL;
     }
     return plain;

@@ -324,10 +324,10 @@ static bool extreme_many(struct sql_call *call, void *state, const union sql_val
     enum sql_storage storage = sql_type_storage(type);
     int sign = call->function->variant;
     union sql_value best = c->present ? c->value : values[0];
-    if (storage <= SQL_AS_REAL) {
+    if (sql_is_by_value(storage)) {
         best = (storage == SQL_AS_REAL ? extreme_real : extreme_integer)(sign, best, values, count);
     }
-    for (size_t i = 0; storage > SQL_AS_REAL && i < count; i++) {
+    for (size_t i = 0; !sql_is_by_value(storage) && i < count; i++) {
         bool repeated = i > 0 && values[i].integer == values[i - 1].integer;
         if (!repeated && beats(type, sign, values[i], best)) {
             best = values[i];
@@ -365,7 +365,7 @@ static bool extreme_rows(struct sql_call *call, struct sql_states states,
             if (sql_numeric_compare(values[i].numeric, c->value.numeric) != -sign) {
                 c->value = values[i];
             }
-        } else if (storage <= SQL_AS_REAL) {
+        } else if (sql_is_by_value(storage)) {
             c->present = true;
             c->value = values[i];
         } else {

@@ -41,7 +41,7 @@ static bool append(struct sql_call *call, struct collection *c, const union sql_
         size_t part = count - done < room ? count - done : room;
         union sql_value *copies =
             memcpy(c->last->values + c->last->count, values + done, part * sizeof *values);
-        for (size_t i = 0; i < part && sql_type_storage(type) > SQL_AS_REAL; i++) {
+        for (size_t i = 0; i < part && !sql_is_by_value(sql_type_storage(type)); i++) {
             copies[i] = sql_copy(call->arena, type, copies[i]);
         }
         c->last->count += part;
@@ -270,7 +270,7 @@ static bool percentile_finish(struct sql_call *call, void *state)
     }
     struct ranking r = ranking_open(call, c);
     const struct sql_array *fractions = call->types[0] >= SQL_ARRAY ? c->fractions.array : NULL;
-    if (sql_type_storage(r.type) > SQL_AS_REAL ||
+    if (!sql_is_by_value(sql_type_storage(r.type)) ||
         (fractions != NULL && fractions->count > SELECTIONS_MAX)) {
         sort(&r);
     }

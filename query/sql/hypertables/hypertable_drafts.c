@@ -29,7 +29,7 @@ static bool check_time_type(struct sql_context *c, const char *name,
     if (s->stored == VALUE_TIMESTAMP) {
         return true;
     }
-    if (s->type != SQL_DATE && (s->type < SQL_INT2 || s->type > SQL_INT8)) {
+    if (s->type != SQL_DATE && !sql_type_is_integer(s->type)) {
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED,
                  "the time column \"%s\" of a hypertable cannot be of type %s", name,
                  sql_type_name(s->type));

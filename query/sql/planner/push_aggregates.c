@@ -227,7 +227,7 @@ static const struct sql_expr *column_for(const struct splitter *s, const struct 
         return NULL;
     }
     /* The sum of real is rounded to real after each row. */
-    bool same = sql_type_storage(column->type) <= SQL_AS_REAL &&
+    bool same = sql_is_by_value(sql_type_storage(column->type)) &&
                 (form->combine != &sql_combine_sum || column->type != SQL_FLOAT4);
     return counts || same || scale_of(s, column) >= 0 ? column : NULL;
 }

@@ -113,7 +113,7 @@ struct sql_expr *sql_expr_with(struct sql_program *p, const struct sql_expr *e,
 bool sql_values_are_same(enum sql_type type, union sql_value x, union sql_value y)
 {
     enum sql_storage storage = sql_type_storage(type);
-    if (storage <= SQL_AS_REAL) {
+    if (sql_is_by_value(storage)) {
         return x.integer == y.integer;
     }
     if (storage == SQL_AS_TEXT) {

@@ -268,7 +268,7 @@ static bool write_number(struct sql_row_writer *w, size_t column, enum sql_type 
 {
     bool is_integer = item->kind == ITEM_INTEGER;
     if (((target == SQL_FLOAT8 || target == SQL_FLOAT4) && !is_minus_zero(item->text)) ||
-        (is_integer && target >= SQL_INT2 && target <= SQL_INT8)) {
+        (is_integer && sql_type_is_integer(target))) {
         return sql_row_writer_put_text(w, column, item->text);
     }
     return write_as(w, column, is_integer && fits_bigint(item->text) ? SQL_INT8 : SQL_NUMERIC,

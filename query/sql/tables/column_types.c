@@ -65,7 +65,7 @@ static bool check_dependents(const struct table_draft *d, const char *field)
 
 static bool check_identity_type(struct sql_context *c, struct table_field field, enum sql_type to)
 {
-    return field.declared->identity == IDENTITY_NONE || (to >= SQL_INT2 && to <= SQL_INT8) ||
+    return field.declared->identity == IDENTITY_NONE || sql_type_is_integer(to) ||
            sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE,
                     "the type of an identity column must be smallint, integer, or bigint");
 }

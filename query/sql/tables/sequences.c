@@ -65,8 +65,7 @@ static bool check_within(struct sql_context *c, const struct sequence_options *s
 static bool set_options(struct sql_context *c, struct sequence_options *s,
                         const struct sequence_clause *clause, bool is_new)
 {
-    if (clause->options[SEQUENCE_TYPE].is_given &&
-        (clause->type < SQL_INT2 || clause->type > SQL_INT8)) {
+    if (clause->options[SEQUENCE_TYPE].is_given && !sql_type_is_integer(clause->type)) {
         return sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE,
                         "the type of a sequence or an identity column must be smallint, integer, "
                         "or bigint");

@@ -120,7 +120,7 @@ static void append_each(struct sql_rows *r, struct sql_rows_column *column, stru
     struct {
         union sql_value source, copy;
     } known[1 << SLOT_BITS];
-    bool by_pointer = sql_type_storage(column->type) > SQL_AS_REAL;
+    bool by_pointer = !sql_is_by_value(sql_type_storage(column->type));
     size_t mask = by_pointer && count > FEW_ROWS ? SQL_COUNT(known) - 1 : 0;
     memset(known, 0, (mask + 1) * sizeof *known);
     struct short_texts texts;
@@ -152,7 +152,7 @@ static void append_column(struct sql_rows *r, struct sql_rows_column *column, st
 {
     union sql_value *values = column->values + r->count;
     uint8_t *nulls = column->nulls + r->count;
-    bool by_pointer = sql_type_storage(column->type) > SQL_AS_REAL;
+    bool by_pointer = !sql_is_by_value(sql_type_storage(column->type));
     if (column->type == SQL_NUMERIC && v.nulls == NULL) {
         by_pointer = !are_short(v.values, selection, count);
     }

@@ -85,6 +85,17 @@ enum sql_storage {
     SQL_AS_ARRAY
 };
 
+static inline bool sql_type_is_integer(enum sql_type type)
+{
+    return type >= SQL_INT2 && type <= SQL_INT8;
+}
+
+/* Whether union sql_value holds the value itself, rather than a pointer to it. */
+static inline bool sql_is_by_value(enum sql_storage storage)
+{
+    return storage == SQL_AS_INTEGER || storage == SQL_AS_REAL;
+}
+
 struct sql_numeric;
 struct sql_interval;
 struct sql_array;

@@ -137,7 +137,7 @@ static struct query_range time_range(struct sql_operator *op, const struct sql_p
         return local_range(op, test, value.integer);
     }
     if (table_has_counted_time(op->plan->scan.table) && other != SQL_DATE &&
-        (other < SQL_INT2 || other > SQL_INT8)) {
+        !sql_type_is_integer(other)) {
         return rounded_range(op, test, other, value);
     }
     return sql_test_range(op, test, value);

@@ -53,7 +53,7 @@ struct sort_key sort_key_of(const struct sql_sort_key *key, enum sql_type type,
 {
     enum sql_storage storage = sql_type_storage(type);
     enum sort_code code = SORT_BY_COMPARISON;
-    if (storage <= SQL_AS_REAL) {
+    if (sql_is_by_value(storage)) {
         code = storage == SQL_AS_INTEGER ? SORT_BY_INTEGER : SORT_BY_REAL;
     } else if (storage == SQL_AS_TEXT && sql_orders_as_bytes(type)) {
         code = SORT_BY_TEXT;

@@ -129,7 +129,7 @@ static const struct sql_array *get_array(struct sql_spill *s, size_t count)
     spill_stream_get(in, array->nulls, count);
     for (size_t i = 0; i < count && !sql_failed(in->context); i++) {
         enum sql_storage storage = item_storage(array, i);
-        if (array->nulls[i] == 0 && storage <= SQL_AS_REAL) {
+        if (array->nulls[i] == 0 && sql_is_by_value(storage)) {
             spill_stream_get(in, &array->values[i], sizeof array->values[i]);
         } else if (array->nulls[i] == 0) {
             array->values[i] = get_object(s, storage, get_u32(in));
@@ -226,7 +226,7 @@ static bool are_words(enum sql_storage storage, struct sql_vector v, const uint3
                       size_t count)
 {
     if (storage != SQL_AS_NUMERIC || v.nulls != NULL) {
-        return storage <= SQL_AS_REAL;
+        return sql_is_by_value(storage);
     }
     union sql_value all = {.integer = -1};
     for (size_t i = 0; i < count; i++) {
@@ -342,7 +342,7 @@ static void get_column(struct sql_spill *s, size_t k, size_t first, size_t count
     }
     bool any_null = has_nulls || (first > 0 && s->vectors[k].nulls != NULL);
     s->vectors[k] = (struct sql_vector){values, any_null ? nulls : NULL};
-    if ((form & HAS_WORDS) != 0 || s->storages[k] <= SQL_AS_REAL) {
+    if ((form & HAS_WORDS) != 0 || sql_is_by_value(s->storages[k])) {
         spill_words_get(&s->stream, (uint64_t *)(values + first), count);
         return;
     }

@@ -217,7 +217,7 @@ static void aggregate_frames(const struct sql_partition *p, struct sql_window_ca
                              struct sql_span rows, size_t place)
 {
     struct sql_call *call = &w->invocation.call;
-    bool by_pointer = sql_type_storage(call->result_type) > SQL_AS_REAL;
+    bool by_pointer = !sql_is_by_value(sql_type_storage(call->result_type));
     for (size_t row = rows.start; row < rows.end; row++, place++) {
         struct sql_span spans[3];
         bool moved = move_frame(p, w, spans, sql_frame_find(p, w, row, spans));

@@ -131,7 +131,7 @@ static bool is_positive_constant(const struct sql_expr *e)
     if (e->type == SQL_FLOAT4 || e->type == SQL_FLOAT8) {
         return e->constant.value.real > 0;
     }
-    return e->type >= SQL_INT2 && e->type <= SQL_INT8 && e->constant.value.integer > 0;
+    return sql_type_is_integer(e->type) && e->constant.value.integer > 0;
 }
 
 static bool varies_only_at(const struct sql_expr *call, uint32_t index)

@@ -154,7 +154,7 @@ bool sql_constant_limit(const struct sql_plan *plan, int64_t *count)
         limit = limit->args.items[0];
     }
     bool is_known = limit != NULL && limit->kind == SQL_EXPR_CONSTANT && !limit->constant.null &&
-                    limit->type >= SQL_INT2 && limit->type <= SQL_INT8;
+                    sql_type_is_integer(limit->type);
     *count = is_known ? limit->constant.value.integer : 0;
     return is_known;
 }
