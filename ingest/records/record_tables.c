@@ -95,7 +95,7 @@ static bool find_target(const struct table *t, const struct sql_record_value *v,
 {
     enum point_part part = v->type == SQL_RECORD_TAG ? POINT_TAG : POINT_FIELD;
     bool is_found = find_field(t, v->name, index);
-    if (is_found && v->type >= SQL_RECORD_TAG && !table_has_row_ids(t) &&
+    if (is_found && sql_record_is_tag_or_field(v->type) && !table_has_row_ids(t) &&
         holder_at(t, *index) != part) {
         const struct point_table names = {.holder_of = holder_of, .self = t, .is_closed = true};
         struct buf scratch = {0};
@@ -124,7 +124,8 @@ static bool fail_twice(const struct record_table *t, const struct cell *cell)
 /* If a point repeats a field, the last value counts. */
 static bool repeats_field(const struct sql_record_value *a, const struct sql_record_value *b)
 {
-    return a->type > SQL_RECORD_TAG && b->type > SQL_RECORD_TAG && bytes_equal(a->name, b->name);
+    return sql_record_is_field(a->type) && sql_record_is_field(b->type) &&
+           bytes_equal(a->name, b->name);
 }
 
 static bool place_value(struct record_table *t, struct record_entry *entry,
@@ -338,8 +339,8 @@ static void refuse_cell(const struct record_table *t, struct record_entry *row,
     } else {
         const char *noun = v->type == SQL_RECORD_TAG ? "tag" : "field";
         (void)snprintf(error.message, sizeof error.message, "%s \"%.*s\": %.280s",
-                       v->type < SQL_RECORD_TAG ? "column" : noun, line_table_shown(v->name),
-                       (const char *)v->name.data, message);
+                       sql_record_is_tag_or_field(v->type) ? noun : "column",
+                       line_table_shown(v->name), (const char *)v->name.data, message);
     }
     cell->entry->bad_column =
         table_field(t->table, (struct stored_index){(size_t)(cell - t->cells)}).name;

@@ -31,6 +31,16 @@ enum sql_record_type {
     SQL_RECORD_BOOL,
 };
 
+static inline bool sql_record_is_field(enum sql_record_type type)
+{
+    return type > SQL_RECORD_TAG;
+}
+
+static inline bool sql_record_is_tag_or_field(enum sql_record_type type)
+{
+    return type >= SQL_RECORD_TAG;
+}
+
 struct sql_record_value {
     struct bytes name;
     enum sql_record_type type;

@@ -96,6 +96,23 @@ static inline bool influxql_is_comparison(enum influxql_operator op)
     return op >= INFLUXQL_MATCHES && op <= INFLUXQL_GREATER;
 }
 
+/* Whether the operator is <, <=, > or >=. */
+static inline bool influxql_compares_order(enum influxql_operator op)
+{
+    return op >= INFLUXQL_AT_MOST && op <= INFLUXQL_GREATER;
+}
+
+static inline bool influxql_gives_boolean(enum influxql_operator op)
+{
+    return op == INFLUXQL_OR || op == INFLUXQL_AND || influxql_is_comparison(op);
+}
+
+static inline bool influxql_is_constant(const struct influxql_expr *e)
+{
+    return e->kind == INFLUXQL_LITERAL || e->kind == INFLUXQL_DURATION ||
+           e->kind == INFLUXQL_PATTERN;
+}
+
 const char *influxql_operator_symbol(enum influxql_operator op);
 const char *influxql_type_name(enum influxql_type type); /* as in a cast */
 

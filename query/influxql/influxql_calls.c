@@ -187,8 +187,7 @@ static bool is_filled(const struct influxql_select *s, const struct influxql_exp
         (fill == INFLUXQL_FILL_NULL && s->outermost != NULL)) {
         return false;
     }
-    enum influxql_function_id id = e->function->id;
-    return id < INFLUXQL_SAMPLE || (id >= INFLUXQL_MEDIAN && id <= INFLUXQL_STDDEV);
+    return influxql_is_fillable(e->function);
 }
 
 static void finish_chain(const struct influxql_select *s, const struct influxql_expr *e,

@@ -133,7 +133,7 @@ static bool check_expr(struct planner *p, const struct influxql_expr *e)
         check_series_call(p, e);
         return true;
     }
-    if (e->kind == INFLUXQL_OPERATION && e->op <= INFLUXQL_GREATER) {
+    if (e->kind == INFLUXQL_OPERATION && influxql_gives_boolean(e->op)) {
         fail(p, "invalid operator %s in SELECT clause; operator is intended for WHERE clause",
              influxql_operator_symbol(e->op));
     }

@@ -187,7 +187,7 @@ static enum influxql_operator mirrored(enum influxql_operator op)
 static void narrow_range(struct splitter *s, enum influxql_operator op,
                          const struct influxql_expr *bound)
 {
-    if (op != INFLUXQL_EQUAL && (op < INFLUXQL_AT_MOST || op > INFLUXQL_GREATER)) {
+    if (op != INFLUXQL_EQUAL && !influxql_compares_order(op)) {
         sql_fail(s->run->context, SQLSTATE_UNDEFINED_FUNCTION,
                  "invalid time comparison operator: %s", influxql_operator_symbol(op));
         return;
@@ -244,7 +244,7 @@ static struct influxql_expr *resolve(struct splitter *s, const struct influxql_e
     bool is_constant = written->args.count > 0;
     for (uint32_t i = 0; i < written->args.count; i++) {
         sql_list_add(s->run->arena, &e->args, resolve(s, influxql_arg(written, i)));
-        is_constant &= influxql_arg(e, i)->kind <= INFLUXQL_PATTERN;
+        is_constant &= influxql_is_constant(influxql_arg(e, i));
     }
     if (e->kind == INFLUXQL_NAME) {
         resolve_name(s, e);
@@ -295,7 +295,7 @@ static const struct influxql_expr *with_sql_tags(struct splitter *s,
 /* NULL: it only narrows the range. A comparison gets its literal on the right. */
 static struct influxql_expr *split(struct splitter *s, const struct influxql_expr *written)
 {
-    if (written->kind != INFLUXQL_OPERATION || written->op > INFLUXQL_GREATER) {
+    if (written->kind != INFLUXQL_OPERATION || !influxql_gives_boolean(written->op)) {
         if (written->value.type != INFLUXQL_BOOLEAN) {
             sql_fail(s->run->context, SQLSTATE_DATATYPE_MISMATCH,
                      "invalid condition expression: expected a comparison");

@@ -116,7 +116,7 @@ static bool is_comparable(enum influxql_operator op, enum influxql_type left,
         return left == INFLUXQL_STRING;
     }
     return influxql_is_number(left) ? influxql_is_number(right)
-                                    : left == right && op <= INFLUXQL_UNEQUAL;
+                                    : left == right && !influxql_compares_order(op);
 }
 
 static const struct influxql_column *column_of(struct printer *p, const struct influxql_expr *name)
@@ -155,7 +155,7 @@ static bool print_comparison(struct printer *p, const struct influxql_expr *e)
         (p->of_series && name->type != INFLUXQL_TAG && name->type != INFLUXQL_NULL)) {
         return false;
     }
-    if (other->kind > INFLUXQL_PATTERN) {
+    if (!influxql_is_constant(other)) {
         return other->kind == INFLUXQL_NAME && print_two_names(p, e);
     }
     const struct influxql_column *column = column_of(p, name);

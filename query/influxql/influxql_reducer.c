@@ -339,7 +339,7 @@ static void finish_bucket(struct reducer *r)
     }
     const struct influxql_plan *plan = r->of.plan;
     const struct influxql_function *f = r->of.call->function;
-    bool keeps_times = (f->id >= INFLUXQL_SAMPLE && f->id <= INFLUXQL_BOTTOM) ||
+    bool keeps_times = influxql_selects_several(f) ||
                        (plan->bucket.width == 0 && influxql_plan_selects_points(plan));
     keep_candidates(r);
     if (f->id == INFLUXQL_PERCENTILE) {
@@ -366,7 +366,7 @@ static void hold(struct reducer *r, struct influxql_point p)
 {
     enum influxql_function_id id = r->call->function->id;
     size_t place = r->held.count;
-    if (id >= INFLUXQL_MIN && id <= INFLUXQL_LAST && place > 0) {
+    if (influxql_selects_extreme(r->call->function) && place > 0) {
         if (order_of(r->call)(&p, &r->held.items[0]) >= 0) {
             return;
         }
@@ -408,7 +408,7 @@ static void take_row(void *reducer, int64_t time, const struct influxql_value *v
         r->bucket = influxql_bucket_of(r->of.plan, r->of.range, time);
         r->total = (struct total){0};
     }
-    if (r->call->function->id > INFLUXQL_MEAN) {
+    if (!influxql_needs_only_total(r->call->function)) {
         hold(r, p);
     } else if (!counts) {
         add_to_total(&r->total, p.value, 1);

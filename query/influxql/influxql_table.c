@@ -343,7 +343,7 @@ bool influxql_table_can_aggregate(struct influxql_run *run, const struct influxq
                                   const struct influxql_expr *call)
 {
     const struct influxql_expr *input = influxql_arg(call, 0);
-    if (call->function->id > INFLUXQL_LAST || input->kind != INFLUXQL_NAME ||
+    if (!influxql_has_sql_aggregate(call->function) || input->kind != INFLUXQL_NAME ||
         input->type == INFLUXQL_TAG) {
         return false;
     }

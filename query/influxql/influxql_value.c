@@ -154,7 +154,7 @@ static bool is_bitwise(enum influxql_operator op)
 enum influxql_type influxql_operation_type(enum influxql_operator op, enum influxql_type left,
                                            enum influxql_type right)
 {
-    if (op <= INFLUXQL_GREATER ||
+    if (influxql_gives_boolean(op) ||
         (is_bitwise(op) && left == INFLUXQL_BOOLEAN && right == INFLUXQL_BOOLEAN)) {
         return INFLUXQL_BOOLEAN;
     }
@@ -179,7 +179,8 @@ bool influxql_is_nan(struct influxql_value v)
 static bool compare(enum influxql_operator op, struct influxql_value a, struct influxql_value b)
 {
     bool are_numbers = influxql_is_number(a.type) && influxql_is_number(b.type);
-    if (!are_numbers && (a.type != b.type || a.type == INFLUXQL_NULL || op > INFLUXQL_UNEQUAL)) {
+    if (!are_numbers &&
+        (a.type != b.type || a.type == INFLUXQL_NULL || influxql_compares_order(op))) {
         return false;
     }
     if (influxql_is_nan(a) || influxql_is_nan(b)) {

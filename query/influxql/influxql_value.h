@@ -54,6 +54,34 @@ static inline bool influxql_is_selector(const struct influxql_function *f)
     return f->id >= INFLUXQL_MIN && f->id <= INFLUXQL_BOTTOM;
 }
 
+static inline bool influxql_has_sql_aggregate(const struct influxql_function *f)
+{
+    return f->id <= INFLUXQL_LAST;
+}
+
+/* Whether a running count and sum give the result, so that no point is held. */
+static inline bool influxql_needs_only_total(const struct influxql_function *f)
+{
+    return f->id <= INFLUXQL_MEAN;
+}
+
+/* Whether the result is the point with the least or greatest value or time. */
+static inline bool influxql_selects_extreme(const struct influxql_function *f)
+{
+    return f->id >= INFLUXQL_MIN && f->id <= INFLUXQL_LAST;
+}
+
+static inline bool influxql_selects_several(const struct influxql_function *f)
+{
+    return f->id >= INFLUXQL_SAMPLE && f->id <= INFLUXQL_BOTTOM;
+}
+
+/* Whether fill() applies to the empty buckets of the function. */
+static inline bool influxql_is_fillable(const struct influxql_function *f)
+{
+    return f->id <= INFLUXQL_STDDEV && !influxql_selects_several(f);
+}
+
 static inline bool influxql_is_transformation(const struct influxql_function *f)
 {
     return f->id >= INFLUXQL_DERIVATIVE && f->id <= INFLUXQL_ELAPSED;

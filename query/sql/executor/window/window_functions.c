@@ -23,14 +23,23 @@ bool sql_window_fills(const struct sql_plan_call *call)
            (f == SQL_WINDOW_PREVIOUS || f == SQL_WINDOW_NEXT || f == SQL_WINDOW_LINEAR);
 }
 
+static bool picks_from_frame(enum sql_window_function f)
+{
+    return f >= SQL_WINDOW_FIRST_VALUE && f <= SQL_WINDOW_NTH_VALUE;
+}
+
+static bool ranks_peers(enum sql_window_function f)
+{
+    return f >= SQL_WINDOW_RANK && f <= SQL_WINDOW_CUME_DIST;
+}
+
 bool sql_window_needs_groups(const struct sql_plan_call *call)
 {
     enum sql_window_function f = function_of(call);
-    if (call->call->function->aggregate != NULL ||
-        (f >= SQL_WINDOW_FIRST_VALUE && f <= SQL_WINDOW_NTH_VALUE)) {
+    if (call->call->function->aggregate != NULL || picks_from_frame(f)) {
         return call->frame.unit != SQL_FRAME_ROWS || call->frame.exclusion >= SQL_EXCLUDE_GROUP;
     }
-    return f >= SQL_WINDOW_RANK && f <= SQL_WINDOW_CUME_DIST;
+    return ranks_peers(f);
 }
 
 static struct sql_datum integer_datum(size_t value)
