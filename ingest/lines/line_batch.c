@@ -660,5 +660,7 @@ enum err_code line_batch_read(struct line_batch *b, const struct catalog *catalo
         read_lines(b, text);
     }
     end_tables(b);
+    CHECK(b->counts.refused <= b->counts.lines);
+    CHECK(b->counts.size <= text.size);
     return code;
 }

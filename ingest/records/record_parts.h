@@ -13,6 +13,7 @@ struct record_entry {
     struct record_entry *next;
     bool is_joined; /* it is not the first of its row */
     bool is_refused;
+    bool is_stored;             /* its statement has committed; set only in test builds */
     const char *bad_column;     /* that could not take its value; NULL: none */
     uint32_t tag_count;         /* of its values for tags that are no part of the key */
     uint32_t dropped_tag_count; /* of those that differ from an earlier one of the row */

@@ -12,6 +12,7 @@
  * A row of several records loses only the record that is to blame, and is tried again. */
 #include "ingest/records/sql_records.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "ingest/records/record_parts.h"
 #include "sql/session/sql_single_statement.h"
@@ -19,6 +20,22 @@
 
 enum { BLAMED_RECORDS_MAX = 8 }; /* of one row. Each costs a statement, so the rest go together. */
 enum { KEPT_WRITES_SIZE_MAX = 16 * LIMIT_MIB };
+
+#ifdef TIDEMARK_VERIFY
+enum { TRACKS_RECORDS = 1 }; /* to check that each record is either stored once or refused */
+#else
+enum { TRACKS_RECORDS = 0 };
+#endif
+
+static void mark_stored(const struct record_rows *rows)
+{
+    for (struct record_entry *row = rows->items; row < rows->items + rows->count; row++) {
+        for (struct record_entry *k = row; !row->is_joined && k != NULL; k = k->next) {
+            CHECK(!k->is_stored);
+            k->is_stored = !k->is_refused;
+        }
+    }
+}
 
 static bool run(struct sql_session *s, const struct record_rows *rows, struct sql_error *error)
 {
@@ -31,6 +48,9 @@ static bool run(struct sql_session *s, const struct record_rows *rows, struct sq
     if (ok && !rows->sifts && rows->records->tally != NULL) {
         rows->records->committed_size = rows->records->writes.size;
         write_tally_merge(rows->records->tally, rows->attempt);
+    }
+    if (TRACKS_RECORDS && ok && !rows->sifts) {
+        mark_stored(rows);
     }
     write_tally_deinit(rows->attempt);
     return ok;
@@ -158,6 +178,9 @@ enum err_code sql_records_store(struct sql_session *s, struct sql_records *recor
     uint64_t lost_tag_count = records->losses.of[WRITE_LOSS_TAG_VALUES].count;
     struct sql_error error;
     bool ok = store(s, rows, &error);
+    for (size_t i = 0; TRACKS_RECORDS && ok && i < rows.count; i++) {
+        CHECK(rows.items[i].is_stored != rows.items[i].is_refused);
+    }
     correct_tag_losses(&rows, lost_tag_count);
     mem_free(rows.items);
     if (records->committed_size > KEPT_WRITES_SIZE_MAX) {

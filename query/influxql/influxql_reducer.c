@@ -9,6 +9,7 @@
 
 #include "base/random.h"
 #include "influxql/influxql_stream.h"
+#include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 
 enum { HELD_MIN = 4096 }; /* points before the first are dropped */
@@ -334,7 +335,7 @@ static void keep_percentile(struct reducer *r)
 
 static void finish_bucket(struct reducer *r)
 {
-    if (r->seen_count == 0) {
+    if (r->seen_count == 0 || !SQL_CHECK(r->run->context, r->held.count <= r->seen_count)) {
         return;
     }
     const struct influxql_plan *plan = r->of.plan;
@@ -402,6 +403,8 @@ static void take_row(void *reducer, int64_t time, const struct influxql_value *v
         return;
     }
     if (r->of.plan->bucket.width > 0 && (time < r->bucket.first || time > r->bucket.last)) {
+        /* Rows arrive in the order of the query, so a finished bucket gets no more. */
+        VERIFY(r->seen_count == 0 || r->of.plan->descends == (time < r->bucket.first));
         finish_bucket(r);
     }
     if (r->seen_count++ == 0) {

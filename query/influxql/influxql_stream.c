@@ -2,6 +2,7 @@
 /* Streams, fill() and the transformations. influxql_reducer.c has the aggregates and selectors. */
 #include "influxql/influxql_stream.h"
 
+#include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 
 /* Rewrites one series. */
@@ -75,6 +76,10 @@ static void rewrite(struct step *s, void (*rewrite_series)(struct step *s),
     s->out.points.context = s->run->context;
     for (uint32_t i = 0; i < stream->series.count && !sql_failed(s->run->context); i++) {
         const struct influxql_series *series = stream->series.items[i];
+        if (!SQL_CHECK(s->run->context, series->first < series->end) ||
+            !SQL_CHECK(s->run->context, series->end <= stream->points.count)) {
+            break;
+        }
         s->tags = series->tags;
         s->points = stream->points.items + series->first;
         s->count = series->end - series->first;
@@ -175,7 +180,9 @@ void influxql_fill(struct influxql_run *run, const struct influxql_plan *plan,
                    struct influxql_stream *stream)
 {
     struct step s = {.run = run, .plan = plan, .call = call, .range = range, .limit = limit};
-    rewrite(&s, fill_series, stream);
+    if (SQL_CHECK(run->context, plan->bucket.width > 0)) {
+        rewrite(&s, fill_series, stream);
+    }
 }
 
 /* --- transformations, which skip nulls --- */

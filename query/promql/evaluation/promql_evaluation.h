@@ -67,6 +67,9 @@ static inline struct promql_series *promql_begin(struct promql_task *t, struct b
 
 static inline void promql_emit(struct promql_task *t, const struct promql_series *s)
 {
+    PROMQL_ASSERT(t->arena->context, t->node->type == PROMQL_MATRIX || s->count == t->grid.count);
+    VERIFY(promql_labels_are_sorted(s->labels));
+    VERIFY(promql_series_times_rise(s));
     t->sink.take(t->sink.self, s);
 }
 

@@ -162,6 +162,7 @@ void promql_each(struct promql_task *t, const struct promql_node *n, struct prom
 const double *promql_scalar(struct promql_task *t, const struct promql_node *n)
 {
     struct sql_list list = promql_collect(t, n);
+    PROMQL_ASSERT(t->arena->context, list.count == 1);
     return ((const struct promql_series *)list.items[0])->values;
 }
 

@@ -198,6 +198,7 @@ void promql_add_history(struct sql_arena *a, struct promql_history *h, const str
     if (h->count == 0) {
         return;
     }
+    PROMQL_ASSERT(a->context, p.row <= s->count);
     size_t rest = s->count - p.row;
     reserve(&p, rest);
     for (size_t i = 0; i < rest; i++) {

@@ -133,6 +133,7 @@ static void append_rows(struct reader *r, enum promql_table table, size_t first,
 {
     struct source *s = &r->sources[table];
     const struct scan_batch *b = s->scan.batch;
+    PROMQL_ASSERT(r->reading->context, first + count <= b->row_count);
     reserve(r, table, count);
     memcpy(s->times + s->count, b->columns[0].words + first, count * sizeof *s->times);
     if (r->reading->only_times) {
@@ -298,6 +299,8 @@ void promql_read(const struct promql_reading *reading)
     for (uint32_t i = 0; i < reading->stored.count; i++) {
         struct promql_series s = read_twins(&r, stored_at(reading->stored, i));
         if (s.count > 0) {
+            VERIFY(promql_labels_are_sorted(s.labels));
+            VERIFY(promql_series_times_rise(&s));
             reading->take(reading->self, &s);
         }
         sql_arena_reset(&r.scratch);

@@ -182,6 +182,19 @@ struct bytes promql_labels_filter(struct sql_arena *a, struct bytes labels, stru
     return bytes_of(p.data, p.size);
 }
 
+bool promql_labels_are_sorted(struct bytes labels)
+{
+    struct bytes previous = bytes_str("");
+    struct metric_label label;
+    while (promql_labels_next(&labels, &label)) {
+        if (bytes_compare(previous, label.name) > 0) {
+            return false;
+        }
+        previous = label.name;
+    }
+    return true;
+}
+
 int promql_labels_compare(struct bytes a, struct bytes b)
 {
     size_t same = 0; /* bytes at the front of both */

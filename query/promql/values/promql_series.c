@@ -7,6 +7,7 @@
 struct promql_grid promql_grid_make(struct sql_arena *a, int64_t start_ms, int64_t end_ms,
                                     int64_t step_ms)
 {
+    PROMQL_ASSERT(a->context, step_ms > 0);
     size_t count = end_ms < start_ms ? 0 : (size_t)((end_ms - start_ms) / step_ms) + 1;
     int64_t *times = sql_take(a, count * sizeof *times);
     for (size_t i = 0; i < count; i++) {
@@ -27,6 +28,16 @@ struct promql_series *promql_series_new(struct sql_arena *a, struct bytes labels
     }
     *s = (struct promql_series){labels, grid.count, grid.times, values, NULL};
     return s;
+}
+
+bool promql_series_times_rise(const struct promql_series *s)
+{
+    for (size_t i = 1; i < s->count; i++) {
+        if (s->times[i] <= s->times[i - 1]) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool promql_series_is_empty(const struct promql_series *s)
@@ -62,6 +73,7 @@ struct promql_series promql_series_compact(struct sql_arena *a, const struct pro
 static bool copy_samples(struct sql_arena *a, struct promql_series *to,
                          const struct promql_series *from)
 {
+    PROMQL_ASSERT(a->context, to->count == from->count);
     sql_charge(from->count * SQL_WORK_STEP);
     for (size_t i = 0; i < from->count; i++) {
         if (!promql_has(from, i)) {

@@ -12,6 +12,8 @@
 
 #include <math.h>
 
+#include "base/check.h"
+#include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 #include "tsdb/metrics/metric_histogram.h"
 #include "tsdb/metrics/metric_labels.h"
@@ -25,6 +27,9 @@ _Noreturn void promql_leave(struct sql_context *c);
 void promql_check(struct sql_context *c);
 _Noreturn void promql_fail(struct sql_context *c, const char *state, const char *format, ...)
     ERR_FORMAT(3, 4);
+
+/* An SQL_CHECK that leaves the guard if the fact does not hold. */
+#define PROMQL_ASSERT(context, fact) (SQL_CHECK(context, fact) ? (void)0 : promql_leave(context))
 
 /* --- promql_labels.c. A list of names has items of struct bytes. --- */
 
@@ -68,6 +73,7 @@ struct bytes promql_labels_drop_name(struct sql_arena *a, struct bytes labels);
 struct bytes promql_labels_filter(struct sql_arena *a, struct bytes labels, struct sql_list names,
                                   bool keeps);
 bool promql_names_have(struct sql_list names, struct bytes name);
+bool promql_labels_are_sorted(struct bytes labels);
 int promql_labels_compare(struct bytes a, struct bytes b);
 
 /* --- promql_map.c: values by key, in the order of insertion. Starts as {.arena = a}. --- */
@@ -163,6 +169,7 @@ struct promql_grid promql_grid_make(struct sql_arena *a, int64_t start_ms, int64
 /* All its samples are missing. Borrows the labels. */
 struct promql_series *promql_series_new(struct sql_arena *a, struct bytes labels,
                                         struct promql_grid grid);
+bool promql_series_times_rise(const struct promql_series *s);
 bool promql_series_is_empty(const struct promql_series *s);
 /* The same without missing samples. It borrows from 's'. */
 struct promql_series promql_series_compact(struct sql_arena *a, const struct promql_series *s);

@@ -3,7 +3,10 @@
  *
  * SQL_CHECK is for a fact about memory that belongs to one statement: its plan, its vectors, its
  * values. A failure gives SQLSTATE XX000, which the session also logs. Facts about a transaction, a
- * session or anything that statements share take CHECK. Both stay on in release builds. */
+ * session or anything that statements share take CHECK. Both stay on in release builds.
+ *
+ * In a test build (TIDEMARK_VERIFY) a failure aborts, so that no test or fuzzer takes it for an
+ * ordinary error. A check that visits every row takes VERIFY, which release builds omit. */
 #ifndef TIDEMARK_SQL_CORE_SQL_CHECK_H
 #define TIDEMARK_SQL_CORE_SQL_CHECK_H
 

@@ -186,8 +186,9 @@ struct sql_context {
     const struct sql_with_rows *with_rows; /* binder/sql_outer_with.h; may be NULL */
     struct sql_skipped_times skipped;
     struct sql_cleanup *cleanups;
-    struct sql_block *blocks; /* all memory of its arenas and of sql_resize() */
-    bool abandoned;           /* a guard was left, so some blocks may have lost their owners */
+    struct sql_block *blocks;   /* all memory of its arenas and of sql_resize() */
+    bool abandoned;             /* a guard was left, so some blocks may have lost their owners */
+    bool survives_failed_check; /* set by tests that break an SQL_CHECK on purpose */
 };
 
 void sql_context_init(struct sql_context *c, const struct sql_settings *settings,

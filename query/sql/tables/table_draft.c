@@ -5,6 +5,7 @@
 
 #include "proto/cluster_version.h"
 #include "sql/constraints/key_checks.h"
+#include "sql/core/sql_check.h"
 #include "sql/dml/row_changes.h"
 #include "sql/tables/expiring_rows.h"
 #include "sql/tables/table_changes.h"
@@ -235,6 +236,10 @@ const struct table *table_draft_put(struct table_draft *d)
         validate(d, t);
     }
     if (sql_failed(c) || t == NULL) {
+        return NULL;
+    }
+    /* Views and foreign keys refer to the relation by an id that must survive a rewrite. */
+    if (rewrites && !SQL_CHECK(c, table_relation_id(t) == table_relation_id(d->before))) {
         return NULL;
     }
     expiring_rows_report(d->x, expiring);

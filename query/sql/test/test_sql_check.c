@@ -20,8 +20,9 @@ static bool fail_a_check(void *self, const struct sql_context *c, const struct s
 {
     (void)self;
     (void)shape;
-    return SQL_CHECK((struct sql_context *)(uintptr_t)c,
-                     columns[0].values[count - 1].integer != 13);
+    struct sql_context *context = (struct sql_context *)(uintptr_t)c;
+    context->survives_failed_check = true;
+    return SQL_CHECK(context, columns[0].values[count - 1].integer != 13);
 }
 
 TEST(sql_check, a_failed_check_is_logged_and_ends_only_its_statement)
@@ -49,3 +50,17 @@ TEST(sql_check, a_failed_check_is_logged_and_ends_only_its_statement)
     session_node_close(&node);
     buf_deinit(&lines);
 }
+
+#ifdef TIDEMARK_VERIFY
+static void check_that_memory_is_used(void *context)
+{
+    struct sql_context *c = context;
+    (void)SQL_CHECK(c, c->memory_used > 0);
+}
+
+TEST(sql_check, a_failed_check_aborts_a_test_build)
+{
+    struct sql_context c = {0};
+    EXPECT_DIES(check_that_memory_is_used, &c, "check failed: c->memory_used > 0");
+}
+#endif

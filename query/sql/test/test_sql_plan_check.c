@@ -30,6 +30,7 @@ static void expect_failure(const char *text, damage *apply, bool run, const char
     REQUIRE(query != NULL);
     struct sql_program *p = (struct sql_program *)(uintptr_t)query->program;
     p->arena = &a;
+    c.survives_failed_check = true;
     apply(p);
     if (run) {
         sql_fixture_execute(&f, &a, query, view);

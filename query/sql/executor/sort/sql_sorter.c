@@ -187,6 +187,15 @@ static void end_run(struct sql_sorter *s, size_t first, unsigned level)
     s->writing = NULL;
 }
 
+/* Checks that the run being written has all its input rows, up to the limit of the sort. */
+static void check_run(const struct sql_sorter *s, size_t input_count)
+{
+    struct sql_context *c = s->work.context;
+    if (!sql_failed(c)) {
+        (void)SQL_CHECK(c, sql_spill_count(s->writing) == needed_of(s, 0, input_count));
+    }
+}
+
 static void merge_last_runs(struct sql_sorter *s, size_t run_count)
 {
     size_t first = s->run_count - run_count;
@@ -198,6 +207,11 @@ static void merge_last_runs(struct sql_sorter *s, size_t run_count)
         count = needed_of(s, sql_spill_count(s->writing), run_merge_read(merge, &vectors));
         sql_spill_write(s->writing, vectors, NULL, count);
     }
+    size_t input_count = 0;
+    for (size_t i = first; i < s->run_count; i++) {
+        input_count += sql_spill_count(s->runs[i]);
+    }
+    check_run(s, input_count);
     end_run(s, first, s->levels[first] + 1U);
 }
 
@@ -232,6 +246,7 @@ static void spill_rows(struct sql_sorter *s)
         count = needed_of(s, sql_spill_count(s->writing), sample_sort_read(sorted, &vectors));
         sql_spill_write(s->writing, vectors, NULL, count);
     }
+    check_run(s, s->rows.count);
     end_run(s, s->run_count, 0);
     /* Other operators and statements may need the memory, and so does a merge. */
     sql_rows_deinit(&s->rows);

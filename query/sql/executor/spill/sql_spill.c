@@ -383,7 +383,9 @@ size_t sql_spill_read(struct sql_spill *s, const struct sql_vector **vectors)
     }
     /* Otherwise the arena's blocks would grow to their full size, in each of many open spills. */
     s->objects.block_size = OBJECTS_SIZE_MAX / 2;
-    return sql_failed(c) ? 0 : count;
+    bool ok = !sql_failed(c) && SQL_CHECK(c, s->read_count <= s->count) &&
+              SQL_CHECK(c, count > 0 || s->read_count == s->count);
+    return ok ? count : 0;
 }
 
 void sql_spill_rewind(struct sql_spill *s)
