@@ -10,6 +10,7 @@ struct source {
     struct promql_scan scan;
     size_t next; /* the series of the batch whose rows come next */
     int64_t units_per_ms;
+    bool may_repeat_ms; /* a series may have several rows in one millisecond */
     struct series_gaps gaps;
     /* Those of the current series. */
     int64_t *times;
@@ -76,6 +77,7 @@ static void open_source(struct reader *r, enum promql_table table)
     s->is_open = true;
     s->gaps = promql_gaps_of(reading->context, t, reading->period);
     s->units_per_ms = table_units_per_ms(t);
+    s->may_repeat_ms = s->units_per_ms > 1 || !table_traits(t)->replaces_duplicates;
 }
 
 static void close_source(struct source *s, struct sql_context *c)
@@ -155,7 +157,7 @@ static void append_rows(struct reader *r, enum promql_table table, size_t first,
     s->count += count;
 }
 
-/* In a table with finer times, the last row of each millisecond counts. */
+/* Converts the times to milliseconds, and keeps the last row of each millisecond. */
 static void round_times(struct source *s)
 {
     size_t kept = 0;
@@ -197,7 +199,7 @@ static struct promql_series read_rows(struct reader *r, const struct promql_stor
     if (s->is_open && s->count == 0) {
         series_gaps_note(&s->gaps, stored->position);
     }
-    if (s->units_per_ms > 1) {
+    if (s->may_repeat_ms) {
         round_times(s);
     }
     return (struct promql_series){stored->labels, s->count, s->times, s->values, s->histograms};

@@ -165,3 +165,21 @@ TEST(promql_rows, the_last_row_of_a_millisecond_counts_in_a_finer_table)
                "DROP TABLE\nNOTICE 00000\nCREATE TABLE\nINSERT 0 6\n2\n4");
     promql_fixture_close(&f);
 }
+
+/* A hypertable keeps both rows. As two samples, they would make a rate divide by zero. */
+TEST(promql_rows, rows_of_the_same_time_are_one_sample)
+{
+    struct promql_fixture f;
+    promql_fixture_open(&f);
+    promql_prepare(
+        &f, bytes_str("DROP TABLE samples; CREATE TABLE samples (time timestamptz(3) NOT NULL,"
+                      " value float8)" PROMQL_TAGS "SELECT create_hypertable('samples', 'time');"
+                      "ALTER TABLE samples DROP CONSTRAINT samples_pkey;"
+                      "INSERT INTO samples (time, value, __name__, labels) SELECT to_timestamp(t),"
+                      " v, 'm', '{}' FROM (VALUES (10, 10), (20, 20), (20, 30)) s (t, v)"));
+    buf_reset(&f.client->output);
+    EXPECT_RUN(f.client, "SELECT value FROM promql('irate(m[1m])', to_timestamp(20))", "2");
+    EXPECT_RUN(f.client, "SELECT value FROM promql('rate(m[5s])', to_timestamp(20))", "");
+    EXPECT_RUN(f.client, "SELECT value FROM promql('m', to_timestamp(20))", "30");
+    promql_fixture_close(&f);
+}
