@@ -6,23 +6,21 @@ TIDEMARK_ROUNDS=full kills the leader five times instead of once.
 
 import csv
 import json
-import os
 import pathlib
 import random
 import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import threading
 import unittest
 import urllib.request
 
-from sql_nodes import SqlCluster
+from harness import FULL, ROOT, SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
-KILLS = 5 if os.environ.get("TIDEMARK_ROUNDS") == "full" else 1
+PROGRAMS = take_programs()
+KILLS = 5 if FULL else 1
 BATCH = 20
 SMALL_LOGS = ["--wal-segment-size=4MiB"]
 
@@ -55,7 +53,7 @@ def await_archive(cluster, node=0):
 
 def documented_command(directory):
     """The archive_command that the manual gives, for another directory."""
-    manual = pathlib.Path(__file__).parent.parent / "docs" / "archive.md"
+    manual = ROOT / "docs" / "archive.md"
     command, = re.findall(r"ALTER SYSTEM SET archive_command = ('[^']*');", manual.read_text())
     return "ALTER SYSTEM SET archive_command = " + command.replace("/vault/metrics", str(directory))
 

@@ -6,13 +6,12 @@ import pathlib
 import random
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 
-from sql_nodes import SqlCluster
+from harness import SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 MIB = 1024 * 1024
 
 

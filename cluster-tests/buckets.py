@@ -20,11 +20,9 @@ import time
 import unittest
 
 import s3_server
-from nodes import Failure
-from sql_nodes import SqlCluster
+from harness import FULL, SKIPPED, Failure, SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
-FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+PROGRAMS = take_programs()
 only_full = unittest.skipUnless(FULL, "runs with TIDEMARK_ROUNDS=full")
 SMALL_LOGS = ["--wal-segment-size=4MiB"]
 MIB = 1024 * 1024
@@ -454,5 +452,5 @@ class Transfer(Case):
 if __name__ == "__main__":
     if s3_server.missing() is not None:
         print(f"skipped: {s3_server.missing()}")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Certificates that other CAs have issued: loading, renewal and expiry, with psql and curl.
 
-    python3 -B certificates.py PROGRAMS [unittest arguments]
+    certificates.py PROGRAMS [unittest arguments]
 """
 
 import os
@@ -16,10 +16,9 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "scripts"))
-from nodes import WAIT_SECONDS, Cluster  # noqa: E402
+from harness import SKIPPED, WAIT_SECONDS, Cluster, take_programs
 
-PROGRAMS = os.path.abspath(sys.argv.pop(1))
+PROGRAMS = take_programs()
 DAY = 86400
 NODE = {"name": "tidemark-node", "hosts": "IP:127.0.0.1,DNS:inner",
         "usage": "serverAuth,clientAuth"}
@@ -239,5 +238,5 @@ if __name__ == "__main__":
     for program in ("openssl", "psql", "curl"):
         if not shutil.which(program):
             print(f"skipped: {program} is not installed")
-            sys.exit(77)
+            sys.exit(SKIPPED)
     unittest.main()

@@ -10,7 +10,6 @@ statements of a run.
 import itertools
 import json
 import os
-import pathlib
 import random
 import shutil
 import signal
@@ -20,11 +19,8 @@ import threading
 import unittest
 import urllib.request
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from change_replica import Replica  # noqa: E402
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from change_replica import Replica
+from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
 
 try:
     import psycopg
@@ -32,8 +28,8 @@ try:
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
-KILLS = 10 if os.environ.get("TIDEMARK_ROUNDS") == "full" else 2
+PROGRAMS = take_programs()
+KILLS = 10 if FULL else 2
 SEED = int(os.environ.get("TIDEMARK_SEED", random.randrange(2**32)))
 DEFINITION = ("(ts TIMESTAMPTZ NOT NULL, v BIGINT, s TEXT) "
               "TAGS (host INT NOT NULL, rack INT) PRIMARY TAGS (host)")
@@ -314,5 +310,5 @@ class Changes(unittest.TestCase):
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: python3-psycopg is missing; scripts/setup installs it")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

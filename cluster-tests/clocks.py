@@ -10,16 +10,14 @@ import os
 import pathlib
 import signal
 import subprocess
-import sys
 import time
 import unittest
 import urllib.request
 
-from nodes import WAIT_SECONDS, Failure
-from sql_nodes import SqlCluster
+from harness import WAIT_SECONDS, Failure, SqlCluster, take_programs
 from upgrade_cluster import released
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 YEARS = "+1825d"
 SCHEMA = """

@@ -9,7 +9,6 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 import unittest.mock
@@ -17,9 +16,9 @@ import unittest.mock
 import cloud_mock
 import s3_server
 from cloud_mock import Refusal
-from sql_nodes import SqlCluster
+from harness import SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 KEYS = {"AWS_ACCESS_KEY_ID": cloud_mock.STATIC[0], "AWS_SECRET_ACCESS_KEY": cloud_mock.STATIC[1]}
 TABLE = ("CREATE TABLE m (ts timestamptz PRIMARY KEY, v int);"
          "INSERT INTO m SELECT to_timestamp(n), n FROM generate_series(1, 1000) n;")

@@ -16,9 +16,9 @@ import urllib.request
 import psycopg
 
 import s3_server
-from sql_nodes import SqlCluster
+from harness import SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 FLAGS = ["--wal-segment-size=4MiB", "--object-store=s3://cold/data", "--object-cache-size=0"]
 ROWS = "SELECT to_timestamp(i), 'a', i, -i FROM generate_series(1, 9) i"
 WARNING = "the only live copy of old rows, and a copy of a data directory is no longer a backup"

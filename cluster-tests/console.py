@@ -18,7 +18,7 @@ from console_steps import (CHART, EDITOR, PROGRAMS, Console, await_idle, choose,
 import demo
 import demo_load
 from browser import CONTROL, ENTER, LAPTOP, OTHER_HOST, PHONE, TAB
-from sql_nodes import SqlCluster
+from harness import SqlCluster
 
 PASSWORD = "sécret:<b>"
 LONG_AGO = range(1500000000, 1500007200, 5)

@@ -17,7 +17,7 @@ from console_steps import (CHART, EDITOR, PROGRAMS, Console, await_idle, choose,
                            editor_text, go_to, page, run, shoot, type_into)
 from browser import CONTROL, ENTER, LAPTOP, PHONE
 from metrics import messages
-from sql_nodes import SqlCluster
+from harness import SqlCluster
 
 IS_FULL = "TIDEMARK_LARGE_TABLE" in os.environ
 MARKUP = "=<img src=x class=hit>"

@@ -12,15 +12,15 @@ import pathlib
 import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-import browser  # noqa: E402
-from browser import CONTROL, ENTER, LAPTOP, PHONE, RELEASE, TAB  # noqa: E402
+import browser
+from browser import CONTROL, ENTER, LAPTOP, PHONE, RELEASE, TAB
+from harness import SKIPPED, take_programs
 
 if not browser.is_installed():
     print("skipped: chromium or chromium-driver is not installed")
-    sys.exit(77)
+    sys.exit(SKIPPED)
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 SCREENSHOTS = os.environ.get("TIDEMARK_SCREENSHOTS")
 EDITOR = "document.querySelector('.CodeMirror').CodeMirror"
 CHART = "Chart.getChart(document.querySelector('#chart canvas'))"

@@ -8,7 +8,6 @@ import contextlib
 import http.client
 import json
 import os
-import pathlib
 import re
 import signal
 import subprocess
@@ -16,9 +15,10 @@ import sys
 import time
 import unittest
 
-DEMO = pathlib.Path(__file__).resolve().parent.parent / "scripts/demo.py"
-PROGRAMS = sys.argv.pop(1)
-WAIT_SECONDS = 60
+from harness import ROOT, WAIT_SECONDS, take_programs
+
+DEMO = ROOT / "scripts/demo.py"
+PROGRAMS = take_programs()
 
 
 def ask(address, method, path, body=None):

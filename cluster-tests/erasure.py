@@ -16,7 +16,6 @@ import pathlib
 import signal
 import struct
 import subprocess
-import sys
 import tempfile
 import unittest
 import unittest.mock
@@ -24,10 +23,9 @@ import unittest.mock
 import psycopg
 
 import s3_server
-from sql_nodes import SqlCluster
+from harness import FULL, SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
-FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+PROGRAMS = take_programs()
 FLAGS = ["--wal-segment-size=4MiB"]
 SERIAL = itertools.count(1)
 ALWAYS = "deleted values may remain in earlier backups and exports"

@@ -16,18 +16,14 @@ import sys
 import threading
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
 
 try:
     import psycopg
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
-FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+PROGRAMS = take_programs()
 TEXTS = ["", " ", "a,b", 'say "hi"', "it's", "two\nlines", "cr\rlf\r\n", "\\", "\\.", "\\N", "NULL",
          "\ufeffmark", "tab\t", "# no comment", "=1+1", "温度 🌊", "x" * 65536, None]
 NUMBERS = [
@@ -313,5 +309,5 @@ class Users(unittest.TestCase):
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: python3-psycopg is missing; scripts/setup installs it")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

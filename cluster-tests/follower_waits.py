@@ -8,20 +8,15 @@ follower_waits.py PROGRAMS [unittest options]
 """
 
 import contextlib
-import pathlib
 import subprocess
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "scripts"), str(HERE / "metrics")]
-import messages  # noqa: E402
-import psycopg  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from metrics import messages
+import psycopg
+from harness import SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 LIMIT_SECONDS = 10
 COLUMNS = "time timestamptz NOT NULL, k text NOT NULL, v float8"
 HYPERTABLE = "SELECT create_hypertable('{t}', 'time')"

@@ -10,13 +10,11 @@ import http.client
 import json
 import pathlib
 import signal
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 ENDLESS = "SELECT n, repeat('x', 1000) FROM generate_series(1, 100000000) n"
 
 

@@ -11,16 +11,12 @@ import pathlib
 import select
 import socket
 import subprocess
-import sys
 import threading
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import WAIT_SECONDS, SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 LOST = "lost"
 PREFACE_SIZE = 24  # of HTTP/2
 COLUMNS = """ts timestamptz NOT NULL DEFAULT now(), host text NOT NULL REFERENCES hosts,

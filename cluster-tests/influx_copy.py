@@ -13,19 +13,15 @@ import random
 import signal
 import struct
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 import urllib.parse
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-import influxd  # noqa: E402
-import nodes  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+import influxd
+from harness import SqlCluster, free_ports, take_programs
 
-PROGRAMS = os.path.abspath(sys.argv.pop(1))
+PROGRAMS = take_programs()
 SECOND = 10**9
 WEEK = 7 * 86400 * SECOND
 START = 1_700_000_000 * SECOND
@@ -317,7 +313,7 @@ class Small(WithServers):
         with_login = self.peer.url.replace("//", "//ann:secret@")
         self.assertNotIn("secret", self.copy(url=with_login, code=2)[1])
         self.assertIn("not one of InfluxDB 1", self.copy(url=self.peer.url + "/x", code=1)[1])
-        unused = f"https://127.0.0.1:{nodes.free_ports(1, self)[0]}"
+        unused = f"https://127.0.0.1:{free_ports(1, self)[0]}"
         self.assertIn("cannot reach InfluxDB", self.copy(url=unused, code=3)[1])
         self.state.write_text("my notes")
         self.assertIn("not the state of a copy", self.copy("some", code=1)[1])

@@ -9,15 +9,12 @@ import json
 import pathlib
 import signal
 import subprocess
-import sys
 import unittest
 import urllib.parse
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 PASSWORD = "long enough"
 
 

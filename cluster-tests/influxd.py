@@ -14,13 +14,11 @@ import pathlib
 import shutil
 import ssl
 import subprocess
-import sys
 import tempfile
 import time
 import urllib.parse
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-import nodes  # noqa: E402
+from harness import WAIT_SECONDS, Failure, free_ports
 
 MISSING = None if shutil.which("influxd") else "influxd is not installed (Debian package influxdb)"
 
@@ -32,7 +30,7 @@ class Influxd:
 
     def __init__(self, login=None, tls=None, settings=None):
         self.login, self.tls, self.settings = login, tls, settings or {}
-        self.backup, self.address = (f"127.0.0.1:{port}" for port in nodes.free_ports(2, self))
+        self.backup, self.address = (f"127.0.0.1:{port}" for port in free_ports(2, self))
         self.url = f"{'https' if tls else 'http'}://{self.address}"
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tidemark-influxd-"))
         self.process = None
@@ -68,10 +66,10 @@ class Influxd:
         with open(self.folder / "log", "ab") as log:
             self.process = subprocess.Popen(["influxd", "-config", config], stdout=log, stderr=log,
                                             env={"PATH": "/usr/bin:/bin:/usr/local/bin"})
-        end = time.monotonic() + nodes.WAIT_SECONDS
+        end = time.monotonic() + WAIT_SECONDS
         while not self.is_up():
             if self.process.poll() is not None or time.monotonic() > end:
-                raise nodes.Failure(f"influxd did not start:\n{self.log()[-2000:]}")
+                raise Failure(f"influxd did not start:\n{self.log()[-2000:]}")
             time.sleep(0.02)
         if self.login:
             name, password = self.login
@@ -106,10 +104,10 @@ class Influxd:
         if self.login:
             pair = base64.b64encode(":".join(self.login).encode()).decode()
             headers["authorization"] = f"Basic {pair}"
-        connection = http.client.HTTPConnection(self.address, timeout=nodes.WAIT_SECONDS)
+        connection = http.client.HTTPConnection(self.address, timeout=WAIT_SECONDS)
         if self.tls:
             connection = http.client.HTTPSConnection(
-                self.address, timeout=nodes.WAIT_SECONDS,
+                self.address, timeout=WAIT_SECONDS,
                 context=ssl.create_default_context(cafile=self.tls[2]))
         try:
             connection.request(method, f"{path}?{urllib.parse.urlencode(parameters)}", body,
@@ -123,12 +121,12 @@ class Influxd:
         body = lines.encode() if isinstance(lines, str) else lines
         status, text = self.request("POST", "/write", body, db=database, **parameters)
         if status != 204:
-            raise nodes.Failure(f"InfluxDB refused lines: {text[:1000]}")
+            raise Failure(f"InfluxDB refused lines: {text[:1000]}")
 
     def query(self, statement, database=""):
         """Returns the series of one statement, with times in nanoseconds."""
         status, text = self.request("POST", "/query", q=statement, db=database, epoch="ns")
         result = json.loads(text)["results"][0] if status == 200 else {"error": text}
         if "error" in result:
-            raise nodes.Failure(f"InfluxDB refused {statement}: {result['error']}")
+            raise Failure(f"InfluxDB refused {statement}: {result['error']}")
         return result.get("series", [])

@@ -14,22 +14,18 @@ import http.client
 import json
 import math
 import os
-import pathlib
 import shutil
 import subprocess
 import sys
 import unittest
 import urllib.parse
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-import influxd  # noqa: E402
-import influxql_panels as panels  # noqa: E402
-import influxql_queries as generated  # noqa: E402
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+import influxd
+import influxql_panels as panels
+import influxql_queries as generated
+from harness import WAIT_SECONDS, SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 SEED = int(os.environ.get("TIDEMARK_SEED", 1))
 CSV = {"Accept": "application/csv"}
 HOUR = 3600

@@ -15,10 +15,7 @@ import subprocess
 import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
 
 try:
     import psycopg
@@ -26,7 +23,7 @@ try:
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 DAY = 1767225600
 MIDNIGHT = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC)
 RECORDS = [{"ts": DAY + i, "device": f"d{i % 2}", "air": {"temp": 20 + i / 2}} for i in range(3)]
@@ -466,5 +463,5 @@ class Json(unittest.TestCase):
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: python3-psycopg or python3-grpcio is missing; scripts/setup installs them")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

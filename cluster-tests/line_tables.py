@@ -10,9 +10,7 @@ import pathlib
 import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import SKIPPED, SqlCluster, take_programs
 
 try:
     import psycopg
@@ -20,7 +18,7 @@ try:
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 PASSWORD = "a long passphrase"
 DAY = 1704067200  # 2024-01-01, in seconds
 CHECKED = ("CREATE TABLE t (ts timestamptz, host text, low int, high int, PRIMARY KEY (ts, host),"
@@ -216,5 +214,5 @@ class Tables(unittest.TestCase):
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: python3-psycopg or python3-grpcio is missing; scripts/setup installs them")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

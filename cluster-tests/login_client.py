@@ -11,7 +11,7 @@ import grpc
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
 from client import fields, text_field
-from nodes import WAIT_SECONDS, Cluster
+from harness import WAIT_SECONDS, Cluster
 
 REFLECTION = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo"
 

@@ -5,7 +5,6 @@ memory_limits.py PROGRAMS [SANITIZER]
 """
 
 import contextlib
-import pathlib
 import resource
 import signal
 import sys
@@ -15,19 +14,15 @@ import unittest
 import urllib.error
 import urllib.request
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
 
 try:
     import psycopg
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 MIB = 1024 * 1024
-SKIPPED = 77
 
 
 class LimitedCluster(SqlCluster):

@@ -7,8 +7,6 @@ With TIDEMARK_ROUNDS=full, Faults sends 100,000 messages through ten kills of ea
 """
 
 import json
-import os
-import pathlib
 import re
 import signal
 import socket
@@ -17,15 +15,11 @@ import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "scripts"))
-from mqtt_nodes import MOSQUITTO, Broker, Subscriber, packet  # noqa: E402
-from nodes import WAIT_SECONDS, free_ports  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from mqtt_nodes import MOSQUITTO, Broker, Subscriber, packet
+from harness import FULL, ROOT, SKIPPED, WAIT_SECONDS, SqlCluster, free_ports, take_programs
 
-PROGRAMS = sys.argv.pop(1)
-IS_FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+PROGRAMS = take_programs()
+IS_FULL = FULL
 NOW = int(time.time())
 
 
@@ -535,5 +529,5 @@ class Faults(Case):
 if __name__ == "__main__":
     if MOSQUITTO is None:
         print("skipped: mosquitto is not installed")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main(verbosity=2)

@@ -9,15 +9,11 @@ import contextlib
 import json
 import pathlib
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import WAIT_SECONDS, SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 SCHEMA = """
 CREATE TABLE sites (id serial PRIMARY KEY, opened date, rent numeric(8, 2));
 CREATE TABLE visits (site int REFERENCES sites ON DELETE CASCADE ON UPDATE CASCADE, who uuid);

@@ -9,16 +9,12 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS, Failure  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import WAIT_SECONDS, Failure, SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 SMALL_LOGS = "--wal-segment-size=4MiB"
 SCHEMA = """
 CREATE TABLE sites (id serial PRIMARY KEY, name text UNIQUE CHECK (name <> ''));

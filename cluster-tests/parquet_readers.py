@@ -15,18 +15,16 @@ import subprocess
 import sys
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.dont_write_bytecode = True
-sys.path[:0] = [str(ROOT / "scripts"), str(ROOT / "bench")]
-from nodes import WAIT_SECONDS  # noqa: E402
-from parquet_types import DAY_US, KINDS, UINT64, Kind, write_timestamp  # noqa: E402
-from peers import go_peer  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import FULL, ROOT, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
+from parquet_types import DAY_US, KINDS, UINT64, Kind, write_timestamp
 
-PROGRAMS = sys.argv.pop(1)
+sys.path.append(str(ROOT / "bench"))
+from peers import go_peer  # noqa: E402
+
+PROGRAMS = take_programs()
 DUCKDB, ARROW = go_peer("duckdb"), go_peer("arrow-go")
 SEED = int(os.environ.get("TIDEMARK_SEED", "1"))
-ROWS = 3000 if os.environ.get("TIDEMARK_ROUNDS") == "full" else 150
+ROWS = 3000 if FULL else 150
 GOLDEN = ROOT / "query/sql/test/parquet"
 NUMBER = KINDS[2]
 NANOS = Kind("", "SMALLINT", "int16", [], None, int)
@@ -321,5 +319,5 @@ class Readers(unittest.TestCase):
 if __name__ == "__main__":
     if DUCKDB is None or ARROW is None:
         print("skipped: DuckDB or arrow-go is not built; 'scripts/nightly parquet' builds them")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

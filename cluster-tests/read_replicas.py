@@ -8,8 +8,6 @@ TIDEMARK_ROUNDS=full repeats the faults ten times.
 
 import contextlib
 import http.client
-import os
-import pathlib
 import shutil
 import signal
 import subprocess
@@ -17,18 +15,15 @@ import sys
 import threading
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS, Failure  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import FULL, SKIPPED, WAIT_SECONDS, Failure, SqlCluster, take_programs
 
 try:
     import psycopg
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
-ROUNDS = 10 if os.environ.get("TIDEMARK_ROUNDS") == "full" else 1
+PROGRAMS = take_programs()
+ROUNDS = 10 if FULL else 1
 REPLICA, NAME = 3, "n4"
 TABLE = "CREATE TABLE m (ts timestamptz NOT NULL, v int8) TAGS (k text NOT NULL) PRIMARY TAGS (k)"
 NEWEST = "SELECT max(v) FROM m"
@@ -267,5 +262,5 @@ class Faults(WithReplica):
 if __name__ == "__main__":
     if psycopg is None or shutil.which("psql") is None:
         print("skipped: psql or python3-psycopg is missing; scripts/setup installs them")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

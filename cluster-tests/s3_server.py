@@ -25,7 +25,7 @@ import time
 from urllib.parse import quote
 from xml.etree import ElementTree
 
-from nodes import Failure, free_ports
+from harness import Failure, free_ports
 
 KEY_ID = "tidemark:key-id-of-the-test"
 SECRET = "secret/of+the/test"

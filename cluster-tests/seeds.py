@@ -22,18 +22,14 @@ import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import ROOT, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
 
 try:
     import psycopg
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 SEEDS = pathlib.Path(os.environ.get("SEEDS", ROOT.parent / "shared" / "seeds"))
 ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith("PG")}
 MARK = "== next statement =="
@@ -455,5 +451,5 @@ class Follower(Seeds, unittest.TestCase):
 if __name__ == "__main__":
     if shutil.which("psql") is None or psycopg is None:
         print("skipped: psql or python3-psycopg is missing; scripts/setup installs them")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

@@ -12,16 +12,15 @@ import signal
 import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import SKIPPED, SqlCluster, take_programs
 
 try:
     import psycopg
 except ImportError:
     print("skipped: python3-psycopg is not installed")
-    sys.exit(77)
+    sys.exit(SKIPPED)
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 ANN, BOB = ("ann", "secret-of-ann"), ("bob", "secret-of-bob")
 SLEEP = "SELECT pg_sleep(600)"
 SLEEPERS = f"SELECT node, usename, pid FROM pg_stat_cluster_activity WHERE query = '{SLEEP}'"

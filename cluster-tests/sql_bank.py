@@ -20,18 +20,14 @@ import threading
 import unittest
 import urllib.request
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
 
 try:
     import psycopg
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
-FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+PROGRAMS = take_programs()
 FAULTS, ROWS, DELETES = (20, 4_000_000, 5000) if FULL else (2, 60_000, 1100)
 ACCOUNTS, BALANCE = 8, 1000
 
@@ -305,5 +301,5 @@ class Space(Base):
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: python3-psycopg is missing; scripts/setup installs it")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

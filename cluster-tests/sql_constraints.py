@@ -8,25 +8,21 @@ TIDEMARK_ROUNDS=full kills or pauses the leader 20 times instead of twice.
 
 import collections
 import concurrent.futures
-import os
-import pathlib
 import random
 import signal
 import sys
 import threading
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import FULL, SKIPPED, SqlCluster, take_programs
 
 try:
     import psycopg
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
-FAULTS = 20 if os.environ.get("TIDEMARK_ROUNDS") == "full" else 2
+PROGRAMS = take_programs()
+FAULTS = 20 if FULL else 2
 CLIENTS, INCREMENTS, KEYS = 16, 15, 12
 TABLES = """
 CREATE TABLE account (id bigserial PRIMARY KEY, email int UNIQUE);
@@ -190,5 +186,5 @@ class Constraints(unittest.TestCase):
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: python3-psycopg is not installed (scripts/setup)")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

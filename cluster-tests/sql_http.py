@@ -6,17 +6,13 @@
 
 import concurrent.futures
 import json
-import pathlib
 import select
 import signal
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import WAIT_SECONDS, SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 THREADS, WAITING = 8, 64  # of node/sql/sql_limits.h
 SLEEP = "SELECT pg_sleep(600)"
 SLEEPERS = f"FROM pg_stat_activity WHERE query = '{SLEEP}'"

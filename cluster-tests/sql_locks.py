@@ -5,24 +5,20 @@ sql_locks.py PROGRAMS
 """
 
 import concurrent.futures
-import pathlib
 import select
 import signal
 import subprocess
 import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
 
 try:
     import psycopg
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 ROUNDS = 30
 
 
@@ -157,5 +153,5 @@ class Locks(unittest.TestCase):
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: python3-psycopg is missing; scripts/setup installs it")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

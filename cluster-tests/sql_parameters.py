@@ -4,23 +4,19 @@
 sql_parameters.py PROGRAMS
 """
 
-import os
-import pathlib
 import signal
 import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import FULL, SKIPPED, SqlCluster, take_programs
 
 try:
     import psycopg
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
-ROUNDS = 500 if os.environ.get("TIDEMARK_ROUNDS") == "full" else 10
+PROGRAMS = take_programs()
+ROUNDS = 500 if FULL else 10
 
 # KingbaseES's defaults, and the ends of the ranges that it suggests.
 SUGGESTED = {
@@ -165,5 +161,5 @@ class Cluster(Case):
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: python3-psycopg is missing; scripts/setup installs it")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

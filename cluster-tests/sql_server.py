@@ -24,18 +24,14 @@ import sys
 import threading
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
 
 try:
     import psycopg
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
-FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+PROGRAMS = take_programs()
 MIB = 1024 * 1024
 READY = b"Z\0\0\0\5I"
 SLOW = "needs TIDEMARK_ROUNDS=full"
@@ -423,7 +419,7 @@ class Standalone(WithNodes):
 if __name__ == "__main__":
     if psycopg is None or shutil.which("psql") is None:
         print("skipped: psql or python3-psycopg is missing; scripts/setup installs them")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     unittest.main()

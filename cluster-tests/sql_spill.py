@@ -18,20 +18,15 @@ import tempfile
 import threading
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
 
 try:
     import psycopg
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
-FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+PROGRAMS = take_programs()
 MIB = 1024 * 1024
-SKIPPED = 77
 
 
 def sort_of(mib):

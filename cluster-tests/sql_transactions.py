@@ -6,25 +6,20 @@ sql_transactions.py PROGRAMS
 TIDEMARK_ROUNDS=full kills the leader 20 times instead of twice.
 """
 
-import os
-import pathlib
 import signal
 import sys
 import threading
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
 
 try:
     import psycopg
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
-KILLS = 20 if os.environ.get("TIDEMARK_ROUNDS") == "full" else 2
+PROGRAMS = take_programs()
+KILLS = 20 if FULL else 2
 DEFINITION = ("(ts TIMESTAMPTZ NOT NULL, v BIGINT, s TEXT) "
               "TAGS (host INT NOT NULL, last BIGINT) PRIMARY TAGS (host)")
 TOTALS = "SELECT count(*), sum(v), max(last) FROM "
@@ -160,5 +155,5 @@ class Transactions(unittest.TestCase):
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: python3-psycopg is missing; scripts/setup installs it")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

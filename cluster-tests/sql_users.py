@@ -18,21 +18,16 @@ import sys
 import time
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
-from sql_user_cases import CASES, TABLE, USERS  # noqa: E402
+from harness import FULL, ROOT, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
+from sql_user_cases import CASES, TABLE, USERS
 
 try:
     import psycopg
 except ImportError:
     print("skipped: python3-psycopg is not installed")
-    sys.exit(77)
+    sys.exit(SKIPPED)
 
-PROGRAMS = sys.argv.pop(1)
-FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+PROGRAMS = take_programs()
 DENIED = "42501"
 ENDED = "28000"
 

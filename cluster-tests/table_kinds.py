@@ -13,10 +13,7 @@ import re
 import sys
 import unittest
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "scripts"))
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import ROOT, SKIPPED, SqlCluster, take_programs
 
 try:
     import grpc
@@ -25,7 +22,7 @@ try:
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 KINDS = ("replacing table", "hypertable", "ordinary table")
 TRIALS = {}
 DAY = 1704067200  # 2024-01-01, in seconds
@@ -314,7 +311,7 @@ def add_test(number, feature, kind, answer):
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: python3-psycopg or python3-grpcio is missing; scripts/setup installs them")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     cells = manual_cells()
     assert {feature for feature, _, _ in cells} == set(TRIALS), "the manual lacks a row"
     for number, cell in enumerate(cells):

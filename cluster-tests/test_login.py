@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Logins and rights of real nodes over gRPC and HTTP.
 
-    /usr/bin/python3 -B test_login.py PROGRAMS [unittest arguments]
+    test_login.py PROGRAMS [unittest arguments]
 """
 
 import concurrent.futures
@@ -20,20 +20,18 @@ import threading
 import time
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(ROOT / "scripts"))
+from harness import FULL, ROOT, SKIPPED, WAIT_SECONDS, Cluster, free_ports, take_programs
+
 try:
     import google.protobuf  # noqa: F401
     import grpc  # noqa: F401
 except ImportError as missing:
     print(f"skipped: {missing}")
-    sys.exit(77)
-import login_matrix as matrix  # noqa: E402
-from login_client import Grpc, basic, code_of, http_ask, http_connect, http_send  # noqa: E402
-from nodes import WAIT_SECONDS, Cluster, free_ports  # noqa: E402
+    sys.exit(SKIPPED)
+import login_matrix as matrix
+from login_client import Grpc, basic, code_of, http_ask, http_connect, http_send
 
-PROGRAMS = os.path.abspath(sys.argv.pop(1))
-FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+PROGRAMS = take_programs()
 FAILURES_FREE = 5  # of one address, before its logins are slowed
 SOURCES = (f"127.0.{n // 250 + 1}.{n % 250 + 1}" for n in itertools.count())
 # A loaded machine must not move the leader while the matrix runs.

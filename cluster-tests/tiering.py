@@ -17,9 +17,9 @@ import urllib.request
 import psycopg
 
 import s3_server
-from sql_nodes import SqlCluster
+from harness import SKIPPED, SqlCluster, take_programs
 
-PROGRAMS = os.path.abspath(sys.argv.pop(1))
+PROGRAMS = take_programs()
 SMALL_LOGS = ["--wal-segment-size=4MiB"]
 MIB = 1024 * 1024
 START = datetime.datetime(2020, 1, 1, tzinfo=datetime.timezone.utc)
@@ -337,5 +337,5 @@ class Capacity(unittest.TestCase):
 if __name__ == "__main__":
     if s3_server.missing() is not None:
         print(f"skipped: {s3_server.missing()}")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """TLS of real nodes: certificates, the four ports, unwanted peers, reloading and migration.
 
-    python3 -B tls.py PROGRAMS [unittest arguments]
+    tls.py PROGRAMS [unittest arguments]
 """
 
 import http.client
@@ -13,17 +13,13 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "scripts"))
-from nodes import WAIT_SECONDS, Cluster  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import FULL, WAIT_SECONDS, Cluster, SqlCluster, take_programs
 
-PROGRAMS = os.path.abspath(sys.argv.pop(1))
-FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+PROGRAMS = take_programs()
 DAY = 86400
 TABLE = ("CREATE TABLE t (ts timestamptz NOT NULL, v int8, note text) "
          "TAGS (host text NOT NULL) PRIMARY TAGS (host)")

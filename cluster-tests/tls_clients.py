@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Other projects' clients over TLS, with the right password and with a wrong one.
 
-    /usr/bin/python3 -B tls_clients.py PROGRAMS [unittest arguments]
+    tls_clients.py PROGRAMS [unittest arguments]
 
 The clients connect to a follower. Each test is skipped without its client.
 """
@@ -15,16 +15,12 @@ import socket
 import ssl
 import struct
 import subprocess
-import sys
 import unittest
 import urllib.request
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[0] = str(HERE.parent / "scripts")  # influxdb.py in this folder would hide the client
-from nodes import WAIT_SECONDS, free_ports  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import ROOT, WAIT_SECONDS, SqlCluster, free_ports, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 PASSWORD = "correct-horse"
 JDBC = "/usr/share/java/postgresql.jar"
 WHO = ("SELECT current_user || ' ' || version FROM pg_stat_ssl "
@@ -103,7 +99,8 @@ class Clients(unittest.TestCase):
         url = (f"jdbc:postgresql://127.0.0.1:{self.cluster.sql_ports[self.node]}/defaultdb"
                f"?sslmode=verify-full&sslrootcert={self.ca_file}&user=admin&password=")
         done = run("java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", JDBC,
-                   HERE / "sql-clients/JdbcLogin.java", WHO, url + PASSWORD, url + "wrong")
+                   ROOT / "cluster-tests/sql-clients/JdbcLogin.java",
+                   WHO, url + PASSWORD, url + "wrong")
         self.assertEqual(done.stdout.splitlines(), ["admin TLSv1.3", "28P01"], done.stderr)
 
     @needs_module("grpc")

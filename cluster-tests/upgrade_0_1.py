@@ -9,12 +9,12 @@ import csv
 import pathlib
 import shutil
 import signal
-import sys
 import unittest
 
 from upgrade_cluster import SMALL_LOGS, UpgradeCluster, execute, released
+from harness import take_programs
 
-NEW = sys.argv.pop(1)
+NEW = take_programs()
 OLD = released("0.1.0")
 TABLE = ["table", "create", "d.t", "--column=v:double", "--column=note:string",
          "--tag=host:string:primary"]

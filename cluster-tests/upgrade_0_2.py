@@ -11,15 +11,13 @@ import json
 import pathlib
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 
-from nodes import WAIT_SECONDS, Failure
-from sql_nodes import SqlCluster
+from harness import WAIT_SECONDS, Failure, SqlCluster, take_programs
 from upgrade_cluster import SMALL_LOGS, Load, UpgradeCluster, released
 
-NEW = sys.argv.pop(1)
+NEW = take_programs()
 OLD = released("0.2.0")
 PASSWORD = "the admin's passphrase"
 ROWS = "SELECT v FROM t ORDER BY v"

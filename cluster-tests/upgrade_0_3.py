@@ -9,15 +9,13 @@ The release's backup, dump and export must give the same buckets as its director
 
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 
-from nodes import WAIT_SECONDS, Failure
-from sql_nodes import SqlCluster
+from harness import WAIT_SECONDS, Failure, SqlCluster, take_programs
 from upgrade_cluster import SMALL_LOGS, UpgradeCluster, released
 
-NEW = sys.argv.pop(1)
+NEW = take_programs()
 OLD = released("0.3.0")
 SCHEMA = """
 CREATE TABLE sites (id serial PRIMARY KEY, name text UNIQUE, visits int);

@@ -8,15 +8,13 @@ export must give the same buckets as its directories.
 
 import contextlib
 import signal
-import sys
 import unittest
 from urllib.parse import quote
 
-from nodes import Failure
-from sql_nodes import SqlCluster
+from harness import Failure, SqlCluster, take_programs
 from upgrade_cluster import SMALL_LOGS, Load, UpgradeCluster, execute, released
 
-NEW = sys.argv.pop(1)
+NEW = take_programs()
 OLD = released("0.4.0")
 SCHEMA = """
 CREATE TABLE sites (id serial PRIMARY KEY, name text UNIQUE, visits int);

@@ -3,14 +3,12 @@
 
 import http.client
 import json
-import pathlib
 import signal
 import subprocess
 import sys
 import threading
 
-from nodes import WAIT_SECONDS, Failure
-from sql_nodes import SqlCluster
+from harness import ROOT, WAIT_SECONDS, Failure, SqlCluster
 
 COMMITS = {
     "0.1.0": "5950fbd370029714768fe82936d407bccbf74fb0",
@@ -25,7 +23,7 @@ SMALL_LOGS = ["--wal-segment-size=4MiB"]
 
 def released(release):
     """The folder of its programs, built from the git history. Without that, the test ends."""
-    script = pathlib.Path(__file__).resolve().parent.parent / "scripts" / "build-commit"
+    script = ROOT / "scripts" / "build-commit"
     built = subprocess.run([script, COMMITS[release]], stdout=subprocess.PIPE, text=True)
     if built.returncode == EXIT_NO_COMMIT:
         print(f"skipped: this checkout lacks the commit of release {release}")

@@ -6,19 +6,16 @@ works at once, and the old nodes apply and read what it writes. upgrade_0_3.py h
 """
 
 import json
-import pathlib
 import signal
-import sys
 import unittest
 from urllib.parse import urlencode
 
-from nodes import Failure
+from harness import Failure, take_programs
 from upgrade_cluster import UpgradeCluster, released
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "metrics"))
-import messages  # noqa: E402
+from metrics import messages
 
-NEW = sys.argv.pop(1)
+NEW = take_programs()
 OLD = released("0.3.0")
 SCHEMA = """
 CREATE USER ann PASSWORD 'a long passphrase';

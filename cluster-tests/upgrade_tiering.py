@@ -16,11 +16,13 @@ import sys
 import unittest
 
 import s3_server
-from nodes import WAIT_SECONDS
-from peers import go_peer
+from harness import ROOT, WAIT_SECONDS, take_programs
 from upgrade_cluster import SMALL_LOGS, Load, UpgradeCluster, execute, released
 
-NEW = sys.argv.pop(1)
+sys.path.append(str(ROOT / "bench"))
+from peers import go_peer  # noqa: E402
+
+NEW = take_programs()
 OLD = released("0.3.0")
 DUCKDB = go_peer("duckdb")
 STORE = "--object-store=s3://live"

@@ -19,9 +19,7 @@ import threading
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
 
 try:
     import grpc
@@ -29,9 +27,9 @@ try:
     from login_client import Grpc, basic, http_ask
 except ImportError as missing:
     print(f"skipped: {missing}")
-    sys.exit(77)
+    sys.exit(SKIPPED)
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 PASSWORD = "the same for all"
 ROWS = 100_000
 SLEEP = "SELECT pg_sleep(600)"

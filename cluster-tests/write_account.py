@@ -21,13 +21,9 @@ import time
 import unittest
 import urllib.request
 
-sys.dont_write_bytecode = True
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path += [str(HERE.parent / "scripts"), str(HERE / "metrics")]
-import messages  # noqa: E402
-from mqtt_nodes import MOSQUITTO, Broker, Subscriber  # noqa: E402
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from metrics import messages
+from mqtt_nodes import MOSQUITTO, Broker, Subscriber
+from harness import RUN, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
 
 try:
     import psycopg
@@ -35,7 +31,7 @@ try:
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 SEED = int(os.environ.get("TIDEMARK_SEED") or random.randrange(2**32))
 NOW = int(time.time())
 EARLY, OLD, AHEAD = 86400, 1500000000, 4102444800  # in 1970, 2017 and 2100
@@ -486,6 +482,6 @@ class Rights(Case):
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: psycopg or grpcio is not installed")
-        sys.exit(77)
-    print(f"replay: TIDEMARK_SEED={SEED} {sys.executable} {sys.argv[0]} {PROGRAMS}", flush=True)
+        sys.exit(SKIPPED)
+    print(f"replay: TIDEMARK_SEED={SEED} {RUN} {sys.argv[0]} {PROGRAMS}", flush=True)
     unittest.main()

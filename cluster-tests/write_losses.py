@@ -13,9 +13,7 @@ import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-from sql_nodes import SqlCluster  # noqa: E402
+from harness import SKIPPED, SqlCluster, take_programs
 
 try:
     import psycopg
@@ -23,7 +21,7 @@ try:
 except ImportError:
     psycopg = None
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 OLD = 1500000000  # seconds since 1970, long before the retention
 AHEAD = 4102444800  # the year 2100
 
@@ -344,5 +342,5 @@ class StandaloneLosses(Losses):
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: python3-psycopg or python3-grpcio is missing; scripts/setup installs them")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     unittest.main()

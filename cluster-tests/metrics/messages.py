@@ -7,9 +7,10 @@ import struct
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from harness import WAIT_SECONDS
+
 STALE = struct.unpack("<d", struct.pack("<Q", 0x7FF0000000000002))[0]
 VERSION_2 = {"Content-Type": "application/x-protobuf;proto=io.prometheus.write.v2.Request"}
-WAIT_SECONDS = 60
 
 
 def varint(number: int) -> bytes:

@@ -17,7 +17,7 @@ import urllib.request
 from collections.abc import Iterator
 from typing import Any
 
-from nodes import WAIT_SECONDS, Failure, free_ports
+from harness import WAIT_SECONDS, Failure, free_ports
 
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 

@@ -9,16 +9,12 @@ Without the second argument, scripts/build-go-peers builds Prometheus 3.
 import collections
 import json
 import os
-import pathlib
 import shutil
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "scripts"))
-from check_cache import cache_directory  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from check_cache import cache_directory
+from harness import ROOT, SqlCluster
 
 CASE_COUNT = 660
 SHOWN_MAX = 20

@@ -19,12 +19,10 @@ import sys
 import urllib.parse
 from typing import Any
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
-import messages  # noqa: E402
-import promql_scripts as scripts  # noqa: E402
-from promql_scripts import Histogram, Labels, Sample  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+import messages
+import promql_scripts as scripts
+from promql_scripts import Histogram, Labels, Sample
+from harness import SqlCluster
 
 MODULE = "github.com/prometheus/prometheus@v0.316.0"
 TOLERANCE = 1e-6  # relative, as in promqltest

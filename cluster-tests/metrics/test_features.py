@@ -5,23 +5,17 @@ test_features.py PROGRAMS [unittest options]
 """
 
 import os
-import pathlib
 import struct
 import subprocess
-import sys
 import unittest
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[1:1] = map(str, [TESTS, TESTS.parent / "scripts"])
-import messages  # noqa: E402
-import s3_server  # noqa: E402
-from messages import Series, histogram  # noqa: E402
-from nodes import WAIT_SECONDS  # noqa: E402
-from prometheus import query  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+import messages
+import s3_server
+from messages import Series, histogram
+from harness import WAIT_SECONDS, SqlCluster, take_programs
+from prometheus import query
 
-PROGRAMS = os.path.abspath(sys.argv.pop(1))
+PROGRAMS = take_programs()
 START_MS = 1_577_836_800_000
 MINUTE_MS = 60_000
 PODS, MINUTES = 20, 180

@@ -9,20 +9,16 @@ import contextlib
 import http.client
 import json
 import math
-import pathlib
 import random
-import sys
 import time
 import unittest
 import urllib.parse
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
-import messages  # noqa: E402
-from messages import STALE, Series  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+import messages
+from messages import STALE, Series
+from harness import WAIT_SECONDS, SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 HOUR = 3600
 START = (int(time.time()) // HOUR - 48) * HOUR
 ENDLESS = "quantile_over_time(0.5, vector(time())[5d:1s])[5d:1s]"
@@ -58,7 +54,7 @@ class Promql(unittest.TestCase):
         self.login = {"Authorization": f"Basic {pair}"}
 
     def send(self, route, method="POST", **parameters):
-        connection = http.client.HTTPConnection(self.nodes.https[0], timeout=messages.WAIT_SECONDS)
+        connection = http.client.HTTPConnection(self.nodes.https[0], timeout=WAIT_SECONDS)
         path = route if route[0] == "/" else f"/prometheus/{self.database}/api/v1/{route}"
         form = urllib.parse.urlencode(parameters)
         connection.request(method, *([path, form] if method == "POST" else [f"{path}?{form}"]),

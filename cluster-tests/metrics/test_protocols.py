@@ -10,24 +10,20 @@ import gzip
 import http.client
 import json
 import math
-import pathlib
 import re
 import signal
 import socket
 import struct
-import sys
 import tempfile
 import time
 import unittest
 import urllib.request
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
-import messages  # noqa: E402
-from messages import STALE, Series, histogram, snappy  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+import messages
+from messages import STALE, Series, histogram, snappy
+from harness import ROOT, SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 UP = {"__name__": "up", "job": "node", "instance": "a:9100"}
 MS = "(extract(epoch FROM time) * 1000)::bigint"
 HOUR_MS = 3600 * 1000
@@ -256,7 +252,7 @@ class Protocols(Case):
         self.create_database()
         self.write(Series(UP, [(5, 1)]))
         created = self.sql("SHOW CREATE TABLE samples")
-        page = (pathlib.Path(__file__).resolve().parents[2] / "docs/prometheus.md").read_text()
+        page = (ROOT / "docs/prometheus.md").read_text()
         self.sql("DROP TABLE samples CASCADE")
         self.sql(re.search(r"CREATE TABLE samples [^;]*", page)[0])
         self.assertEqual(self.sql("SHOW CREATE TABLE samples"), created)
@@ -309,7 +305,7 @@ class Protocols(Case):
         samples = [(start + i * HOUR_MS // 10, i) for i in range(30)]
         self.write(Series(UP, samples), Series(UP | {"__name__": "late"}, samples))
         counted = "SELECT sum(count) FROM samples_1h"
-        guide = (pathlib.Path(__file__).resolve().parents[2] / "docs/prometheus.md").read_text()
+        guide = (ROOT / "docs/prometheus.md").read_text()
         self.assertLess(guide.index("tidemark prometheus copy"), guide.index("SET RETENTIONS"))
         self.assertEqual(self.copy("guide", start, "--metrics=up"), (0, 30, ""))
         statements = re.findall(r"^((?:SELECT|ALTER|CREATE MAT)[^;]*;)", guide, re.MULTILINE)

@@ -11,25 +11,19 @@ import itertools
 import json
 import math
 import os
-import pathlib
 import shutil
 import signal
 import struct
 import subprocess
-import sys
 import time
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
-import messages  # noqa: E402
-import prometheus  # noqa: E402
-from nodes import WAIT_SECONDS  # noqa: E402
-from prometheus import Prometheus, go_peer, query  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+import messages
+import prometheus
+from harness import FULL, WAIT_SECONDS, SqlCluster, take_programs
+from prometheus import Prometheus, go_peer, query
 
-PROGRAMS = sys.argv.pop(1)
-FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+PROGRAMS = take_programs()
 VERSION_3 = go_peer("prometheus") if FULL else None
 PROGRAM = VERSION_3 or shutil.which("prometheus")
 NO_PROGRAM = "skipped: Prometheus is not installed; run scripts/setup"

@@ -7,7 +7,6 @@ test_sources.py PROGRAMS [unittest options]
 import http.server
 import json
 import pathlib
-import sys
 import tempfile
 import threading
 import time
@@ -15,14 +14,11 @@ import unittest
 
 import grpc
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "scripts"))
-import messages  # noqa: E402
-from messages import Series, field, fields, histogram, snappy  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+import messages
+from messages import Series, field, fields, histogram, snappy
+from harness import ROOT, WAIT_SECONDS, SqlCluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 START = int(time.time() - 200) * 1000
 OTLP = "otlp/v1/metrics"
 JSON = {"Content-Type": "application/json; charset=utf-8"}
@@ -89,7 +85,7 @@ class Sources(unittest.TestCase):
     def export(self, message, *metadata, compression=grpc.Compression.Gzip):
         with grpc.insecure_channel(self.nodes.clients[0], [("grpc.enable_http_proxy", 0)]) as c:
             return c.unary_unary("/opentelemetry.proto.collector.metrics.v1.MetricsService/Export")(
-                message, messages.WAIT_SECONDS, [("tidemark-database", self.database), *metadata],
+                message, WAIT_SECONDS, [("tidemark-database", self.database), *metadata],
                 compression=compression)
 
     def test_the_second_sender_loses_only_what_the_first_has(self):

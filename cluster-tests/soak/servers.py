@@ -18,7 +18,7 @@ import subprocess
 import threading
 import urllib.request
 
-from sql_nodes import SqlCluster
+from harness import SqlCluster
 
 DOWN_SECONDS = 3
 START_SECONDS = 300

@@ -15,18 +15,15 @@ import shutil
 import signal
 import sys
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path[1:1] = map(str, [TESTS, TESTS.parent / "scripts"])
-import admin_load  # noqa: E402
-import metrics_load  # noqa: E402
-import s3_server  # noqa: E402
-import series_load  # noqa: E402
-import sql_load  # noqa: E402
-from growth import LIMITS, MIB, judge  # noqa: E402
-from lanes import TIMEOUT_SECONDS, Client, Clock, Interrupted, Lane, Wrong  # noqa: E402
-from nodes import Failure, tail  # noqa: E402
-from servers import Servers, measure_folder  # noqa: E402
+import admin_load
+import metrics_load
+import s3_server
+import series_load
+import sql_load
+from growth import LIMITS, MIB, judge
+from lanes import TIMEOUT_SECONDS, Client, Clock, Interrupted, Lane, Wrong
+from harness import Failure, tail
+from servers import Servers, measure_folder
 
 LOADS = (admin_load, metrics_load, series_load, sql_load)
 SAMPLE_SECONDS = 3

@@ -6,16 +6,16 @@ import decimal
 import io
 import unittest
 
-import harness
-from harness import COLUMNS, ROWS, SELECT, at, new_rows
+import fixture
+from fixture import COLUMNS, ROWS, SELECT, at, new_rows
 
-harness.need_modules("asyncpg")
+fixture.need_modules("asyncpg")
 import asyncpg  # noqa: E402
 
 INSERT = "INSERT INTO readings VALUES ($1, $2, $3, $4, $5, $6, $7)"
 
 
-class Asyncpg(harness.ClientTest, unittest.IsolatedAsyncioTestCase):
+class Asyncpg(fixture.ClientTest, unittest.IsolatedAsyncioTestCase):
     async def asyncSetUp(self):
         self.connection = await asyncpg.connect(self.dsn)
         self.addAsyncCleanup(self.connection.close)
@@ -92,4 +92,4 @@ class Asyncpg(harness.ClientTest, unittest.IsolatedAsyncioTestCase):
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Statements of the forms that Grafana and Telegraf send. Debian has neither program."""
 
-import harness
-from harness import at
+import fixture
+from fixture import at
 
-harness.need_modules("psycopg")
+fixture.need_modules("psycopg")
 import psycopg  # noqa: E402
 
 # Grafana finds the schemas that need no prefix by taking the search path apart.
@@ -16,7 +16,7 @@ IN_RANGE = "ts BETWEEN '2024-01-01T00:00:00Z' AND '2024-01-01T00:01:59.999Z'"
 EPOCH = int(at(0).timestamp())
 
 
-class WithConnection(harness.ClientTest):
+class WithConnection(fixture.ClientTest):
     def setUp(self):
         super().setUp()
         self.connection = psycopg.connect(self.dsn, autocommit=True)
@@ -63,7 +63,7 @@ class Grafana(WithConnection):
         self.assertEqual(self.columns_of('"Cpu"')[0], ('"time"', "timestamp with time zone"))
 
     def test_the_column_picker(self):
-        columns = list(zip(harness.COLUMNS, ["timestamp with time zone", "double precision",
+        columns = list(zip(fixture.COLUMNS, ["timestamp with time zone", "double precision",
                                              "integer", "boolean", "text", "text", "bigint"]))
         self.assertEqual(self.columns_of("readings"), columns)
         self.assertEqual(self.columns_of("public.readings"), columns)
@@ -145,4 +145,4 @@ class Telegraf(WithConnection):
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

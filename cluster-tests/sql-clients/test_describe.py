@@ -6,7 +6,7 @@ import shutil
 import sys
 import unittest
 
-import harness
+import fixture
 import postgres
 
 DRIVER = "/usr/share/java/postgresql.jar"
@@ -17,18 +17,18 @@ COMMANDS = ["d", "di", "dt", "dv", "ds", "dd", "d public.[^b]*", "d+ sites", "d+
 
 class Describe(unittest.TestCase):
     maxDiff = None
-    run_program = harness.ClientTest.run_program
+    run_program = fixture.ClientTest.run_program
 
     @classmethod
     def setUpClass(cls):
-        cluster, node = harness.ClientTest.cluster, harness.ClientTest.node
+        cluster, node = fixture.ClientTest.cluster, fixture.ClientTest.node
         server = cls.enterClassContext(postgres.Postgres({"fsync": "off"}))
         cluster.psql("CREATE DATABASE postgres", node)
         cls.dsns = [f"host=127.0.0.1 port={cluster.sql_ports[node]} user={postgres.USER} "
                     "dbname=postgres", server.dsn]
         for dsn in cls.dsns:
             cls().run_program("psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-v", "rows=1", "-f",
-                              harness.HERE / "dumped_schema.sql", dsn)
+                              fixture.HERE / "dumped_schema.sql", dsn)
 
     def assert_agree(self, command_for, sample, stdin=""):
         ours, theirs = (self.run_program(*command_for(dsn), stdin=stdin).stdout
@@ -41,7 +41,7 @@ class Describe(unittest.TestCase):
                           "Referenced by:", "".join(f"\\{command}\n" for command in COMMANDS))
 
     def test_sqlalchemy_and_django(self):
-        program = harness.HERE / "describe_schema.py"
+        program = fixture.HERE / "describe_schema.py"
         self.assert_agree(lambda dsn: [sys.executable, "-B", program, dsn], "devices_site_fkey")
 
     @unittest.skipUnless(os.path.exists(DRIVER) and shutil.which("javac"), "JDBC is not installed")
@@ -50,12 +50,12 @@ class Describe(unittest.TestCase):
             options = dict(pair.split("=") for pair in dsn.split())
             url = f"jdbc:postgresql://127.0.0.1:{options['port']}/postgres?" + "&".join(dsn.split())
             return ["java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", DRIVER,
-                    harness.HERE / "JdbcSchema.java", url]
+                    fixture.HERE / "JdbcSchema.java", url]
 
         self.assert_agree(command_for, "devices_site_fkey")
 
 
 if __name__ == "__main__":
-    harness.need_modules("sqlalchemy", "django", "psycopg2")
-    harness.need(postgres.program_folder(), "postgresql")
-    harness.main()
+    fixture.need_modules("sqlalchemy", "django", "psycopg2")
+    fixture.need(postgres.program_folder(), "postgresql")
+    fixture.main()

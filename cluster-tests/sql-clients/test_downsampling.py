@@ -10,9 +10,9 @@ import subprocess
 import tempfile
 import urllib.request
 
-import harness
+import fixture
 from harness import WAIT_SECONDS, SqlCluster
-from nodes import Failure
+from harness import Failure
 
 SMALL_LOGS = "--wal-segment-size=4MiB"
 TODAY = f"timestamptz '{datetime.datetime.now(datetime.timezone.utc).date()} 00:00Z'"
@@ -56,7 +56,7 @@ def expire(cluster, database):
     cluster.psql("CHECKPOINT; CHECKPOINT", 0, database)
 
 
-class WithViews(harness.ClientTest):
+class WithViews(fixture.ClientTest):
     def setUp(self):
         super().setUp()
         self.folder = self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-views-"))
@@ -308,7 +308,7 @@ class BeforeExpiry(WithViews):
         self.assertIn("lag_seconds", metrics)
 
 
-class Restores(harness.ClientTest):
+class Restores(fixture.ClientTest):
     def restored(self, *arguments):
         node = SqlCluster(self.cluster.programs, 1, [SMALL_LOGS])
         self.addCleanup(shutil.rmtree, node.folder, ignore_errors=True)
@@ -339,4 +339,4 @@ class Restores(harness.ClientTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

@@ -11,12 +11,12 @@ import tempfile
 import unittest
 import urllib.request
 
-import harness
+import fixture
 import postgres
+from harness import FULL
 
-FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
 SECONDS_MAX = 600
-SCHEMA = harness.HERE / "dumped_schema.sql"
+SCHEMA = fixture.HERE / "dumped_schema.sql"
 TIME_SERIES = r"""
 CREATE TABLE "Fine Times" (
     k text NULL, "a,b" uint64, "Time" timestamptz(9), raw varbytes(4), label nvarchar(2) TAG,
@@ -65,7 +65,7 @@ def dump(dsn, *options):
     return re.sub(r"(?m)^(--.*|\\(un)?restrict .*|)\n", "", text)
 
 
-class DumpTest(harness.ClientTest):
+class DumpTest(fixture.ClientTest):
     def new_database(self, clause=""):
         name = f"d{next(self.numbers)}"
         self.query(f"CREATE DATABASE {name} {clause}")
@@ -84,7 +84,7 @@ class WithinTidemark(DumpTest):
         psql(self.dsn, SCHEMA.read_text() + TIME_SERIES, "-v", "rows=20")
         url = f"http://{self.cluster.https[self.node]}/write?db={self.database}"
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        opener.open(url, LINES.encode(), harness.WAIT_SECONDS).close()
+        opener.open(url, LINES.encode(), fixture.WAIT_SECONDS).close()
         self.file = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "dump")
         self.dumped = dump(self.dsn)
 
@@ -193,4 +193,4 @@ class WithPostgres(DumpTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

@@ -7,13 +7,13 @@ import subprocess
 import tempfile
 import urllib.request
 
-import harness
-from nodes import free_ports
+import fixture
+from harness import free_ports
 
 PROGRAM = "prometheus-postgres-exporter"
 
 
-class Exporter(harness.ClientTest):
+class Exporter(fixture.ClientTest):
     def start_exporter(self):
         self.address = f"127.0.0.1:{free_ports(1, self)[0]}"
         self.log = self.enterContext(tempfile.TemporaryFile("a+"))
@@ -31,7 +31,7 @@ class Exporter(harness.ClientTest):
     def scrape(self):
         """The samples by name and labels."""
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f"http://{self.address}/metrics", timeout=harness.WAIT_SECONDS) as reply:
+        with opener.open(f"http://{self.address}/metrics", timeout=fixture.WAIT_SECONDS) as reply:
             lines = reply.read().decode().splitlines()
         samples = (line.rsplit(" ", 1) for line in lines if not line.startswith("#"))
         return {name: float(value) for name, value in samples}
@@ -69,5 +69,5 @@ class Exporter(harness.ClientTest):
 
 
 if __name__ == "__main__":
-    harness.need(shutil.which(PROGRAM), PROGRAM)
-    harness.main()
+    fixture.need(shutil.which(PROGRAM), PROGRAM)
+    fixture.main()

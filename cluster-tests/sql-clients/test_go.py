@@ -13,9 +13,10 @@ import subprocess
 import sys
 import tempfile
 
-import harness
+import fixture
+from harness import SKIPPED
 
-harness.need_modules("psycopg2")
+fixture.need_modules("psycopg2")
 
 import psycopg2  # noqa: E402
 
@@ -41,13 +42,13 @@ TABLES = "SELECT string_agg(tablename, ' ' ORDER BY tablename) FROM pg_tables " 
 
 def skip(reason):
     print(f"skipped: {reason}")
-    sys.exit(77)
+    sys.exit(SKIPPED)
 
 
 def build(program):
     if not shutil.which("go"):
         skip("Go is not installed")
-    options = {"cwd": harness.HERE / "go", "env": dict(os.environ, GOTOOLCHAIN="local"),
+    options = {"cwd": fixture.HERE / "go", "env": dict(os.environ, GOTOOLCHAIN="local"),
                "timeout": BUILD_SECONDS, "text": True}
     fetched = subprocess.run(["go", "mod", "download"], capture_output=True, **options)
     if fetched.returncode != 0 and "checksum mismatch" not in fetched.stderr:
@@ -55,7 +56,7 @@ def build(program):
     subprocess.run(["go", "build", "-buildvcs=false", "-o", program], check=True, **options)
 
 
-class GoTest(harness.ClientTest):
+class GoTest(fixture.ClientTest):
     program = None
 
     def go(self, *arguments):
@@ -176,4 +177,4 @@ if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as folder:
         GoTest.program = os.path.join(folder, "clients")
         build(GoTest.program)
-        harness.main()
+        fixture.main()

@@ -4,18 +4,18 @@
 import os
 import shutil
 
-import harness
+import fixture
 
 DRIVER = "/usr/share/java/postgresql.jar"
-harness.need(os.path.exists(DRIVER), "libpostgresql-jdbc-java")
-harness.need(shutil.which("javac"), "default-jdk-headless")
+fixture.need(os.path.exists(DRIVER), "libpostgresql-jdbc-java")
+fixture.need(shutil.which("javac"), "default-jdk-headless")
 
 
-class Jdbc(harness.ClientTest):
+class Jdbc(fixture.ClientTest):
     def test_metadata_queries_batches_and_copy(self):
         output = self.run_program(
             "java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", DRIVER,
-            harness.HERE / "JdbcClient.java",
+            fixture.HERE / "JdbcClient.java",
             f"jdbc:postgresql://127.0.0.1:{self.port}/{self.database}?user=root").stdout
         seen = dict(line.split(": ", 1) for line in output.splitlines())
         self.assertIn(self.database, seen.pop("catalogs").split(", "))
@@ -56,4 +56,4 @@ class Jdbc(harness.ClientTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

@@ -4,13 +4,14 @@
 import re
 import sys
 
-import harness
+import fixture
+from harness import ROOT
 
-harness.need_modules("psycopg", "psycopg2", "asyncpg", "sqlalchemy", "pandas")
-PAGE = harness.HERE.parent.parent / "docs" / "sql-clients.md"
+fixture.need_modules("psycopg", "psycopg2", "asyncpg", "sqlalchemy", "pandas")
+PAGE = ROOT / "docs" / "sql-clients.md"
 
 
-class Manual(harness.ClientTest):
+class Manual(fixture.ClientTest):
     def test_each_example_stores_its_rows(self):
         page = PAGE.read_text(encoding="utf-8").replace("26257", str(self.port))
         programs = {"sh": ["sh", "-ec"], "python": [sys.executable, "-c"],
@@ -24,4 +25,4 @@ class Manual(harness.ClientTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

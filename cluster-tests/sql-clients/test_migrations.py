@@ -9,7 +9,7 @@ import shutil
 import sys
 import tempfile
 
-from harness import ClientTest, main, need, need_modules
+from fixture import ClientTest, main, need, need_modules
 
 need_modules("psycopg2", "sqlalchemy", "pandas", "alembic", "django")
 need(shutil.which("pgbench"), "postgresql")

@@ -6,10 +6,10 @@ import io
 import pathlib
 import tempfile
 
-import harness
+import fixture
 
 
-class Psql(harness.ClientTest):
+class Psql(fixture.ClientTest):
     def psql(self, *commands, options=(), stdin="", code=0):
         arguments = [word for command in commands for word in ("-c", command)]
         return self.run_program("psql", "-X", "-v", "ON_ERROR_STOP=1", *options, *arguments,
@@ -82,17 +82,17 @@ class Psql(harness.ClientTest):
     def test_copy_writes_and_reads_files(self):
         with tempfile.TemporaryDirectory() as folder:
             path = pathlib.Path(folder, "rows.csv")
-            before = self.query(harness.SELECT)
-            self.assertEqual(self.psql(rf"\copy ({harness.SELECT}) TO '{path}' CSV HEADER").stdout,
+            before = self.query(fixture.SELECT)
+            self.assertEqual(self.psql(rf"\copy ({fixture.SELECT}) TO '{path}' CSV HEADER").stdout,
                              "COPY 4\n")
             lines = path.read_text(encoding="utf-8").splitlines()
             self.assertEqual([lines[0], lines[3], lines[4]], [
-                ",".join(harness.COLUMNS), "2024-01-01 00:01:00.000001+00,,,,,a,1",
+                ",".join(fixture.COLUMNS), "2024-01-01 00:01:00.000001+00,,,,,a,1",
                 '2024-01-01 00:00:00+00,-4,40,t,"",b,2'])
             self.assertEqual(self.query("TRUNCATE readings; SELECT count(*) FROM readings"), "0")
             self.assertEqual(self.psql(rf"\copy readings FROM '{path}' CSV HEADER").stdout,
                              "COPY 4\n")
-        self.assertEqual(self.query(harness.SELECT), before)
+        self.assertEqual(self.query(fixture.SELECT), before)
 
     def test_a_bad_line_of_a_copy_is_named_and_nothing_is_stored(self):
         done = self.psql(r"\copy readings (ts, host, level) FROM pstdin CSV", code=1,
@@ -114,7 +114,7 @@ class Psql(harness.ClientTest):
                          "1\n1\n1\n2")
 
 
-class Pgbench(harness.ClientTest):
+class Pgbench(fixture.ClientTest):
     SCRIPT = r"""
 \set n :n + 1
 BEGIN;
@@ -142,4 +142,4 @@ SELECT 1 / (count(*) = :n)::int FROM readings WHERE host = :client_id::text;
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

@@ -9,10 +9,10 @@ import ipaddress
 import threading
 import uuid
 
-import harness
-from harness import COLUMNS, ROWS, SELECT, at, new_rows
+import fixture
+from fixture import COLUMNS, ROWS, SELECT, at, new_rows
 
-harness.need_modules("psycopg2", "psycopg")
+fixture.need_modules("psycopg2", "psycopg")
 import psycopg  # noqa: E402
 import psycopg.types  # noqa: E402
 import psycopg2  # noqa: E402
@@ -25,7 +25,7 @@ VALUES = (1, 2**40, 0.1, decimal.Decimal("-12.50"), True, "a'\\ü", None, at(1, 
           datetime.timedelta(days=2, seconds=3), [1, None, 3], ["a b", '"'])
 
 
-class Psycopg2(harness.ClientTest):
+class Psycopg2(fixture.ClientTest):
     def setUp(self):
         super().setUp()
         self.connection = psycopg2.connect(self.dsn)
@@ -86,7 +86,7 @@ class Psycopg2(harness.ClientTest):
             self.assertEqual(list(cursor), ROWS)
 
 
-class Psycopg3(harness.ClientTest):
+class Psycopg3(fixture.ClientTest):
     def setUp(self):
         super().setUp()
         self.connection = psycopg.connect(self.dsn)
@@ -190,14 +190,14 @@ class Psycopg3(harness.ClientTest):
         thread.start()
         try:
             with self.assertRaises(psycopg.errors.QueryCanceled):
-                self.connection.execute("SELECT pg_sleep(%s)", [harness.WAIT_SECONDS])
+                self.connection.execute("SELECT pg_sleep(%s)", [fixture.WAIT_SECONDS])
         finally:
             ended.set()
             thread.join()
 
     def test_another_connection_sees_and_interrupts_a_query(self):
         self.connection.autocommit = True
-        text = f"SELECT pg_sleep({harness.WAIT_SECONDS})"
+        text = f"SELECT pg_sleep({fixture.WAIT_SECONDS})"
         running = (f"FROM pg_stat_activity WHERE query = '{text}' AND state = 'active' AND "
                    f"datname = '{self.database}' AND client_addr = '127.0.0.1'")
         for action, reason in ("cancel", "user request"), ("terminate", "administrator command"):
@@ -223,7 +223,7 @@ class Psycopg3(harness.ClientTest):
                              [(connection.info.backend_pid,)])
 
 
-class Conversions(harness.ClientTest):
+class Conversions(fixture.ClientTest):
     def connect(self, **more):
         return self.enterContext(psycopg.connect(self.dsn, autocommit=True, **more))
 
@@ -271,4 +271,4 @@ class Conversions(harness.ClientTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

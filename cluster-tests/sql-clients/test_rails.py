@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import tempfile
 
-import harness
+import fixture
 
 SCHEMA_LINES = [
     'create_table "sites", comment: "where pumps stand", force: :cascade do |t|',
@@ -25,13 +25,13 @@ SCHEMA_LINES = [
 ]
 
 
-class Rails(harness.ClientTest):
+class Rails(fixture.ClientTest):
     def test_an_application_migrates_changes_rows_and_loads_fixtures(self):
         self.query("CREATE DATABASE second")
         urls = [f"postgresql://root@127.0.0.1:{self.port}/{name}"
                 for name in (self.database, "second")]
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        done = self.run_program("ruby", str(harness.HERE / "rails_client.rb"), *urls, folder)
+        done = self.run_program("ruby", str(fixture.HERE / "rails_client.rb"), *urls, folder)
         seen = json.loads(done.stdout)
 
         schema = seen.pop("schema")
@@ -59,5 +59,5 @@ def has_gems():
 
 
 if __name__ == "__main__":
-    harness.need(shutil.which("ruby") and has_gems(), "ruby-activerecord or ruby-pg")
-    harness.main()
+    fixture.need(shutil.which("ruby") and has_gems(), "ruby-activerecord or ruby-pg")
+    fixture.main()

@@ -9,9 +9,9 @@ import signal
 import socket
 import struct
 
-import harness
+import fixture
 
-harness.need_modules("psycopg")
+fixture.need_modules("psycopg")
 import psycopg  # noqa: E402
 
 DRIVER = "/usr/share/java/postgresql.jar"
@@ -19,7 +19,7 @@ STATE = "SELECT pg_is_in_recovery(), current_setting('transaction_read_only')"
 CANCEL_CODE = 80877102
 
 
-class Routing(harness.ClientTest):
+class Routing(fixture.ClientTest):
     def connect(self, *ports, **more):
         connection = psycopg.connect(host=",".join(["127.0.0.1"] * len(ports)),
                                      port=",".join(map(str, ports)), autocommit=True,
@@ -29,7 +29,7 @@ class Routing(harness.ClientTest):
 
     def open_socket(self, port):
         return self.enterContext(socket.create_connection(("127.0.0.1", port),
-                                                          harness.WAIT_SECONDS))
+                                                          fixture.WAIT_SECONDS))
 
     def cancel(self, port, key):
         """Returns when the node has closed the connection, as libpq does."""
@@ -44,7 +44,7 @@ class Routing(harness.ClientTest):
     def test_a_cancel_request_reaches_its_statement_through_every_node(self):
         # The relay stands for a load balancer, which sends each connection to some node.
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
-        listener.settimeout(harness.WAIT_SECONDS)
+        listener.settimeout(fixture.WAIT_SECONDS)
         pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(4))
 
         def pump(source, sink):
@@ -68,7 +68,7 @@ class Routing(harness.ClientTest):
         connection = self.connect(listener.getsockname()[1], sslmode="disable",
                                   gssencmode="disable")
         for port in self.cluster.sql_ports:
-            sleep = pool.submit(connection.execute, f"SELECT pg_sleep({harness.WAIT_SECONDS})")
+            sleep = pool.submit(connection.execute, f"SELECT pg_sleep({fixture.WAIT_SECONDS})")
             self.cluster.wait("the statement", lambda: self.sleepers() == "1")
             relayed = pool.submit(relay_cancel, port)
             connection.cancel()
@@ -98,7 +98,7 @@ class Routing(harness.ClientTest):
     def remove_a_follower(self, password=None):
         """Returns a new cluster, its removed and read-only follower, and the other follower."""
         nodes = self.enterContext(
-            harness.SqlCluster(self.cluster.programs, count=3, password=password))
+            fixture.SqlCluster(self.cluster.programs, count=3, password=password))
         removed, other = nodes.followers()
         connection = self.connect(nodes.sql_ports[removed], nodes.sql_ports[other],
                                   user="admin", password=password,
@@ -121,7 +121,7 @@ class Routing(harness.ClientTest):
             url = (f"jdbc:postgresql://127.0.0.1:{ports[0]},127.0.0.1:{ports[1]}/defaultdb"
                    "?user=root&targetServerType=primary")
             done = self.run_program("java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp",
-                                    DRIVER, harness.HERE / "JdbcLogin.java",
+                                    DRIVER, fixture.HERE / "JdbcLogin.java",
                                     "SELECT inet_server_port()", url)
             self.assertEqual(done.stdout, f"{ports[1]}\n")
 
@@ -154,4 +154,4 @@ class Routing(harness.ClientTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """SQLAlchemy 1.4 and 2, and pandas on top of it."""
 
-import harness
-from harness import COLUMNS, ROWS, SELECT, at, new_rows
+import fixture
+from fixture import COLUMNS, ROWS, SELECT, at, new_rows
 
-harness.need_modules("psycopg2", "sqlalchemy", "pandas")
+fixture.need_modules("psycopg2", "sqlalchemy", "pandas")
 import pandas  # noqa: E402
 import sqlalchemy as sa  # noqa: E402
 import sqlalchemy.dialects.postgresql  # noqa: E402
 import sqlalchemy.orm  # noqa: E402
 
 
-class WithEngine(harness.ClientTest):
+class WithEngine(fixture.ClientTest):
     def setUp(self):
         super().setUp()
         self.engine = sa.create_engine(self.dsn, pool_pre_ping=True)
@@ -106,4 +106,4 @@ class Pandas(WithEngine):
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

@@ -4,15 +4,15 @@
 import concurrent.futures
 import datetime
 
-import harness
-from harness import at
+import fixture
+from fixture import at
 
-harness.need_modules("psycopg")
+fixture.need_modules("psycopg")
 import psycopg  # noqa: E402
 from psycopg.types.json import Jsonb  # noqa: E402
 
 
-class WithConnection(harness.ClientTest):
+class WithConnection(fixture.ClientTest):
     def setUp(self):
         super().setUp()
         self.connection = self.connect(self.node)
@@ -271,4 +271,4 @@ class Tsbs(WithConnection):
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

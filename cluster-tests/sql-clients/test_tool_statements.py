@@ -4,7 +4,7 @@
 The programs do not run.
 """
 
-import harness
+import fixture
 
 # ent inspects a schema through Atlas.
 ENT_COLUMNS = """
@@ -71,7 +71,7 @@ WHERE table_schema = 'public' AND table_type = 'BASE TABLE' AND d.objid IS NULL
            (quote_ident(t.table_schema) || '.' || quote_ident(t.table_name))::regclass::oid))"""
 
 
-class ToolStatements(harness.ClientTest):
+class ToolStatements(fixture.ClientTest):
     def script(self, text, code=0):
         return self.run_program("psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=verbose",
                                 self.dsn, stdin=text, code=code)
@@ -247,4 +247,4 @@ SELECT to_char(t0.taken, 'HH24:MI:SS.MS'), t0.value FROM sample t0 ORDER BY t0.t
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

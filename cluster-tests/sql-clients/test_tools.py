@@ -6,10 +6,10 @@ import pathlib
 import subprocess
 import unittest.mock
 
-import harness
+import fixture
 
 
-class Tools(harness.ClientTest):
+class Tools(fixture.ClientTest):
     def tool(self, name, *arguments, code=0, stdin=""):
         return self.run_program(name, "-h", "127.0.0.1", "-p", str(self.port), "-U", "root",
                                 *arguments, code=code, stdin=stdin)
@@ -42,7 +42,7 @@ class Tools(harness.ClientTest):
 
     def psql_in(self, encoding, script):
         return subprocess.run(["psql", "-XAq", "-v", "VERBOSITY=verbose", self.dsn], input=script,
-                              capture_output=True, timeout=harness.WAIT_SECONDS,
+                              capture_output=True, timeout=fixture.WAIT_SECONDS,
                               env=dict(os.environ, PGCLIENTENCODING=encoding))
 
     def test_psql_speaks_a_code_page(self):
@@ -70,16 +70,16 @@ SELECT "€";""".encode("cp1252"))
         self.assertEqual(self.query("SELECT count(*) FROM readings"), "4")
 
 
-class Users(harness.ClientTest):
+class Users(fixture.ClientTest):
     def setUp(self):
-        self.nodes = self.enterContext(harness.SqlCluster(self.cluster.programs, password="secret"))
+        self.nodes = self.enterContext(fixture.SqlCluster(self.cluster.programs, password="secret"))
         self.enterContext(unittest.mock.patch.dict(
             os.environ, PGHOST="127.0.0.1", PGPORT=str(self.nodes.sql_ports[0]), PGUSER="admin",
             PGPASSWORD="secret"))
 
     def logs_in(self, user, password):
         done = subprocess.run(["psql", "-XAtwc", "SELECT current_user"], capture_output=True,
-                              text=True, timeout=harness.WAIT_SECONDS,
+                              text=True, timeout=fixture.WAIT_SECONDS,
                               env=dict(os.environ, PGUSER=user, PGPASSWORD=password))
         return done.stdout == f"{user}\n"
 
@@ -139,4 +139,4 @@ class Users(harness.ClientTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    fixture.main()

@@ -25,10 +25,9 @@ import subprocess
 import sys
 import unittest
 
-sys.dont_write_bytecode = True
+from harness import FULL, ROOT, RUN, SqlCluster, take_programs
+
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
-sys.path.insert(0, str(ROOT / "scripts"))
 try:
     import answers
 except ModuleNotFoundError as missing:
@@ -40,10 +39,9 @@ import postgres  # noqa: E402
 import stored_types  # noqa: E402
 from expressions import ZONES  # noqa: E402
 from queries import Generator  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
 from tables import TABLES, Data  # noqa: E402
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 CORPUS = ROOT.parent / "shared" / "sql-corpus"
 STATEMENTS_PER_SEED = 100
 ERRORS_MAX = 0.03  # the share of random statements that may fail on both servers
@@ -137,12 +135,12 @@ class Comparison(unittest.TestCase):
 
 def seeds_of(part, quick_count, full_count):
     """The counts are those of statements."""
-    full = os.environ.get("TIDEMARK_ROUNDS") == "full"
+    full = FULL
     count = int(os.environ.get("TIDEMARK_SQL_STATEMENTS", full_count if full else quick_count))
     first = int(os.environ.get("TIDEMARK_SEED", random.randrange(10**9) if full else 1))
     chosen = f"TIDEMARK_SQL_MODE={MODE} " if MODE else ""
     print(f"To replay one seed: {chosen}TIDEMARK_SEED={first} TIDEMARK_SQL_STATEMENTS="
-          f"{STATEMENTS_PER_SEED} {sys.executable} {__file__} {PROGRAMS} {part}", flush=True)
+          f"{STATEMENTS_PER_SEED} {RUN} {__file__} {PROGRAMS} {part}", flush=True)
     return range(first, first - (-count // STATEMENTS_PER_SEED))
 
 
@@ -240,7 +238,7 @@ class Views(Comparison):
         self.outcomes["same text" if ours == theirs else "other text"] += 1
 
     def test_statements_have_the_same_answers_as_views(self):
-        full = os.environ.get("TIDEMARK_ROUNDS") == "full"
+        full = FULL
         data = Data(random.Random(1), start=0)
         self.load(data)
         for path in sorted((HERE / "statements").glob("*.sql")):

@@ -14,10 +14,9 @@ import subprocess
 
 import answers
 from change_replica import Replica, float32
-from nodes import WAIT_SECONDS
+from harness import WAIT_SECONDS, SqlCluster
 from runner import (FLAGS, SLOT, Difference, connect, expect_answers, expect_no_report, expect_rows,
                     shut_down, succeed)
-from sql_nodes import SqlCluster
 from tables import UTC
 
 # For each type's oid, what turns both PostgreSQL's text and a Replica's value into one value.

@@ -4,17 +4,14 @@
 import argparse
 import collections
 import logging
-import os
-import pathlib
 import random
 import signal
 import sys
 import time
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path[1:1] = map(str, [TESTS / "sql-comparison", TESTS, TESTS.parent / "scripts"])
-SKIPPED = 77
+from harness import FULL, ROOT, RUN, SKIPPED
+
+sys.path.insert(1, str(ROOT / "cluster-tests/sql-comparison"))
 try:
     from runner import Difference, Run, Servers
 except ModuleNotFoundError as missing:
@@ -52,7 +49,7 @@ REFUSED_MAX = 0.2  # the share of the statements that both servers may refuse, i
 
 
 def parse_arguments():
-    full = os.environ.get("TIDEMARK_ROUNDS") == "full"
+    full = FULL
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", help="the directory of tidemarkd and tidemark")
     parser.add_argument("--first", type=int, default=random.randrange(10**9) if full else 1,
@@ -104,7 +101,7 @@ class Test:
         return self.seeds and in_time and self.failures < self.arguments.failures
 
     def replay_command(self, first, last, family):
-        return (f"{sys.executable} {sys.argv[0]} {self.arguments.programs}"
+        return (f"{RUN} {sys.argv[0]} {self.arguments.programs}"
                 f" --first {first} --seeds {last - first + 1}" + f" --only {family}" * bool(family)
                 + f" --mode {self.arguments.mode}" * bool(self.arguments.mode)
                 + " --tier" * self.arguments.tier + " --views" * self.arguments.views)

@@ -13,7 +13,7 @@ import random
 import threading
 import time
 
-from nodes import WAIT_SECONDS
+from harness import WAIT_SECONDS
 
 SECONDS_MAX = 2  # of an outage, because some statements wait for the store
 

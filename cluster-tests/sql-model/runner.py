@@ -22,9 +22,8 @@ import psycopg
 from expressions import ZONES
 from history import NODES
 from login_client import Grpc
-from nodes import WAIT_SECONDS, Failure
+from harness import WAIT_SECONDS, Failure, SqlCluster
 from oracle import Oracle
-from sql_nodes import SqlCluster
 from steps import Control
 
 FLAGS = ["--wal-segment-size=4MiB"]

@@ -24,7 +24,7 @@ import time
 
 import answers
 import history
-from nodes import WAIT_SECONDS
+from harness import WAIT_SECONDS
 from runner import Difference, expect_answers
 from shapes import COLUMN, PRIMARY, TIME, Column, Shape, creation
 from steps import Connect, Write

@@ -4,12 +4,11 @@
 import ast
 import pathlib
 import re
-import sys
+
+import sql_user_cases
+from harness import ROOT
 
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
-sys.path.insert(0, str(HERE.parent))
-import sql_user_cases  # noqa: E402
 
 C_STRINGS = r'((?:"(?:[^"\\]|\\.)*"\s*)+)'
 

@@ -16,13 +16,11 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
-import pieces  # noqa: E402
-import schema  # noqa: E402
-import wire  # noqa: E402
-from nodes import Cluster, Failure  # noqa: E402
-from splicer import FUNCTIONS_QUERY, Splicer, read_functions  # noqa: E402
+import pieces
+import schema
+import wire
+from harness import FULL, RUN, Cluster, Failure
+from splicer import FUNCTIONS_QUERY, Splicer, read_functions
 
 MIB = 1024 * 1024
 STATEMENTS_PER_SEED = 5000
@@ -342,7 +340,7 @@ def run_seed(task):
 
 
 def parse_options():
-    full = os.environ.get("TIDEMARK_ROUNDS") == "full"
+    full = FULL
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", help="the directory of tidemarkd")
     parser.add_argument("--first", type=int, default=random.randrange(10**9) if full else 1,
@@ -370,7 +368,7 @@ def main():
     started = time.monotonic()
     counts = range(options.statements, 0, -STATEMENTS_PER_SEED)
     tasks = [(options.first + i, min(left, STATEMENTS_PER_SEED)) for i, left in enumerate(counts)]
-    print(f"To replay a seed: {sys.executable} {__file__} {options.programs} --first SEED"
+    print(f"To replay a seed: {RUN} {__file__} {options.programs} --first SEED"
           f" --statements {STATEMENTS_PER_SEED}\nThe first seed is {options.first}.", flush=True)
     total = collections.Counter()
     with multiprocessing.get_context("fork").Pool(options.jobs) as pool:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The base of the tests with real PostgreSQL clients.
 
-    /usr/bin/python3 -B test_psql.py PROGRAMS [unittest arguments]
+    test_psql.py PROGRAMS [unittest arguments]
 
 A test file starts three nodes, and its clients connect to a follower. Each test has a database of
 its own with the table below.
@@ -17,10 +17,9 @@ import subprocess
 import sys
 import unittest
 
+from harness import SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent.parent / "scripts"))
-from nodes import WAIT_SECONDS  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
 
 TABLE = """
 CREATE TABLE readings (
@@ -59,7 +58,7 @@ def need(condition, package):
     """Ends a test file whose client is missing."""
     if not condition:
         print(f"skipped: {package} is not installed (scripts/setup --clients)")
-        sys.exit(77)
+        sys.exit(SKIPPED)
 
 
 def need_modules(*names):
@@ -100,7 +99,7 @@ def main():
     folders = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin"))
     if folders and shutil.which("psql") == "/usr/bin/psql":
         os.environ["PATH"] = f"{folders[-1]}:{os.environ['PATH']}"
-    with SqlCluster(sys.argv.pop(1), count=3) as cluster:
+    with SqlCluster(take_programs(), count=3) as cluster:
         ClientTest.cluster = cluster
         ClientTest.node = cluster.followers()[0]
         unittest.main()

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """What InfluxDB's users send, against a real standalone node.
 
-influxdb.py PROGRAMS Inputs      names, tags, unsigned values, exports and retention
-influxdb.py PROGRAMS Comparison  generated lines, sent to the node and to InfluxDB (influxd)
+influx_writes.py PROGRAMS Inputs      names, tags, unsigned values, exports and retention
+influx_writes.py PROGRAMS Comparison  generated lines, sent to the node and to InfluxDB (influxd)
 
 TIDEMARK_ROUNDS=full generates more lines. TIDEMARK_SEED replays one seed.
 """
@@ -21,17 +21,15 @@ import tempfile
 import unittest
 import urllib.parse
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
-import influxd  # noqa: E402
-import nodes  # noqa: E402
+import influxd
+from harness import FULL, WAIT_SECONDS, Cluster, take_programs
 
-PROGRAMS = sys.argv.pop(1)
+PROGRAMS = take_programs()
 UINT64_MAX = 2**64 - 1
 
 
 def post(address, path, body=b"", **parameters):
-    connection = http.client.HTTPConnection(address, timeout=nodes.WAIT_SECONDS)
+    connection = http.client.HTTPConnection(address, timeout=WAIT_SECONDS)
     try:
         connection.request("POST", f"{path}?{urllib.parse.urlencode(parameters)}", body)
         response = connection.getresponse()
@@ -45,7 +43,7 @@ class WithNode(unittest.TestCase):
     def setUpClass(cls):
         cls.folder = pathlib.Path(tempfile.mkdtemp(prefix="tidemark-influxdb-"))
         cls.addClassCleanup(shutil.rmtree, cls.folder)
-        cls.node = nodes.Cluster(PROGRAMS, cls.folder, count=1)
+        cls.node = Cluster(PROGRAMS, cls.folder, count=1)
         cls.addClassCleanup(cls.node.end)
         cls.node.start_all()
 
@@ -333,7 +331,7 @@ class Comparison(WithNode):
         seeds = [1]
         if "TIDEMARK_SEED" in os.environ:
             seeds = [int(os.environ["TIDEMARK_SEED"])]
-        elif os.environ.get("TIDEMARK_ROUNDS") == "full":
+        elif FULL:
             seeds = range(1, 21)
         for seed in seeds:
             self.run_seed(seed)
