@@ -4,84 +4,89 @@
 tidemark_component(NAME cluster-tests DEPS base io proto rpc testkit TEST_PROGRAMS tidemarkd)
 target_compile_definitions(tidemark_cluster-tests PRIVATE
     _GNU_SOURCE "TEST_PROGRAM_DIR=\"${CMAKE_BINARY_DIR}/bin\"")
-tidemark_program(NAME tidemarkd-faulty SOURCES main_faulty.c DEPS node testkit)
+tidemark_program(NAME tidemarkd-faulty SOURCES driver/main_faulty.c DEPS node testkit)
+
+# The library is driver/. Each C file of the other folders is a test program.
+get_target_property(sources tidemark_cluster-tests SOURCES)
+list(FILTER sources INCLUDE REGEX "^driver/")
+set_property(TARGET tidemark_cluster-tests PROPERTY SOURCES ${sources})
 
 include(harness/ClusterTests.cmake)
 
 # Failover. The tests labelled cluster-core are in the quick tier. "-L cluster" finds them too.
-cluster_c_test(cluster-tests.failover scenarios/failover.c SERIAL LABELS cluster-core measured)
-cluster_c_test(cluster-tests.kill scenarios/kill.c SERIAL LABELS cluster-core measured)
-cluster_c_test(life scenarios/life.c BUSY LONG LABELS cluster-core)
+cluster_c_test(cluster-tests.failover failover/failover.c SERIAL LABELS cluster-core measured)
+cluster_c_test(cluster-tests.kill failover/kill.c SERIAL LABELS cluster-core measured)
+cluster_c_test(life failover/life.c BUSY LONG LABELS cluster-core)
 foreach(name pause disk restart settings levels members)
-    cluster_c_test(cluster-tests.${name} scenarios/${name}.c SERIAL LABELS cluster measured)
+    cluster_c_test(cluster-tests.${name} failover/${name}.c SERIAL LABELS cluster measured)
 endforeach()
 foreach(name parts verify tail contradiction damage scrub salvage identity)
-    cluster_c_test(cluster-tests.${name} scenarios/${name}.c BUSY)
+    cluster_c_test(cluster-tests.${name} failover/${name}.c BUSY)
 endforeach()
 
 # Replication
-cluster_python_test(changes changes.py BUSY SKIP_CODE)
-cluster_python_test(follower_waits follower_waits.py)
-cluster_python_test(read_replicas read_replicas.py BUSY LONG SKIP_CODE)
+cluster_python_test(changes replication/changes.py BUSY SKIP_CODE)
+cluster_python_test(follower_waits replication/follower_waits.py)
+cluster_python_test(read_replicas replication/read_replicas.py BUSY LONG SKIP_CODE)
 
 # Operations
-cluster_c_test(cluster-tests.address_space scenarios/address_space.c BUSY SKIP_TEXT)
-cluster_c_test(cluster-tests.http scenarios/http.c BUSY)
-cluster_c_test(cluster-tests.refuse scenarios/refuse.c BUSY)
-cluster_python_test(memory_limits memory_limits.py BUSY LONG SKIP_CODE
+cluster_c_test(cluster-tests.address_space operations/address_space.c BUSY SKIP_TEXT)
+cluster_c_test(cluster-tests.http operations/http.c BUSY)
+cluster_c_test(cluster-tests.refuse operations/refuse.c BUSY)
+cluster_python_test(memory_limits operations/memory_limits.py BUSY LONG SKIP_CODE
     ARGS ${TIDEMARK_SANITIZE})
-cluster_python_test(slow_queries slow_queries.py BUSY SKIP_CODE)
+cluster_python_test(slow_queries operations/slow_queries.py BUSY SKIP_CODE)
 # libfaketime replaces the same calls as the sanitizers. Repair builds release 0.4.0 first.
 if(NOT TIDEMARK_SANITIZE)
-    cluster_python_test(clocks.Guard clocks.py LONG ARGS Guard)
-    cluster_python_test(clocks.Repair clocks.py BUSY SKIP_TEXT ARGS Repair)
+    cluster_python_test(clocks.Guard operations/clocks.py LONG ARGS Guard)
+    cluster_python_test(clocks.Repair operations/clocks.py BUSY SKIP_TEXT ARGS Repair)
 endif()
 
 # Upgrades. Each test builds its release first, which takes minutes, so the gate runs only one.
-cluster_python_test(upgrade.0_4 upgrade_0_4.py BUSY LONG SKIP_TEXT)
-cluster_c_test(upgrade scenarios/upgrade.c BUSY LONG SKIP_TEXT LABELS cluster nightly)
+cluster_python_test(upgrade.0_4 upgrade/upgrade_0_4.py BUSY LONG SKIP_TEXT)
+cluster_c_test(upgrade upgrade/upgrade.c BUSY LONG SKIP_TEXT LABELS cluster nightly)
 foreach(name 0_1 0_2 0_3 features tiering)
-    cluster_python_test(upgrade.${name} upgrade_${name}.py BUSY LONG SKIP_TEXT
+    cluster_python_test(upgrade.${name} upgrade/upgrade_${name}.py BUSY LONG SKIP_TEXT
         LABELS cluster nightly)
 endforeach()
 
 # Backups and exports
-cluster_python_test(archive archive.py LONG TIMEOUT 300)
-cluster_python_test(backup backup.py TIMEOUT 300)
-cluster_python_test(buckets buckets.py LONG SKIP_TEXT)
-cluster_python_test(cloud-credentials cloud_credentials.py)
-cluster_python_test(export_import export_import.py SKIP_CODE)
-cluster_python_test(ordinary.recovery ordinary_recovery.py)
-cluster_python_test(parquet_readers parquet_readers.py SKIP_CODE)
+cluster_python_test(archive backup/archive.py LONG TIMEOUT 300)
+cluster_python_test(backup backup/backup.py TIMEOUT 300)
+cluster_python_test(buckets backup/buckets.py LONG SKIP_TEXT)
+cluster_python_test(cloud-credentials backup/cloud_credentials.py)
+cluster_python_test(export_import backup/export_import.py SKIP_CODE)
+cluster_python_test(ordinary.recovery backup/ordinary_recovery.py)
+cluster_python_test(parquet_readers backup/parquet_readers.py SKIP_CODE)
 
 # Tiering
-cluster_python_test(cold-writes cold_writes.py LONG SKIP_TEXT)
-cluster_python_test(tiering tiering.py BUSY LONG SKIP_TEXT)
+cluster_python_test(cold-writes tiering/cold_writes.py LONG SKIP_TEXT)
+cluster_python_test(tiering tiering/tiering.py BUSY LONG SKIP_TEXT)
 
 # The gRPC API
-cluster_c_test(cluster-tests.python scenarios/python.c BUSY SKIP_TEXT)
-cluster_c_test(cluster-tests.queries scenarios/queries.c BUSY)
+cluster_c_test(cluster-tests.python api/python.c BUSY SKIP_TEXT)
+cluster_c_test(cluster-tests.queries api/queries.c BUSY)
 
 # Ingest
-cluster_c_test(cluster-tests.lines scenarios/lines.c BUSY SKIP_TEXT)
-cluster_python_test(http_files http_files.py)
-cluster_python_test(import_tables import_tables.py)
-cluster_python_test(json_tables json_tables.py SKIP_CODE)
-cluster_python_test(line_tables line_tables.py SKIP_CODE)
-cluster_python_test(mqtt mqtt.py SKIP_CODE CLASSES Messages Limits Connections Faults)
-cluster_python_test(ordinary.clients ordinary_clients.py)
-cluster_python_test(write_account write_account.py SKIP_CODE)
-cluster_python_test(write_losses write_losses.py SKIP_CODE)
+cluster_c_test(cluster-tests.lines ingest/lines.c BUSY SKIP_TEXT)
+cluster_python_test(http_files ingest/http_files.py)
+cluster_python_test(import_tables ingest/import_tables.py)
+cluster_python_test(json_tables ingest/json_tables.py SKIP_CODE)
+cluster_python_test(line_tables ingest/line_tables.py SKIP_CODE)
+cluster_python_test(mqtt ingest/mqtt.py SKIP_CODE CLASSES Messages Limits Connections Faults)
+cluster_python_test(ordinary.clients ingest/ordinary_clients.py)
+cluster_python_test(write_account ingest/write_account.py SKIP_CODE)
+cluster_python_test(write_losses ingest/write_losses.py SKIP_CODE)
 
 # InfluxDB
-cluster_python_test(influx_copy influx_copy.py SKIP_TEXT CLASSES Small)
-cluster_python_test(influx_copy influx_copy.py SKIP_TEXT LABELS nightly TIMEOUT 3600
+cluster_python_test(influx_copy influx/influx_copy.py SKIP_TEXT CLASSES Small)
+cluster_python_test(influx_copy influx/influx_copy.py SKIP_TEXT LABELS nightly TIMEOUT 3600
     CLASSES Large)
-cluster_python_test(influx_policies influx_policies.py)
-cluster_python_test(influxdb influx_writes.py SKIP_TEXT CLASSES Inputs Comparison)
-cluster_python_test(influxql influxql.py CLASSES Tables)
-cluster_python_test(influxql influxql.py SKIP_TEXT CLASSES Comparison)
-cluster_python_test(influxql influxql.py SKIP_TEXT LABELS nightly TIMEOUT 3600 CLASSES Long)
+cluster_python_test(influx_policies influx/influx_policies.py)
+cluster_python_test(influxdb influx/influx_writes.py SKIP_TEXT CLASSES Inputs Comparison)
+cluster_python_test(influxql influx/influxql.py CLASSES Tables)
+cluster_python_test(influxql influx/influxql.py SKIP_TEXT CLASSES Comparison)
+cluster_python_test(influxql influx/influxql.py SKIP_TEXT LABELS nightly TIMEOUT 3600 CLASSES Long)
 
 # Prometheus and OpenTelemetry
 foreach(name protocols sources promql)
@@ -98,16 +103,16 @@ foreach(name promql_suite promql_compliance)
 endforeach()
 
 # SQL
-cluster_python_test(seeds seeds.py BUSY SKIP_CODE)
-cluster_python_test(sql.bank sql_bank.py BUSY LONG SKIP_CODE)
-cluster_python_test(sql.constraints sql_constraints.py BUSY SKIP_CODE)
-cluster_python_test(sql.locks sql_locks.py BUSY SKIP_CODE)
-cluster_python_test(sql.transactions sql_transactions.py BUSY LONG SKIP_TEXT)
-cluster_python_test(sql_http sql_http.py)
-cluster_python_test(sql_parameters sql_parameters.py BUSY SKIP_CODE)
-cluster_python_test(sql_server sql_server.py BUSY SKIP_CODE CLASSES Cluster Standalone)
-cluster_python_test(sql_spill sql_spill.py SKIP_CODE)
-cluster_python_test(table_kinds table_kinds.py SKIP_CODE)
+cluster_python_test(seeds sql/seeds.py BUSY SKIP_CODE)
+cluster_python_test(sql.bank sql/sql_bank.py BUSY LONG SKIP_CODE)
+cluster_python_test(sql.constraints sql/sql_constraints.py BUSY SKIP_CODE)
+cluster_python_test(sql.locks sql/sql_locks.py BUSY SKIP_CODE)
+cluster_python_test(sql.transactions sql/sql_transactions.py BUSY LONG SKIP_TEXT)
+cluster_python_test(sql_http sql/sql_http.py)
+cluster_python_test(sql_parameters sql/sql_parameters.py BUSY SKIP_CODE)
+cluster_python_test(sql_server sql/sql_server.py BUSY SKIP_CODE CLASSES Cluster Standalone)
+cluster_python_test(sql_spill sql/sql_spill.py SKIP_CODE)
+cluster_python_test(table_kinds sql/table_kinds.py SKIP_CODE)
 foreach(client psql tools routing psycopg asyncpg sqlalchemy migrations jdbc dashboards manual
         describe dump timescale downsampling exporter rails tool_statements)
     cluster_python_test(sql-clients.${client} sql-clients/test_${client}.py SKIP_CODE)
@@ -128,29 +133,29 @@ tidemark_threaded(cluster.sql-model-threads tidemarkd tidemark)
 cluster_python_test(sql-splice sql-splice/splice.py SERIAL LABELS sanitized TIMEOUT 3600)
 
 # Security
-cluster_c_test(cluster-tests.input scenarios/input.c BUSY)
-cluster_python_test(erasure erasure.py LONG)
-cluster_python_test(login test_login.py BUSY SKIP_CODE CLASSES Rights Migration)
-cluster_python_test(login test_login.py SKIP_CODE CLASSES Lifecycle CutOff)
-cluster_python_test(sql_users sql_users.py BUSY SKIP_CODE)
-cluster_python_test(tls tls.py)
-cluster_python_test(tls.certificates certificates.py SKIP_CODE)
-cluster_python_test(tls.clients tls_clients.py)
-cluster_python_test(user_limits user_limits.py BUSY SKIP_CODE)
+cluster_c_test(cluster-tests.input security/input.c BUSY)
+cluster_python_test(erasure security/erasure.py LONG)
+cluster_python_test(login security/test_login.py BUSY SKIP_CODE CLASSES Rights Migration)
+cluster_python_test(login security/test_login.py SKIP_CODE CLASSES Lifecycle CutOff)
+cluster_python_test(sql_users security/sql_users.py BUSY SKIP_CODE)
+cluster_python_test(tls security/tls.py)
+cluster_python_test(tls.certificates security/certificates.py SKIP_CODE)
+cluster_python_test(tls.clients security/tls_clients.py)
+cluster_python_test(user_limits security/user_limits.py BUSY SKIP_CODE)
 # "scripts/nightly tls" runs all failover tests this way.
 cluster_test(tls.failover BUSY ENVIRONMENT TIDEMARK_WITH_TLS=1 COMMAND cluster_cluster-tests_failover
     failover.a_killed_leader_is_replaced_and_nothing_acknowledged_is_lost)
 
 # The web console. Chromium aborts its requests when a network interface comes or goes, so no test
 # may create a container network meanwhile.
-cluster_python_test(console console.py BUSY LONG SKIP_CODE LOCK host_network)
-cluster_python_test(console_data console_data.py BUSY LONG SKIP_CODE LOCK host_network)
-cluster_python_test(console_large console_data.py BUSY SKIP_CODE LOCK host_network
+cluster_python_test(console console/console.py BUSY LONG SKIP_CODE LOCK host_network)
+cluster_python_test(console_data console/console_data.py BUSY LONG SKIP_CODE LOCK host_network)
+cluster_python_test(console_large console/console_data.py BUSY SKIP_CODE LOCK host_network
     LABELS nightly TIMEOUT 3600 ENVIRONMENT TIDEMARK_LARGE_TABLE=1 ARGS -k large_table)
 
 # The manual: the demo and the SQL examples run, and the list of metrics is that of a node.
-cluster_python_test(demo demo_keep.py BUSY TIMEOUT 300)
-cluster_python_test(manual.sql manual_sql.py)
+cluster_python_test(demo manual/demo_keep.py BUSY TIMEOUT 300)
+cluster_python_test(manual.sql manual/manual_sql.py)
 cluster_python_test(manual.metrics ../scripts/metrics-page ARGS --check)
 
 # How the soak test judges growth. The soak itself is a part of scripts/nightly.

@@ -7,7 +7,7 @@ import math
 import re
 from collections.abc import Iterator
 
-from messages import STALE, field, repeated, zigzag
+from harness.messages import STALE, field, repeated, zigzag
 
 CUSTOM = -53
 HINTS = ["unknown", "reset", "not_reset", "gauge"]

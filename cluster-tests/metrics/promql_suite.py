@@ -19,10 +19,9 @@ import sys
 import urllib.parse
 from typing import Any
 
-import messages
+from harness import SqlCluster, messages
 import promql_scripts as scripts
 from promql_scripts import Histogram, Labels, Sample
-from harness import SqlCluster
 
 MODULE = "github.com/prometheus/prometheus@v0.316.0"
 TOLERANCE = 1e-6  # relative, as in promqltest

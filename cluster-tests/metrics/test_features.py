@@ -9,10 +9,8 @@ import struct
 import subprocess
 import unittest
 
-import messages
-import s3_server
-from messages import Series, histogram
-from harness import WAIT_SECONDS, SqlCluster, take_programs
+from harness import WAIT_SECONDS, SqlCluster, messages, s3_server, take_programs
+from harness.messages import Series, histogram
 from prometheus import query
 
 PROGRAMS = take_programs()

@@ -14,9 +14,8 @@ import time
 import unittest
 import urllib.parse
 
-import messages
-from messages import STALE, Series
-from harness import WAIT_SECONDS, SqlCluster, take_programs
+from harness import WAIT_SECONDS, SqlCluster, messages, take_programs
+from harness.messages import STALE, Series
 
 PROGRAMS = take_programs()
 HOUR = 3600

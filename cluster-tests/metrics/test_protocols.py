@@ -19,9 +19,8 @@ import time
 import unittest
 import urllib.request
 
-import messages
-from messages import STALE, Series, histogram, snappy
-from harness import ROOT, SqlCluster, take_programs
+from harness import ROOT, SqlCluster, messages, take_programs
+from harness.messages import STALE, Series, histogram, snappy
 
 PROGRAMS = take_programs()
 UP = {"__name__": "up", "job": "node", "instance": "a:9100"}

@@ -18,9 +18,8 @@ import subprocess
 import time
 import unittest
 
-import messages
+from harness import FULL, WAIT_SECONDS, SqlCluster, messages, take_programs
 import prometheus
-from harness import FULL, WAIT_SECONDS, SqlCluster, take_programs
 from prometheus import Prometheus, go_peer, query
 
 PROGRAMS = take_programs()

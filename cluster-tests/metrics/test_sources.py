@@ -14,9 +14,8 @@ import unittest
 
 import grpc
 
-import messages
-from messages import Series, field, fields, histogram, snappy
-from harness import ROOT, WAIT_SECONDS, SqlCluster, take_programs
+from harness import ROOT, WAIT_SECONDS, SqlCluster, messages, take_programs
+from harness.messages import Series, field, fields, histogram, snappy
 
 PROGRAMS = take_programs()
 START = int(time.time() - 200) * 1000

@@ -10,7 +10,7 @@ import struct
 import urllib.parse
 
 from lanes import Feature, Interrupted
-from metrics import messages
+from harness import messages
 from series_load import COLUMNS, KEPT, RETENTION_SECONDS, Ledger
 
 API = "/prometheus/defaultdb/api/v1"

@@ -17,12 +17,11 @@ import sys
 
 import admin_load
 import metrics_load
-import s3_server
+from harness import Failure, s3_server, tail
 import series_load
 import sql_load
 from growth import LIMITS, MIB, judge
 from lanes import TIMEOUT_SECONDS, Client, Clock, Interrupted, Lane, Wrong
-from harness import Failure, tail
 from servers import Servers, measure_folder
 
 LOADS = (admin_load, metrics_load, series_load, sql_load)

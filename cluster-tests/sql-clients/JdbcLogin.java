@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import java.sql.*;
 
-/** Prints the answer to a query, or the SQLSTATE, for each URL. For ../tls_clients.py. */
+/** Prints the answer to a query, or the SQLSTATE, for each URL. For ../security/tls_clients.py. */
 public class JdbcLogin {
     public static void main(String[] arguments) {
         for (int i = 1; i < arguments.length; i++) {

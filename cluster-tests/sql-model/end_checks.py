@@ -13,7 +13,7 @@ import os
 import subprocess
 
 import answers
-from change_replica import Replica, float32
+from harness.change_replica import Replica, float32
 from harness import WAIT_SECONDS, SqlCluster
 from runner import (FLAGS, SLOT, Difference, connect, expect_answers, expect_no_report, expect_rows,
                     shut_down, succeed)

@@ -7,7 +7,7 @@ import json
 
 import history
 from column_types import ticks
-from metrics import messages
+from harness import messages
 from runner import Difference
 from shapes import COLUMN, PRIMARY, TIME, Column, Shape, names
 from steps import Connect

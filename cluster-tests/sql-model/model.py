@@ -9,7 +9,7 @@ import signal
 import sys
 import time
 
-from harness import FULL, ROOT, RUN, SKIPPED
+from harness import FULL, ROOT, RUN, SKIPPED, s3_server
 
 sys.path.insert(1, str(ROOT / "cluster-tests/sql-comparison"))
 try:
@@ -26,7 +26,6 @@ import modes  # noqa: E402
 import postgres  # noqa: E402
 import relational.history  # noqa: E402
 import rollups  # noqa: E402
-import s3_server  # noqa: E402
 import tiering  # noqa: E402
 import writers  # noqa: E402
 from end_checks import END_CHECKS  # noqa: E402

@@ -21,7 +21,7 @@ import postgres
 import psycopg
 from expressions import ZONES
 from history import NODES
-from login_client import Grpc
+from harness.login_client import Grpc
 from harness import WAIT_SECONDS, Failure, SqlCluster
 from oracle import Oracle
 from steps import Control

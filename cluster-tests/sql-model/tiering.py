@@ -7,7 +7,7 @@ import random
 
 import answers
 import outages
-import s3_server
+from harness import s3_server
 from history import NODES
 from runner import Difference
 from steps import Aside, Connect, OutsideTransactions, Setting

@@ -5,8 +5,8 @@ import ast
 import pathlib
 import re
 
-import sql_user_cases
 from harness import ROOT
+from security import sql_user_cases
 
 HERE = pathlib.Path(__file__).resolve().parent
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* With one real node alone. */
-#include "cluster-tests/cluster.h"
+#include "cluster-tests/driver/cluster.h"
 
 #include <signal.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* With one real node alone. */
-#include "cluster-tests/load.h"
+#include "cluster-tests/driver/load.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cluster-tests/log_damage.h"
+#include "cluster-tests/driver/log_damage.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cluster-tests/node_client.h"
+#include "cluster-tests/driver/node_client.h"
 
 #include <string.h>
 

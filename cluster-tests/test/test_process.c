@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cluster-tests/process.h"
+#include "cluster-tests/driver/process.h"
 
 #include <signal.h>
 
-#include "cluster-tests/workdir.h"
+#include "cluster-tests/driver/workdir.h"
 #include "io/io_posix.h"
 #include "testkit/test.h"
 

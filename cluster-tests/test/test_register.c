@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cluster-tests/register.h"
+#include "cluster-tests/driver/register.h"
 
 #include "testkit/test.h"
 

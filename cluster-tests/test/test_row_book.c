@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cluster-tests/row_book.h"
+#include "cluster-tests/driver/row_book.h"
 
 #include "testkit/test.h"
 

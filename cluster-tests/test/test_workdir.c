@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cluster-tests/workdir.h"
+#include "cluster-tests/driver/workdir.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cluster-tests/process.h"
+#include "cluster-tests/driver/process.h"
 #include "io/io_posix.h"
 #include "testkit/test.h"
 

@@ -25,7 +25,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAMS = os.path.abspath(sys.argv.pop(1))
 sys.path += [str(ROOT / "scripts"), str(ROOT / "cluster-tests")]
 
-import cloud_mock  # noqa: E402
+from harness import cloud_mock  # noqa: E402
 from sql_nodes import SqlCluster  # noqa: E402
 
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Reads Parquet files with arrow-go, for cluster-tests/parquet_readers.py.
+// Reads Parquet files with arrow-go, for cluster-tests/backup/parquet_readers.py.
 //
 // For each file it prints a line of JSON with the names and types of the columns, and the rows.
 // A value is null, a list or a string. Dates and times are their counts, and bytes are hexadecimal.

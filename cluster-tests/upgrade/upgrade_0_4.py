@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The upgrade from release 0.4.0 with real processes: upgrade_0_4.py PROGRAMS [unittest options]
+
+Old and new nodes lead in turn under load, and must keep the same state. The features of cluster
+version 5 are refused until the finalization, and work after it. The release's backup, dump and
+export must give the same buckets as its directories.
+"""
+
+import contextlib
+import signal
+import unittest
+from urllib.parse import quote
+
+from harness import Failure, SqlCluster, take_programs
+from harness.upgrade_cluster import SMALL_LOGS, Load, UpgradeCluster, execute, released
+
+NEW = take_programs()
+OLD = released("0.4.0")
+SCHEMA = """
+CREATE TABLE sites (id serial PRIMARY KEY, name text UNIQUE, visits int);
+CREATE TABLE meter (ts timestamptz NOT NULL, kwh int) WITH (tsdb.hypertable);
+INSERT INTO meter SELECT t, extract(hour FROM t)
+    FROM generate_series(timestamptz '2020-01-01Z', '2020-12-31 23:00Z', '1 hour') t;
+CREATE MATERIALIZED VIEW daily AS
+    SELECT time_bucket('1 day', ts) AS day, sum(kwh) AS kwh FROM meter GROUP BY 1;
+CREATE MATERIALIZED VIEW spreads AS
+    SELECT time_bucket('1 day', ts), stddev(kwh * 2) FROM meter GROUP BY 1;
+CREATE DATABASE plant RETENTIONS 30d;
+"""
+BUCKETS = "SELECT * FROM daily ORDER BY 1; SELECT * FROM spreads ORDER BY 1"
+FEATURES = ["SET CLUSTER SETTING ts.scrub.period = '1d'",
+            "ALTER DATABASE plant SET separate_policies = on"]
+
+
+class Upgrade(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(UpgradeCluster(OLD, NEW))
+        self.cluster.psql(SCHEMA + Load.TABLE)
+        self.buckets = self.cluster.psql(BUCKETS)
+        self.change_count = 0
+
+    def change(self, node):
+        """Renames a policy, writes an expired row, and drops the rows of one more month."""
+        c = self.cluster
+        self.change_count += 1
+        policy = (f"CREATE RETENTION POLICY p{self.change_count} ON plant DURATION 30d "
+                  "REPLICATION 1 DEFAULT")
+        with contextlib.closing(c.http_post(f"/query?q={quote(policy)}", "", node)) as connection:
+            self.assertEqual(connection.getresponse().status, 200)
+        c.write_lines("plant", "air v=1 1000000000\nair v=2", node)
+        c.psql(f"""
+            INSERT INTO sites (name, visits) VALUES ('kept', 1)
+                ON CONFLICT (name) DO UPDATE SET visits = sites.visits + 1;
+            SELECT drop_chunks('meter', timestamptz '2020-{self.change_count + 1:02}-11Z');
+            CHECKPOINT""", node)
+
+    def check(self, version):
+        c = self.cluster
+        for node in range(c.count):
+            self.assertEqual(c.psql(BUCKETS, node), self.buckets)
+            self.assertEqual(c.psql("SELECT visits FROM sites", node), str(self.change_count))
+        self.assertEqual(c.version(), version)
+
+    def check_mixed(self):
+        c = self.cluster
+        for leader in (1, 0):
+            c.lead(leader)
+            for statement in FEATURES:
+                self.assertRaisesRegex(Failure, "cluster version 5", c.psql, statement)
+            self.change(0)
+            self.change(1)
+            self.check(4)
+        c.psql("SELECT accept_clock()")
+        expired = "SELECT total FROM tidemark_write_account WHERE reason = 'expired'"
+        self.assertEqual(c.psql(expired), "2")
+        self.assertRegex(c.messages(expired), "lacks the write account of.*n2")
+
+    def check_copies(self, dump):
+        c = self.cluster
+        c.psql("CREATE DATABASE dumped")
+        c.psql(dump, database="dumped")
+        c.run_with(NEW, "import", f"{c.folder}/export", "--database", "imported")
+        for database in ("dumped", "imported"):
+            self.assertEqual(c.psql(BUCKETS, database=database), self.buckets)
+        node = SqlCluster(NEW)
+        execute(f"{NEW}/tidemarkd", "restore", f"{c.folder}/backup", node.data(0), "--name=n1",
+                *SMALL_LOGS)
+        with node:
+            self.assertEqual(node.psql(BUCKETS), self.buckets)
+
+    def test_a_cluster_is_upgraded_rolled_back_and_finalized(self):
+        c = self.cluster
+        self.change(0)
+        c.run_with(OLD, "backup", f"{c.folder}/backup")
+        c.run_with(OLD, "export", "defaultdb", f"{c.folder}/export")
+        dump = execute("pg_dump", c.dsn()).stdout
+
+        load = Load(c)
+        self.addCleanup(load.end)
+        c.restart(0, NEW, signal.SIGKILL)
+        self.check_mixed()
+        c.restart(0, OLD, signal.SIGKILL)
+        self.check(4)
+        for node in range(c.count):
+            c.restart(node, NEW)
+        c.finalize()
+        load.await_writes()
+        load.end()
+
+        c.psql(";".join([*FEATURES, "SELECT accept_clock()"]), c.followers()[0])
+        self.change(2)
+        c.restart(2, NEW, signal.SIGKILL)
+        self.check(5)
+        c.check_agreement()
+        stored = {int(n) for n in c.psql("SELECT n FROM load").split()}
+        self.assertLessEqual(set(load.acknowledged), stored)
+        self.check_copies(dump)
+
+
+if __name__ == "__main__":
+    unittest.main()
