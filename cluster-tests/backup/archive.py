@@ -15,9 +15,8 @@ import subprocess
 import tempfile
 import threading
 import unittest
-import urllib.request
 
-from harness import FULL, ROOT, SqlCluster, take_programs
+from harness import FULL, ROOT, SqlCluster, take_programs, web
 
 PROGRAMS = take_programs()
 KILLS = 5 if FULL else 1
@@ -63,10 +62,7 @@ def file_name(cluster, number, timeline=1):
 
 
 def metric(cluster, name, node=0):
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(f"http://{cluster.https[node]}/metrics", timeout=60) as response:
-        values = dict(line.rsplit(" ", 1) for line in response.read().decode().splitlines())
-    return float(values[name])
+    return web.metrics(cluster.https[node])[name]
 
 
 def restore(backup, target, *flags):

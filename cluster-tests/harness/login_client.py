@@ -4,14 +4,13 @@
 import base64
 import contextlib
 import http.client
-import ssl
 from typing import Any
 
 import grpc
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
 from client import fields, text_field
-from harness import WAIT_SECONDS, Cluster
+from harness import WAIT_SECONDS, Cluster, web
 
 REFLECTION = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo"
 
@@ -98,12 +97,7 @@ def code_of(responses: Any, endless: bool = False) -> str:
 
 def http_connect(cluster: Cluster, node: int, source: str) -> http.client.HTTPConnection:
     """Failed logins are slowed by 'source', a loopback address."""
-    address = cluster.https[node]
-    if not cluster.ca_file:
-        return http.client.HTTPConnection(address, timeout=WAIT_SECONDS, source_address=(source, 0))
-    context = ssl.create_default_context(cafile=cluster.ca_file)
-    return http.client.HTTPSConnection(address, timeout=WAIT_SECONDS, source_address=(source, 0),
-                                       context=context)
+    return web.connect(cluster.https[node], cluster.ca_file, source_address=(source, 0))
 
 
 def http_send(connection: http.client.HTTPConnection, what: str, login: str | None,

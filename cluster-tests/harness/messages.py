@@ -2,12 +2,11 @@
 """The messages of remote write, remote read and OTLP, without a library."""
 
 import dataclasses
-import http.client
 import struct
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from harness import WAIT_SECONDS
+from harness import web
 
 STALE = struct.unpack("<d", struct.pack("<Q", 0x7FF0000000000002))[0]
 VERSION_2 = {"Content-Type": "application/x-protobuf;proto=io.prometheus.write.v2.Request"}
@@ -168,27 +167,14 @@ def otlp_of_every_kind(time_ms: int) -> bytes:
                                    field(6, field(1, 0.5) + field(2, 1.0))])])
 
 
-@dataclasses.dataclass
-class Response:
-    status: int
-    body: bytes
-    headers: http.client.HTTPMessage
-
-
 def post(address: str, path: str, body: bytes,
-         headers: Mapping[str, str] | None = None) -> Response:
-    connection = http.client.HTTPConnection(address, timeout=WAIT_SECONDS)
-    try:
-        connection.request("POST", path, body,
-                           {"Content-Type": "application/x-protobuf", **(headers or {})})
-        response = connection.getresponse()
-        return Response(response.status, response.read(), response.headers)
-    finally:
-        connection.close()
+         headers: Mapping[str, str] | None = None) -> web.Response:
+    return web.post(address, path, body,
+                    {"Content-Type": "application/x-protobuf", **(headers or {})})
 
 
 def write(address: str, database: str, series: Iterable[Series], version: int = 1,
-          headers: Mapping[str, str] | None = None) -> Response:
+          headers: Mapping[str, str] | None = None) -> web.Response:
     body = snappy(request_1(series) if version == 1 else request_2(series))
     return post(address, f"/prometheus/{database}/api/v1/write", body,
                 {"Content-Encoding": "snappy", **(VERSION_2 if version == 2 else {}),

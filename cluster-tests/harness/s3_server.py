@@ -12,7 +12,6 @@ This server has its own instead.
 import array
 import hashlib
 import hmac
-import http.client
 import importlib.util
 import os
 import pathlib
@@ -25,7 +24,7 @@ import time
 from urllib.parse import quote
 from xml.etree import ElementTree
 
-from harness import Failure, free_ports
+from harness import Failure, await_server, free_ports, web
 
 KEY_ID = "tidemark:key-id-of-the-test"
 SECRET = "secret/of+the/test"
@@ -83,13 +82,8 @@ class S3Server:
             self.swift = subprocess.Popen(
                 [sys.executable, "-B", __file__, self.folder, *map(str, self.ports.values())],
                 stdout=log, stderr=log, env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)})
-        end = time.monotonic() + WAIT_SECONDS
-        while time.monotonic() < end and self.swift.poll() is None:
-            try:
-                return self.request("GET", "/")
-            except OSError:
-                time.sleep(0.05)
-        raise Failure(f"Swift did not start: {(self.folder / 'log').read_text()[-2000:]}")
+        await_server("Swift", self.swift, self.folder / "log", lambda: self.request("GET", "/"),
+                     WAIT_SECONDS)
 
     def stop(self):
         """As a crash does. The objects stay."""
@@ -114,16 +108,11 @@ class S3Server:
             key = hmac.digest(key, step.encode(), "sha256")
         headers["authorization"] = (f"AWS4-HMAC-SHA256 Credential={KEY_ID}/{scope}, "
                                     f"SignedHeaders={names}, Signature={key.hex()}")
-        connection = http.client.HTTPConnection(headers["host"], timeout=WAIT_SECONDS)
-        try:
-            connection.request(method, quote(path) + (f"?{query}" if query else ""), body, headers)
-            response = connection.getresponse()
-            content = response.read()
-        finally:
-            connection.close()
+        target = quote(path) + (f"?{query}" if query else "")
+        response = web.request(headers["host"], method, target, body, headers, timeout=WAIT_SECONDS)
         if response.status >= 300:
-            raise Failure(f"{method} {path}: {response.status} {content!r}")
-        return content
+            raise Failure(f"{method} {path}: {response.status} {response.body!r}")
+        return response.body
 
     def keys(self, bucket, prefix=""):
         found = []

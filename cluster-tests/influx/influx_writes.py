@@ -8,7 +8,6 @@ TIDEMARK_ROUNDS=full generates more lines. TIDEMARK_SEED replays one seed.
 """
 
 import gzip
-import http.client
 import json
 import os
 import pathlib
@@ -19,23 +18,17 @@ import signal
 import sys
 import tempfile
 import unittest
-import urllib.parse
 
 import influxd
-from harness import FULL, WAIT_SECONDS, Cluster, take_programs
+from harness import FULL, Cluster, take_programs, web
 
 PROGRAMS = take_programs()
 UINT64_MAX = 2**64 - 1
 
 
 def post(address, path, body=b"", **parameters):
-    connection = http.client.HTTPConnection(address, timeout=WAIT_SECONDS)
-    try:
-        connection.request("POST", f"{path}?{urllib.parse.urlencode(parameters)}", body)
-        response = connection.getresponse()
-        return response.status, response.read().decode(errors="replace")
-    finally:
-        connection.close()
+    response = web.post(address, path, body, query=parameters)
+    return response.status, response.body.decode(errors="replace")
 
 
 class WithNode(unittest.TestCase):

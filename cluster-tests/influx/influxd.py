@@ -8,17 +8,13 @@
 """
 
 import base64
-import http.client
 import json
 import pathlib
 import shutil
-import ssl
 import subprocess
 import tempfile
-import time
-import urllib.parse
 
-from harness import WAIT_SECONDS, Failure, free_ports
+from harness import Failure, await_server, free_ports, web
 
 MISSING = None if shutil.which("influxd") else "influxd is not installed (Debian package influxdb)"
 
@@ -66,11 +62,7 @@ class Influxd:
         with open(self.folder / "log", "ab") as log:
             self.process = subprocess.Popen(["influxd", "-config", config], stdout=log, stderr=log,
                                             env={"PATH": "/usr/bin:/bin:/usr/local/bin"})
-        end = time.monotonic() + WAIT_SECONDS
-        while not self.is_up():
-            if self.process.poll() is not None or time.monotonic() > end:
-                raise Failure(f"influxd did not start:\n{self.log()[-2000:]}")
-            time.sleep(0.02)
+        await_server("influxd", self.process, self.folder / "log", self.is_up)
         if self.login:
             name, password = self.login
             self.query(f"CREATE USER \"{name}\" WITH PASSWORD '{password}' WITH ALL PRIVILEGES")
@@ -104,18 +96,9 @@ class Influxd:
         if self.login:
             pair = base64.b64encode(":".join(self.login).encode()).decode()
             headers["authorization"] = f"Basic {pair}"
-        connection = http.client.HTTPConnection(self.address, timeout=WAIT_SECONDS)
-        if self.tls:
-            connection = http.client.HTTPSConnection(
-                self.address, timeout=WAIT_SECONDS,
-                context=ssl.create_default_context(cafile=self.tls[2]))
-        try:
-            connection.request(method, f"{path}?{urllib.parse.urlencode(parameters)}", body,
-                               headers)
-            response = connection.getresponse()
-            return response.status, response.read().decode(errors="replace")
-        finally:
-            connection.close()
+        response = web.request(self.address, method, path, body, headers, parameters,
+                               ca_file=self.tls and self.tls[2])
+        return response.status, response.body.decode(errors="replace")
 
     def write(self, database, lines, **parameters):
         body = lines.encode() if isinstance(lines, str) else lines

@@ -8,9 +8,7 @@ influxql.py PROGRAMS Long        10,000 generated queries
 TIDEMARK_SEED chooses other points and queries.
 """
 
-import contextlib
 import csv
-import http.client
 import json
 import math
 import os
@@ -23,7 +21,7 @@ import urllib.parse
 import influxd
 import influxql_panels as panels
 import influxql_queries as generated
-from harness import WAIT_SECONDS, SqlCluster, take_programs
+from harness import WAIT_SECONDS, SqlCluster, take_programs, web
 
 PROGRAMS = take_programs()
 SEED = int(os.environ.get("TIDEMARK_SEED", 1))
@@ -32,12 +30,8 @@ HOUR = 3600
 
 
 def request(address, path="/query", method="POST", body=b"", headers=None, **parameters):
-    connection = http.client.HTTPConnection(address, timeout=WAIT_SECONDS)
-    with contextlib.closing(connection):
-        connection.request(method, f"{path}?{urllib.parse.urlencode(parameters)}", body,
-                           headers or {})
-        response = connection.getresponse()
-        return response.status, response.read().decode()
+    response = web.request(address, method, path, body, headers, parameters)
+    return response.status, response.text
 
 
 def difference(ours, theirs):

@@ -4,15 +4,13 @@
     http_files.py PROGRAMS [unittest arguments]
 """
 
-import contextlib
 import gzip
-import http.client
 import json
 import pathlib
 import signal
 import unittest
 
-from harness import SqlCluster, take_programs
+from harness import SqlCluster, take_programs, web
 
 PROGRAMS = take_programs()
 ENDLESS = "SELECT n, repeat('x', 1000) FROM generate_series(1, 100000000) n"
@@ -30,11 +28,8 @@ class Files(unittest.TestCase):
 
     def post(self, path, body):
         """Returns the status and the lines of the response."""
-        connection = http.client.HTTPConnection(self.nodes.https[0], timeout=60)
-        with contextlib.closing(connection):
-            connection.request("POST", path, body, {"content-type": "application/json"})
-            response = connection.getresponse()
-            return response.status, [json.loads(line) for line in response]
+        response = web.post(self.nodes.https[0], path, body, web.JSON)
+        return response.status, [json.loads(line) for line in response.body.splitlines()]
 
     def upload(self, table, body, time_format=""):
         return self.post(f"/api/v1/csv?db=defaultdb&table={table}&time_format={time_format}", body)

@@ -4,18 +4,16 @@
 json_tables.py PROGRAMS [unittest options]
 """
 
-import contextlib
 import datetime
 import decimal
 import gzip
-import http.client
 import json
 import pathlib
 import subprocess
 import sys
 import unittest
 
-from harness import SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
+from harness import SKIPPED, WAIT_SECONDS, SqlCluster, take_programs, web
 
 try:
     import psycopg
@@ -82,13 +80,9 @@ class Json(unittest.TestCase):
 
     def send(self, path, body, headers=None):
         body = json.dumps(body) if isinstance(body, (dict, list)) else body
-        connection = http.client.HTTPConnection(self.nodes.https[0], timeout=WAIT_SECONDS)
-        with contextlib.closing(connection):
-            connection.request("POST", path, body.encode() if isinstance(body, str) else body,
-                               headers or {})
-            response = connection.getresponse()
-            self.headers = response.headers
-            return response.status, json.loads(response.read() or "null")
+        response = web.post(self.nodes.https[0], path, body, headers)
+        self.headers = response.headers
+        return response.status, json.loads(response.body or "null")
 
     def post(self, body, query="", table="t", headers=None):
         return self.send(f"/api/v1/json?db={self.database}&table={table}&{query}", body, headers)

@@ -19,9 +19,8 @@ import subprocess
 import sys
 import time
 import unittest
-import urllib.request
 
-from harness import RUN, SKIPPED, WAIT_SECONDS, SqlCluster, messages, take_programs
+from harness import RUN, SKIPPED, WAIT_SECONDS, SqlCluster, messages, take_programs, web
 from mqtt_nodes import MOSQUITTO, Broker, Subscriber
 
 try:
@@ -98,7 +97,7 @@ class Case(unittest.TestCase):
     def post(self, path, body, **more):
         with contextlib.closing(self.nodes.http_post(path, body, self.node, **more)) as connection:
             response = connection.getresponse()
-            return messages.Response(response.status, response.read(), response.headers)
+            return web.Response(response.status, response.read(), response.headers)
 
     def account(self, table, by="reason"):
         return collections.Counter(dict(self.sql.execute(
@@ -303,8 +302,7 @@ class TwoPaths(Case):
                          "SELECT time_bucket('1 hour', ts), count(*) FROM secret GROUP BY 1")
         self.sql.execute("ALTER SYSTEM SET wal_level = logical")
         self.sql.execute("SELECT pg_create_logical_replication_slot('secret', 'json')")
-        with urllib.request.urlopen(f"{self.nodes.url()}/metrics") as response:
-            text = response.read().decode()
+        text = web.get(self.nodes.https[0], "/metrics").check().text
         self.assertRegex(text, r'tidemark_view_size_bytes\{view="\d+"}')
         self.assertIn('tidemark_slot_retained_bytes{slot="1"}', text)
         self.assertNotIn("secret", text)

@@ -4,8 +4,6 @@
     demo_keep.py PROGRAMS
 """
 
-import contextlib
-import http.client
 import json
 import os
 import re
@@ -15,25 +13,21 @@ import sys
 import time
 import unittest
 
-from harness import ROOT, WAIT_SECONDS, take_programs
+from harness import ROOT, WAIT_SECONDS, take_programs, wait_until, web
 
 DEMO = ROOT / "scripts/demo.py"
 PROGRAMS = take_programs()
 
 
 def ask(address, method, path, body=None):
-    with contextlib.closing(http.client.HTTPConnection(address, timeout=WAIT_SECONDS)) as client:
-        client.request(method, path, body, {"Content-Type": "application/json"})
-        return client.getresponse().read().decode()
+    return web.request(address, method, path, body, web.JSON).text
 
 
 class Demo(unittest.TestCase):
     def await_row(self, address, after):
         body = json.dumps({"sql": f"SELECT 1 FROM fleet.cpu WHERE time > to_timestamp({after})"})
-        end = time.monotonic() + WAIT_SECONDS
-        while not json.loads(answer := ask(address, "POST", "/api/v1/sql", body)).get("rows"):
-            self.assertLess(time.monotonic(), end, answer)
-            time.sleep(0.2)
+        wait_until("a new row of the load",
+                   lambda: web.post(address, "/api/v1/sql", body, web.JSON).json().get("rows"))
 
     def test_the_load_survives_a_killed_node_and_a_signal_ends_all_nodes(self):
         demo = self.enterContext(subprocess.Popen(

@@ -13,13 +13,10 @@ import tempfile
 import threading
 import time
 import urllib.parse
-import urllib.request
 from collections.abc import Iterator
 from typing import Any
 
-from harness import WAIT_SECONDS, Failure, free_ports
-
-OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+from harness import await_server, free_ports, web
 
 
 def go_peer(name: str) -> str | None:
@@ -30,10 +27,11 @@ def go_peer(name: str) -> str | None:
 
 def query(base: str, text: str, time_ms: int) -> dict[str, float]:
     """The result of an instant query by labels. 'base' is the URL before /api/v1/."""
-    parameters = urllib.parse.urlencode({"query": text, "time": time_ms / 1000})
-    with OPENER.open(f"{base}/api/v1/query?{parameters}", timeout=WAIT_SECONDS) as response:
-        return {json.dumps(row["metric"], sort_keys=True): float(row["value"][1])
-                for row in json.load(response)["data"]["result"]}
+    url = urllib.parse.urlsplit(base)
+    response = web.get(url.netloc, f"{url.path}/api/v1/query",
+                       query={"query": text, "time": time_ms / 1000}).check()
+    return {json.dumps(row["metric"], sort_keys=True): float(row["value"][1])
+            for row in response.json()["data"]["result"]}
 
 
 class Prometheus:
@@ -59,12 +57,8 @@ class Prometheus:
                 self.process.wait()
 
     def await_readiness(self) -> None:
-        deadline = time.monotonic() + WAIT_SECONDS
-        while time.monotonic() < deadline and self.process.poll() is None:
-            with contextlib.suppress(OSError), OPENER.open(f"{self.url}/-/ready"):
-                return
-            time.sleep(0.05)
-        raise Failure(f"Prometheus did not start:\n{self.log.read_text()}")
+        await_server("Prometheus", self.process, self.log,
+                     lambda: web.get(self.address, "/-/ready").check())
 
 
 class Page(http.server.BaseHTTPRequestHandler):

@@ -6,7 +6,6 @@ test_promql.py PROGRAMS [unittest options]
 
 import base64
 import contextlib
-import http.client
 import json
 import math
 import random
@@ -14,7 +13,7 @@ import time
 import unittest
 import urllib.parse
 
-from harness import WAIT_SECONDS, SqlCluster, messages, take_programs
+from harness import SqlCluster, messages, take_programs, web
 from harness.messages import STALE, Series
 
 PROGRAMS = take_programs()
@@ -53,7 +52,7 @@ class Promql(unittest.TestCase):
         self.login = {"Authorization": f"Basic {pair}"}
 
     def send(self, route, method="POST", **parameters):
-        connection = http.client.HTTPConnection(self.nodes.https[0], timeout=WAIT_SECONDS)
+        connection = web.connect(self.nodes.https[0])
         path = route if route[0] == "/" else f"/prometheus/{self.database}/api/v1/{route}"
         form = urllib.parse.urlencode(parameters)
         connection.request(method, *([path, form] if method == "POST" else [f"{path}?{form}"]),

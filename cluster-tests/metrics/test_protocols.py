@@ -7,7 +7,6 @@ test_protocols.py PROGRAMS [unittest options]
 import base64
 import concurrent.futures
 import gzip
-import http.client
 import json
 import math
 import re
@@ -17,9 +16,8 @@ import struct
 import tempfile
 import time
 import unittest
-import urllib.request
 
-from harness import ROOT, SqlCluster, messages, take_programs
+from harness import ROOT, SqlCluster, messages, take_programs, web
 from harness.messages import STALE, Series, histogram, snappy
 
 PROGRAMS = take_programs()
@@ -73,10 +71,8 @@ class Case(unittest.TestCase):
                         lambda: self.nodes.psql(f"SHOW {name}", self.node) == value)
 
     def counter(self, name):
-        request = urllib.request.Request(f"http://{self.address}/metrics", headers=self.login)
-        with urllib.request.urlopen(request) as page:
-            return next(int(line.split()[1]) for line in page
-                        if line.startswith(f"tidemark_{name}".encode()))
+        samples = web.metrics(self.address, headers=self.login)
+        return next(value for key, value in samples.items() if key.startswith(f"tidemark_{name}"))
 
 
 class Protocols(Case):
@@ -353,7 +349,7 @@ class Shutdown(unittest.TestCase):
         first, other = ([Series(UP | {"cluster": "eu", "__replica__": name}, [(ms, 1)])]
                         for name in "ab")
         self.assertEqual(messages.write(nodes.https[0], "m", first).status, 204)
-        left, held = (http.client.HTTPConnection(nodes.https[0], timeout=10) for _ in range(2))
+        left, held = (web.connect(nodes.https[0], timeout=10) for _ in range(2))
         for connection in (left, held):
             self.addCleanup(connection.close)
             connection.request("POST", "/prometheus/m/api/v1/write",

@@ -18,7 +18,7 @@ import subprocess
 import time
 import unittest
 
-from harness import FULL, WAIT_SECONDS, SqlCluster, messages, take_programs
+from harness import FULL, WAIT_SECONDS, SqlCluster, messages, take_programs, web
 import prometheus
 from prometheus import Prometheus, go_peer, query
 
@@ -195,9 +195,8 @@ class OneCopy(Case):
                 for labels, samples in found.items()}
 
     def has_sent(self, sender, end):
-        with prometheus.OPENER.open(f"{sender.url}/metrics", timeout=WAIT_SECONDS) as page:
-            times = [float(line.split()[-1]) for line in page if line.startswith(
-                b"prometheus_remote_storage_queue_highest_sent_timestamp_seconds")]
+        times = [value for name, value in web.metrics(sender.address).items() if name.startswith(
+            "prometheus_remote_storage_queue_highest_sent_timestamp_seconds")]
         return len(times) == 2 and min(times) * 1000 > end  # a queue shows none until it has sent
 
     def test_a_pair_and_shards_leave_one_copy_of_every_series(self):

@@ -12,13 +12,11 @@ import signal
 import subprocess
 import time
 import unittest
-import urllib.request
 
-from harness import WAIT_SECONDS, Failure, SqlCluster, take_programs
+from harness import WAIT_SECONDS, Failure, SqlCluster, take_programs, web
 from harness.upgrade_cluster import released
 
 PROGRAMS = take_programs()
-OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 YEARS = "+1825d"
 SCHEMA = """
 CREATE TABLE b (ts timestamptz PRIMARY KEY, v int);
@@ -64,9 +62,7 @@ class ClockCluster(SqlCluster):
         self.start_all()
 
     def metric(self, name, node=0):
-        with OPENER.open(f"{self.url(node)}/metrics", timeout=WAIT_SECONDS) as response:
-            values = dict(line.rsplit(" ", 1) for line in response.read().decode().splitlines())
-        return float(values[f"tidemark_{name}_seconds"])
+        return web.metrics(self.https[node])[f"tidemark_{name}_seconds"]
 
     def await_trust(self):
         self.wait("trusted clocks", lambda: "clock" not in self.run("status").stdout)
@@ -87,9 +83,7 @@ class Case(unittest.TestCase):
         point = {"timeUnixNano": time.time_ns(), "asInt": 1}
         metric = {"name": "g", "gauge": {"dataPoints": [point]}}
         body = json.dumps({"resourceMetrics": [{"scopeMetrics": [{"metrics": [metric]}]}]})
-        request = urllib.request.Request(f"{c.url(node)}/prometheus/t/api/v1/otlp/v1/metrics",
-                                         body.encode(), {"Content-Type": "application/json"})
-        OPENER.open(request, timeout=WAIT_SECONDS).close()
+        web.post(c.https[node], "/prometheus/t/api/v1/otlp/v1/metrics", body, web.JSON).check()
         stored = c.psql("SELECT extract(epoch FROM time) FROM metadata", database="t")
         self.assertAlmostEqual(float(stored), time.time(), delta=2 * 86400)
 

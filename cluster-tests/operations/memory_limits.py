@@ -11,10 +11,8 @@ import sys
 import threading
 import time
 import unittest
-import urllib.error
-import urllib.request
 
-from harness import SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
+from harness import SKIPPED, WAIT_SECONDS, SqlCluster, take_programs, web
 
 try:
     import psycopg
@@ -224,11 +222,8 @@ class Limits(unittest.TestCase):
             c.execute("INSERT INTO wide (ts, host) SELECT to_timestamp(n), 'a' "
                       "FROM generate_series(1, 12000) n")
         lines = "".join(f"wide,host=h{n} v7=1i 1000000000\n" for n in range(850))
-        with self.assertRaises(urllib.error.HTTPError) as caught:
-            urllib.request.urlopen(f"http://{self.nodes.https[0]}/write?db=defaultdb",
-                                   lines.encode(), WAIT_SECONDS)
-        with caught.exception as answer:
-            self.assertIn(b"least memory", answer.read())
+        with self.assertRaisesRegex(web.StatusError, "least memory"):
+            web.post(self.nodes.https[0], "/write?db=defaultdb", lines).check()
         c.execute("INSERT INTO wide (ts, host) VALUES ('2026-03-01', 'a')")
         self.kill_and_restart()
         self.assertEqual(self.nodes.psql("SELECT count(*) FROM wide", 2), "1")

@@ -17,10 +17,9 @@ import subprocess
 import sys
 import threading
 import unittest
-import urllib.request
 
 from harness.change_replica import Replica
-from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
+from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs, web
 
 try:
     import psycopg
@@ -276,9 +275,7 @@ class Changes(unittest.TestCase):
         self.assertEqual(self.sql("SELECT wal_status FROM pg_replication_slots"), [("lost",)])
         self.refused("55000", GET, "s")
         self.assertIn("has lost its changes", self.nodes.run("changes", "s", check=False).stderr)
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f"http://{self.nodes.https[0]}/metrics") as page:
-            self.assertIn("\ntidemark_slots_lost 1\n", page.read().decode())
+        self.assertEqual(web.metrics(self.nodes.https[0])["tidemark_slots_lost"], 1)
 
     def test_large_changes_and_expiry_arrive_whole_and_a_restore_has_no_slots(self):
         self.start(1)

@@ -15,7 +15,7 @@ import sys
 import threading
 import unittest
 
-from harness import FULL, SKIPPED, WAIT_SECONDS, Failure, SqlCluster, take_programs
+from harness import FULL, SKIPPED, WAIT_SECONDS, Failure, SqlCluster, take_programs, web
 
 try:
     import psycopg
@@ -63,14 +63,12 @@ class WithReplica(unittest.TestCase):
              *arguments], input=given, capture_output=True, text=True, timeout=WAIT_SECONDS)
 
     def get(self, node, path):
-        with contextlib.closing(http.client.HTTPConnection(self.nodes.https[node])) as connection:
-            connection.request("GET", path)
-            response = connection.getresponse()
-            return response.status, response.read().decode()
+        response = web.get(self.nodes.https[node], path)
+        return response.status, response.text
 
     def metrics(self, node, *names):
-        values = dict(line.rsplit(" ", 1) for line in self.get(node, "/metrics")[1].splitlines())
-        return [int(values[f"tidemark_{name}"]) for name in names]
+        values = web.metrics(self.nodes.https[node])
+        return [values[f"tidemark_{name}"] for name in names]
 
     def members(self):
         listed = self.nodes.status()["nodes"]

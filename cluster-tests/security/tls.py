@@ -4,7 +4,6 @@
     tls.py PROGRAMS [unittest arguments]
 """
 
-import http.client
 import os
 import pathlib
 import re
@@ -17,7 +16,7 @@ import tempfile
 import time
 import unittest
 
-from harness import FULL, WAIT_SECONDS, Cluster, SqlCluster, take_programs
+from harness import FULL, WAIT_SECONDS, Cluster, SqlCluster, take_programs, web
 
 PROGRAMS = take_programs()
 DAY = 86400
@@ -40,8 +39,7 @@ def connect(address):
 
 
 def https(cluster, node=0):
-    context = ssl.create_default_context(cafile=cluster.ca_file)
-    return http.client.HTTPSConnection(cluster.https[node], timeout=WAIT_SECONDS, context=context)
+    return web.connect(cluster.https[node], cluster.ca_file)
 
 
 def get(connection, path):
@@ -105,10 +103,10 @@ class Ports(Test):
         c = self.cluster
         rows = "".join(f"2024-01-01 00:00:00Z,{i},{'x' * 900},h{i}\n" for i in range(2000))
         self.expect(run(*c.command("sql", "-e", "COPY t FROM STDIN (FORMAT csv)"), stdin=rows), 0)
-        web = https(c, c.followers()[0])
-        self.addCleanup(web.close)
-        web.request("POST", "/write?db=web", "".join(f"m v={i}i {i}\n" for i in range(50000)))
-        self.assertEqual(web.getresponse().status, 204)
+        link = https(c, c.followers()[0])
+        self.addCleanup(link.close)
+        link.request("POST", "/write?db=web", "".join(f"m v={i}i {i}\n" for i in range(50000)))
+        self.assertEqual(link.getresponse().status, 204)
         self.assertEqual(c.run("scan", "web.m").stdout.count("\n"), 50001)
         self.assertEqual(c.run("sql", "-e", "SELECT note FROM t").stdout.count("x"), 2000 * 900)
         self.expect(c.run("sql", "-e", "SELECT ssl, version FROM pg_stat_ssl"), 0, "true,TLSv1.3")
@@ -121,11 +119,9 @@ class Ports(Test):
         self.assertNotIn("check that a node is running", done.stderr)
         self.expect(tidemark(self.endpoint, "status", "--local"), 3, "--ca-file")
         self.expect(tidemark(self.endpoint, "sql", "-e", "SELECT 1"), 1, "requires TLS")
-        web = http.client.HTTPConnection(self.cluster.https[0], timeout=WAIT_SECONDS)
-        self.addCleanup(web.close)
-        status, text = get(web, "/metrics")
-        self.assertEqual(status, 400)
-        self.assertIn("https://", text)
+        response = web.get(self.cluster.https[0], "/metrics")
+        self.assertEqual(response.status, 400)
+        self.assertIn("https://", response.text)
 
     def test_the_health_check_needs_no_ca_file(self):
         self.cluster.wait("a healthy node", lambda: tidemark(
@@ -226,16 +222,16 @@ class Reload(Test):
 
     def test_sighup_takes_good_files_and_keeps_connections(self):
         c = self.enterContext(SqlCluster(PROGRAMS, tls=True))
-        web = https(c)
-        self.addCleanup(web.close)
-        self.assertEqual((self.days_left(web, "node"), self.days_left(web, "ca")), (730, 3650))
+        link = https(c)
+        self.addCleanup(link.close)
+        self.assertEqual((self.days_left(link, "node"), self.days_left(link, "ca")), (730, 3650))
         by_name = [f"--endpoints={c.clients[0].replace('127.0.0.1', 'localhost')}",
                    f"--ca-file={c.ca_file}", "sql", "-e", "SELECT 1"]
         self.expect(tidemark(*by_name), 3)
 
         c.create_certificates("--renew", "--days=5", "--hosts=127.0.0.1,localhost")
         c.processes[0].send_signal(signal.SIGHUP)
-        c.wait("the new certificate", lambda: self.days_left(web, "node") == 5)
+        c.wait("the new certificate", lambda: self.days_left(link, "node") == 5)
         self.expect(tidemark(*by_name), 0)
 
         os.truncate(f"{c.certs}/node.crt", 100)

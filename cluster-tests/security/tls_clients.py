@@ -16,9 +16,8 @@ import ssl
 import struct
 import subprocess
 import unittest
-import urllib.request
 
-from harness import ROOT, WAIT_SECONDS, SqlCluster, free_ports, take_programs
+from harness import ROOT, WAIT_SECONDS, SqlCluster, free_ports, take_programs, web
 
 PROGRAMS = take_programs()
 PASSWORD = "correct-horse"
@@ -160,10 +159,9 @@ class Clients(unittest.TestCase):
 
         def has_all_expiries():
             try:
-                with urllib.request.urlopen(
-                        f"http://{address}/api/v1/query?query="
-                        "tidemark_certificate_expiry_timestamp_seconds", timeout=10) as answer:
-                    return len(json.load(answer)["data"]["result"]) == 2 * self.cluster.count
+                answer = web.get(address, "/api/v1/query?query="
+                                 "tidemark_certificate_expiry_timestamp_seconds").check()
+                return len(answer.json()["data"]["result"]) == 2 * self.cluster.count
             except OSError:
                 return False
 

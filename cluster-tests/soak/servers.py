@@ -16,9 +16,8 @@ import os
 import signal
 import subprocess
 import threading
-import urllib.request
 
-from harness import SqlCluster
+from harness import SqlCluster, web
 
 DOWN_SECONDS = 3
 START_SECONDS = 300
@@ -41,10 +40,7 @@ class Servers(SqlCluster):
         self.kills = {"leader": 0, "follower": 0}
 
     def metrics(self, node):
-        with urllib.request.urlopen(f"{self.url(node)}/metrics", timeout=20) as response:
-            lines = response.read().decode().splitlines()
-        pairs = (line.rsplit(" ", 1) for line in lines if not line.startswith("#"))
-        return {name: float(value) for name, value in pairs}
+        return web.metrics(self.https[node], timeout=20)
 
     def measure(self, node):
         """Raises OSError if the node is down or does not answer."""

@@ -8,11 +8,9 @@ import re
 import shutil
 import subprocess
 import tempfile
-import urllib.request
 
 import fixture
-from harness import WAIT_SECONDS, SqlCluster
-from harness import Failure
+from harness import WAIT_SECONDS, Failure, SqlCluster, web
 
 SMALL_LOGS = "--wal-segment-size=4MiB"
 TODAY = f"timestamptz '{datetime.datetime.now(datetime.timezone.utc).date()} 00:00Z'"
@@ -298,10 +296,9 @@ class BeforeExpiry(WithViews):
         self.assertIn("|hourly|materialized view|", self.query(r"\dm+"))
         self.assertIn("retentions=1825d", self.run_program(
             "psql", "-X", self.dsn, "-c", r"\d+ hourly").stdout)
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f"{self.cluster.url(self.node)}/metrics", timeout=WAIT_SECONDS) as answer:
-            metrics = dict(re.findall(rf'tidemark_view_(\w+){{view="{self.database}.hourly"}} (.*)',
-                                      answer.read().decode()))
+        page = web.get(self.cluster.https[self.node], "/metrics").check().text
+        metrics = dict(re.findall(rf'tidemark_view_(\w+){{view="{self.database}.hourly"}} (.*)',
+                                  page))
         self.assertGreater(int(metrics["size_bytes"]), 0)
         self.assertEqual((metrics["dirty_buckets"], float(metrics["expiry_delay_seconds"])),
                          ("0", 0))

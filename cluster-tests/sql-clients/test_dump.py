@@ -9,11 +9,10 @@ import re
 import subprocess
 import tempfile
 import unittest
-import urllib.request
 
 import fixture
 import postgres
-from harness import FULL
+from harness import FULL, web
 
 SECONDS_MAX = 600
 SCHEMA = fixture.HERE / "dumped_schema.sql"
@@ -82,9 +81,7 @@ class WithinTidemark(DumpTest):
     def setUp(self):
         super().setUp()
         psql(self.dsn, SCHEMA.read_text() + TIME_SERIES, "-v", "rows=20")
-        url = f"http://{self.cluster.https[self.node]}/write?db={self.database}"
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        opener.open(url, LINES.encode(), fixture.WAIT_SECONDS).close()
+        web.post(self.cluster.https[self.node], f"/write?db={self.database}", LINES).check()
         self.file = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "dump")
         self.dumped = dump(self.dsn)
 

@@ -5,10 +5,9 @@ import os
 import shutil
 import subprocess
 import tempfile
-import urllib.request
 
 import fixture
-from harness import free_ports
+from harness import free_ports, web
 
 PROGRAM = "prometheus-postgres-exporter"
 
@@ -30,11 +29,7 @@ class Exporter(fixture.ClientTest):
 
     def scrape(self):
         """The samples by name and labels."""
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f"http://{self.address}/metrics", timeout=fixture.WAIT_SECONDS) as reply:
-            lines = reply.read().decode().splitlines()
-        samples = (line.rsplit(" ", 1) for line in lines if not line.startswith("#"))
-        return {name: float(value) for name, value in samples}
+        return web.metrics(self.address)
 
     def values(self, samples, name, label=""):
         return [value for key, value in samples.items()

@@ -8,11 +8,10 @@ parallel  even small queries use several threads
 """
 
 import collections
-import contextlib
-import http.client
 import re
 
 import answers
+from harness import web
 
 TURNS = ("spill", "plain", "portable")
 MODES = (*TURNS, "parallel")
@@ -36,11 +35,7 @@ def variables_of(mode):
 
 def helper_threads(cluster, node):
     """How many threads the node has started for parts of queries. Release 0.3.0 does not say."""
-    with contextlib.closing(http.client.HTTPConnection(cluster.https[node], timeout=60)) as link:
-        link.request("GET", "/metrics")
-        found = re.search(rb"^tidemark_sql_helper_threads_total (\d+)$", link.getresponse().read(),
-                          re.MULTILINE)
-    return int(found[1]) if found else 0
+    return web.metrics(cluster.https[node]).get("tidemark_sql_helper_threads_total", 0)
 
 
 class Spills:

@@ -9,9 +9,7 @@ import random
 import re
 import signal
 import time
-import urllib.error
 import urllib.parse
-import urllib.request
 
 import answers
 import catalog_checks
@@ -22,7 +20,7 @@ import psycopg
 from expressions import ZONES
 from history import NODES
 from harness.login_client import Grpc
-from harness import WAIT_SECONDS, Failure, SqlCluster
+from harness import WAIT_SECONDS, Failure, SqlCluster, web
 from oracle import Oracle
 from steps import Control
 
@@ -296,21 +294,18 @@ class Run:
 
     def post_lines(self, node, path, body, refused_count=0):
         """Lines or JSON. The manual allows sending a request again after 503 and 504."""
-        url = f"http://{self.cluster.https[node]}{path}&db={self.database}"
+        target = f"{path}&db={self.database}"
         is_json = "/json?" in path
         refusal = f'"refused":{refused_count},' if is_json else f' dropped={refused_count}"'
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
         def attempt():
-            try:
-                opener.open(url, body.encode(), WAIT_SECONDS).close()
-            except urllib.error.HTTPError as error:
-                if error.code in (503, 504):
-                    return False
-                text = error.read().decode()
-                if error.code != 400 or refusal not in text:
-                    raise Difference(f"status {error.code}", text) from None
+            response = web.post(self.cluster.https[node], target, body, web.FORM)
+            if response.status in (503, 504):
+                return False
+            if response.status == 400 and refusal in response.text:
                 return True
+            if response.status >= 300:
+                raise Difference(f"status {response.status}", response.text)
             if refused_count:
                 raise Difference("status 204", f"the oracle has refused {refused_count} lines")
             return True
@@ -320,20 +315,17 @@ class Run:
 
     def post_influxql(self, node, text):
         """A statement that deletes, which may be repeated."""
-        url = f"http://{self.cluster.https[node]}/query?db={self.database}"
+        target = f"/query?db={self.database}"
         form = urllib.parse.urlencode({"q": text}).encode()
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
         def attempt():
-            try:
-                with opener.open(url, form, WAIT_SECONDS) as response:
-                    body = response.read().decode()
-            except urllib.error.HTTPError as error:
-                if error.code in (503, 504):
-                    return False
-                raise Difference(f"status {error.code}", error.read().decode()) from None
-            if '"error":' in body:
-                raise Difference("InfluxQL has failed", body)
+            response = web.post(self.cluster.https[node], target, form, web.FORM)
+            if response.status in (503, 504):
+                return False
+            if response.status >= 300:
+                raise Difference(f"status {response.status}", response.text)
+            if '"error":' in response.text:
+                raise Difference("InfluxQL has failed", response.text)
             return True
         self.connect(node).close()
         self.cluster.wait("the answer to InfluxQL", attempt)

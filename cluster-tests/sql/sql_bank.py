@@ -18,9 +18,8 @@ import socket
 import sys
 import threading
 import unittest
-import urllib.request
 
-from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
+from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs, web
 
 try:
     import psycopg
@@ -259,8 +258,7 @@ class Space(Base):
         self.nodes = self.enterContext(SqlCluster(PROGRAMS, 1))
 
         def write(lines):
-            url = f"http://{self.nodes.https[0]}/write?db=defaultdb&precision=s"
-            urllib.request.urlopen(url, lines.encode(), WAIT_SECONDS).close()
+            web.post(self.nodes.https[0], "/write?db=defaultdb&precision=s", lines).check()
 
         write("\n".join(f"m,host=a v={i}i {i}" for i in range(DELETES + 1)))
         connection = self.connect(0)

@@ -9,7 +9,6 @@ TIDEMARK_ROUNDS=full kills the leader 20 times, reads 5 million rows and adds th
 
 import contextlib
 import gzip
-import http.client
 import json
 import os
 import pathlib
@@ -24,7 +23,7 @@ import sys
 import threading
 import unittest
 
-from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
+from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs, web
 
 try:
     import psycopg
@@ -67,10 +66,7 @@ class WithNodes(unittest.TestCase):
         return connection, greeting
 
     def metric(self, name, node=0):
-        with contextlib.closing(http.client.HTTPConnection(self.nodes.https[node])) as connection:
-            connection.request("GET", "/metrics")
-            text = connection.getresponse().read().decode()
-        return int(re.search(rf"^{name} (\d+)$", text, re.MULTILINE)[1])
+        return web.metrics(self.nodes.https[node])[name]
 
     def process_file(self, name):
         return pathlib.Path(f"/proc/{self.nodes.processes[0].pid}/{name}")

@@ -7,7 +7,6 @@ TIDEMARK_ROUNDS=full adds a sort of 50 million rows.
 """
 
 import contextlib
-import http.client
 import os
 import pathlib
 import re
@@ -18,7 +17,7 @@ import tempfile
 import threading
 import unittest
 
-from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
+from harness import FULL, SKIPPED, WAIT_SECONDS, SqlCluster, take_programs, web
 
 try:
     import psycopg
@@ -66,10 +65,7 @@ class Spill(unittest.TestCase):
         return connection
 
     def metric(self, name):
-        with contextlib.closing(http.client.HTTPConnection(self.node.https[0])) as connection:
-            connection.request("GET", "/metrics")
-            text = connection.getresponse().read().decode()
-        return int(re.search(rf"^tidemark_sql_{name} (\d+)$", text, re.MULTILINE)[1])
+        return web.metrics(self.node.https[0])[f"tidemark_sql_{name}"]
 
     def open_files(self):
         found = []

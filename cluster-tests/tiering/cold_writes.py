@@ -10,12 +10,10 @@ import os
 import subprocess
 import sys
 import unittest
-import urllib.error
-import urllib.request
 
 import psycopg
 
-from harness import SqlCluster, s3_server, take_programs
+from harness import SqlCluster, s3_server, take_programs, web
 
 PROGRAMS = take_programs()
 FLAGS = ["--wal-segment-size=4MiB", "--object-store=s3://cold/data", "--object-cache-size=0"]
@@ -60,14 +58,8 @@ class ColdWrites(unittest.TestCase):
         return self.sql("SELECT a, b FROM m WHERE ts < '1971-01-01' ORDER BY ts").fetchall()
 
     def post(self, lines):
-        url = f"{cluster.url(self.node)}/write?db={self.database}&precision=s"
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        try:
-            with opener.open(url, lines.encode(), 60) as response:
-                return response.status
-        except urllib.error.HTTPError as error:
-            with error:
-                return error.code
+        path = f"/write?db={self.database}&precision=s"
+        return web.post(cluster.https[self.node], path, lines).status
 
     def assert_fails(self, state, statement):
         with self.assertRaises(psycopg.Error, msg=statement) as caught:

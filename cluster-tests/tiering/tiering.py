@@ -12,11 +12,10 @@ import subprocess
 import sys
 import tempfile
 import unittest
-import urllib.request
 
 import psycopg
 
-from harness import SKIPPED, SqlCluster, s3_server, take_programs
+from harness import SKIPPED, SqlCluster, s3_server, take_programs, web
 
 PROGRAMS = take_programs()
 SMALL_LOGS = ["--wal-segment-size=4MiB"]
@@ -212,9 +211,7 @@ class SmallDisks(SqlCluster):
         super().start(i)
 
     def metric(self, i, name):
-        with urllib.request.urlopen(f"{self.url(i)}/metrics", timeout=60) as response:
-            lines = response.read().decode().splitlines()
-        return float(next(line for line in lines if line.startswith(f"{name} ")).split()[1])
+        return web.metrics(self.https[i])[name]
 
 
 class Capacity(unittest.TestCase):
