@@ -15,7 +15,7 @@ if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
 
     tidemark_add_ctest(cluster.docker.backup_jobs cluster 300 /usr/bin/python3 -B
         "${CMAKE_CURRENT_SOURCE_DIR}/test/test_backup_jobs.py" "${CMAKE_BINARY_DIR}/bin")
-    set_tests_properties(cluster.docker.backup_jobs PROPERTIES RESOURCE_LOCK cluster)
+    set_tests_properties(cluster.docker.backup_jobs PROPERTIES RESOURCE_GROUPS clusters:1)
 
     tidemark_add_ctest(cluster.docker.alerts cluster 600 /usr/bin/python3 -B
         "${CMAKE_CURRENT_SOURCE_DIR}/test/test_alerts.py" "${CMAKE_BINARY_DIR}/bin")
@@ -29,6 +29,6 @@ if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
             "${CMAKE_CURRENT_SOURCE_DIR}/test/test_manual.py"
             --programs "${CMAKE_BINARY_DIR}/bin" --limit ${limit} "${CMAKE_SOURCE_DIR}/${page}")
         set_tests_properties(cluster.manual.${name} PROPERTIES
-            RESOURCE_LOCK host_network SKIP_RETURN_CODE 77)
+            RESOURCE_LOCK host_network COST 1000 SKIP_RETURN_CODE 77)
     endforeach()
 endif()

@@ -2,7 +2,7 @@
 # Declares the tests with real processes. Each function adds the ctest cluster.<name>, and takes
 # these options:
 #
-#   BUSY              keeps several nodes busy, so only one such test runs at once
+#   BUSY              keeps several nodes busy, and so takes one of the slots in slots.json
 #   SERIAL            has the machine to itself, as a test that measures time must
 #   LONG              starts first, so that the run does not end with this test alone
 #   LOCK name         never runs beside another test with this lock
@@ -11,6 +11,8 @@
 #   LABELS labels...  decide the tier (CONTRIBUTING.md); the default is cluster
 #   TIMEOUT seconds   ends a test that hangs; the default allows TIDEMARK_ROUNDS=full
 #   ENVIRONMENT NAME=value...
+
+set(CTEST_RESOURCE_SPEC_FILE "${CMAKE_CURRENT_LIST_DIR}/slots.json")
 
 # (name, options..., COMMAND command...)
 function(cluster_test name)
@@ -31,10 +33,13 @@ function(cluster_test name)
         set_property(TEST ${test} PROPERTY LABELS ${test_LABELS})
     endif()
     if(test_BUSY)
-        set_property(TEST ${test} APPEND PROPERTY RESOURCE_LOCK cluster)
+        set_property(TEST ${test} PROPERTY RESOURCE_GROUPS clusters:1)
     endif()
+    # Busy tests queue for the slots, so they start before the short tests that fit anywhere.
     if(test_LONG)
         set_property(TEST ${test} PROPERTY COST 1000)
+    elseif(test_BUSY)
+        set_property(TEST ${test} PROPERTY COST 500)
     endif()
     if(test_SKIP_CODE)
         set_property(TEST ${test} PROPERTY SKIP_RETURN_CODE 77)
