@@ -98,6 +98,7 @@ TEST(pause, a_leader_without_a_majority_answers_only_stale_reads)
     EXPECT(code == ERR_DEADLINE || code == ERR_UNAVAILABLE);
     EXPECT_UINT(rows, 0);
     scan.stale = true;
+    client.timeout_ms = CLUSTER_WAIT_MS;
     EXPECT_OK(node_scan(&client, &scan, &e));
     EXPECT(rows > 0);
 

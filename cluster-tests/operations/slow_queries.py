@@ -148,7 +148,7 @@ class Operator(unittest.TestCase):
                                "generate_series(1, 200000) n ORDER BY -n; FETCH c")
             self.assertEqual(self.sql(spill, 2)["rows"], [["t"]])
             self.assertGreater(self.nodes.nodes()["n3"]["storage"]["spill_bytes"], 0)
-        self.assertEqual(self.sql(spill, 2)["rows"], [["f"]])
+        self.nodes.wait("the end of the spill files", lambda: self.sql(spill, 2)["rows"] == [["f"]])
 
 
 if __name__ == "__main__":

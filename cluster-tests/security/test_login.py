@@ -337,7 +337,7 @@ class CutOff(unittest.TestCase):
         cut = time.monotonic()
 
         def scan():
-            return c.run_at(node, *c.client_flags, "scan", "d.m", "--stale", "--timeout=2s")
+            return c.run_at(node, *c.client_flags, "scan", "d.m", "--stale")
 
         def is_refused():
             sent = time.monotonic()

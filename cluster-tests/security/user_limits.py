@@ -153,6 +153,8 @@ class Flood(Nodes):
     def check_each_cap_on_each_port(self):
         self.assertEqual(self.everywhere("ann", LARGE), ["large"] * 3)
         self.assertEqual(self.everywhere("bob", LARGE), ["ok"] * 3)
+        # Set any earlier, this cap could end the large queries before they reach the memory cap.
+        self.admin.execute(f"ALTER USER ann SET max_statement_time = '{self.TIME_S}s'")
         held = [self.pool.submit(self.sql, "ann", f"SET statement_timeout = '1h'; {SLEEP}"),
                 self.pool.submit(self.http, "ann", SLEEP),
                 self.pool.submit(self.grpc, "ann", SLEEP)]
@@ -166,7 +168,6 @@ class Flood(Nodes):
         self.admin.execute("ALTER SYSTEM SET max_running_statements = 3;"
                            "ALTER USER ann SET max_user_memory = '4MB'")
         self.check_that_the_ports_share_one_count()
-        self.admin.execute(f"ALTER USER ann SET max_statement_time = '{self.TIME_S}s'")
         self.check_each_cap_on_each_port()
 
         self.unread_s = self.TIME_S + 1

@@ -196,6 +196,7 @@ class Bank(Base):
             if kills:
                 nodes.start(leader)
             nodes.wait("a healthy cluster", nodes.healthy)
+        nodes.wait("a conflict", lambda: any(t.conflicts or t.error for t in transfers))
         for teller in self.tellers:
             teller.ending.set()
         for teller in self.tellers:

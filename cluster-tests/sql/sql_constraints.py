@@ -169,6 +169,8 @@ class Constraints(unittest.TestCase):
                 self.disturb_the_leader(pauses=fault % 2 == 1)
                 self.nodes.wait("a healthy cluster", self.nodes.healthy)
             self.await_progress(clients, counts)
+            self.nodes.wait("a violation of a key and of a reference", lambda: all(
+                any(count[state] for count in counts) for state in ("23505", "23503")))
         finally:
             stop.set()
         for client in clients:

@@ -94,7 +94,8 @@ class Locks(unittest.TestCase):
         for setting, state in (("lock_timeout", "55P03"), ("statement_timeout", "57014")):
             b.execute(f"SET {setting} = 50")
             self.assertEqual(value(b, wait), state)
-            b.execute(f"RESET {setting}")
+            # The timeout also applies to the statement that resets it.
+            self.nodes.wait("the reset", lambda: value(b, f"RESET {setting}") == "ok")
         waiter = self.start_waiting(b, wait)
         b.cancel()
         self.assertEqual(waiter.result(WAIT_SECONDS), "57014")

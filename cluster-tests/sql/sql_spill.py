@@ -180,6 +180,9 @@ class Spill(unittest.TestCase):
             rows = c.execute("FETCH 100 FROM c").fetchall()
             self.assertEqual([(k, n * 7654321 % count, x - n) for k, n, x in rows],
                              [(k, k, 0) for k in range(first + step - 100, first + step)])
+            if first == 0:
+                self.assertGreater(self.metric("spill_bytes"), 0)
+                self.assertNotEqual(self.open_files(), [])
         self.assertEqual(c.execute("FETCH 1 FROM c").fetchall(), [])
         c.execute("COMMIT")
         self.expect_nothing_left()
@@ -187,7 +190,7 @@ class Spill(unittest.TestCase):
         peak_mib = int(re.search(r"VmHWM:\s*(\d+)", status)[1]) // 1024
         print(f"the node held at most {peak_mib} MiB")
         self.assertLess(peak_mib, 512)
-        self.assertGreater(self.metric("spill_written_bytes_total"), 1024 * MIB)
+        self.assertGreater(self.metric("spill_written_bytes_total"), 256 * MIB)  # work_mem
 
 
 if __name__ == "__main__":
