@@ -113,11 +113,13 @@ cluster_python_test(sql_parameters sql/sql_parameters.py BUSY SKIP_CODE)
 cluster_python_test(sql_server sql/sql_server.py BUSY SKIP_CODE CLASSES Cluster Standalone)
 cluster_python_test(sql_spill sql/sql_spill.py SKIP_CODE)
 cluster_python_test(table_kinds sql/table_kinds.py SKIP_CODE)
-foreach(client psql tools routing psycopg asyncpg sqlalchemy migrations jdbc dashboards manual
-        describe dump timescale downsampling exporter rails tool_statements)
+foreach(client psql tools routing psycopg asyncpg sqlalchemy jdbc dashboards manual
+        describe timescale exporter rails tool_statements)
     cluster_python_test(sql-clients.${client} sql-clients/test_${client}.py SKIP_CODE)
 endforeach()
-cluster_python_test(sql-clients.go sql-clients/test_go.py LONG SKIP_CODE)
+foreach(client downsampling dump go migrations)
+    cluster_python_test(sql-clients.${client} sql-clients/test_${client}.py LONG SKIP_CODE)
+endforeach()
 
 # Generated SQL
 cluster_python_test(sql-comparison sql-comparison/compare.py LONG SKIP_TEXT
