@@ -15,7 +15,7 @@
 enum { SUMMARY_VERSION = 1, MARK_DISTANCE = 32 };
 
 /* One of every MARK_DISTANCE series. */
-struct series_tombstone {
+struct seek_mark {
     uint64_t id;
     size_t next_at; /* where the difference to the next id stands */
 };
@@ -164,8 +164,7 @@ static void take_ids(struct part_summary *s, struct cursor *in)
         in->bad = in->bad || (i > 0 && next <= id);
         id = next;
         if (i % MARK_DISTANCE == 0) {
-            s->marks[i / MARK_DISTANCE] =
-                (struct series_tombstone){id, s->differences_size - in->size};
+            s->marks[i / MARK_DISTANCE] = (struct seek_mark){id, s->differences_size - in->size};
         }
     }
 }
@@ -223,14 +222,14 @@ enum err_code part_summary_decode(struct bytes encoded, uint64_t part_size,
 bool part_summary_lists(const struct part_summary *s, uint64_t series_id)
 {
     size_t count = count_marks(s);
-    size_t at = sorted_place(s->marks, count, SORTED_BY(struct series_tombstone, id), series_id);
+    size_t at = sorted_place(s->marks, count, SORTED_BY(struct seek_mark, id), series_id);
     if (at < count && s->marks[at].id == series_id) {
         return true;
     }
     if (at == 0) {
         return false;
     }
-    const struct series_tombstone *mark = &s->marks[at - 1];
+    const struct seek_mark *mark = &s->marks[at - 1];
     struct cursor in =
         cursor_of(bytes_of(s->differences + mark->next_at, s->differences_size - mark->next_at));
     uint64_t id = mark->id;

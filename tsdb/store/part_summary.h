@@ -15,7 +15,7 @@
 #include "tsdb/cold/cold_store.h"
 #include "tsdb/store/part.h"
 
-struct series_tombstone;
+struct seek_mark;
 
 struct part_summary {
     struct cached cached;  /* first; cached_unref() gives a reference back */
@@ -25,7 +25,7 @@ struct part_summary {
     size_t series_count;
     uint8_t *differences;
     size_t differences_size;
-    struct series_tombstone *marks;
+    struct seek_mark *marks;
 };
 
 /* Appends the summary of an open local part. It reads the index and the shared blocks. */

@@ -58,7 +58,7 @@ bool sql_bind_shared(struct sql_binder *b, struct sql_scope *scope, struct sql_t
         return bind_outer(b, name, out);
     }
     struct sql_with_entry *entry = owner->with;
-    struct sql_sliced *shared = entry->shared;
+    struct sql_with_plan *shared = entry->shared;
     if (entry->defining && (shared->plan == NULL || entry->working_references++ > 0 ||
                             b->repeat_level != entry->repeat_level + 1)) {
         sql_fail_at(
@@ -166,7 +166,7 @@ static struct sql_result bind_query(struct sql_binder *b, struct sql_scope *oute
 static struct sql_scope *bind_with(struct sql_binder *b, struct sql_scope *outer,
                                    const struct sql_with *with, bool recursive)
 {
-    struct sql_sliced *shared = sql_new(b->arena, 1, sizeof *shared);
+    struct sql_with_plan *shared = sql_new(b->arena, 1, sizeof *shared);
     struct sql_with_entry *entry = sql_take(b->arena, sizeof *entry);
     struct sql_scope *scope = sql_take(b->arena, sizeof *scope);
     *entry =

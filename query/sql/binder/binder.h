@@ -52,7 +52,7 @@ struct sql_block {
 /* A query of WITH that is in scope. */
 struct sql_with_entry {
     const struct sql_with *with;
-    struct sql_sliced *shared;
+    struct sql_with_plan *shared;
     uint32_t repeat_level; /* of the binder at its definition */
     uint32_t depth;        /* of its tree, with those of the queries of WITH that it reads */
     bool defining;         /* a reference is recursive */

@@ -18,7 +18,7 @@ struct with {
 static size_t with_next(struct sql_operator *op)
 {
     struct with *w = (struct with *)op;
-    const struct sql_sliced *shared = op->plan->shared;
+    const struct sql_with_plan *shared = op->plan->shared;
     if (!op->started) {
         sql_rows_init_for(op, &w->store.rows, shared->columns);
         w->store.source = sql_operator_open(op->run, shared->plan);
@@ -44,7 +44,7 @@ struct reader {
 static size_t shared_next(struct sql_operator *op)
 {
     struct reader *r = (struct reader *)op;
-    const struct sql_sliced *shared = op->plan->shared;
+    const struct sql_with_plan *shared = op->plan->shared;
     struct sql_store *store = op->run->stores[shared->index];
     store->source->wanted = sql_wanted_of_input(op);
     size_t count = r->position == store->rows.count ? sql_pull(store->source) : 0;

@@ -297,7 +297,7 @@ static struct sql_node *normal_in(struct sql_normalizer *n, struct sql_node *nod
     array->args = (struct sql_list){node->args.items + 1, node->args.count - 1, 0};
     struct sql_node *test = node_of(n, SQL_NODE_QUANTIFIED, comparison, node->args.items[0],
                                     left->type == SQL_VARCHAR ? as_varchars(n, array) : array);
-    test->is_negated = negated;
+    test->is_for_all = negated;
     return test;
 }
 

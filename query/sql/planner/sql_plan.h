@@ -45,7 +45,7 @@ struct sql_plan_call {
 };
 
 /* A query of a WITH clause. */
-struct sql_sliced {
+struct sql_with_plan {
     const char *name;
     uint32_t index;
     uint32_t references; /* a reference that may run repeatedly counts twice */
@@ -228,7 +228,7 @@ struct sql_plan {
     struct sql_correlation correlation;
     struct sql_scan scan;
     const struct sql_virtual_table *virtual;
-    struct sql_sliced *shared;
+    struct sql_with_plan *shared;
     const struct sql_with *with;
 };
 

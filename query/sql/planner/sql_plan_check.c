@@ -289,7 +289,7 @@ static size_t count_inputs(enum sql_plan_kind kind)
 
 static bool check_with(struct checker *k, const struct sql_plan *plan)
 {
-    const struct sql_sliced *shared = plan->shared;
+    const struct sql_with_plan *shared = plan->shared;
     if (!check_plan(k, shared->plan) ||
         !check_list(k, shared->columns, new_set(k, shared->plan->columns))) {
         return false;
