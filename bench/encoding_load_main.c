@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What scripts/bench encoding runs: values of many shapes through the encodings, the
- * rows of a fleet through blocks. Beside each the same values copied plainly and through
- * zstd -1.
+/* The program behind scripts/bench encoding. It measures the column encodings on many data
+ * patterns, and blocks on host metrics. The baselines are a plain copy and zstd -1.
  *
  *   encoding_load DIRECTORY ROUNDS [small]
  *
@@ -25,7 +24,7 @@ enum { BLOCK = LIMIT_BLOCK_ROWS_MAX, FLEET_COLUMNS = 10 };
 struct load {
     struct io *io;
     const char *dir;
-    size_t values; /* of each case */
+    size_t values; /* number of values per case */
     size_t fleet_hosts;
 };
 
@@ -42,7 +41,7 @@ static uint64_t word_of(double v)
     return w;
 }
 
-/* About normal, deviation 1: the sum of twelve. */
+/* Returns an approximately standard normal number, as the sum of twelve uniform numbers. */
 static double normal(struct random *r)
 {
     double sum = -6;
@@ -83,7 +82,7 @@ static void gauge(struct random *r, uint64_t *w, size_t n)
     }
 }
 
-/* Two decimals, a normal step each time, between 0 and 100. */
+/* A random walk between 0 and 100, with normal steps and two decimals. */
 static void walk(struct random *r, uint64_t *w, size_t n)
 {
     double v = 50;
@@ -124,7 +123,7 @@ static const struct shape {
 
 /* --- one column --- */
 
-/* Of this process on a processor: what else runs on the machine does not count. */
+/* Returns this process's CPU time in microseconds, which excludes other load on the machine. */
 static double busy_us(void)
 {
     struct timespec now;
@@ -225,20 +224,20 @@ static void measure_shapes(const struct load *l)
 
 /* --- tables --- */
 
-/* A table of the timestamp and so many double columns. */
+/* Makes a table with a timestamp and 'columns' columns of doubles. */
 static struct table *make_table(unsigned columns)
 {
     struct buf b = {0};
     buf_put_varint(&b, 1); /* id */
     buf_put_varint(&b, 1); /* version */
-    buf_put_varint(&b, 1); /* made at */
+    buf_put_varint(&b, 1); /* when the table was created */
     buf_put_varint(&b, columns + 1);
     buf_put_varint(&b, 1);
     buf_put_str(&b, "d");
     buf_put_str(&b, "m");
     buf_put_u8(&b, 3);
-    buf_put_varint(&b, 0);                /* kept for ever */
-    buf_put_u64(&b, (uint64_t)INT64_MIN); /* nothing has expired */
+    buf_put_varint(&b, 0);                /* retention: none */
+    buf_put_u64(&b, (uint64_t)INT64_MIN); /* retention cutoff: nothing has expired */
     buf_put_varint(&b, columns + 1);
     for (unsigned i = 0; i <= columns; i++) {
         char name[16];
@@ -283,7 +282,7 @@ static void fill_rows(struct rows *rows, size_t count, struct random *r)
     rows->count = count;
 }
 
-/* Rows of all columns, as many as one series of a part has. */
+/* Generates 'count' rows of one series, with all columns. */
 static void make_rows(struct rows *rows, const struct table *t, size_t count)
 {
     struct random r = random_seeded(1);
@@ -295,7 +294,7 @@ static void make_rows(struct rows *rows, const struct table *t, size_t count)
     fill_rows(rows, count, &r);
 }
 
-/* A part of so many series, each of these rows, open; its file is in l->dir. */
+/* Writes and opens a part in l->dir with 'series' series, each of which holds 'rows'. */
 static struct part *make_part(const struct load *l, const struct rows *rows, size_t series)
 {
     struct part_info info = {.index_from = 1, .index_until = 1};

@@ -25,9 +25,9 @@
 
 enum { REQUEST_SERIES = 1, SERIES_SAMPLES = 2, SAMPLE_VALUE = 1, SAMPLE_TIME = 2 };
 enum {
-    RUN_SCRAPES = 8, /* replayed in a row, on average */
+    RUN_SCRAPES = 8, /* average number of consecutive scrapes replayed before a jump */
     LATE_ONE_IN = 20,
-    LATE_MS_MIN = 3, /* Prometheus hides a shorter delay */
+    LATE_MS_MIN = 3, /* Prometheus rounds away a shorter delay */
     LATE_MS_MAX = 20,
     DECIMALS_MAX = 9,
     READ_SIZE = 1 << 20,
@@ -35,7 +35,7 @@ enum {
 
 struct track {
     bool is_counter;
-    double scale; /* makes its values whole; 0: nothing does */
+    double scale; /* factor that makes the values integers; 0: there is none */
     struct bytes values;
 };
 
@@ -48,7 +48,7 @@ struct copy {
 struct target {
     struct copy *series;
     size_t series_count;
-    size_t at; /* in the recording */
+    size_t at; /* the current scrape in the recording */
 };
 
 struct generator {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What scripts/bench scan runs: scans of a tsdb on this disk, its rows in parts, without a
- * node around it.
+/* The program behind scripts/bench scan. It times scans of the parts of a tsdb on the local disk,
+ * without a node.
  *
  *   scan_load DIRECTORY ROUNDS [small]
  *
@@ -19,7 +19,8 @@
 #include "tsdb/tsdb.h"
 
 enum {
-    CHECKPOINT_ROWS = 200 * LOAD_BATCH, /* so that memory holds few */
+    /* Rows between checkpoints, which keep the memory tables small. */
+    CHECKPOINT_ROWS = 200 * LOAD_BATCH,
     HOSTS = 10000,
     ANSWER_SIZE = 1024 * 1024,
     HOST_SCANS = 100,
@@ -29,7 +30,7 @@ enum {
 
 static const struct shape narrow = {"narrow", 1}; /* one series */
 static const struct shape fleet = {"fleet", 10};  /* one series */
-static const struct shape hosts = {"hosts", 1};   /* a row each */
+static const struct shape hosts = {"hosts", 1};   /* HOSTS series with one row each */
 static const struct shape busy = {"busy", 10};    /* BUSY_HOSTS series */
 
 /* --- rows --- */
@@ -69,7 +70,7 @@ static void fill(struct load *l, size_t rows)
 
 /* --- scans --- */
 
-/* Of this process on a processor: what else runs on the machine does not count. */
+/* Returns this process's CPU time in microseconds, which excludes other load on the machine. */
 static double busy_us(void)
 {
     struct timespec now;
@@ -78,7 +79,7 @@ static double busy_us(void)
     return (double)now.tv_sec * 1e6 + (double)now.tv_nsec / 1e3;
 }
 
-/* Microseconds of one of 'times' scans. */
+/* Runs a scan 'times' times and returns the mean CPU microseconds. */
 static double scan(const struct load *l, const struct buf *request, unsigned times)
 {
     struct err e = {0};
@@ -104,8 +105,8 @@ static const struct question {
     const struct shape *table;
     enum aggregate_function function;
     const char *column;
-    uint64_t bucket_ms;    /* 0: one for all time */
-    const char *threshold; /* only rows whose real0 is above it; NULL: all */
+    uint64_t bucket_ms;    /* 0: a single bucket */
+    const char *threshold; /* filter real0 > threshold; NULL: no filter */
 } questions[] = {
     {"sum of doubles, 1 column of 2", &narrow, AGGREGATE_SUM, "real0", 0, NULL},
     {"sum of doubles, 1 column of 11", &fleet, AGGREGATE_SUM, "real0", 0, NULL},

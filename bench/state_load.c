@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds table definitions and writes for the benchmarks, and applies them directly to a tsdb. */
 #include "bench/state_load.h"
 
 #include <stdio.h>
@@ -48,7 +49,7 @@ static void put_definition(struct buf *b, uint32_t field, const char *name, enum
     size_t mark = wire_begin(b, field);
     wire_put_str(b, 1, name);
     wire_put_uint(b, 2, (uint64_t)type);
-    wire_put_uint(b, 3, first ? 1 : 0); /* a column: not null; a tag: primary */
+    wire_put_uint(b, 3, first ? 1 : 0); /* field 3 is not_null in a column, and primary in a tag */
     wire_put_uint(b, 4, first && type == VALUE_STRING ? 1 : 0);
     wire_end(b, mark);
 }

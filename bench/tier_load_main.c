@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What scripts/bench tier runs for its many parts: a tsdb on this disk, without a node or a store.
+/* The program with which scripts/bench tier measures a tsdb that has many cold parts, without a
+ * node or an object store.
  *
  *   tier_load DIRECTORY fill PARTS    writes a checkpoint with so many cold parts; prints its index
  *   tier_load DIRECTORY open INDEX    opens it, goes on writing, and prints JSON lines of figures
@@ -66,7 +67,8 @@ static void fill(struct load *l, size_t part_count)
 
 /* --- measuring --- */
 
-/* getrusage() would count the program that has started this one. */
+/* Returns the peak resident memory from /proc. getrusage() would include the parent's memory from
+ * before exec(). */
 static double peak_mb(void)
 {
     struct buf status = {0};
@@ -80,7 +82,8 @@ static double peak_mb(void)
     return kib * 1024 / 1e6;
 }
 
-/* A checkpoint that gives a cold part a new key. That changes the state as a cooling does. */
+/* Builds a checkpoint command that gives a cold part a new key. That changes the state in the same
+ * way as moving a part to the object store. */
 static void put_rekeying(const struct load *l, size_t round, struct buf *body)
 {
     const struct part *p = tier_state_of(l->db->versions.current)->parts[0][round].part;
@@ -101,7 +104,7 @@ static void keep_longest(double *longest_ms, double since_ms)
     *longest_ms = passed_ms > *longest_ms ? passed_ms : *longest_ms;
 }
 
-/* The three jobs of a checkpoint that run on the apply lane. */
+/* Times the three checkpoint steps that run on the apply thread, and so pause writes. */
 static void measure_pauses(struct load *l)
 {
     double longest_ms[3] = {0};
@@ -131,7 +134,8 @@ static void measure_pauses(struct load *l)
     buf_deinit(&body);
 }
 
-/* There is no store, so it fails if it reads a cold part. */
+/* Times a query for the newest row of each series. It would fail on reading a cold part, because
+ * there is no object store. */
 static void measure_last_rows(const struct load *l)
 {
     const struct tsdb_query query = {

@@ -24,19 +24,19 @@ enum {
     GROUPS_MAX = 4,
     FIELDS_MAX = 32,
     BATCH_LINES = 10,
-    LATE_LINES_MAX = 1000, /* by which a line or a batch is late */
+    LATE_LINES_MAX = 1000, /* maximum delay of a late line or batch, in lines */
     PRINT_SIZE = 1 << 20,
 };
 
 enum motion {
-    WALK,  /* between 0 and the limit */
-    COUNT, /* only rises */
+    WALK,  /* a random walk between 0 and the limit */
+    COUNT, /* a counter that only rises */
     STAY,
 };
 
 /* Fields that behave alike. */
 struct group {
-    const char *names; /* each is followed by a blank */
+    const char *names; /* field names, each followed by a blank */
     enum motion motion;
     double step; /* WALK: standard deviation; COUNT: mean */
     double limit;
@@ -45,7 +45,7 @@ struct group {
 
 struct table {
     const char *start; /* the measurement */
-    const char *tags;  /* after those of the source */
+    const char *tags;  /* extra tags, after those of the host or truck */
     struct group groups[GROUPS_MAX];
 };
 
@@ -121,7 +121,8 @@ static const struct table truck_tables[] = {
       {"status ", WALK, 1, 5, -1}}},
 };
 
-/* A source has one of 'count' values, which is the text and a number. 0: its own number. */
+/* A tag whose value is 'text' plus a number below 'count'. If 'count' is 0, it is the number of the
+ * host or truck. */
 struct tag {
     const char *text;
     uint64_t count;
@@ -162,8 +163,9 @@ struct generator {
     const struct load *load;
     struct random random;
     uint64_t line_count;
-    uint64_t batch_delay; /* of the current batch, in lines; UINT64_MAX: it is lost */
-    struct buf late[LATE_LINES_MAX + 1]; /* by the number of the line that they follow */
+    uint64_t batch_delay; /* delay of the current batch, in lines; UINT64_MAX: the batch is lost */
+    /* Delayed lines, indexed by the line after which they are printed. */
+    struct buf late[LATE_LINES_MAX + 1];
     struct buf out;
 };
 
@@ -190,7 +192,8 @@ static double move(struct random *r, const struct group *g, double value, bool i
                               : fmin(fmax(value + g->step * draw_normal(r), 0), g->limit);
 }
 
-/* With 'decimals' of the digits after a point. It is several times as fast as printf(). */
+/* Appends 'number' with its last 'decimals' digits after a point. It is several times as fast as
+ * printf(). */
 static void put_number(struct buf *out, uint64_t number, int decimals)
 {
     char text[32];
@@ -215,7 +218,7 @@ static void put_value(struct buf *out, double value, int decimals)
     }
 }
 
-/* The place of a tag or field that a line lacks. A place beyond the last means none. */
+/* Returns the index of a tag or field to omit from a line, or UINT64_MAX for none. */
 static uint64_t choose_missing(struct generator *g, uint64_t percent, uint64_t count)
 {
     return g->load->is_unreliable && random_chance(&g->random, percent, 100)
@@ -231,7 +234,8 @@ static void put_series(struct generator *g, const struct table *t, uint64_t sour
     for (size_t i = 0; g->load->tags[i].text != NULL; i++) {
         const struct tag *tag = &g->load->tags[i];
         uint64_t number = tag->count == 0 ? source : random_below(&of_source, tag->count);
-        if (i == 0 || i != missing) { /* without its name, rows of two sources would be one */
+        /* Never omit the name tag, or rows of two sources would collide. */
+        if (i == 0 || i != missing) {
             buf_put_bytes(out, bytes_str(tag->text));
             put_number(out, number, 0);
         }
@@ -265,7 +269,7 @@ static void put_fields(struct generator *g, const struct table *t, double *value
     buf_put_u8(out, '\n');
 }
 
-/* By how many lines something is late; UINT64_MAX: it is lost. */
+/* Returns a random delay in lines, or UINT64_MAX if the data is to be lost. */
 static uint64_t choose_delay(struct generator *g, uint64_t lost_percent, uint64_t late_percent)
 {
     uint64_t fate = g->load->is_unreliable ? random_below(&g->random, 100) : 100;

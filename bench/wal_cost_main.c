@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* wal_cost DIR ROUNDS [small]: what identifiers and the two copies of a log's extent cost on
- * the write path. The library with switches (wal/wal_mutation.h) writes with them and without,
- * in turns. */
+/* wal_cost DIR ROUNDS [small]: measures what record identifiers and the two copies of a log's
+ * extent cost on the write path. It alternates between writing with and without them, using the
+ * switches of wal/wal_mutation.h. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,9 +42,9 @@ int main(int argc, char **argv)
         return 2;
     }
     size_t rounds = (size_t)strtoul(argv[2], NULL, 10);
-    load_ours_facts = true; /* from the opening on */
+    load_ours_facts = true; /* must already be set when the log is opened */
     size_t scale = argc > 3 && strcmp(argv[3], "small") == 0 ? 16 : 1;
-    /* More than a segment: a new one has to be begun. */
+    /* Write more than one segment, so that a segment switch is included. */
     measure("sync, 64 in flight", true, 320 / scale, argv[1], rounds);
     measure("flush, 64 in flight", false, 320 / scale, argv[1], rounds);
     return 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The system calls that a log can't do without, and nothing else: pwrite into a
- * file of zeros that were synced before, fdatasync, pread. */
+/* The baseline of the WAL benchmark, with only the system calls that any log needs: pwrite into a
+ * pre-zeroed, synced file, fdatasync and pread. */
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -107,7 +107,7 @@ static uint64_t bare_replay(const char *dir)
     must_be(names != NULL, dir);
     CHECK(names != NULL);
     for (struct dirent *name = readdir(names); name != NULL; name = readdir(names)) {
-        if (name->d_name[0] == '0') { /* a segment */
+        if (name->d_name[0] == '0') { /* segment file names begin with '0' */
             char path[PATH_SIZE];
             (void)snprintf(path, sizeof path, "%s/%s", dir, name->d_name);
             total += read_file(path, block);
@@ -124,6 +124,6 @@ const struct load_kind load_bare = {
     .write = bare_write,
     .tidy = bare_tidy,
     .close = bare_close,
-    /* no fill(): it reads the segments that ours left */
+    /* There is no fill(), because replay reads the segments that load_ours wrote. */
     .replay = bare_replay,
 };

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* wal_load DIR ROUNDS [small|full [no-rocksdb]]: the loads, one line of JSON per figure. */
+/* wal_load DIR ROUNDS [small|full [no-rocksdb]]: runs the WAL write and replay benchmarks, and
+ * prints a line of JSON per measurement. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,7 +55,7 @@ static void writing(const char *dir, size_t rounds, size_t scale)
     load_run(&flush, dir, rounds);
 }
 
-/* What the settings of a log make of it. */
+/* Measures the effect of the sync method and the buffer size. */
 static void settings(const char *dir, size_t rounds, size_t scale)
 {
     static const struct load_kind *const methods[] = {
@@ -72,9 +73,8 @@ static void settings(const char *dir, size_t rounds, size_t scale)
 
 /* --- replay --- */
 
-/* Records of a second in which one processor worked on nothing else: replay is
- * measured from the cache, and the machine may be shared. RocksDB's own threads
- * have nothing to do then. */
+/* Returns records replayed per CPU second. CPU time is used because replay reads from the page
+ * cache and the machine may be shared. RocksDB's background threads are idle meanwhile. */
 static double replay_rate(const struct load_kind *kind, const char *dir, uint64_t expected)
 {
     double begin = load_busy();
@@ -88,7 +88,7 @@ static double replay_rate(const struct load_kind *kind, const char *dir, uint64_
     return (double)expected / took;
 }
 
-/* A rate in records/s, or in bytes of payload per second if they are large. */
+/* Prints a rate in records per second, or in payload bytes per second for large records. */
 static void print_replay(const char *name, size_t size, const char *side, double records)
 {
     bool large = size >= 1000;
@@ -124,7 +124,7 @@ static void replaying(const char *dir, size_t size, uint64_t count, size_t round
         uint64_t read = load_ours_read_back(own, &seconds);
         CHECK(read == count);
         if (r == 0) {
-            continue; /* fills the cache */
+            continue; /* the first round only warms the page cache */
         }
         print_replay(name, size, load_ours.name, opened);
         print_replay(name, size, "bare reads", bare);

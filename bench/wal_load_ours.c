@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The log of the room wal under load: a local WAL, as one node has it. */
+/* Runs the WAL benchmark on Tidemark's log, set up like the local WAL of a standalone node. */
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -27,7 +27,7 @@ bool load_ours_facts;
 
 struct ours {
     struct wal *wal;
-    struct io_twin *facts; /* NULL: not stored */
+    struct io_twin *facts; /* the two-copy file for the extent; NULL: it is not stored */
     struct wal_extent extent;
     uint64_t index;
     struct wal_position_file *position;
@@ -48,7 +48,7 @@ static void *sync_position(void *context)
     return NULL;
 }
 
-/* The record is stored in a directory beside the log. */
+/* Opens the log's position record, in a directory next to the log. */
 static void open_position(struct ours *o, const char *log_dir)
 {
     char dir[LOAD_PATH_SIZE];
@@ -61,8 +61,8 @@ static void open_position(struct ours *o, const char *log_dir)
     load_must(wal_position_file_open(&options, &o->position, &e), &e);
 }
 
-/* Starts with the first sync. A second thread makes every system call a little slower, and the
- * other sides of a case without syncs have none. */
+/* Starts the background sync thread at the first sync. A second thread slows every system call a
+ * little, which would be unfair in cases without syncs. */
 static void start_syncer(struct ours *o)
 {
     int rv = pipe(o->stop);
@@ -83,7 +83,7 @@ static void close_position(struct ours *o)
     wal_position_file_close(o->position);
 }
 
-/* The node keeps it in its control file. */
+/* Stores the log's extent, as a node does in its control file. */
 static enum err_code keep_extent(void *context, const struct wal_extent *extent, struct err *e)
 {
     struct ours *o = context;
@@ -105,7 +105,7 @@ static struct io_twin *open_facts(const char *log_dir)
     return facts;
 }
 
-/* What settings say about a log. */
+/* The log settings that the benchmark varies. */
 struct how {
     enum wal_sync_method sync_method;
     size_t buffer_size;
@@ -199,7 +199,7 @@ static void ours_write(void *log, struct bytes payload, size_t count, bool sync)
     }
 }
 
-/* The next round begins in a new segment, and the one after it is prepared. */
+/* Makes the next round begin in a new segment, and preallocates the following segment. */
 static void ours_tidy(void *log)
 {
     struct ours *o = log;
@@ -220,7 +220,7 @@ static void ours_close(void *log)
     mem_free(o);
 }
 
-/* The extent that fill() left, for replay(): of the one log that is being replayed. */
+/* The extent of the log that fill() last wrote, which replay() needs. */
 static struct wal_extent filled;
 
 static void ours_fill(const char *dir, size_t size, uint64_t count)

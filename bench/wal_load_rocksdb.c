@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The same loads through RocksDB's log. The memtable is its cheapest, a vector,
- * and nothing is flushed or compacted while it is measured. */
+/* Runs the WAL benchmark on RocksDB's log. It uses the cheapest memtable, a vector, and nothing is
+ * flushed or compacted during a measurement. */
 #include <rocksdb/c.h>
 #include <stdio.h>
 #include <string.h>
@@ -35,7 +35,7 @@ static void *rocks_open(const char *dir)
     struct rocks *r = mem_zalloc(sizeof *r);
     rocksdb_options_t *plain = rocksdb_options_create();
     r->options = rocksdb_options_create();
-    /* Else opening writes a table, and the next one finds nothing to replay. */
+    /* Otherwise opening would flush an SST file, and the next open would have nothing to replay. */
     rocksdb_get_options_from_string(plain, "avoid_flush_during_recovery=true", r->options, &error);
     must_be_null(error);
     rocksdb_options_destroy(plain);
@@ -97,7 +97,7 @@ static void rocks_fill(const char *dir, size_t size, uint64_t count)
     rocks_close(r);
 }
 
-/* It replays while it opens. */
+/* RocksDB replays its log while it opens. */
 static uint64_t rocks_replay(const char *dir)
 {
     struct rocks *r = rocks_open(dir);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rounds of a load on several logs in turns, and how figures are printed. */
+/* Runs the rounds of a WAL workload on several logs in turn, and prints the measurements. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -58,7 +58,7 @@ void load_make_dir(const char *parent, const char *name, char path[LOAD_PATH_SIZ
     }
 }
 
-/* Seconds that one side takes for its part of a round. */
+/* Runs one side's batches and returns the seconds taken. */
 static double seconds_of_side(const struct load *load, const struct load_side *side,
                               struct bytes payload)
 {
@@ -74,8 +74,7 @@ static double seconds_of_side(const struct load *load, const struct load_side *s
     return seconds() - begin;
 }
 
-/* All sides in order, and once more in the opposite order: whoever comes first finds
- * another cache than whoever comes second. */
+/* Runs all sides in order and then in reverse, so that cache effects favor none of them. */
 static void run_round(const struct load *load, struct bytes payload, bool print)
 {
     double took[LOAD_SIDES_MAX] = {0};
@@ -111,7 +110,7 @@ void load_run(struct load *load, const char *dir, size_t rounds)
         side->log = side->kind->open(own);
     }
     for (size_t r = 0; r <= rounds; r++) {
-        run_round(load, bytes_of(payload, load->size), r > 0); /* the first one warms up */
+        run_round(load, bytes_of(payload, load->size), r > 0); /* round 0 is a warm-up */
     }
     for (size_t s = 0; s < (load->one_log ? 1 : load->side_count); s++) {
         load->sides[s].kind->close(load->sides[s].log);

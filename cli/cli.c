@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds and runs the command that a command line names. Also has the global flags, and the helpers
+ * with which commands connect, print and fail. */
 #include "cli/cli.h"
 
 #include <stdarg.h>
@@ -88,7 +90,7 @@ enum { WORDS_MAX = 2 };
 
 struct words {
     const char *text[WORDS_MAX];
-    int place[WORDS_MAX]; /* in argv */
+    int place[WORDS_MAX]; /* each word's position in argv */
     size_t count;
 };
 
@@ -117,7 +119,7 @@ static struct words find_words(int argc, char **argv)
     return w;
 }
 
-/* How many of the words are the command's path; 0: it is another command. */
+/* Returns the number of words that match the command's path, or 0 if they name another command. */
 static size_t path_matches(const char *path, const struct words *w)
 {
     const char *blank = strchr(path, ' ');
@@ -155,7 +157,7 @@ static bool is_group(const struct cli *cli, const char *word)
     return false;
 }
 
-/* The word at fault, with what may have been meant. */
+/* Reports an unknown command or subcommand, and suggests a similar name. */
 static enum cli_exit unknown_command(struct cli *cli, const struct words *w)
 {
     bool group = is_group(cli, w->text[0]);
@@ -260,7 +262,7 @@ static enum cli_exit check_arguments(struct cli *cli)
     return cli_usage(cli, "missing argument; usage: tidemark %s %s", c->path, c->arguments);
 }
 
-/* argv without the words of the command. */
+/* Returns a copy of argv without the words that name the command. */
 static char **without_words(int argc, char **argv, const struct words *w, size_t used, int *count)
 {
     char **rest = mem_array((size_t)argc + 1, sizeof *rest);
@@ -305,7 +307,7 @@ static enum cli_exit find_and_run(struct cli *cli, int argc, char **argv,
                                   const struct cli_world *world)
 {
     if (argc > 1 && strcmp(argv[1], "--version") == 0) {
-        argv[1] += strlen("--"); /* as programs answer to it, tidemarkd too */
+        argv[1] += strlen("--"); /* treat the conventional --version as the command "version" */
     }
     struct words words = find_words(argc, argv);
     bool help = wants_help(argc, argv);
@@ -354,14 +356,14 @@ const char *cli_argument(const struct cli *cli, size_t i)
     return i < flag_argument_count(cli->flags) ? flag_argument(cli->flags, i) : NULL;
 }
 
-/* NULL: it is unset or empty. */
+/* Returns an environment variable, or NULL if it is unset or empty. */
 static const char *variable(const struct cli *cli, const char *name)
 {
     const char *value = cli->environment == NULL ? NULL : cli->environment(name);
     return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
-/* A login on the command line overrides a login of the other kind in the environment. */
+/* A password login on the command line overrides a token in the environment, and vice versa. */
 static enum err_code load_credentials(struct cli *cli, struct err *e)
 {
     struct credentials_source source = {.may_prompt = isatty(STDIN_FILENO) != 0};

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Joins the commands of all command_*.c files into one table. */
 #include "cli/commands.h"
 
 #include "base/check.h"
 
 enum { COMMANDS_MAX = 96 };
 
-/* Gathered once, at the first question; the same ever after. */
+/* The first call builds the table, and later calls return it unchanged. */
 const struct cli_command *commands_all(size_t *count)
 {
     static struct cli_command all[COMMANDS_MAX];

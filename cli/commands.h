@@ -7,7 +7,7 @@
 
 const struct cli_command *commands_all(size_t *count);
 
-/* Each file command_*.c gives some. */
+/* The commands that one command_*.c file defines. */
 struct cli_commands {
     const struct cli_command *items;
     size_t count;
@@ -32,7 +32,8 @@ extern const struct cli_commands commands_of_nodes;
 extern const struct cli_commands commands_of_users;
 extern const struct cli_commands commands_of_upgrade;
 extern const struct cli_commands commands_of_state;
-extern const struct cli_commands commands_of_pruning; /* before backup's, which also match */
+/* Listed before commands_of_backup, because "backup" would also match "backup prune". */
+extern const struct cli_commands commands_of_pruning;
 extern const struct cli_commands commands_of_backup;
 extern const struct cli_commands commands_of_archive;
 extern const struct cli_commands commands_of_certificates;
@@ -41,7 +42,7 @@ extern const struct cli_commands commands_of_wal;
 extern const struct cli_commands commands_of_bench;
 extern const struct cli_commands commands_of_program;
 
-/* import --lines, which shares only its command line with import. */
+/* Runs `import --lines`, which shares only its flags with the CSV import. */
 enum cli_exit command_import_lines(struct cli *cli);
 enum cli_exit command_import_json(struct cli *cli);
 

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes the bash completion script: fixed fragments, with generated case branches for the commands
+ * and flags between them. */
 #include "cli/completion.h"
 
 #include <string.h>
 
-/* In the script: "path" is the words of the command so far, as "settings set";
- * "previous" the word before the one that is being typed, "current" that one. */
+/* Variables of the script: "path" holds the command words so far, such as "settings set". "current"
+ * is the word being typed, and "previous" is the word before it. */
 static const char script_head[] =
     "# bash completion for tidemark; made by 'tidemark completion bash'.\n"
     "_tidemark() {\n"
@@ -54,7 +56,8 @@ static void put_value_flags(struct text_sink *out, const struct flag_table *t, b
     }
 }
 
-/* Flags of a name that have choices agree on them in every command. */
+/* Writes the case branches that complete flag values. It assumes that flags with the same name have
+ * the same choices in every command. */
 static void put_choices(struct text_sink *out, const struct flag_table *t)
 {
     for (size_t i = 0; i < t->count; i++) {
@@ -94,7 +97,7 @@ static bool is_first_of_group(const struct cli_command *commands, size_t i, size
     return true;
 }
 
-/* The words that may come next: first words of all paths, or second ones of a group. */
+/* Writes the subcommands of 'group', or the first words of all commands if 'group' is NULL. */
 static void put_next_words(struct text_sink *out, const struct cli_command *commands, size_t count,
                            const char *group)
 {
@@ -111,7 +114,7 @@ static void put_next_words(struct text_sink *out, const struct cli_command *comm
     }
 }
 
-/* Which words lead from one path to the next. */
+/* Writes the case branches that extend the script's $path by a command word. */
 static void put_paths(struct text_sink *out, const struct cli_command *commands, size_t count)
 {
     text_sink_str(out, script_words);

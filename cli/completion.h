@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The script by which bash completes command lines of tidemark: commands, flags,
- * choices, file names; made from the table of commands. */
+/* Generates the bash completion script from the table of commands. It completes commands, flags,
+ * choices and file names. */
 #ifndef TIDEMARK_CLI_COMPLETION_H
 #define TIDEMARK_CLI_COMPLETION_H
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses and validates command-line flags, and fills in missing values from the environment and the
+ * defaults. */
 #include "cli/flag_set.h"
 
 #include <inttypes.h>
@@ -18,8 +20,8 @@ struct flag {
     const char **values; /* borrowed strings */
     size_t value_count, value_capacity;
     bool inherited; /* set by the environment */
-    bool set;       /* on the command line or by the environment */
-    uint64_t uint;  /* UINT, DURATION */
+    bool set;       /* set on the command line or by the environment */
+    uint64_t uint;  /* parsed value of a FLAG_UINT or FLAG_DURATION */
 };
 
 struct flag_set {
@@ -122,7 +124,7 @@ static enum err_code add_value(struct flag *flag, const char *text, const char *
         return code;
     }
     if (flag->definition->type != FLAG_LIST) {
-        flag->value_count = 0; /* the last one counts */
+        flag->value_count = 0; /* a repeated flag keeps only its last value */
     }
     flag->values =
         mem_grow(flag->values, &flag->value_capacity, flag->value_count + 1, sizeof *flag->values);
@@ -297,7 +299,7 @@ void flag_set_close(struct flag_set *f)
     mem_free(f);
 }
 
-/* --- asking --- */
+/* --- accessors --- */
 
 size_t flag_argument_count(const struct flag_set *f)
 {

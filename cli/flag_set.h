@@ -22,51 +22,54 @@ enum flag_type {
     FLAG_SWITCH,
     FLAG_TEXT,
     FLAG_FILE,     /* a text; completed as a file name */
-    FLAG_UINT,     /* between min and max */
+    FLAG_UINT,     /* an integer between min and max */
     FLAG_DURATION, /* "500ms", "10s"; at least min, at most max (0: any) milliseconds */
     FLAG_CHOICE,   /* one of 'choices' */
-    FLAG_LIST,     /* may be given again and again; each value is a text */
+    FLAG_LIST,     /* a text flag that may be repeated */
 };
 
 struct flag_definition {
     const char *name; /* without dashes */
     enum flag_type type;
-    const char *value_name;    /* "TABLE"; NULL for a switch */
+    const char *value_name;    /* placeholder in the help, such as "TABLE"; NULL for a switch */
     const char *default_value; /* NULL: none */
     const char *help;
     const char *choices;     /* "table|json|csv" */
-    const char *environment; /* variable, or NULL */
+    const char *environment; /* environment variable that sets the flag, or NULL */
     uint64_t min, max;
-    char letter; /* of the short form, as in -e VALUE; 0: none */
+    char letter; /* the short form, such as 'e' for -e VALUE; 0: none */
 };
 
 struct flag_set;
 
-/* Reads one variable of the environment; tests hand in their own. */
+/* Reads an environment variable. Tests supply their own function. */
 typedef const char *flag_environment(const char *name);
 
 struct flag_request {
     const struct flag_definition *const *tables; /* borrowed until flag_set_close() */
-    const size_t *counts;                        /* of definitions in each table */
+    const size_t *counts;                        /* number of definitions in each table */
     size_t table_count;
-    flag_environment *environment; /* NULL: none */
+    flag_environment *environment; /* NULL: ignore environment variables */
 };
 
-/* Takes the flags out of argv (argv[0] is not looked at); the rest, in order, are
- * the arguments. ERR_INVALID: unknown flag (with a suggestion), no value, bad
+/* Parses the flags in argv, ignoring argv[0]. The other words become the positional arguments, in
+ * order. Returns ERR_INVALID for an unknown flag (with a suggestion), or a missing or invalid
  * value. The strings of argv must outlive the set. */
 MUST_CHECK enum err_code flag_set_open(const struct flag_request *request, int argc, char **argv,
                                        struct flag_set **out, struct err *e);
-void flag_set_close(struct flag_set *f); /* NULL is fine */
+void flag_set_close(struct flag_set *f); /* accepts NULL */
 
 size_t flag_argument_count(const struct flag_set *f);
 const char *flag_argument(const struct flag_set *f, size_t i);
 
-bool flag_is_set(const struct flag_set *f, const char *name);   /* not by default */
-bool flag_is_given(const struct flag_set *f, const char *name); /* on the command line */
+/* Whether the command line or the environment set the flag. */
+bool flag_is_set(const struct flag_set *f, const char *name);
+/* Whether the flag is on the command line. */
+bool flag_is_given(const struct flag_set *f, const char *name);
 bool flag_switch(const struct flag_set *f, const char *name);
 const char *flag_text(const struct flag_set *f, const char *name); /* NULL: no value */
-uint64_t flag_uint(const struct flag_set *f, const char *name);    /* also durations, in ms */
+/* Returns an integer flag, or a duration flag in milliseconds. */
+uint64_t flag_uint(const struct flag_set *f, const char *name);
 size_t flag_list_count(const struct flag_set *f, const char *name);
 const char *flag_list_item(const struct flag_set *f, const char *name, size_t i);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats the --help text of commands and flags in two word-wrapped columns. */
 #include "cli/help.h"
 
 #include <string.h>
@@ -12,7 +13,7 @@ static void put_blanks(FILE *out, size_t count)
     (void)fprintf(out, "%*s", (int)count, "");
 }
 
-/* Text in lines of at most LINE_WIDTH, each but the first moved in by 'indent'. */
+/* Prints text wrapped at LINE_WIDTH. Lines after the first are indented by 'indent'. */
 static void put_wrapped(FILE *out, const char *text, size_t indent)
 {
     size_t column = indent;
@@ -33,7 +34,7 @@ static void put_wrapped(FILE *out, const char *text, size_t indent)
     (void)fputc('\n', out);
 }
 
-/* A left column, and text beside it, or below when the left is too wide. */
+/* Prints 'left' with 'text' beside it, or below it if 'left' is too wide. */
 static void put_entry(FILE *out, const char *left, size_t width, const char *text)
 {
     int used = fprintf(out, "  %s", left);

@@ -9,16 +9,16 @@
 
 struct help_flag {
     char usage[128]; /* "--timeout TIME" */
-    char text[512];  /* its help, default and variable */
+    char text[512];  /* description, default and environment variable */
 };
 
 struct help_flag help_flag_of(const struct flag_definition *f);
 
-/* All commands, one line each, and the global flags. */
+/* Prints all commands, one per line, and the global flags. */
 void help_overview(const struct cli_command *commands, size_t count, FILE *out);
-/* The commands whose first word is 'group'. */
+/* Prints the commands whose first word is 'group'. */
 void help_group(const struct cli_command *commands, size_t count, const char *group, FILE *out);
-/* Everything about one. */
+/* Prints the full help of one command. */
 void help_command(const struct cli_command *command, FILE *out);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The entry point of the tidemark client. It passes the process's streams and environment to
+ * cli_run(). */
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -15,7 +17,8 @@ static const char *environment(const char *name)
 int main(int argc, char **argv)
 {
     io_posix_fill_standard();
-    /* A reader that leaves is an error of writing, not a silent end: sockets too. */
+    /* Ignore SIGPIPE, so that a closed pipe or socket gives a write error instead of killing the
+     * process. */
     struct sigaction ignore = {.sa_handler = SIG_IGN};
     (void)sigaction(SIGPIPE, &ignore, NULL);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats the commands and their flags as roff, between the fixed head and tail of the man page. */
 #include "cli/man_page.h"
 
 #include <string.h>
@@ -47,7 +48,8 @@ static void put_flags(struct buf *out, const struct flag_definition *flags, size
     }
 }
 
-/* Prose is filled to the reader's width. Lines that are indented further stay as they are. */
+/* Appends a command's details. Prose is reflowed to the terminal's width, and lines with a deeper
+ * indent stay verbatim. */
 static void put_details(struct buf *out, const char *details)
 {
     enum { PROSE_INDENT = 2 };

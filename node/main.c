@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemarkd: one node. */
+/* The entry point of tidemarkd, the server program. One process runs one node. */
 #include "base/mem.h"
 #include "io/io_posix.h"
 #include "node/host/host_program.h"

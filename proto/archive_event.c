@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the body of the ARCHIVE log command. */
 #include "proto/archive_event.h"
 
 #include <stdlib.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes, decodes and verifies the names, headers and records of archive files. */
 #include "proto/archive_file.h"
 
 #include <inttypes.h>
@@ -18,7 +19,7 @@ enum {
     NUMBER_DIGITS = 16,
     CLUSTER_DIGITS = 16,
     BASE_SHIFT = 32,
-    CHAINED_SIZE = 24, /* of a record's header */
+    CHAINED_SIZE = 24, /* bytes of a record's header that the chained checksum covers */
     WINDOW_SIZE = 2 * LIMIT_ENTRY_SIZE_MAX,
 };
 
@@ -44,7 +45,7 @@ static uint64_t take_hex(struct cursor *in, size_t digits)
     return value;
 }
 
-/* A name is valid if printing what was read gives it again. */
+/* A name is valid if formatting the parsed fields reproduces it. */
 bool archive_name_parse(const char *name, struct archive_header *out)
 {
     struct cursor in = cursor_of(bytes_str(name));
@@ -60,7 +61,7 @@ bool archive_name_parse(const char *name, struct archive_header *out)
     return strcmp(archive_name(out, again), name) == 0;
 }
 
-/* The highest bit stays free, so that no number overflows. */
+/* The highest bit stays clear, so that the file numbers counted from this base cannot overflow. */
 uint64_t archive_number_base(uint64_t cluster_id)
 {
     return (cluster_id % INT32_MAX + 1) << BASE_SHIFT;

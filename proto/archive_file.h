@@ -31,21 +31,23 @@ enum {
     ARCHIVE_NAME_SIZE = 48,
 };
 
-/* The content of a file. The replicated state knows it before the file is written. */
+/* A summary of the records in one archive file. The replicated state has it before the file is
+ * written. */
 struct archive_range {
     uint64_t number;
     uint64_t index_first; /* one above index_last of the file before */
     uint64_t index_last;
-    uint64_t count; /* of records */
-    uint64_t size;  /* of all records */
+    uint64_t count; /* number of records */
+    uint64_t size;  /* bytes of all records */
     uint64_t time_last_us;
     uint32_t chain_before;
-    uint32_t chain; /* of the last record */
+    uint32_t chain; /* the chained checksum at the last record */
 };
 
-/* The last entry that a restored cluster has of the timeline that it was restored from. */
+/* The point at which a restored cluster branched off: the last entry that it took from the parent
+ * timeline. */
 struct archive_origin {
-    uint32_t timeline; /* 0: none is recorded */
+    uint32_t timeline; /* the parent timeline; 0: no origin is recorded */
     uint64_t cluster_id;
     uint64_t index;
     uint32_t chain;
@@ -63,8 +65,8 @@ struct archive_timeline {
 struct archive_header {
     uint64_t cluster_id;
     uint32_t timeline;
-    bool names_cluster; /* format 2 */
-    bool is_gap;        /* then the range has only number and index_first */
+    bool names_cluster; /* the file name includes the cluster id (format 2) */
+    bool is_gap; /* the file is a gap marker, whose range has only 'number' and 'index_first' */
     struct archive_origin origin;
     struct archive_range range;
 };
@@ -72,18 +74,19 @@ struct archive_header {
 struct archive_record {
     uint64_t index;
     uint64_t term;
-    uint32_t crc; /* of the payload */
+    uint32_t crc; /* CRC-32C of the payload */
     struct bytes payload;
 };
 
-/* Returns dst. */
+/* Formats the file name for a header. Returns dst. */
 const char *archive_name(const struct archive_header *h, char dst[ARCHIVE_NAME_SIZE]);
-/* Sets the fields that a name has, and zeros the others. False: archive_name() makes no such name. */
+/* Parses a file name into the header fields that it encodes, and zeros the others. Returns false if
+ * it is not an archive file name. */
 bool archive_name_parse(const char *name, struct archive_header *out);
 /* Names of format 1 lack the cluster id. A cluster that is restored at cluster version 2 therefore
  * numbers its files from this base on. All other timelines have the base 0. */
 uint64_t archive_number_base(uint64_t cluster_id);
-/* Whether the names of two files may be those of one timeline of one cluster. */
+/* Whether two files, judged by their names, may belong to the same timeline of the same cluster. */
 bool archive_name_is_akin(const struct archive_header *a, const struct archive_header *b);
 
 uint32_t archive_origin_flags(const struct archive_origin *o);
@@ -91,43 +94,48 @@ void archive_origin_set_flags(struct archive_origin *o, uint64_t flags);
 
 size_t archive_header_size(const struct archive_header *h);
 void archive_header_encode(const struct archive_header *h, struct buf *out);
-/* ERR_CORRUPT. ERR_UNSUPPORTED: a newer format. */
+/* ERR_CORRUPT: the header is malformed. ERR_UNSUPPORTED: it has a newer format. */
 MUST_CHECK enum err_code archive_header_decode(struct bytes bytes, struct archive_header *out,
                                                struct err *e);
 
-/* The range without records that follows 'before'. */
+/* Returns the empty range of the file that follows 'before'. */
 struct archive_range archive_range_after(const struct archive_range *before);
-/* Counts a record in, and appends its bytes to 'out' unless that is NULL. */
+/* Adds a record to the range, and appends its encoding to 'out' unless that is NULL. */
 void archive_range_add(struct archive_range *range, const struct archive_record *record,
                        struct buf *out);
-/* The same for a writer that adds the payload itself. */
+/* Like archive_range_add(), but produces only the record's header. The caller writes the
+ * payload. */
 void archive_range_add_head(struct archive_range *range, const struct archive_record *record,
                             uint8_t header[ARCHIVE_RECORD_HEADER_SIZE]);
 /* Whether 'made' has got all the records of 'wanted'. */
 bool archive_range_is_complete(const struct archive_range *made,
                                const struct archive_range *wanted);
-/* Checks the next record of 'in', and counts it in. The payload is borrowed. ERR_CORRUPT. */
+/* Decodes and verifies the next record of 'in', and adds it to the range. The payload is borrowed.
+ * ERR_CORRUPT: the record is invalid. */
 MUST_CHECK enum err_code archive_range_take(struct archive_range *range, struct cursor *in,
                                             struct archive_record *out, struct err *e);
 
 /* Reads a file record by record, in constant memory. */
 struct archive_reader {
-    /* Set by the caller. It returns fewer bytes only at the end of the file. */
+    /* The caller's read function. It may return fewer than 'size' bytes only at the end of the
+     * file. */
     enum err_code (*read)(void *context, uint64_t offset, void *dst, size_t size, size_t *got,
                           struct err *e);
     void *context;
 
     struct archive_header header;
-    struct archive_range seen; /* the records so far; its chain is that of the last one */
+    /* Summary of the records read so far, with the last one's chained checksum. */
+    struct archive_range seen;
     struct buf window;
     size_t window_used;
-    uint64_t offset; /* of the first byte after the window */
+    uint64_t offset; /* file offset of the first byte after 'window' */
 };
 
-/* Reads the header. The errors of archive_header_decode() and of 'read'. */
+/* Reads the file header. Returns the errors of archive_header_decode() and of r->read. */
 MUST_CHECK enum err_code archive_reader_start(struct archive_reader *r, struct err *e);
-/* The payload is borrowed until the next call. *more is false, without a record, once the file
- * has ended as its header says. ERR_CORRUPT. */
+/* Reads the next record, whose payload is borrowed until the next call. Sets *more to false,
+ * without a record, once the file has ended where its header says. ERR_CORRUPT: the file is
+ * damaged. */
 MUST_CHECK enum err_code archive_reader_next(struct archive_reader *r, struct archive_record *out,
                                              bool *more, struct err *e);
 void archive_reader_deinit(struct archive_reader *r);

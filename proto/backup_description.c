@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes, decodes and validates the description file of a backup. */
 #include "proto/backup_description.h"
 
 #include <string.h>

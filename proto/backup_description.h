@@ -21,14 +21,15 @@ enum { BACKUP_DESCRIPTION_SIZE_MAX = 64 * 1024 * 1024, BACKUP_FILE_NAME_SIZE_MAX
 
 /* Whether a file of a backup may have this name. No such name leads out of its directory. */
 bool backup_file_name_is_valid(struct bytes name);
-/* ERR_CORRUPT: it has no checkpoint, or a file has an invalid name, size or hash. */
+/* Returns ERR_CORRUPT if the description has no checkpoint, or a file has an invalid name, size or
+ * hash. */
 MUST_CHECK enum err_code backup_description_check(const Tidemark__V1__BackupDescription *d,
                                                   struct err *e);
-/* The size of all its files. */
+/* Returns the total bytes of the backup's files. */
 uint64_t backup_description_size(const Tidemark__V1__BackupDescription *d);
 
 void backup_description_encode(const Tidemark__V1__BackupDescription *d, struct buf *out);
-/* The caller frees *out with backup_description_free(). ERR_CORRUPT. */
+/* The caller frees *out with backup_description_free(). ERR_CORRUPT: the file is damaged. */
 MUST_CHECK enum err_code
 backup_description_decode(struct bytes file, Tidemark__V1__BackupDescription **out, struct err *e);
 void backup_description_free(Tidemark__V1__BackupDescription *d); /* NULL is fine */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes a BackupRequest, and determines which bytes of a checkpoint the client already has. */
 #include "proto/backup_request.h"
 
 #include <stdlib.h>

@@ -15,20 +15,22 @@ enum { CLOCK_SKEW_MS_MAX = 60 * 1000 };
 
 struct clock_change {
     bool accepts;
-    uint64_t ahead_ms; /* how far the voters' clocks are ahead of the commit time; 0: no hold */
+    /* How far the untrusted voters' clocks are ahead of the commit time; 0: they are trusted. */
+    uint64_t ahead_ms;
 };
 
-/* False: the entry has neither command. */
+/* Decodes an entry's HOLD_CLOCK or ACCEPT_CLOCK command. Returns false if it has neither. */
 bool clock_change_of_entry(struct bytes entry, struct clock_change *out);
 /* False: the body of a HOLD_CLOCK is malformed. */
 bool clock_change_read_hold(struct bytes body, uint64_t *ahead_ms);
 
-/* A range in which a materialized view was frozen and had no bucket. */
+/* A time range of a materialized view, from stored_end to 'frozen', that is frozen but holds no
+ * bucket. */
 struct empty_range {
     uint64_t view_id;
-    uint64_t index; /* of the state that was read */
+    uint64_t index; /* log index of the state in which the range was found */
     int64_t frozen;
-    int64_t stored_end; /* of the last frozen bucket; INT64_MIN: there is none */
+    int64_t stored_end; /* end time of the last frozen bucket; INT64_MIN: there is none */
 };
 
 void clock_change_put_range(struct buf *body, const struct empty_range *r);

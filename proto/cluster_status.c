@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Extracts each member's log positions from an encoded cluster status. */
 #include "proto/cluster_status.h"
 
 #include "proto/tidemark/v1/admin.fields.h"

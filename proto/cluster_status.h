@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads how far each member is from an encoded tidemark.v1.ClusterStatusResponse. Any thread. */
+/* Reads each member's replication progress from an encoded tidemark.v1.ClusterStatusResponse. Any
+ * thread. */
 #ifndef TIDEMARK_PROTO_CLUSTER_STATUS_H
 #define TIDEMARK_PROTO_CLUSTER_STATUS_H
 
 #include "base/bytes.h"
 
-/* The texts point into the message. */
+/* One member's replication progress. The strings point into the message. */
 struct node_progress {
     uint64_t id;
     struct bytes name;
     struct bytes peer_address;
     bool votes;
-    bool reachable;  /* it has answered; otherwise the rest is zero */
-    bool replicates; /* it runs Raft, and is neither forming nor repairing its log */
+    bool reachable;  /* the member has responded; otherwise the following fields are zero */
+    bool replicates; /* the member runs Raft, and is neither forming nor repairing its log */
     bool installs_snapshot;
     uint64_t last_index;
-    uint64_t durable_index; /* of its Raft log */
+    uint64_t durable_index; /* the last synced entry of the member's Raft log */
     uint64_t applied_index;
 };
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the CLUSTER_VERSION command, and builds the error for features that need a
+ * higher version. */
 #include "proto/cluster_version.h"
 
 #include <inttypes.h>
@@ -10,7 +12,8 @@
 
 enum {
     FIELD_VERSION = 1,
-    /* The result of a command keeps 200 bytes of text, and the advice at the end must fit. */
+    /* The size limit of a feature's name in the error. A command's result keeps 200 bytes of text,
+     * and the advice at the end must fit. */
     FEATURE_SIZE = 136,
 };
 

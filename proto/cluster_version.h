@@ -31,7 +31,7 @@ enum {
     CLUSTER_VERSION_3 = 3,
     CLUSTER_VERSION_4 = 4,
     CLUSTER_VERSION_5 = 5,
-    /* The range that this program supports. */
+    /* The range of cluster versions that this program supports. */
     CLUSTER_VERSION_MIN = CLUSTER_VERSION_1,
     CLUSTER_VERSION_MAX = CLUSTER_VERSION_5,
 };

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the commands in a log entry, and looks up the properties of each command
+ * kind. */
 #include "proto/command.h"
 
 #include "base/check.h"
@@ -72,7 +74,7 @@ void commit_time_write(uint8_t *dst, uint64_t time_us)
 
 uint64_t commit_time_of_entry(struct bytes entry)
 {
-    /* The last bytes of a body can look like a time, so the commands are counted off. */
+    /* Walk through all commands, because the last bytes of a body can look like a commit time. */
     struct cursor c = cursor_of(entry);
     struct command command;
     while (c.size > 0 && read_command(&c, &command, NULL) == ERR_OK) {
@@ -115,9 +117,10 @@ enum err_code command_read_part(struct bytes body, struct command_part *out, str
 /* --- the kinds --- */
 
 struct object_fields {
-    uint32_t database_field; /* 0: the body names none */
+    uint32_t database_field; /* protobuf field number of the database name; 0: the body has none */
     uint32_t table_field;
-    uint32_t outer_field; /* of the message that has those two; 0: the body has them */
+    /* Field number of the nested message that holds both names; 0: they are at the top level. */
+    uint32_t outer_field;
 };
 
 struct kind {

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What stands in a log entry: commands, one behind the other, so that one
- * entry carries many requests.
+/* The format of a log entry: a sequence of commands, so that one entry carries many requests.
  *
  *   entry payload:  command | command | ... | commit time
  *   command:        kind u8 | session varint | sequence varint | open varint | size varint | body[size]
@@ -15,16 +14,16 @@
  *
  * The body is a protobuf message, for writes the very bytes that the client sent.
  *
- * A command that is too large for one entry stands in several, one behind the
- * other without a gap and of one term (safety-rules.md W2), each a PART alone in its entry:
+ * A command that is too large for one entry is split into fragments, in consecutive entries of one
+ * term (safety-rules.md W2), each a PART alone in its entry:
  *
  *   body of a PART:  place varint | count varint | piece of the command as above
  *
- * It takes effect where its last part stands. A leader proposes all parts in one
- * step; what comes between them, if the leader is lost, makes those before it void.
+ * The command takes effect at its last fragment. A leader proposes all fragments in one step. If
+ * the leader is lost and another entry comes between them, the earlier fragments are discarded.
  *
- * Commands that are not metadata may stand compressed in one PACKED (packed.h), alone
- * in its entry: a reader takes what it holds for the entry. */
+ * Commands that are not metadata may be compressed into one PACKED command (packed.h), alone in its
+ * entry. A reader treats the decompressed commands as the entry. */
 #ifndef TIDEMARK_PROTO_COMMAND_H
 #define TIDEMARK_PROTO_COMMAND_H
 
@@ -37,13 +36,14 @@ enum command_kind { COMMAND_LIST(COMMAND_ENUMERATOR) COMMAND_KIND_COUNT };
 #undef COMMAND_ENUMERATOR
 
 enum command_trait {
-    /* Clients may ask for it. Only a leader proposes the others, of what it has seen itself. */
+    /* Clients may request the command. All other commands originate from the leader itself. */
     COMMAND_OF_CLIENT = 1 << 0,
-    COMMAND_ADDS_ROWS = 1 << 1,    /* only such a command may be large */
-    COMMAND_METADATA = 1 << 2,     /* kept in the local WAL at every level, and never packed */
-    COMMAND_STANDS_ALONE = 1 << 3, /* an entry that has it among others is corrupt */
-    /* It may use the disk's reserve: it drops rows, may set a retention, or says how much of the log
-     * is kept. */
+    COMMAND_ADDS_ROWS = 1 << 1, /* only such a command may span several entries */
+    COMMAND_METADATA = 1 << 2,  /* kept in the local WAL at every WAL level, and never compressed */
+    /* Must be the only command in its entry, or the entry is corrupt. */
+    COMMAND_STANDS_ALONE = 1 << 3,
+    /* The command is accepted on a full disk and may use the reserve, because it drops rows, may
+     * set a retention, or controls how much log is kept. */
     COMMAND_FREES_SPACE = 1 << 4,
     COMMAND_MAY_EMPTY_SERIES = 1 << 5, /* afterwards, series without rows may be removable */
 };
@@ -58,29 +58,32 @@ struct command {
 };
 
 void command_put(struct buf *entry, const struct command *command);
-/* The next command of an entry. ERR_CORRUPT: cut, or an unknown kind. */
+/* Decodes the next command of an entry. ERR_CORRUPT: it is truncated or of an unknown kind. */
 MUST_CHECK enum err_code command_next(struct cursor *entry, struct command *out, struct err *e);
 
 /* --- the commit time --- */
 
 enum { COMMIT_TIME_SIZE = 9 };
 
-/* Writes the last bytes of an entry. 'time_us' is not 0. */
+/* Writes the commit time to 'dst', the last COMMIT_TIME_SIZE bytes of an entry. 'time_us' must not
+ * be 0. */
 void commit_time_write(uint8_t *dst, uint64_t time_us);
-/* Of an entry's payload, packed or not. 0: it has none, or it is malformed. */
+/* Returns the commit time of an entry's payload, compressed or not, in microseconds. 0: the entry
+ * has none, or is malformed. */
 uint64_t commit_time_of_entry(struct bytes entry);
 
 /* --- large commands --- */
 
 enum {
-    COMMAND_PART_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX - LIMIT_KIB, /* of a piece */
+    COMMAND_PART_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX - LIMIT_KIB, /* bytes of one fragment */
     COMMAND_WRITE_PARTS_MAX =
         (LIMIT_MESSAGE_SIZE_MAX + LIMIT_ENTRY_OVERHEAD_SIZE_MAX) / COMMAND_PART_SIZE_MAX + 1,
 
     /* The limits of one transaction. They decide its result, so every node must have the same. */
     TRANSACTION_SIZE_MAX = 80 * LIMIT_MIB,
-    TRANSACTION_MEMORY_SIZE_MAX = 1024 * LIMIT_MIB, /* that its rows may take */
-    /* Deletes of all series of a table. Compaction always frees that many tombstones. */
+    TRANSACTION_MEMORY_SIZE_MAX = 1024 * LIMIT_MIB, /* memory that a transaction's rows may take */
+    /* The limit on a transaction's deletes that cover all series of a table. Compaction always
+     * frees that many tombstones. */
     TRANSACTION_DELETES_MAX = LIMIT_TOMBSTONES / 2,
 
     COMMAND_PARTS_MAX =
@@ -91,13 +94,14 @@ _Static_assert((int)TRANSACTION_SIZE_MAX < (int)LIMIT_UNAPPLIED_SIZE_MAX,
                "a leader can submit the largest transaction in one step");
 
 struct command_part {
-    uint64_t place; /* 0 .. count - 1 */
-    uint64_t count; /* 2 .. COMMAND_PARTS_MAX */
+    uint64_t place; /* this fragment's number: 0 .. count - 1 */
+    uint64_t count; /* number of fragments: 2 .. COMMAND_PARTS_MAX */
     struct bytes piece;
 };
 
 void command_put_part(struct buf *entry, const struct command_part *part);
-/* 'body' is that of a PART. ERR_CORRUPT. */
+/* Decodes the body of a PART command, a fragment of a large command. ERR_CORRUPT: it is
+ * malformed. */
 MUST_CHECK enum err_code command_read_part(struct bytes body, struct command_part *out,
                                            struct err *e);
 
@@ -107,7 +111,8 @@ const char *command_name(enum command_kind kind);
 /* The lowest cluster version (cluster_version.h) at which a command of this kind may be proposed. */
 uint32_t command_cluster_version(enum command_kind kind);
 bool command_has(enum command_kind kind, enum command_trait trait);
-size_t command_size_max(enum command_kind kind); /* of the body of a kind that adds rows */
+/* The body size limit of a command kind that adds rows. */
+size_t command_size_max(enum command_kind kind);
 
 static inline bool command_adds_rows(enum command_kind kind)
 {
@@ -119,15 +124,17 @@ static inline bool command_is_metadata(enum command_kind kind)
     return command_has(kind, COMMAND_METADATA);
 }
 
-/* What a body concerns; borrowed from it. A name that it does not have is empty. */
+/* The database and table that a command targets, borrowed from its body. An absent name is
+ * empty. */
 struct command_object {
-    struct bytes database; /* of SET_SETTING: the setting */
+    struct bytes database; /* for SET_SETTING, the name of the setting */
     struct bytes table;
     bool bad; /* the body is malformed */
 };
 
 struct command_object command_object(const struct command *command);
-/* The same for any message. As for those who apply it, the last of a repeated field counts. */
+/* Like command_object(), for any protobuf message. If a field is repeated, the last one counts, as
+ * it does when the command is applied. */
 struct command_object command_read_object(struct bytes body, uint32_t database_field,
                                           uint32_t table_field);
 

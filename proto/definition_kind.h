@@ -13,13 +13,13 @@ static inline bool table_has_time(const Tidemark__V1__TableDefinition *t)
     return t->kind <= TIDEMARK__V1__TABLE_KIND__TABLE_KIND_HYPERTABLE;
 }
 
-/* Of the same key. */
+/* Whether a new row replaces an existing row with the same key. */
 static inline bool table_replaces_rows(const Tidemark__V1__TableDefinition *t)
 {
     return t->kind == TIDEMARK__V1__TABLE_KIND__TABLE_KIND_TIME_SERIES;
 }
 
-/* Unlike a view or a sequence. */
+/* False for a view or a sequence. */
 static inline bool table_stores_rows(const Tidemark__V1__TableDefinition *t)
 {
     return t->kind <= TIDEMARK__V1__TABLE_KIND__TABLE_KIND_ORDINARY;

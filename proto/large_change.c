@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reassembles a large command from the fragments in consecutive log entries. */
 #include "proto/large_change.h"
 
 #include "base/check.h"
@@ -14,7 +15,8 @@ enum large_verdict large_change_add(struct large_change *l, const struct command
         large_change_drop(l);
         l->count = part->count;
         l->term = term;
-        /* All parts but the last have one size. Growing by steps would touch more new memory. */
+        /* Reserve the space at once, since all fragments but the last have the same size. Growing
+         * in steps would touch more new memory. */
         buf_reserve(&l->bytes, (size_t)(part->count - 1) * part->piece.size);
     } else if (!follows) {
         large_change_drop(l);

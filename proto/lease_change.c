@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the body of the LEASE log command. */
 #include "proto/lease_change.h"
 
 #include "proto/tidemark/log/v1/log.fields.h"

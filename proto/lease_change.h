@@ -7,19 +7,20 @@
 #include "base/bytes.h"
 
 enum lease_action {
-    LEASE_TAKE = 1, /* the id is the index of the entry; the node's earlier lease ends */
+    /* Grants a node a lease whose id is the entry's index, and ends its earlier lease. */
+    LEASE_TAKE = 1,
     LEASE_END,
     LEASE_END_ALL,
 };
 
 struct lease_change {
     enum lease_action action;
-    uint64_t node; /* TAKE; not 0 */
-    uint64_t id;   /* END; not 0 */
+    uint64_t node; /* for LEASE_TAKE: the node that gets the lease; not 0 */
+    uint64_t id;   /* for LEASE_END: the lease to end; not 0 */
 };
 
 void lease_change_put(struct buf *body, const struct lease_change *change);
-/* ERR_INVALID. */
+/* Returns ERR_INVALID if the body is malformed. */
 MUST_CHECK enum err_code lease_change_read(struct bytes body, struct lease_change *out,
                                            struct err *e);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Appends an encoded protobuf-c message to a buffer. */
 #include "proto/message.h"
 
 #include "base/check.h"

@@ -11,8 +11,8 @@
 /* Appends the encoded message to 'out'. */
 void message_encode(const ProtobufCMessage *message, struct buf *out);
 
-/* For a string field of a message that is only encoded. protobuf-c declares these fields
- * without const, but does not write to them. */
+/* Casts away const for a string field of a message that is only encoded. protobuf-c declares these
+ * fields without const, but does not write to them. */
 static inline char *message_text(const char *text)
 {
     return (char *)(uintptr_t)text;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes a protobuf-c message as JSON by walking its descriptor, with an explicit stack for nested
+ * messages. */
 #include "proto/message_json.h"
 
 #include <inttypes.h>
@@ -7,18 +9,20 @@
 #include "base/text/ascii.h"
 #include "base/text/json_writer.h"
 
-/* A message that is being written, and how far it is. */
+/* A stack frame: a message that is being written, and the position in it. */
 struct frame {
     const ProtobufCMessage *message;
-    unsigned field; /* the one that is next, or in the middle */
-    size_t item;    /* ... of it, when it is repeated; else 1 when it is written */
+    unsigned field; /* index of the current field */
+    /* The next item of a repeated field; for other fields, 1 once the value is written. */
+    size_t item;
 };
 
-/* "ROLE_FOLLOWER" of "Role" is "follower". */
+/* Writes an enum value in lower case without the type's prefix: ROLE_FOLLOWER becomes
+ * "follower". */
 static void put_enum(struct json_writer *j, const ProtobufCEnumDescriptor *type, int number)
 {
     const ProtobufCEnumValue *value = protobuf_c_enum_descriptor_get_value(type, number);
-    if (value == NULL) { /* of a newer node */
+    if (value == NULL) { /* an unknown value from a newer node */
         json_int(j, number);
         return;
     }
@@ -106,7 +110,8 @@ static size_t item_size(const ProtobufCFieldDescriptor *field)
     return sizeof(uint32_t);
 }
 
-/* Writes one value. A message that is not written yet but begun is returned. */
+/* Writes one value. For a nested message it only opens the object, and returns that message for the
+ * caller to descend into. */
 static const ProtobufCMessage *put_value(struct json_writer *j,
                                          const ProtobufCFieldDescriptor *field, const void *value)
 {
@@ -119,7 +124,8 @@ static const ProtobufCMessage *put_value(struct json_writer *j,
     return inner;
 }
 
-/* Goes on in the topmost message by one value; returns the one that it leads into. */
+/* Writes the next value of the innermost message. Returns a nested message to descend into, or
+ * NULL. */
 static const ProtobufCMessage *step(struct json_writer *j, struct frame *f)
 {
     const ProtobufCFieldDescriptor *field = &f->message->descriptor->fields[f->field];

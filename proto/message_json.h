@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A message as JSON, by its descriptor: for people with curl and for pages.
+/* Converts a protobuf message to JSON using its descriptor, for curl users and web pages.
  *
- * Keys are the names of the fields. Every field is there, one without a value as 0,
- * "" or null. Ids (fixed64) are strings of 16 hexadecimal digits, other numbers are
- * numbers; values of an enum are their names in lower case without its own:
- * "follower" for ROLE_FOLLOWER. */
+ * The keys are the field names. Every field is present, and an unset one is 0, "" or null. Ids
+ * (fixed64) are strings of 16 hexadecimal digits, and other numbers are JSON numbers. An enum value
+ * is its name in lower case without the enum's prefix: "follower" for ROLE_FOLLOWER. */
 #ifndef TIDEMARK_PROTO_MESSAGE_JSON_H
 #define TIDEMARK_PROTO_MESSAGE_JSON_H
 
@@ -12,10 +11,10 @@
 
 #include "base/bytes.h"
 
-enum { MESSAGE_JSON_DEPTH_MAX = 8 }; /* messages inside each other */
+enum { MESSAGE_JSON_DEPTH_MAX = 8 }; /* limit on the nesting of messages */
 
-/* Appends the object. Messages with floating-point numbers, bytes or a oneof are not
- * for this: that is a bug. */
+/* Appends the message as a JSON object. Passing a message with floating-point fields, bytes or a
+ * oneof is a bug. */
 void message_json_put(struct buf *out, const ProtobufCMessage *message);
 
 #endif

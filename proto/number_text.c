@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses line protocol numbers, with an exact fast path for short floats and strtod() for the
+ * rest. */
 #include "proto/number_text.h"
 
 #include <float.h>
@@ -20,12 +22,13 @@ static const double powers[POWER_MAX + 1] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5, 
                                              1e8,  1e9,  1e10, 1e11, 1e12, 1e13, 1e14, 1e15,
                                              1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
 
-/* What stands in the text; 'digits' is right as long as there are at most DIGITS_MAX. */
+/* The components of a decimal number. 'digits' is valid only if digit_count is at most
+ * DIGITS_MAX. */
 struct parts {
     bool negative;
     uint64_t digits;
     size_t digit_count;
-    int exponent; /* of ten */
+    int exponent; /* the power of ten */
 };
 
 static bool at_digit(const uint8_t *p, const uint8_t *end)
@@ -45,7 +48,8 @@ static const uint8_t *take_digits(const uint8_t *p, const uint8_t *end, struct p
     return p;
 }
 
-/* From the e on; without digits behind it, it is not part of the number. */
+/* Parses the exponent that starts at the letter 'e'. Without digits after it, the 'e' is not part
+ * of the number. */
 static const uint8_t *take_exponent(const uint8_t *e, const uint8_t *end, struct parts *n)
 {
     const uint8_t *p = e + 1;
@@ -89,7 +93,7 @@ static uint64_t double_bits(double v)
     return word;
 }
 
-/* False: the result might not be the nearest. */
+/* The fast conversion to a double. Returns false if it could not guarantee correct rounding. */
 static bool convert_exactly(const struct parts *n, double *out)
 {
     if (n->digit_count > DIGITS_MAX || n->digits > MANTISSA_MAX || n->exponent > POWER_MAX ||
@@ -102,7 +106,8 @@ static bool convert_exactly(const struct parts *n, double *out)
     return true;
 }
 
-/* strtod() reads a point as the C locale does, and no program here sets another. */
+/* The slow conversion. strtod() expects '.' as the decimal point, because no Tidemark program
+ * leaves the C locale. */
 static bool convert(struct bytes text, double *out)
 {
     char copy[NUMBER_TEXT_SIZE_MAX + 1];

@@ -17,7 +17,7 @@
 #include "base/bytes.h"
 
 enum number_type {
-    NUMBER_NONE, /* none stands there, or one outside the range of its type */
+    NUMBER_NONE, /* the text is not a number, or is outside the range of its type */
     NUMBER_FLOAT,
     NUMBER_INTEGER,
     NUMBER_UNSIGNED,
@@ -29,10 +29,10 @@ enum { NUMBER_TEXT_SIZE_MAX = 1100 };
 struct number {
     enum number_type type;
     uint64_t word; /* the bits of the double, int64 or uint64 */
-    size_t size;   /* characters that it takes */
+    size_t size;   /* characters consumed */
 };
 
-/* The number at the beginning of 'text'; what stands behind it is the caller's to judge. */
+/* Parses the number at the beginning of 'text'. The caller must check what follows it. */
 struct number number_read(struct bytes text);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Compresses and decompresses the commands of a log entry with LZ4 or zstd. */
 #include "proto/packed.h"
 
 #include <lz4.h>
@@ -7,12 +8,12 @@
 #include "base/check.h"
 #include "proto/command.h"
 
-/* The fastest of zstd's usual levels: entries are packed while clients wait. */
+/* Level 1 is the fastest of zstd's usual levels. Entries are compressed while clients wait. */
 enum { ZSTD_LEVEL = 1, HEADER_SIZE_MAX = 1 + 10 };
 
 _Static_assert(PACKED_SIZE_MAX < LZ4_MAX_INPUT_SIZE, "lz4 counts in int");
 
-/* How many bytes were written to 'dst'; 0: they don't fit. */
+/* Compresses 'src' into 'dst'. Returns the compressed size, or 0 if it exceeds 'room'. */
 static size_t pack(enum packed_method method, struct bytes src, uint8_t *dst, size_t room)
 {
     if (method == PACKED_LZ4) {
@@ -35,7 +36,8 @@ bool packed_put_body(struct buf *body, enum packed_method method, struct bytes p
     buf_put_varint(body, plain.size);
     size_t header_end = body->size;
     CHECK(header_end - start <= HEADER_SIZE_MAX);
-    /* An eighth must be won: less is not worth what unpacking costs every replica. */
+    /* Compression must save at least an eighth, or it is not worth decompressing on every
+     * replica. */
     size_t room = plain.size - plain.size / 8;
     size_t size = pack(method, plain, buf_extend(body, room), room);
     body->size = size > 0 ? header_end + size : start;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the body of the ROLLUP log command, which changes the buckets of a
+ * materialized view. */
 #include "proto/rollup_change.h"
 
 #include "proto/tidemark/log/v1/log.fields.h"

@@ -13,15 +13,17 @@
 
 enum rollup_action {
     ROLLUP_AWAIT = 1, /* the dirty buckets are refreshed without pauses */
-    ROLLUP_RECOMPUTE, /* the frozen buckets within the times are computed from the source again */
-    ROLLUP_DELETE,    /* the frozen buckets that start within the times are removed */
-    ROLLUP_LOAD,      /* exported buckets become frozen ones */
-    ROLLUP_FREEZE,    /* the buckets up to 'last' become frozen; they must be stored and clean */
-    /* Cluster version 4. The same as far as they are stored, even if they are dirty. As a
-     * step it names the view's table as its authority, and needs the right to delete from that. */
+    /* The frozen buckets in the time range are recomputed from the source table. */
+    ROLLUP_RECOMPUTE,
+    ROLLUP_DELETE, /* the frozen buckets that start in the time range are removed */
+    ROLLUP_LOAD,   /* exported buckets are loaded as frozen buckets */
+    ROLLUP_FREEZE, /* the buckets up to 'last' become frozen; they must be stored and clean */
+    /* Like ROLLUP_FREEZE, but freezes the buckets as far as they are stored, even if they are
+     * dirty. As a transaction step it names the view's source table, and needs the right to delete
+     * from that table. Needs cluster version 4. */
     ROLLUP_KEEP,
-    /* Cluster version 5. The series of the keys lose what is stored of their dirty buckets. Those
-     * stay dirty, so no read changes. */
+    /* Drops the stored data of the dirty buckets of the listed series. The buckets stay dirty, so
+     * no query result changes. Needs cluster version 5. */
     ROLLUP_DISCARD,
 };
 
@@ -30,9 +32,9 @@ struct rollup_change {
     struct bytes view;
     uint64_t view_id; /* 0: whichever view has the name */
     enum rollup_action action;
-    int64_t first; /* both included */
+    int64_t first; /* the time range; both 'first' and 'last' are inclusive */
     int64_t last;
-    uint64_t time_ms; /* of a load: when its import began */
+    uint64_t time_ms; /* for ROLLUP_LOAD: when the import began */
 };
 
 /* These three append to a body, in any order. A delete without keys concerns all series. */
@@ -40,7 +42,7 @@ void rollup_change_put(struct buf *body, const struct rollup_change *change);
 void rollup_change_put_key(struct buf *body, struct bytes key);
 void rollup_change_put_record(struct buf *body, struct bytes record);
 
-/* ERR_INVALID. */
+/* Returns ERR_INVALID if the body is malformed. */
 MUST_CHECK enum err_code rollup_change_read(struct bytes body, struct rollup_change *out,
                                             struct err *e);
 /* The next key or record of a body that rollup_change_read() has accepted; false at its end. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the transaction steps that update or remove single rows, and compresses large
+ * ones. */
 #include "proto/row_change.h"
 
 #include "base/check.h"
@@ -15,7 +17,8 @@ static void exclusive_or(uint8_t *data, struct bytes with)
     }
 }
 
-/* False, and nothing appended: it would not be smaller. */
+/* Appends the compressed XOR of the new and the old request. Returns false, and appends nothing, if
+ * that would not be smaller. */
 static bool put_difference(struct buf *body, struct bytes request, struct bytes old_request)
 {
     struct buf difference = {0};

@@ -25,19 +25,21 @@ struct row_change {
     uint64_t row_count;
     struct bytes old_rows;
     struct bytes new_rows; /* empty: the rows are removed */
-    uint32_t precision;    /* of the times, as digits of a second; 0: unknown */
+    uint32_t precision;    /* fractional digits of a second in the rows' times; 0: unknown */
 };
 
-/* Appends the body of a step. The rows of 'change' are plain requests. */
+/* Appends the body of a step. The old and new rows in 'change' must be uncompressed
+ * WriteRequests. */
 void row_change_put(struct buf *body, const struct row_change *change);
-/* Reads a STEP_UPDATE_ROWS or STEP_REMOVE_ROWS, and leaves the rows as they are stored. The result
- * borrows from the step. ERR_INVALID. */
+/* Reads a STEP_UPDATE_ROWS or STEP_REMOVE_ROWS without decompressing its rows. The result borrows
+ * from the step. ERR_INVALID: the step is malformed. */
 MUST_CHECK enum err_code row_change_read(const struct step *step, struct row_change *out,
                                          struct err *e);
-/* The bytes of the requests in a change that was read, without unpacking them. */
+/* Returns the uncompressed size of the rows from row_change_read(), without decompressing them. */
 uint64_t row_change_plain_size(const struct row_change *change);
-/* The request in stored rows. It borrows from them or from 'scratch'. For the new rows,
- * 'old_request' is that of the old ones; for those it is empty. ERR_INVALID. */
+/* Decodes stored rows into a WriteRequest, which borrows from 'rows' or 'scratch'. For the new
+ * rows, pass the decoded old rows as 'old_request'. For the old rows, pass it empty. ERR_INVALID:
+ * the rows are malformed. */
 MUST_CHECK enum err_code row_change_unpack(struct bytes rows, struct bytes old_request,
                                            struct buf *scratch, struct bytes *request,
                                            struct err *e);

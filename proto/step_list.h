@@ -21,36 +21,36 @@
 
 /* clang-format off */
 #define STEP_LIST(X)                                                                               \
-    /* tidemark.v1.WriteRequest */                                                                 \
+    /* Body: tidemark.v1.WriteRequest */                                                                 \
     X(STEP_WRITE, PB_STEP_WRITE, 1, STEP_FORM_WRITE, "write", ACCESS_INSERT | ACCESS_UPDATE,       \
       survey_write, check_write, add_write, apply_write)                                           \
-    /* log.v1.SeriesChange */                                                                      \
+    /* Body: log.v1.SeriesChange */                                                                      \
     X(STEP_DELETE, PB_STEP_DELETE_ROWS, 1, STEP_FORM_SERIES, "delete",                             \
       ACCESS_DELETE | ACCESS_UPDATE, survey_series_change, check_series, add_change, apply_series) \
-    /* log.v1.SeriesChange */                                                                      \
+    /* Body: log.v1.SeriesChange */                                                                      \
     X(STEP_SET_TAGS, PB_STEP_SET_TAGS, 1, STEP_FORM_SERIES, "set_tags", ACCESS_UPDATE,             \
       survey_series_change, check_series, add_change, apply_series)                                \
-    /* log.v1.RowChange (row_change.h) */                                                          \
+    /* Body: log.v1.RowChange (row_change.h) */                                                          \
     X(STEP_UPDATE_ROWS, PB_STEP_UPDATE_ROWS, 1, STEP_FORM_ROWS, "update", ACCESS_UPDATE,           \
       survey_row_change, check_row_change, add_row_change, apply_rows)                             \
-    /* log.v1.RowChange */                                                                         \
+    /* Body: log.v1.RowChange */                                                                         \
     X(STEP_REMOVE_ROWS, PB_STEP_REMOVE_ROWS, 1, STEP_FORM_ROWS, "delete",                          \
       ACCESS_DELETE | ACCESS_UPDATE,                                                               \
       survey_row_change, check_row_change, add_row_change, apply_rows)                             \
-    /* log.v1.Stamp */                                                                             \
+    /* Body: log.v1.Stamp */                                                                             \
     X(STEP_STAMP, PB_STEP_STAMP, 1, STEP_FORM_OWN, NULL, 0, survey_stamp, NULL, NULL, NULL)        \
-    /* log.v1.Basis (table_steps.h) */                                                             \
+    /* Body: log.v1.Basis (table_steps.h) */                                                             \
     X(STEP_BASIS, PB_STEP_BASIS, 3, STEP_FORM_OWN, NULL, 0, NULL, NULL, NULL, NULL)                \
-    /* log.v1.Claims (table_steps.h) */                                                            \
+    /* Body: log.v1.Claims (table_steps.h) */                                                            \
     X(STEP_RESERVATIONS, PB_STEP_CLAIMS, 3, STEP_FORM_OWN, NULL, 0,                                \
       survey_reservations, NULL, NULL, apply_reservations)                                         \
     /* log.v1.Definition (table_steps.h); its action and rights depend on what it defines */       \
     X(STEP_DEFINITION, PB_STEP_DEFINITION, 3, STEP_FORM_OWN, NULL, 0,                              \
       survey_definition, NULL, add_bucket_change, apply_definition)                                \
-    /* log.v1.TableControl (table_steps.h) */                                                      \
+    /* Body: log.v1.TableControl (table_steps.h) */                                                      \
     X(STEP_CONTROL, PB_STEP_CONTROL, 3, STEP_FORM_OWN, NULL, 0,                                    \
       NULL, NULL, NULL, apply_definition)                                                          \
-    /* tsdb/transaction/recall_step.h */                                                           \
+    /* Body: see tsdb/transaction/recall_step.h */                                                           \
     X(STEP_RECALL, PB_STEP_RECALL, 3, STEP_FORM_OWN, NULL, 0,                                      \
       survey_recall, NULL, NULL, apply_recall)
 /* clang-format on */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the transaction steps for snapshots of tables, key reservations and schema
+ * changes, and the TABLE_CONTROL command. */
 #include "proto/table_steps.h"
 
 #include <string.h>
@@ -129,7 +131,7 @@ struct added_table added_table_read(struct bytes added)
     for (size_t i = 0; i < SKIPPED_NUMBERS; i++) {
         (void)cursor_varint(&c);
     }
-    (void)cursor_blob(&c); /* the database */
+    (void)cursor_blob(&c); /* skip the database name */
     t.name = cursor_blob(&c);
     return c.bad ? (struct added_table){0} : t;
 }

@@ -26,7 +26,8 @@ struct reservations_step {
 struct definition_step {
     struct bytes database;
     struct bytes table;
-    uint32_t command; /* an enum command_kind; 0: it is an exchange */
+    /* An enum command_kind; 0: the step replaces the table removed_id with 'added'. */
+    uint32_t command;
     struct bytes body;
     uint64_t removed_id;
     uint32_t removed_version;
@@ -57,7 +58,7 @@ struct table_control {
     struct bytes added;
 };
 
-/* Each appends a body. */
+/* Each *_put() function appends the encoded struct to 'body'. */
 void basis_put(struct buf *body, const struct basis *basis);
 void reservations_step_put(struct buf *body, const struct reservations_step *reservations);
 void definition_step_put(struct buf *body, const struct definition_step *definition);
@@ -71,14 +72,15 @@ MUST_CHECK enum err_code definition_step_read(struct bytes body, struct definiti
 MUST_CHECK enum err_code table_control_read(struct bytes body, struct table_control *out,
                                             struct err *e);
 
-/* The first fields of an encoded table (tsdb/catalog/table.h), for those who only name it. */
+/* The first fields of an encoded table (tsdb/catalog/table.h), for callers that only need to
+ * identify it. */
 struct added_table {
     uint64_t id;
     uint64_t version;
     struct bytes name;
 };
 
-/* Zeros: it is empty or malformed. */
+/* Returns a zeroed struct if 'added' is empty or malformed. */
 struct added_table added_table_read(struct bytes added);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Iterates over the rows of a WriteRowsRequest, whose values are text. */
 #include "proto/text_rows.h"
 
 #include "base/limits.h"

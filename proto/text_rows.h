@@ -11,7 +11,7 @@
 
 struct text_row_value {
     struct bytes name;
-    struct bytes text; /* in the current row */
+    struct bytes text; /* the column's value in the current row */
     bool is_null;
 };
 
@@ -25,7 +25,8 @@ struct text_rows {
     struct cursor rest;
 };
 
-/* Reads all but the rows. ERR_INVALID: the message is malformed. Needs the deinit in any case. */
+/* Reads everything but the rows. ERR_INVALID: the message is malformed. Call text_rows_deinit()
+ * even after an error. */
 MUST_CHECK enum err_code text_rows_init(struct text_rows *r, struct bytes message, struct err *e);
 void text_rows_deinit(struct text_rows *r);
 

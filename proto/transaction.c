@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the steps of a TRANSACTION command, and derives the transaction's id. */
 #include "proto/transaction.h"
 
 #include "base/check.h"
@@ -162,7 +163,7 @@ bool transaction_next_key(struct cursor *body, struct bytes *key)
     return false;
 }
 
-/* --- stamps --- */
+/* --- stamps: the id and snapshot of a transaction --- */
 
 void transaction_put_stamp(struct buf *transaction, const struct stamp *stamp)
 {

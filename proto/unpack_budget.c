@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A protobuf-c allocator that fails once its byte budget is used up. */
 #include "proto/unpack_budget.h"
 
 #include "base/check.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Memory for what protobuf-c unpacks from outside. It takes as much as the bytes tell it
- * to: two of them can be a field that takes sixty. With a budget such a message is one
- * that can't be decoded.
+/* Limits the memory that protobuf-c uses to decode untrusted input. Two encoded bytes can become a
+ * field of sixty. A message that exceeds the budget fails to decode.
  *
  *   struct unpack_budget budget = {size};
  *   ProtobufCAllocator allocator = unpack_budget_allocator(&budget);
@@ -16,7 +15,7 @@
 #include <stddef.h>
 
 struct unpack_budget {
-    size_t left; /* bytes; what is freed does not come back */
+    size_t left; /* bytes that may still be allocated; freeing does not raise it */
 };
 
 /* Borrows the budget for as long as the message lives. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The table of value types, with validation, widening and lookup by name. */
 #include "proto/value_type.h"
 
 #include <stdio.h>
@@ -30,7 +31,7 @@ const struct value_type_row value_types[VALUE_TYPE_END + 1] = {
                       true, "numeric", "uint64 "},
 };
 
-/* --- words --- */
+/* --- fixed-size values --- */
 
 bool value_word_is_valid(enum value_type type, uint64_t word)
 {
@@ -46,7 +47,8 @@ bool value_can_widen(enum value_type from, enum value_type to)
            (value_kind(from) == value_kind(to) && value_types[from].bits < value_types[to].bits);
 }
 
-/* Processors change some NaN in a conversion, each its own way. */
+/* Converts a float to a double. NaNs are converted by hand, because processors alter their bits in
+ * different ways. */
 static uint64_t widen_float(uint32_t bits)
 {
     if ((bits & UINT32_C(0x7f800000)) == UINT32_C(0x7f800000)) { /* infinite or NaN */

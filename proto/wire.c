@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads and writes protobuf's wire format directly, with fast paths for short fields. */
 #include "proto/wire.h"
 
 #include "base/check.h"
 
 enum { NUMBER_MAX = (1 << 29) - 1, VARINT_SIZE_MAX = 10 };
 
-/* Nearly all tags and sizes are one byte. */
+/* Reads a varint, with a fast path for one byte, which covers nearly all tags and sizes. */
 static uint64_t read_varint(struct cursor *c)
 {
     if (!c->bad && c->size > 0 && c->data[0] < 0x80) {
@@ -36,7 +37,7 @@ static void read_value(struct cursor *message, struct wire_field *field)
         field->value = cursor_u32(message);
         return;
     }
-    message->bad = true; /* a group, or no type at all */
+    message->bad = true; /* a protobuf group, or an invalid wire type */
 }
 
 /* Not inlined, so that the short path of wire_next() saves no registers. */
@@ -45,7 +46,8 @@ __attribute__((noinline)) static bool read_field(struct cursor *message, struct 
     const uint8_t *p = message->data;
     if (message->size > 3 && (p[0] & 0x87) == WIRE_BYTES && p[0] >= 8 && p[1] >= 0x80 &&
         p[2] < 0x80) {
-        size_t size = (p[1] & 0x7fU) | (size_t)p[2] << 7; /* as of a series with its labels */
+        /* A two-byte size, typical for a series with its labels. */
+        size_t size = (p[1] & 0x7fU) | (size_t)p[2] << 7;
         if (size <= message->size - 3) {
             *field = (struct wire_field){
                 .number = (uint32_t)p[0] >> 3, .type = WIRE_BYTES, .bytes = {p + 3, size}};
@@ -177,8 +179,8 @@ void wire_put_str(struct buf *b, uint32_t number, const char *v)
     wire_put_bytes(b, number, bytes_str(v));
 }
 
-/* One byte is kept for the size, enough for most; wire_end() moves the message
- * on when it needs more. */
+/* Reserves one byte for the size, which is enough for most messages. wire_end() shifts the content
+ * if more are needed. */
 size_t wire_begin(struct buf *b, uint32_t number)
 {
     wire_put_tag(b, number, WIRE_BYTES);

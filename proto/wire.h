@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Protobuf's wire format read and written by hand, for the paths where a tree of
- * objects per message would cost too much: rows of writes and scans, log commands.
+/* Protobuf's wire format read and written by hand, for the paths where a tree of objects per
+ * message would cost too much: rows of writes and scans, log commands.
  *
  *   message:  field | field | ...
  *   field:    tag varint (number << 3 | type) | value
  *   value:    varint | 8 bytes | size varint, bytes | 4 bytes, by type 0, 1, 2, 5
  *
- * Reading borrows from the message and takes no memory. A field of another type
- * than asked for makes the cursor bad, as does anything cut short: the caller
- * reads all fields and looks once. Groups (types 3, 4) are not supported.
+ * Reading borrows from the message and takes no memory. A field of another type than asked for
+ * makes the cursor bad, as does anything cut short: the caller reads all fields and checks for an
+ * error once. Groups (types 3, 4) are not supported.
  *
  *   struct cursor c = cursor_of(message);
  *   struct wire_field f;
@@ -29,11 +29,11 @@ enum wire_type { WIRE_VARINT = 0, WIRE_FIXED64 = 1, WIRE_BYTES = 2, WIRE_FIXED32
 struct wire_field {
     uint32_t number;
     enum wire_type type;
-    uint64_t value;     /* VARINT, FIXED64, FIXED32 */
-    struct bytes bytes; /* BYTES; borrowed from the message */
+    uint64_t value;     /* for WIRE_VARINT, WIRE_FIXED64 and WIRE_FIXED32 */
+    struct bytes bytes; /* for WIRE_BYTES; borrowed from the message */
 };
 
-/* The next field; false at the end of the message, or when it is bad. */
+/* Reads the next field. Returns false at the end of the message, or if it is malformed. */
 bool wire_next(struct cursor *message, struct wire_field *field);
 
 enum { WIRE_SHORT_HEAD_SIZE = 2 };
@@ -49,14 +49,16 @@ static inline size_t wire_short_size(struct bytes message, uint32_t number)
     return is_short ? p[1] : 0;
 }
 
-/* The value of a field that must have the type; else the message is bad and
- * the value zero. */
+/* These return a field's value. If its wire type is wrong, they set message->bad and return
+ * zero. */
 uint64_t wire_uint(struct cursor *message, const struct wire_field *field);
-uint32_t wire_uint32(struct cursor *message, const struct wire_field *field); /* larger: bad */
+/* A value above 32 bits sets message->bad. */
+uint32_t wire_uint32(struct cursor *message, const struct wire_field *field);
 bool wire_bool(struct cursor *message, const struct wire_field *field);
 uint64_t wire_fixed64(struct cursor *message, const struct wire_field *field);
 struct bytes wire_bytes(struct cursor *message, const struct wire_field *field);
-/* As text into dst, always terminated. Too long, or with a zero inside: bad. */
+/* Copies a string field to 'dst', always null-terminated. Sets message->bad if it is too long or
+ * contains a zero byte. */
 void wire_str(struct cursor *message, const struct wire_field *field, char *dst, size_t dst_size);
 
 void wire_put_tag(struct buf *b, uint32_t number, enum wire_type type);
@@ -64,10 +66,11 @@ void wire_put_uint(struct buf *b, uint32_t number, uint64_t v);
 void wire_put_fixed64(struct buf *b, uint32_t number, uint64_t v);
 void wire_put_bytes(struct buf *b, uint32_t number, struct bytes v);
 void wire_put_str(struct buf *b, uint32_t number, const char *v);
-/* An element of a repeated field: written also when empty. */
+/* Appends an element of a repeated field, even if it is empty. */
 void wire_put_item(struct buf *b, uint32_t number, struct bytes v);
 
-/* A message inside: begin, put its fields, end. Nests. */
+/* To write a nested message, call wire_begin(), append its fields, and pass the result to
+ * wire_end(). Such pairs may nest. */
 size_t wire_begin(struct buf *b, uint32_t number);
 void wire_end(struct buf *b, size_t mark);
 

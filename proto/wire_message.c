@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes a protobuf message into variables according to a list of field targets. */
 #include "proto/wire_message.h"
 
 static void store(struct cursor *c, const struct wire_field *f, const struct wire_target *to)

@@ -12,7 +12,7 @@
 
 #include "proto/wire.h"
 
-/* The functions below make them. */
+/* Binds a field number to a variable. Create it with one of the wire_to_*() functions. */
 struct wire_target {
     uint32_t number;
     enum {
@@ -25,7 +25,7 @@ struct wire_target {
         WIRE_TO_COUNT
     } form;
     void *value;
-    size_t size; /* of a WIRE_TO_STR */
+    size_t size; /* the buffer size for WIRE_TO_STR */
 };
 
 static inline struct wire_target wire_to_uint(uint32_t number, uint64_t *value)
@@ -59,7 +59,7 @@ static inline struct wire_target wire_to_bytes(uint32_t number, struct bytes *va
     return (struct wire_target){number, WIRE_TO_BYTES, value, 0};
 }
 
-/* As wire_str(). */
+/* Copies a string field into a buffer of 'size' bytes, as wire_str() does. */
 static inline struct wire_target wire_to_str(uint32_t number, char *value, size_t size)
 {
     return (struct wire_target){number, WIRE_TO_STR, value, size};
@@ -78,7 +78,7 @@ bool wire_read(struct bytes message, const struct wire_target *targets, size_t c
                enum wire_unknown unknown);
 bool wire_read_one(struct bytes message, struct wire_target target);
 
-/* For an array of targets. The second refuses a field that the array lacks. */
+/* wire_read() for an array of targets. WIRE_READ_STRICT refuses unknown fields. */
 #define WIRE_READ(message, array)                                                                  \
     wire_read(message, array, sizeof(array) / sizeof *(array), WIRE_SKIP_UNKNOWN)
 #define WIRE_READ_STRICT(message, array)                                                           \

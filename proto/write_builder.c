@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds a columnar WriteRequest row by row, and deduplicates its series with a hash table. */
 #include "proto/write_builder.h"
 
 #include "base/check.h"
@@ -7,7 +8,10 @@
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 
-enum { SLOT_COUNT_MIN = 4, FIELD_HEADS_SIZE = 32 /* of a column, at most */ };
+enum {
+    SLOT_COUNT_MIN = 4,
+    FIELD_HEADS_SIZE = 32 /* upper bound on the protobuf tags and sizes of one column */
+};
 
 void write_builder_init(struct write_builder *b, size_t column_capacity)
 {
@@ -63,7 +67,7 @@ static uint8_t *extend(struct buf *b, size_t size)
     return b->data + b->size - size;
 }
 
-/* The usual item is so short that its size takes one byte. */
+/* Appends an item of a repeated field, with a fast path for the usual one-byte size. */
 static void put_item(struct buf *b, uint32_t field, struct bytes item)
 {
     if (item.size == 0 || item.size >= 0x80) {
@@ -296,7 +300,8 @@ void write_builder_pack_words(enum value_type type, const uint64_t *words, size_
     CHECK(size > 0);
     wire_put_tag(out, value_types[type].wire_field, WIRE_BYTES);
     buf_put_varint(out, count * size);
-    buf_reserve(out, (count * size) + sizeof *words); /* each value is written as a whole word */
+    /* Extra space, because each value is stored as a full 64-bit word. */
+    buf_reserve(out, (count * size) + sizeof *words);
     uint8_t *at = buf_extend(out, count * size);
     if (size == sizeof *words && count > 0 && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__) {
         memcpy(at, words, count * size);

@@ -16,27 +16,28 @@
 struct built_column {
     struct bytes name;
     enum value_type type;
-    size_t count;      /* of values. A column without any is left out of the request */
-    struct buf values; /* packed; long values with the heads of their fields */
-    size_t last_start; /* of the last long value in 'values' */
-    struct buf nulls;  /* a bit a row, up to the last null */
+    size_t count; /* number of values; a column without any is left out of the request */
+    /* fixed-size values packed, or strings each with their protobuf tag and size. */
+    struct buf values;
+    size_t last_start; /* offset in 'values' of the last variable-length value */
+    struct buf nulls;  /* null bitmap with one bit per row, up to the last null */
 };
 
 struct built_series {
     uint64_t hash;
-    uint32_t offset; /* of the SeriesTags message in 'series' */
+    uint32_t offset; /* offset of the SeriesTags message in write_builder.series */
     uint32_t size;
-    uint32_t number; /* from 1; 0: none */
+    uint32_t number; /* the series' number in the request, from 1; 0: unused */
 };
 
 struct write_builder {
-    struct buf head; /* the table and the names of the tags */
+    struct buf head; /* the encoded table name and tag names */
     struct built_column *columns;
     size_t column_count;
     size_t column_capacity;
 
     /* The current row. */
-    struct buf tags; /* its SeriesTags message */
+    struct buf tags; /* the row's encoded SeriesTags message */
     size_t tag_count;
     size_t null_tag_count;
     uint8_t tag_nulls[LIMIT_TAGS_MAX / 8];
@@ -47,15 +48,17 @@ struct write_builder {
     size_t values_size;
     struct buf series;
     struct buf series_of_row;
-    struct built_series *slots; /* a hash table of the series of write_builder_end_row() */
-    size_t slot_count;          /* a power of two */
-    struct built_series last;   /* of the previous row */
+    /* The hash table in which write_builder_end_row() looks up series. */
+    struct built_series *slots;
+    size_t slot_count;        /* a power of two */
+    struct built_series last; /* the series of the previous row */
 };
 
 void write_builder_init(struct write_builder *b, size_t column_capacity);
 void write_builder_deinit(struct write_builder *b);
 
-/* Forgets the names of the tags. 'table_id' 0: whichever table has the name. */
+/* Sets the target table, and clears the tag names. A 'table_id' of 0 means whichever table has the
+ * name. */
 void write_builder_set_table(struct write_builder *b, struct bytes database, struct bytes table,
                              uint64_t table_id);
 void write_builder_add_tag(struct write_builder *b, struct bytes name);
@@ -76,19 +79,21 @@ static inline void write_builder_put_word(struct write_builder *b, struct built_
     if (c->values.capacity - c->values.size < sizeof word) {
         buf_reserve(&c->values, sizeof word);
     }
-    bytes_put_u64(c->values.data + c->values.size, word); /* a narrow value is its first bytes */
+    /* little-endian, so a narrow value is the first bytes of the word. */
+    bytes_put_u64(c->values.data + c->values.size, word);
     c->values.size += value_types[c->type].wire_size;
     b->values_size += value_types[c->type].wire_size;
     c->count++;
 }
 
-/* Rows with equal tags share a series. */
+/* Completes the current row. Rows with equal tags share a series. */
 void write_builder_end_row(struct write_builder *b);
-/* Takes back all that was put since the last row. */
+/* Discards the tags and values of the unfinished row. */
 void write_builder_drop_row(struct write_builder *b);
 
-/* In place of write_builder_end_row(), for a caller that tells its series apart itself. The first
- * makes a series of the tags that were put, and returns its index for the second. */
+/* These replace write_builder_end_row() for a caller that tracks its series itself.
+ * write_builder_add_series() creates a series from the current tags, and returns the index to pass
+ * to write_builder_add_row(). */
 size_t write_builder_add_series(struct write_builder *b);
 void write_builder_add_row(struct write_builder *b, size_t series);
 
@@ -100,7 +105,8 @@ static inline size_t write_builder_size(const struct write_builder *b)
     return b->values_size + b->series.size + b->series_of_row.size;
 }
 
-void write_builder_encode(const struct write_builder *b, struct buf *out); /* appends */
+/* Appends the request to 'out'. */
+void write_builder_encode(const struct write_builder *b, struct buf *out);
 /* Removes the rows. The table, its tags and its columns stay. */
 void write_builder_reset(struct write_builder *b);
 
@@ -109,14 +115,14 @@ struct array_column {
     struct bytes name;
     enum value_type type;
     size_t count;
-    const uint64_t *words;     /* unless the type is long */
-    const struct bytes *longs; /* if it is */
-    const uint8_t *nulls;      /* a bit a row; may be NULL */
+    const uint64_t *words;     /* the values of a fixed-size type */
+    const struct bytes *longs; /* the values of a variable-length type */
+    const uint8_t *nulls;      /* null bitmap with one bit per row; may be NULL */
 };
 
 /* Appends a further column to an encoded request, without a copy in between. */
 void write_builder_append_column(const struct array_column *c, struct buf *request);
-/* Appends the values of a tidemark.v1.Column of a type that is not long. */
+/* Appends the values of a tidemark.v1.Column of a fixed-size type. */
 void write_builder_pack_words(enum value_type type, const uint64_t *words, size_t count,
                               struct buf *out);
 

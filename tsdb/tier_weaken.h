@@ -9,7 +9,7 @@
 enum tier_weaken {
     TIER_WEAKEN_FRESH_KEYS = 1 << 0,    /* O2: a part is uploaded again under the same key */
     TIER_WEAKEN_ONE_CONTENT = 1 << 1,   /* O3: a retry reads the disk again */
-    TIER_WEAKEN_VERIFICATION = 1 << 2,  /* O4: a part cools unverified */
+    TIER_WEAKEN_VERIFICATION = 1 << 2,  /* O4: a part becomes cold without verification */
     TIER_WEAKEN_LAST_UNLINK = 1 << 3,   /* O5: a node unlinks its file without verifying */
     TIER_WEAKEN_LATE_WRITES = 1 << 4,   /* O6: a plain write over a cold extent is applied */
     TIER_WEAKEN_LISTED_SERIES = 1 << 5, /* O8: the series sweep ignores cold parts */
@@ -18,7 +18,7 @@ enum tier_weaken {
     TIER_WEAKEN_CLAIMS = 1 << 8,        /* O11: keys are deleted despite unknown claims */
     TIER_WEAKEN_BACKUPS = 1 << 9,       /* O12: a backup omits cold parts */
     TIER_WEAKEN_BORROWING = 1 << 10,    /* O13: a new cluster deletes its parent's keys */
-    TIER_WEAKEN_OUTAGES = 1 << 11,      /* O14: an outage is taken for damage */
+    TIER_WEAKEN_OUTAGES = 1 << 11,      /* O14: an outage is treated as corruption */
 };
 
 static inline bool tier_is_weakened(unsigned weaken, enum tier_weaken rule)

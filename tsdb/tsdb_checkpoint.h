@@ -20,57 +20,62 @@ struct tsdb_checkpoint {
     uint64_t bytes_written;
     unsigned parts_written;
     unsigned parts_kept;
-    unsigned parts_dropped; /* merged, or without rows that anybody reads */
-    bool unreadable;        /* on failure: a part that it needs is damaged; can be tried again */
-    uint64_t rows_done;     /* of the parts to be written; of rows that override each other, one */
-    uint64_t rows_total;    /* at most so many will be */
+    unsigned parts_dropped; /* compacted away, or left without visible rows */
+    bool unreadable;     /* on failure: an input part is corrupt; the checkpoint can be retried */
+    uint64_t rows_done;  /* rows written so far; rows that override each other count once */
+    uint64_t rows_total; /* upper bound on the rows to write */
 };
 
-/* FROZEN. Any one thread at a time (the pool): writes about size_max bytes more of
- * the parts, synced; the last step the manifest too. *done: all is durable. After
- * an error the next step begins anew. */
+/* Writes and syncs about 'size_max' more bytes of the checkpoint's parts. The last step also writes
+ * the manifest, and sets *done when everything is durable. After an error the next step starts
+ * over. Requires state FROZEN. One pool thread at a time. */
 MUST_CHECK enum err_code tsdb_checkpoint_step(struct tsdb *db, uint64_t size_max,
                                               struct tsdb_checkpoint *out, bool *done,
                                               struct err *e);
-/* All in one step. */
+/* Writes the whole checkpoint in a single step. */
 MUST_CHECK enum err_code tsdb_checkpoint_write(struct tsdb *db, struct tsdb_checkpoint *out,
                                                struct err *e);
-/* FROZEN, not beside a write. For a node that is alone: damaged parts are kept as they are
- * instead of merged. In a cluster all nodes must write the same parts: there the checkpoint
- * waits for the refill. */
+/* Makes the checkpoint keep corrupt parts unchanged instead of compacting them. Only for a
+ * standalone node: in a cluster all nodes must write identical parts, so the checkpoint waits for
+ * the repair. Requires state FROZEN, and no checkpoint write may be running. */
 void tsdb_checkpoint_spare(struct tsdb *db);
-/* Owner, once the control file names the checkpoint: drops the frozen memory. */
+/* Completes a checkpoint and drops the frozen memory tables. Call it on the owner thread once the
+ * control file names the checkpoint. */
 MUST_CHECK enum err_code tsdb_checkpoint_finish(struct tsdb *db, struct err *e);
-/* Owner, not beside a step of a checkpoint. Removes manifests other than the 'count' given and
- * the parts that none of them, no view and no checkpoint in progress needs. A file with
- * rows of a cold part also waits for tsdb_tier_set_verified(). ERR_CORRUPT: the
- * first of them can't be read, and nothing was removed. */
+/* Removes all manifests except those in 'keep', and all parts that no kept manifest, view or
+ * running checkpoint needs. A file with rows of a cold part stays until tsdb_tier_set_verified().
+ * ERR_CORRUPT: the manifest of keep[0] is unreadable, and nothing was removed. Owner thread only,
+ * and not during a checkpoint step. */
 MUST_CHECK enum err_code tsdb_clean(struct tsdb *db, const uint64_t *keep, size_t count,
                                     struct err *e);
 
 /* --- compaction: merging parts in the background ---
  *
- * Each checkpoint decides what is merged next. The result takes the place of its parts in the
- * first later checkpoint whose command (log.v1.Checkpoint) asks for it;
- * writing that one includes what is left of it. */
+ * Each checkpoint decides what is merged next. The result replaces the input parts in the first
+ * later checkpoint whose command (log.v1.Checkpoint) asks for it. Writing that checkpoint also
+ * finishes the remaining merge work. */
 
 struct tsdb_compaction {
-    uint64_t index; /* of the checkpoint that decided it; 0: there is nothing to merge */
+    uint64_t index; /* index of the checkpoint that planned the merge; 0: nothing to merge */
     uint64_t rows_done;
-    uint64_t rows_total; /* at most so many */
-    uint64_t size_max;   /* about what its file will take, in bytes */
-    bool whole;          /* nothing is left to do */
-    bool unreadable;     /* on failure: a part is damaged; can be tried again */
+    uint64_t rows_total; /* upper bound on the rows to write */
+    uint64_t size_max;   /* estimated size of the output file in bytes */
+    bool whole;          /* the merge is complete */
+    bool unreadable;     /* on failure: an input part is corrupt; the merge can be retried */
 };
 
-/* Any thread. Of the merge that is under way, or done and not yet asked for; 0: there is none,
- * or a checkpoint has it. That changes only when a checkpoint is frozen, and when it is finished. */
+/* Returns the index of the checkpoint that planned the current merge, which may be running or
+ * complete. Returns 0 if there is no merge, or a checkpoint has taken it over. The value changes
+ * only when a checkpoint freezes or finishes. Any thread. */
 uint64_t tsdb_compaction_index(const struct tsdb *db);
-/* Owner, LIVE, not beside a step. Gives the merge up without a command, so only for a salvage. */
+/* Abandons the merge without a log command, so only salvage may use it. Owner thread only, in state
+ * LIVE, and not during a step. */
 void tsdb_compaction_abandon(struct tsdb *db);
-/* Any one thread, while there is one; who has begun a step before a checkpoint took the merge
- * must end it before a step of that checkpoint. Writes about size_max bytes more; 0: removes what was written, which gives back its room. After an error the next
- * step begins anew. */
+/* Writes about 'size_max' more bytes of the current merge, which must exist. A 'size_max' of 0
+ * deletes the partial output to free disk space. After an error the next step starts over.
+ *
+ * One thread at a time. If a checkpoint takes over the merge, a running step must end before any
+ * step of that checkpoint begins. */
 MUST_CHECK enum err_code tsdb_compaction_step(struct tsdb *db, uint64_t size_max,
                                               struct tsdb_compaction *out, struct err *e);
 

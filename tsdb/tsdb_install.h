@@ -37,22 +37,22 @@ struct tsdb_install_options {
     const char *dir;
     uint64_t index;
     struct bytes manifest;
-    struct tsdb *db; /* open in 'dir', and stays so for the call; NULL: none is */
-    /* To read what is here may take minutes. Once another thread has set *stop, this and later
-     * calls end soon with ERR_CANCELLED; the install is only to be closed then, and what was
-     * fetched stays. Outlives the install. NULL: nobody will. */
+    struct tsdb *db; /* the state that is open in 'dir', or NULL; must stay open during the call */
+    /* Cancellation flag, or NULL. Verifying local files can take minutes. Once another thread sets
+     * *stop, the current and later calls soon return ERR_CANCELLED. The install can then only be
+     * closed, and the fetched files remain. The flag must outlive the install. */
     const atomic_bool *stop;
 };
 
-/* Any one thread. Takes over what is whole in dir/ and dir/incoming/ (resume): parts that
- * 'db' uses and no read has found damaged, parts that were fetched, and all others that have
- * their size. The latter are read once nothing else is missing; one that is damaged is fetched
- * then. ERR_CORRUPT: the manifest does not verify. */
+/* Begins or resumes an install. It reuses these files in dir/ and dir/incoming/: parts that 'db'
+ * uses and that are not known to be corrupt, parts already fetched, and other parts of the expected
+ * size. The last kind is verified once nothing else is missing, and fetched if corrupt.
+ * ERR_CORRUPT: the manifest fails verification. Any one thread. */
 MUST_CHECK enum err_code tsdb_install_begin(const struct tsdb_install_options *o,
                                             struct tsdb_install **out, struct err *e);
-/* The next file to fetch and from which offset; false: all are here. */
+/* Gets the next file to fetch and the offset to start at. Returns false if no file is missing. */
 bool tsdb_install_next(struct tsdb_install *t, struct tsdb_file *file, uint64_t *offset);
-/* How far it is: what was here already counts as done. */
+/* Progress of an install. Files that were already present count as done. */
 struct tsdb_install_progress {
     size_t files;
     size_t files_done;
@@ -64,16 +64,17 @@ struct tsdb_install_progress tsdb_install_progress(const struct tsdb_install *t)
  * synced and moved into place. ERR_CORRUPT: fetch that file again from 0. */
 MUST_CHECK enum err_code tsdb_install_chunk(struct tsdb_install *t, const char *name,
                                             uint64_t offset, struct bytes data, struct err *e);
-/* After ERR_NO_SPACE, of a chunk or of finish: finds anew what is missing. */
+/* Determines again which files are missing. Call it after tsdb_install_chunk() or
+ * tsdb_install_finish() returned ERR_NO_SPACE. */
 MUST_CHECK enum err_code tsdb_install_again(struct tsdb_install *t, struct err *e);
-/* All files are here: puts the manifest in place, durable. The control file may
- * name the checkpoint after this, and tsdb_open() it. ERR_STATE: one of them is gone,
- * and is the next to fetch. */
+/* Durably installs the manifest once all files are present. The control file may then name the
+ * checkpoint, and tsdb_open() may load it. ERR_STATE: a file has disappeared and is the next to
+ * fetch. */
 MUST_CHECK enum err_code tsdb_install_finish(struct tsdb_install *t, uint64_t *index,
                                              uint64_t *term, struct err *e);
 void tsdb_install_close(struct tsdb_install *t);
-/* Removes what installs and refills that were given up have left in dir/incoming/. One that
- * is under way fetches it again. */
+/* Removes the files that abandoned installs and part repairs left in dir/incoming/. A running
+ * install or repair has to fetch its files again. */
 MUST_CHECK enum err_code tsdb_install_forget(struct io *io, const char *dir, struct err *e);
 
 #endif

@@ -8,8 +8,8 @@
 #include "tsdb/store/parsed_write.h"
 #include "tsdb/tsdb.h"
 
-/* Reads only what the precheck lacks. A write is parsed if precheck->write is missing or outdated,
- * and then replaces it. */
+/* Like tsdb_validate(), but reuses the work stored in 'precheck'. If precheck->write is missing or
+ * outdated, the write is parsed and stored there. */
 MUST_CHECK enum err_code tsdb_validate_parsed(struct tsdb *db, const struct command *command,
                                               struct precheck *precheck, struct tsdb_load *load,
                                               struct err *e);

@@ -13,7 +13,7 @@ struct tsdb;
  * that much, tsdb_validate() refuses the commands that would add series. */
 void tsdb_series_set_budget(struct tsdb *db, uint64_t size);
 uint64_t tsdb_series_budget(const struct tsdb *db);
-uint64_t tsdb_series_memory(const struct tsdb *db); /* bytes, about */
+uint64_t tsdb_series_memory(const struct tsdb *db); /* approximate, in bytes */
 struct series_limits tsdb_series_limits(struct tsdb *db);
 /* Whether the series have reached seven eighths of one of the limits, or of the budget. */
 bool tsdb_series_are_near_limit(struct tsdb *db);

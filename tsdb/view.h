@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A view: the state after one index, for readers beside the apply lane. */
+/* A view is a read snapshot of the state after one log index. Its readers run concurrently with the
+ * apply lane. */
 #ifndef TIDEMARK_TSDB_VIEW_H
 #define TIDEMARK_TSDB_VIEW_H
 
@@ -11,30 +12,33 @@
 
 struct tsdb_view {
     struct version *version;         /* pinned */
-    struct last_rows *last_rows;     /* of the tsdb: all views share them */
-    struct key_cache *key_cache;     /* the same */
-    struct part_cache *column_cache; /* the same; may be NULL */
-    struct slots *slots;             /* a copy (changes/slots.h); NULL: there are none */
+    struct last_rows *last_rows;     /* owned by the tsdb and shared by all views */
+    struct key_cache *key_cache;     /* shared by all views */
+    struct part_cache *column_cache; /* shared by all views; may be NULL */
+    /* Copy of the replication slots (changes/slots.h), or NULL if there are none. */
+    struct slots *slots;
     uint64_t index;
-    /* Of an overlay (transaction/overlay.h): the transaction's rows, and its last step. */
+    /* Set only in an overlay (transaction/overlay.h): the transaction's uncommitted rows, and the
+     * index of its last step. */
     const struct memory *own;
     uint64_t own_index;
-    const uint64_t *changed_tables; /* the ids of those whose rows it has changed */
+    const uint64_t *changed_tables; /* ids of the tables whose rows the transaction has changed */
     size_t changed_table_count;
     /* Has the rows of the temporary tables in the catalog: see view_of_table(). May be NULL. */
     struct tsdb_view *temporary;
     uint64_t series_id_next;
-    uint64_t held_size; /* as of tsdb_held_size() */
+    uint64_t held_size; /* value of tsdb_held_size() when the view was pinned */
     struct hash128 sessions_hash;
     struct hash128 nodes_hash;
     struct hash128 configuration_hash;
     struct hash128 sections_hash;
-    atomic_bool stopped; /* nobody waits for its hash any more */
+    atomic_bool stopped; /* set to cancel tsdb_view_hash() */
 };
 
-/* Any thread. Another pin of what a pinned view shows. */
+/* Returns a separately pinned view of the same state as the pinned view 'v'. Any thread. */
 struct tsdb_view *view_pin_again(const struct tsdb_view *v);
-/* Makes *v and *version show what 'from' shows. They borrow all, and are never unpinned. */
+/* Initializes *v and *version as shallow copies of 'from'. They hold no references and must not be
+ * unpinned. */
 void view_borrow(struct tsdb_view *v, struct version *version, const struct tsdb_view *from);
 /* The view that has the rows of *t, which is 'v' unless the table is temporary. In that case *t
  * becomes the same definition with its series. */
@@ -51,9 +55,11 @@ struct view_memory {
 /* The memory tables that have rows of a series, newest first. Returns their number. */
 size_t view_find_memory(const struct tsdb_view *v, const struct series *s,
                         struct view_memory out[VIEW_MEMORY_MAX]);
-/* Series of a table that the view has are the first ones of its set. */
+/* Returns how many series of a table are visible in the view. They are a prefix of the table's
+ * series set. */
 size_t view_series_count(const struct tsdb_view *v, const struct table *t);
-/* The first and last time that the cold parts of a VGroup have of a table. False: they have none. */
+/* Gets the time range of a table's rows in the cold parts of a VGroup. Returns false if there are
+ * no such rows. */
 bool view_cold_times(const struct tsdb_view *v, unsigned vgroup, uint64_t table_id,
                      struct extent *out);
 
@@ -62,16 +68,17 @@ struct view_parts {
     size_t count;
 };
 
-/* The parts of a VGroup, but without the cold ones if none of them has the table from that time on.
- * So the cost of reading recent rows does not grow with the history. */
+/* Returns the parts of a VGroup. The cold parts are omitted if none has rows of the table at or
+ * after time 'from', so that the cost of reading recent rows does not grow with the history. */
 struct view_parts view_parts_from(const struct tsdb_view *v, unsigned vgroup, uint64_t table_id,
                                   int64_t from);
-/* Whether a cold part may have rows of the table in these times, which are both included. A reader
- * of those may have to wait for the object store (cold_wait.h). No I/O. */
+/* Returns whether a cold part may have rows of the table in the inclusive time range. Reading such
+ * rows may have to wait for the object store (cold_wait.h). Does no I/O. */
 bool view_touches_cold(const struct tsdb_view *v, uint64_t table_id, int64_t from, int64_t until);
-/* Gives a merge all places where the view has rows of a series, newest first. */
+/* Adds the view's memory tables and parts to a row merge as the sources of one series, newest
+ * first. */
 void view_add_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m);
-/* The same without the cold and thawed parts. It never reads the object store. */
+/* Like view_add_sources(), but omits cold and thawed parts, so it never reads the object store. */
 void view_add_local_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m);
 
 #endif

@@ -5,8 +5,8 @@
 
 #include "cli/cli.h"
 
-/* Verifies the kept backups of the command's argument, and then prunes as its flags --keep and
- * --archive say. It reports on standard error. */
+/* Verifies the backups to keep at the location that the command's argument names. Then prunes
+ * according to --keep and --archive. Reports on standard error. */
 MUST_CHECK enum err_code backup_commands_prune(struct cli *cli, struct err *e);
 
 #endif

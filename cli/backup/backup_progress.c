@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Draws the progress line of the backup commands. */
 #include "cli/backup/backup_progress.h"
 
 #include "cli/import/import_report.h"

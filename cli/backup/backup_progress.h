@@ -9,14 +9,15 @@ struct backup_progress {
     struct cli *cli;
     uint64_t started_us;
     uint64_t shown_us;
-    uint64_t size;  /* of the backup; 0: not known */
-    uint64_t done;  /* of that size */
-    uint64_t moved; /* copied or read by this run */
+    uint64_t size;  /* total bytes of the backup; 0: unknown */
+    uint64_t done;  /* bytes of the backup that are complete */
+    uint64_t moved; /* bytes copied or read by this run */
 };
 
-/* At most ten times a second. The last one ends the line. */
+/* Redraws the progress line, at most ten times a second. 'last' ends the line. */
 void backup_progress_show(struct backup_progress *p, bool last);
-/* Counts bytes as done and moved, and shows that. It fits the callback of a backup_series. */
+/* Adds 'size' bytes to 'done' and 'moved', and redraws the line. Usable as the progress callback of
+ * a backup_series. */
 void backup_progress_add(void *progress, uint64_t size);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes and verifies a backup in a local directory. Parts from earlier runs are reused, and a
+ * partly copied part is resumed. */
 #include "cli/backup/backup_store.h"
 
 #include <inttypes.h>
@@ -19,13 +21,14 @@ struct backup_store {
     char dir[IO_PATH_MAX];
     char files_dir[IO_PATH_MAX];
     struct file *lock;
-    Tidemark__V1__BackupDescription *previous; /* owned; NULL: none */
+    /* The directory's existing backup; owned; NULL: none. */
+    Tidemark__V1__BackupDescription *previous;
     const Tidemark__V1__BackupDescription *next;
     bool *is_checked; /* for each file of 'next': it was hashed as it arrived */
 
-    struct file *partial; /* being written; NULL: none */
-    uint64_t position;    /* of that file in 'next' */
-    uint64_t size;        /* that it has so far */
+    struct file *partial; /* the file being written; NULL: none */
+    uint64_t position;    /* index of the partial file in next->files */
+    uint64_t size;        /* bytes in the partial file so far */
     struct content_hash hash;
 };
 
@@ -37,7 +40,7 @@ static enum err_code path_of(const struct backup_store *s, const char *name, con
     return io_join(path, s->files_dir, full, e);
 }
 
-/* 0: it is missing or unreadable. */
+/* Returns the size of a file, or 0 if it is missing or unreadable. */
 static uint64_t size_of(const struct backup_store *s, const char *name, const char *suffix)
 {
     char path[IO_PATH_MAX];
@@ -59,7 +62,8 @@ static void close_partial(struct backup_store *s)
 
 /* --- opening --- */
 
-/* The lock file marks a directory as ours. A data directory has a 'tsdb' too. */
+/* Checks that the directory is empty or a backup directory. The lock file identifies a backup. The
+ * 'tsdb' subdirectory cannot, because a data directory has one too. */
 static enum err_code check_owner(struct io *io, const char *dir, struct err *e)
 {
     struct io_name *names = NULL;
@@ -151,7 +155,8 @@ static bool is_part(const char *name)
     return strncmp(name, "part-", strlen("part-")) == 0;
 }
 
-/* A partial file is offered without its last byte, so that it always gets a piece to end it. */
+/* Returns how many bytes of a file the node need not send. A partial file is reported one byte
+ * short, so that a final piece always arrives and completes it. */
 static uint64_t size_present(const struct backup_store *s, const char *name)
 {
     uint64_t partial = size_of(s, name, PARTIAL);
@@ -209,7 +214,8 @@ enum err_code backup_store_begin(struct backup_store *s, const Tidemark__V1__Bac
     return ERR_OK;
 }
 
-/* Continues a file at 'offset'. A file that is too short under its own name continues too. */
+/* Opens a file to continue it at 'offset'. A truncated file that has its final name is first
+ * renamed to a partial file. */
 static enum err_code open_partial(struct backup_store *s, const char *name, uint64_t offset,
                                   struct err *e)
 {
@@ -419,7 +425,7 @@ enum err_code backup_store_verify(struct io *io, const char *dir,
         code = file_size(f, &size, e);
     }
     if (code == ERR_OK) {
-        file_forget(f, 0, size); /* the disk counts, and not the page cache */
+        file_forget(f, 0, size); /* verify the data on disk, not in the page cache */
         code = content_hash_file(f, size, NULL, &hash, e);
     }
     file_close(f);

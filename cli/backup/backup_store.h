@@ -19,32 +19,33 @@ struct backup_store;
  * a backup. ERR_STATE: another run uses it. */
 MUST_CHECK enum err_code backup_store_open(struct io *io, const char *dir,
                                            struct backup_store **out, struct err *e);
-void backup_store_close(struct backup_store *s); /* NULL is fine */
+void backup_store_close(struct backup_store *s); /* accepts NULL */
 
 /* Appends the field 'have' of a BackupRequest for each complete or partial part. */
 MUST_CHECK enum err_code backup_store_list(struct backup_store *s, struct buf *request,
                                            struct err *e);
-/* Borrows 'd' until the next begin or the close. *present gets the bytes that need no copy.
- * ERR_EXISTS: the directory has a backup of another cluster, or a newer one. */
+/* Begins to store the backup that 'd' describes. Borrows 'd' until the next begin or the close.
+ * *present gets the number of bytes that are already there. ERR_EXISTS: the directory has a newer
+ * backup, or a backup of another cluster. */
 MUST_CHECK enum err_code backup_store_begin(struct backup_store *s,
                                             const Tidemark__V1__BackupDescription *d,
                                             uint64_t *present, struct err *e);
-/* ERR_CORRUPT: the piece is out of order, or it completes a file whose hash is wrong. That file
- * is then removed. */
+/* Writes a piece of a file. ERR_CORRUPT: the piece is out of order, or it completes a file whose
+ * hash is wrong. That file is then removed. */
 MUST_CHECK enum err_code backup_store_put(struct backup_store *s, uint64_t file, uint64_t offset,
                                           struct bytes data, struct err *e);
-/* Checks the parts that were kept, and makes the new backup the one of this directory.
+/* Verifies the parts kept from earlier runs, and makes the new backup replace the previous one.
  * ERR_CORRUPT: a file is missing. ERR_NOT_FOUND: kept parts were corrupt and are now removed, so
  * another attempt copies them. */
 MUST_CHECK enum err_code backup_store_finish(struct backup_store *s, struct err *e);
 
 /* --- reading --- */
 
-/* ERR_NOT_FOUND: the directory has no complete backup. */
+/* Loads the description of a backup. ERR_NOT_FOUND: the directory has no complete backup. */
 MUST_CHECK enum err_code backup_store_describe(struct io *io, const char *dir,
                                                Tidemark__V1__BackupDescription **out,
                                                struct err *e);
-/* Reads all of one file and compares its size and hash. */
+/* Reads a whole file and compares its size and hash with the backup's description. */
 MUST_CHECK enum err_code backup_store_verify(struct io *io, const char *dir,
                                              const Tidemark__V1__BackupFile *file, struct err *e);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Opens the object store for a command, and prints the store's retries and warnings. */
 #include "cli/backup/cli_store.h"
 
 #include "io/io_posix.h"

@@ -6,8 +6,8 @@
 #include "cli/cli.h"
 #include "io/object_store.h"
 
-/* The caller owns the result. It makes no connection before its first request. It repeats a request
- * for as long as --timeout says, or for two minutes without that flag, and prints a note then. */
+/* Opens an object store, which the caller owns. The store connects at its first request. It retries
+ * a failed request, with a note, until --timeout expires, or for two minutes without that flag. */
 struct object_store *cli_store_open(struct cli *cli);
 
 #endif

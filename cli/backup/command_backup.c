@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark backup, backup verify */
+/* The commands `tidemark backup`, which copies a checkpoint to a directory or an S3 bucket, and
+ * `tidemark backup verify`. */
 #include <inttypes.h>
 #include <poll.h>
 
@@ -37,7 +38,8 @@ static enum cli_exit print_summary(const struct backup_progress *p,
 
 /* --- backup verify --- */
 
-/* 'series' is NULL for a directory, whose record has only the description. */
+/* Verifies every file of a backup. For a backup in a directory, 'series' is NULL and 'record' has
+ * only the description. */
 static enum cli_exit verify_files(struct cli *cli, const struct backup_series *series,
                                   const struct backup_record *record, bool prints)
 {
@@ -116,13 +118,16 @@ static enum cli_exit run_verify(struct cli *cli)
 
 struct copy {
     struct backup_progress progress;
-    struct backup_store *store; /* for a directory; or else these two */
+    /* Set for a target directory. For an S3 bucket, 'bucket' and 'upload' are set instead. */
+    struct backup_store *store;
     struct object_store *bucket;
     struct backup_upload *upload;
-    uint64_t rate;                              /* bytes a second; 0: no limit */
-    Tidemark__V1__BackupResponse *first;        /* of the last attempt; has the description */
-    Tidemark__V1__BackupRequest *short_request; /* of the running attempt; NULL: the long form */
-    enum err_code code;                         /* of the store */
+    uint64_t rate; /* bytes a second; 0: no limit */
+    /* First response of the latest attempt, with the backup's description. */
+    Tidemark__V1__BackupResponse *first;
+    /* The current request if it was shortened, else NULL. */
+    Tidemark__V1__BackupRequest *short_request;
+    enum err_code code; /* the result of storing the received data */
     struct err err;
 };
 
@@ -157,7 +162,8 @@ static enum err_code take_description(struct copy *c, struct bytes message, stru
                              : backup_store_begin(c->store, d, &c->progress.done, e);
 }
 
-/* The node sends no faster than the client reads. */
+/* Sleeps to keep to the rate limit. This also throttles the node, which sends no faster than the
+ * client reads. */
 static void keep_rate(const struct copy *c)
 {
     if (c->rate == 0) {
@@ -223,7 +229,8 @@ static enum err_code stream(struct copy *c, const struct buf *message,
     return code;
 }
 
-/* Asks for the description alone, and brings the request into the short form for it. */
+/* Fetches only the backup's description, and rewrites the request in the short form, which refers
+ * to that description. */
 static enum err_code shorten(struct copy *c, uint64_t index_min, struct buf *message, struct err *e)
 {
     struct buf question = {0};
@@ -264,7 +271,8 @@ static enum err_code attempt(struct copy *c, uint64_t index_min, struct err *e)
                              : backup_store_finish(c->store, e);
 }
 
-/* A stream that breaks continues on the next node, with the files that have arrived. */
+/* Copies a checkpoint. A broken stream resumes on the next node, and the files already received are
+ * kept. */
 static enum err_code copy_checkpoint(struct copy *c, uint64_t index_min, struct err *e)
 {
     struct cli *cli = c->progress.cli;
@@ -334,8 +342,9 @@ static void note_archived(const struct copy *c)
     }
 }
 
-/* The backup is good without its record, so a failure is only a warning. A cluster without a
- * majority can still be backed up, and must not hold the command for its whole timeout. */
+/* Records the backup in the cluster. The backup is valid without that, so a failure is only a
+ * warning. The timeout is short, because a cluster without a majority can be backed up but cannot
+ * record it. */
 static void record(struct cli *cli, const Tidemark__V1__BackupDescription *d, bool is_verified)
 {
     enum { RECORD_TIMEOUT_MS = 5000 };
@@ -367,7 +376,8 @@ static bool prunes(const struct cli *cli)
     return flag_is_set(cli->flags, "keep") || flag_list_count(cli->flags, "archive") > 0;
 }
 
-/* A run that fails here records nothing, so that the alert for an old backup reports it. */
+/* Verifies and prunes as requested, and then records the backup. After a failure nothing is
+ * recorded, so that the alert for an outdated backup fires. */
 static enum cli_exit conclude(const struct copy *c)
 {
     struct cli *cli = c->progress.cli;
@@ -438,7 +448,7 @@ static enum cli_exit run_backup(struct cli *cli)
         }
     }
     backup_store_close(c.store);
-    backup_upload_close(c.upload); /* pruning needs its lock */
+    backup_upload_close(c.upload); /* releases the lock, which pruning needs */
     object_store_close(c.bucket);
     if (is_copied) {
         exit = conclude(&c);

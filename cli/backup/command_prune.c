@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark backup list, backup prune */
+/* The commands `tidemark backup list` and `tidemark backup prune`, which removes old backups and
+ * the archive files that no kept backup needs. */
 #include <inttypes.h>
 
 #include "base/mem.h"
@@ -34,7 +35,8 @@ static struct record_writer *begin_list(struct cli *cli)
     return cli_list(cli, "backups", columns, sizeof columns / sizeof columns[0]);
 }
 
-/* A record that is corrupt or in an archive storage class does not hide the others. */
+/* Lists the backups in an S3 bucket. The list continues past a record that is corrupt or in an
+ * archive storage class. */
 static enum err_code list_series(struct cli *cli, const struct backup_series *s, struct err *e)
 {
     struct backup_record record;
@@ -91,11 +93,11 @@ static enum cli_exit run_list(struct cli *cli)
 
 struct pruning {
     struct cli *cli;
-    struct io *io; /* for the archives */
+    struct io *io; /* accesses the archive files */
     bool is_dry_run;
     struct backup_progress progress;
     struct backup_prune_result backups;
-    uint64_t archive_count; /* of the files that are removed */
+    uint64_t archive_count; /* number of archive files removed */
 };
 
 static enum err_code prune_series(struct pruning *p, const char *url, struct err *e)
@@ -104,7 +106,8 @@ static enum err_code prune_series(struct pruning *p, const char *url, struct err
     struct backup_series s;
     enum err_code code = backup_series_init(&s, store, url, !p->is_dry_run, e);
     if (code == ERR_OK) {
-        code = backup_series_check_place(url, e); /* a dry run has no lock */
+        /* A dry run took no lock, so check the location here. */
+        code = backup_series_check_place(url, e);
     }
     s.progress = backup_progress_add;
     s.context = &p->progress;
@@ -116,7 +119,7 @@ static enum err_code prune_series(struct pruning *p, const char *url, struct err
     return code;
 }
 
-/* A directory holds only one backup. */
+/* A directory holds only one backup, so that backup is verified and kept. */
 static enum err_code verify_directory(struct pruning *p, const char *dir, struct err *e)
 {
     Tidemark__V1__BackupDescription *d = NULL;
@@ -150,7 +153,8 @@ static enum err_code read_header(struct io *io, const char *path, struct archive
     return code;
 }
 
-/* *is_needed: the file is the cluster's, and a kept backup needs it. */
+/* Removes an archive file of this cluster, unless a kept backup needs it. In that case it sets
+ * *is_needed. */
 static enum err_code prune_file(struct pruning *p, const char *dir, const char *name,
                                 bool *is_needed, struct err *e)
 {
@@ -169,10 +173,10 @@ static enum err_code prune_file(struct pruning *p, const char *dir, const char *
         code = *is_needed || p->is_dry_run ? ERR_OK : io_unlink(p->io, path, e);
         p->archive_count += code == ERR_OK && !*is_needed ? 1 : 0;
     }
-    return code == ERR_NOT_FOUND ? ERR_OK : code; /* another pruning was faster */
+    return code == ERR_NOT_FOUND ? ERR_OK : code; /* a concurrent prune removed the file */
 }
 
-/* The oldest file goes first, so an interruption leaves no gap. */
+/* Removes archive files oldest first, so that an interruption leaves no gap. */
 static enum err_code prune_archive(struct pruning *p, const char *dir, bool only_lists,
                                    struct err *e)
 {
@@ -208,7 +212,8 @@ static enum err_code prune(struct pruning *p, struct err *e)
     p->io = bucket_io_io(archives);
     p->progress =
         (struct backup_progress){.cli = p->cli, .started_us = io_monotonic_us(io_posix())};
-    enum err_code code = prune_archives(p, true, e); /* a mistyped one fails before any change */
+    /* List only, so that a mistyped --archive fails before any change. */
+    enum err_code code = prune_archives(p, true, e);
     if (code == ERR_OK) {
         code = object_url_is(place) ? prune_series(p, place, e) : verify_directory(p, place, e);
         backup_progress_show(&p->progress, true);

@@ -31,18 +31,18 @@ enum {
 
 #define DURATION_MAX_MS (UINT64_C(366) * 24 * 3600 * 1000)
 
-/* One place for a request; 'in flight' so many for each connection. */
+/* A slot for one write request. Each connection has --in-flight workers. */
 struct worker {
     struct bench *bench;
     size_t connection;
-    size_t endpoint;    /* that the call went to */
+    size_t endpoint;    /* the endpoint of the current call */
     struct buf request; /* kept until it is answered with OK */
-    size_t rows;        /* in it; 0: none */
+    size_t rows;        /* rows in 'request'; 0: no request */
     bool busy;
-    uint64_t started_us;  /* the attempt */
-    uint64_t due_ms;      /* not before: after a failure */
-    uint64_t patience_ms; /* on the clock: when the request may fail no more */
-    unsigned failures;    /* in a row */
+    uint64_t started_us;  /* when the current attempt began */
+    uint64_t due_ms;      /* earliest time of the retry after a failure */
+    uint64_t patience_ms; /* deadline after which the request is not retried */
+    unsigned failures;    /* consecutive failed attempts */
 };
 
 struct bench {
@@ -50,20 +50,20 @@ struct bench {
     struct cli_table name;
     struct fleet *fleet; /* owned */
     uint64_t hosts;
-    uint64_t row_count; /* to be written */
+    uint64_t row_count; /* total rows to write */
     size_t batch_rows;
-    bool as_lines; /* of the line protocol */
-    uint64_t rate; /* rows a second; 0: all that goes */
+    bool as_lines; /* send the rows as line protocol */
+    uint64_t rate; /* rows per second; 0: unlimited */
     size_t connection_count;
-    struct grpc_channel *(*channels)[ENDPOINTS_MAX]; /* owned, by connection and endpoint */
+    struct grpc_channel *(*channels)[ENDPOINTS_MAX]; /* owned; indexed by connection and endpoint */
     struct worker *workers;                          /* owned */
     size_t worker_count;
-    size_t open_count; /* requests that are not answered with OK */
+    size_t open_count; /* requests that have not succeeded yet */
     bool introduced;   /* each host has a row, so all series have their tags */
     struct latency_histogram latency;
     uint64_t requests, rows, errors;
-    struct err failure;   /* ends the load */
-    struct random choice; /* of what questions are about */
+    struct err failure;   /* a fatal error, which stops the writes */
+    struct random choice; /* picks the hosts and time ranges of queries */
     uint64_t started_ms, ended_ms, shown_ms;
 };
 
@@ -86,7 +86,7 @@ static struct grpc_channel *channel_of(struct bench *b, const struct worker *w, 
     return *channel;
 }
 
-/* The node stores what it can of the lines: a bench wants all of them. */
+/* Fails the benchmark if the node rejected any line. The call itself succeeds even then. */
 static void on_message(void *context, struct bytes message)
 {
     const struct worker *w = context;
@@ -177,7 +177,7 @@ static void put_request(struct bench *b, size_t rows, struct buf *out)
     wire_end(out, mark);
 }
 
-/* The next rows for a worker without any; false: none now. */
+/* Builds the next request for an idle worker. Returns false if no rows may be sent now. */
 static bool take_rows(struct bench *b, struct worker *w, uint64_t now)
 {
     uint64_t next = fleet_row_next(b->fleet);
@@ -207,7 +207,8 @@ static void show_progress(struct bench *b, uint64_t now)
     (void)fflush(b->cli->err);
 }
 
-/* A request that failed is sent again: the same rows twice are the same rows. */
+/* Writes all rows. A failed request is sent again, which is safe because the writes are
+ * idempotent. */
 static enum err_code run_load(struct bench *b, struct err *e)
 {
     struct cluster *cluster = b->cli->cluster;
@@ -235,7 +236,7 @@ static enum err_code run_load(struct bench *b, struct err *e)
     return e->code;
 }
 
-/* --- before and after --- */
+/* --- setup and cleanup --- */
 
 static enum err_code call(struct bench *b, const char *path, struct bytes message, struct err *e)
 {
@@ -256,15 +257,16 @@ static enum err_code make_table(struct bench *b, struct err *e)
     cluster_pack(&database.base, &message);
     enum err_code code = call(b, "/tidemark.v1.Admin/CreateDatabase", buf_bytes(&message), e);
     buf_reset(&message);
-    if (code == ERR_OK || code == ERR_PERMISSION) { /* a table needs fewer rights */
+    /* The user may still be allowed to create a table. */
+    if (code == ERR_OK || code == ERR_PERMISSION) {
         size_t definition = wire_begin(&message, PB_CREATE_TABLE_REQUEST_DEFINITION);
         fleet_put_definition(b->name.database, b->name.table, &message);
         wire_end(&message, definition);
         wire_put_uint(&message, PB_CREATE_TABLE_REQUEST_IF_NOT_EXISTS,
                       flag_switch(b->cli->flags, "keep"));
         code = call(b, "/tidemark.v1.Admin/CreateTable", buf_bytes(&message), e);
-        /* Also after an attempt whose answer was lost: nothing tells a table that it made from
-         * one that was there before, with rows that are not ours to drop. */
+        /* Fail even if an earlier attempt lost its response. A table that it created cannot be told
+         * from an older table, whose rows the benchmark must not drop. */
         if (code == ERR_EXISTS) {
             (void)err_wrap(e,
                            "the benchmark would drop an existing table: write into it with --keep, "
@@ -276,7 +278,7 @@ static enum err_code make_table(struct bench *b, struct err *e)
     return code;
 }
 
-/* Not while lines are under way: they would make the table anew. */
+/* Waits for the calls in flight first, because a line protocol write would recreate the table. */
 static enum err_code drop_table(struct bench *b, struct err *e)
 {
     for (size_t i = 0; i < b->worker_count; i++) {
@@ -295,7 +297,8 @@ static enum err_code drop_table(struct bench *b, struct err *e)
     return code;
 }
 
-/* The leader, if it is one of the endpoints: other nodes would only pass writes on. */
+/* Makes the leader the current endpoint, if it is in the list. Other nodes would only forward the
+ * writes. */
 static void start_at_leader(struct bench *b)
 {
     struct endpoint_list *endpoints = cluster_endpoints(b->cli->cluster);
@@ -316,7 +319,7 @@ static void start_at_leader(struct bench *b)
     }
 }
 
-/* --- what came of it --- */
+/* --- results --- */
 
 #define LATENCY_COLUMNS                                                                            \
     "latency_us_mean", "latency_us_p50", "latency_us_p90", "latency_us_p99", "latency_us_p999",    \
@@ -333,7 +336,8 @@ static void put_figures(struct record_writer *w, const uint64_t *figures, size_t
     }
 }
 
-/* Into a document that goes on, or NULL: as a record of its own. */
+/* Prints the write statistics into the open JSON document, or as a separate record if 'json' is
+ * NULL. */
 static void print_load(struct bench *b, struct json_writer *json)
 {
     static const char *const columns[] = {
@@ -380,7 +384,8 @@ static void print_load(struct bench *b, struct json_writer *json)
     }
 }
 
-/* Again and again, each time about another host and other hours. */
+/* Runs one kind of query --queries times, each with a random host and time range, and prints the
+ * latencies. */
 static enum err_code ask(struct bench *b, size_t question, struct record_writer *w, struct err *e)
 {
     uint64_t times = flag_uint(b->cli->flags, "queries");
@@ -409,7 +414,8 @@ static enum err_code ask(struct bench *b, size_t question, struct record_writer 
     return ERR_OK;
 }
 
-/* The load, then the questions: in json one document, else with an empty line between. */
+/* Prints the write statistics, then runs and reports the queries. JSON output is one document.
+ * Other formats have an empty line between the two. */
 static enum err_code report(struct bench *b, struct err *e)
 {
     static const char *const columns[] = {"query", "requests", "rows", LATENCY_COLUMNS};
@@ -424,7 +430,7 @@ static enum err_code report(struct bench *b, struct err *e)
     if (json == NULL) {
         text_sink_char(&b->cli->out, '\n');
     }
-    (void)text_sink_flush(&b->cli->out); /* answers may take a while */
+    (void)text_sink_flush(&b->cli->out); /* the queries may take a while */
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < FLEET_QUESTIONS && code == ERR_OK; i++) {
         code = ask(b, i, w, e);

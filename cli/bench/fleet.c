@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Generates the benchmark's hosts, tags and random-walk metrics, and encodes them as write requests
+ * or line protocol. */
 #include "cli/bench/fleet.h"
 
 #include "base/check.h"
@@ -8,8 +10,8 @@
 #include "proto/wire.h"
 #include "proto/write_builder.h"
 
-/* Figures are kept in hundredths. A step is the difference of two numbers of 8
- * bits: mostly less than 1.00, never more than 2.55. */
+/* Metric values are stored in hundredths. A step of the random walk is the difference of two random
+ * 8-bit numbers: mostly less than 1.00, never more than 2.55. */
 enum { PRECISION = 3, FIGURE_MAX = 10000, STEP_BITS = 8, STEP_MASK = 255 };
 enum { STEPS_PER_WORD = 64 / (2 * STEP_BITS) };
 
@@ -25,7 +27,8 @@ static const char *const architectures[] = {"x86_64", "aarch64"};
 static const char *const teams[] = {"amber", "birch", "cedar", "dune"};
 static const char *const environments[] = {"production", "staging", "test"};
 
-/* Each host has one of 'count' values: from the list, else the prefix with a number. */
+/* A tag with 'count' possible values. They come from 'values', or else are 'prefix' plus a
+ * number. */
 struct fleet_tag {
     const char *name;
     const char *prefix;
@@ -48,7 +51,7 @@ static const struct fleet_tag tags[FLEET_TAGS] = {
 
 struct host {
     struct random random;
-    int32_t figures[FLEET_FIGURES]; /* hundredths, of its last row */
+    int32_t figures[FLEET_FIGURES]; /* metric values of the host's latest row, in hundredths */
 };
 
 struct fleet {
@@ -56,7 +59,7 @@ struct fleet {
     uint64_t host_count;
     uint64_t row_next;
     struct host *hosts;           /* owned */
-    struct write_builder request; /* its columns are the time, then the figures */
+    struct write_builder request; /* its columns are the time, then the metrics */
 };
 
 static struct random random_of_host(const struct fleet *f, uint64_t host)

@@ -26,18 +26,18 @@ enum { FLEET_STEP_MS = 10000, FLEET_FIGURES = 10, FLEET_TAGS = 10 };
 
 struct fleet;
 
-/* hosts > 0. The caller closes it. */
+/* 'hosts' must be positive. The caller closes the result. */
 struct fleet *fleet_open(uint64_t seed, uint64_t hosts);
-void fleet_close(struct fleet *f); /* NULL is fine */
-/* Rows made so far; the number of the next one. */
+void fleet_close(struct fleet *f); /* accepts NULL */
+/* Returns the number of rows generated so far, which is the number of the next row. */
 uint64_t fleet_row_next(const struct fleet *f);
 
-/* The definition, a tidemark.v1.TableDefinition. Appended, as everything here. */
+/* Appends the table's tidemark.v1.TableDefinition to 'out'. */
 void fleet_put_definition(const char *database, const char *table, struct buf *out);
-/* The next 'count' rows as a WriteRequest. count > 0. */
+/* Appends the next 'count' rows as a WriteRequest. 'count' must be positive. */
 void fleet_put_request(struct fleet *f, const char *database, const char *table, size_t count,
                        struct buf *out);
-/* The next 'count' rows as line protocol, times in nanoseconds. */
+/* Appends the next 'count' rows as line protocol, times in nanoseconds. */
 void fleet_put_lines(struct fleet *f, const char *measurement, size_t count, struct buf *out);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Defines the benchmark's five queries and encodes them as scan requests. */
 #include "cli/bench/fleet_query.h"
 
 #include <inttypes.h>
@@ -14,13 +15,14 @@ enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
 
 static const struct question {
     const char *name;
-    uint64_t span_ms; /* 0: all times */
+    uint64_t span_ms; /* length of the time range; 0: unbounded */
     bool one_host;
-    const char *where;     /* as scan_query.h reads it, or NULL */
-    const char *aggregate; /* likewise */
+    const char *where;     /* a condition in the syntax of scan_query.h, or NULL */
+    const char *aggregate; /* an aggregate in the syntax of scan_query.h, or NULL */
     uint64_t bucket_ms;
     const char *group_by; /* a tag, or NULL */
-    uint64_t newest;      /* so many, also from before the span; 0: all of it */
+    /* Return only this many newest results, even from before the time range. 0: no limit. */
+    uint64_t newest;
 } questions[FLEET_QUESTIONS] = {
     {.name = "last-point"},
     {.name = "single-group-by",

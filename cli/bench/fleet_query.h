@@ -21,8 +21,8 @@
 enum { FLEET_QUESTIONS = 5 };
 
 const char *fleet_query_name(size_t question);
-/* Appends the fields of a tidemark.v1.ScanRequest, all but database and table. The data has
- * 'steps' rows of each host; both above 0. */
+/* Appends the fields of a tidemark.v1.ScanRequest except database and table. The data has 'steps'
+ * rows per host. 'hosts' and 'steps' must be positive. */
 void fleet_query_put(size_t question, uint64_t hosts, uint64_t steps, struct random *choice,
                      struct buf *out);
 

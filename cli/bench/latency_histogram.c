@@ -1,24 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A log-linear latency histogram: each power of two is divided into 64 equal buckets. */
 #include "cli/bench/latency_histogram.h"
 
 #include <stddef.h>
 
 #include "base/check.h"
 
-/* Times below 2 * STEPS have a place each; above, the power of two and its step. */
+/* Returns the bucket of a latency. Each value below 2 * LATENCY_STEPS has its own bucket. Above
+ * that, each power of two has LATENCY_STEPS buckets. */
 static size_t place_of(uint64_t us)
 {
     if (us < 2 * LATENCY_STEPS) {
         return (size_t)us;
     }
     unsigned power = 63 - (unsigned)__builtin_clzll(us); /* at least 7 */
-    unsigned shift = power - 6;                          /* leaves 64 .. 127 */
+    unsigned shift = power - 6;                          /* us >> shift is in 64 .. 127 */
     size_t place = (size_t)shift * LATENCY_STEPS + (size_t)(us >> shift);
     size_t last = (size_t)LATENCY_POWERS * LATENCY_STEPS - 1;
     return place < last ? place : last;
 }
 
-/* The largest time that goes there. */
+/* Returns the largest latency in a bucket, in microseconds. */
 static uint64_t time_at(size_t place)
 {
     if (place < (size_t)2 * LATENCY_STEPS) {

@@ -16,7 +16,8 @@ struct latency_histogram {
 };
 
 void latency_add(struct latency_histogram *h, uint64_t us);
-/* The time that 'per_mille' of 1,000 did not exceed; 0 when nothing was counted. */
+/* Returns the latency in microseconds that 'per_mille' of 1,000 samples did not exceed, or 0
+ * without samples. */
 uint64_t latency_percentile(const struct latency_histogram *h, unsigned per_mille);
 uint64_t latency_mean(const struct latency_histogram *h);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The retry and failover loop of the client's unary and streaming gRPC calls. */
 #include "cli/client/cluster_client.h"
 
 #include <inttypes.h>
@@ -28,11 +29,11 @@ struct cluster {
 struct trial {
     struct cluster *cluster;
     uint64_t deadline_ms;
-    unsigned failures;  /* in a row */
-    size_t unreachable; /* of the user's endpoints, in a row, that could not be connected to */
+    unsigned failures;  /* consecutive failed attempts */
+    size_t unreachable; /* consecutive connection failures at endpoints that the user gave */
     bool ambiguous;
     struct err response; /* the last failure that a live node gave; ERR_OK: there was none */
-    size_t responder;    /* the endpoint of that node */
+    size_t responder;    /* the endpoint that gave 'response' */
 };
 
 enum err_code cluster_open(const struct cluster_options *options, struct cluster **out,
@@ -150,14 +151,14 @@ static struct trial begin_trial(struct cluster *c)
     return (struct trial){.cluster = c, .deadline_ms = cluster_now_ms(c) + c->timeout_ms};
 }
 
-/* On the loop's clock. */
+/* Returns the deadline of the next attempt, on the event loop's clock. */
 static uint64_t attempt_deadline_ms(const struct trial *t, enum cluster_manner manner)
 {
     uint64_t soon = cluster_now_ms(t->cluster) + QUICK_ATTEMPT_MS;
     return manner == CLUSTER_QUICK && soon < t->deadline_ms ? soon : t->deadline_ms;
 }
 
-/* Appends what a node's status says, such as how many voters the node reaches. */
+/* Appends a node's status message to the error, such as how many voters the node reaches. */
 static void explain(struct cluster *c, size_t endpoint, struct err *e)
 {
     struct grpc_call_request call = {.path = "/tidemark.v1.Admin/NodeStatus",
@@ -179,7 +180,8 @@ static void explain(struct cluster *c, size_t endpoint, struct err *e)
     buf_deinit(&reply);
 }
 
-/* A live node's response says more than the last attempt's failure to reach a dead node. */
+/* Sets the timeout error. It prefers a live node's last response, which is more informative than a
+ * failure to reach a dead node. */
 static void give_up(const struct trial *t, struct err *e)
 {
     if (t->response.code != ERR_OK) {
@@ -190,7 +192,8 @@ static void give_up(const struct trial *t, struct err *e)
     e->code = ERR_DEADLINE;
 }
 
-/* Whether to try again, after having waited; if not, 'e' tells the whole story. */
+/* Handles a failed attempt. Waits and returns true if the call should be retried. Otherwise 'e' has
+ * the final error. */
 static bool try_again(struct trial *t, size_t endpoint, const struct grpc_outcome *outcome,
                       struct err *e)
 {
@@ -200,7 +203,8 @@ static bool try_again(struct trial *t, size_t endpoint, const struct grpc_outcom
         return false;
     }
     t->ambiguous = t->ambiguous || retry_may_have_happened(outcome->status, outcome->no_effect);
-    /* A leader that an answer named may be dead while the one that named it is not. */
+    /* Count only the user's endpoints. A redirect may name a dead leader while the node that sent
+     * it is alive. */
     size_t given = endpoint < c->endpoints.given ? 1 : 0;
     t->unreachable = outcome->unprocessed ? t->unreachable + given : 0;
     t->failures++;
@@ -264,16 +268,16 @@ enum err_code cluster_call_repeating(struct cluster *c, const struct cluster_req
 /* One attempt at a stream. */
 struct stream {
     struct cluster *cluster;
-    struct grpc_client_call *call; /* NULL: it has ended */
+    struct grpc_client_call *call; /* NULL once the call has ended */
     cluster_take *take;
     void *context;
-    struct buf taken;       /* the message that it has */
-    bool working;           /* it has one; the call is paused meanwhile */
-    enum cluster_wish wish; /* what it said */
-    bool started;           /* a message came */
-    bool answered;          /* one that says more than that the server is at work */
-    bool used;              /* one that can't be taken back */
-    bool stopped;           /* by the owner */
+    struct buf taken;       /* copy of the message that take() is processing */
+    bool working;           /* take() is running; the call is paused meanwhile */
+    enum cluster_wish wish; /* the latest result of take() */
+    bool started;           /* a message has arrived */
+    bool answered;          /* a message other than an empty keepalive has arrived */
+    bool used;              /* take() has consumed a message, so the stream cannot restart */
+    bool stopped;           /* take() returned CLUSTER_STOP */
     uint64_t begun_ms;
     uint64_t heard_ms;
     struct grpc_outcome outcome;
@@ -303,14 +307,14 @@ static void done_message(void *context)
     s->heard_ms = cluster_now_ms(s->cluster);
     s->used = s->used || s->wish != CLUSTER_UNUSED;
     if (s->wish == CLUSTER_STOP) {
-        s->stopped = true; /* cancelled when the loop is back with us */
+        s->stopped = true; /* run_stream() cancels the call */
     } else {
         grpc_client_call_resume(s->call);
     }
 }
 
-/* The owner may write into a pipe that nobody reads for an hour (a pager): in a thread, so
- * that the loop turns, and the server hears from us. */
+/* Passes a message to take() on a worker thread. take() may block for long, such as on a pipe to a
+ * pager, and the event loop must keep the connection alive meanwhile. */
 static void on_message(void *context, struct bytes message)
 {
     struct stream *s = context;
@@ -337,7 +341,8 @@ static void on_done(void *context, const struct grpc_result *result)
                    result->leader == NULL ? "" : result->leader);
 }
 
-/* Until the stream ends, or nothing has come for 'patience_ms'. */
+/* Runs the event loop until the stream ends or times out. 'patience_ms' limits the wait for the
+ * first message. */
 static void run_stream(struct stream *s, uint64_t patience_ms)
 {
     struct cluster *c = s->cluster;
@@ -362,10 +367,11 @@ static void run_stream(struct stream *s, uint64_t patience_ms)
     }
 }
 
-/* Whether a stream that has failed may begin anew; 'begun' ones had before it. */
+/* Whether a failed stream may restart. *begun counts the attempts in which a node began to
+ * respond. */
 static bool may_begin_anew(struct trial *t, const struct stream *s, size_t *begun)
 {
-    /* Who asks for too much at once does so again, for as long as it takes each time. */
+    /* A request that exceeded a resource limit would exceed it again, after the same work. */
     if (s->stopped || s->used || s->outcome.status == GRPC_RESOURCE_EXHAUSTED) {
         return false;
     }
@@ -373,7 +379,8 @@ static bool may_begin_anew(struct trial *t, const struct stream *s, size_t *begu
         t->deadline_ms = cluster_now_ms(t->cluster) + t->cluster->timeout_ms;
         return ++*begun < t->cluster->endpoints.given;
     }
-    t->deadline_ms += s->heard_ms - s->begun_ms; /* for so long it said that it was at work */
+    /* Time covered by keepalives does not count toward the timeout. */
+    t->deadline_ms += s->heard_ms - s->begun_ms;
     return true;
 }
 
@@ -393,7 +400,7 @@ enum err_code cluster_stream(struct cluster *c, const struct cluster_request *re
             return e->code;
         }
         s.call = grpc_channel_call(channel, &call, &events, &s);
-        CHECK(s.call != NULL); /* it is the only one */
+        CHECK(s.call != NULL); /* the channel has no other call, so it cannot be full */
         run_stream(&s, c->timeout_ms / 2 + 1);
         buf_deinit(&s.taken);
         if (s.code == ERR_OK || !may_begin_anew(&trial, &s, &begun)) {
@@ -405,7 +412,7 @@ enum err_code cluster_stream(struct cluster *c, const struct cluster_request *re
     }
 }
 
-/* Of a scan's last message. */
+/* The row count from the last message of a scan. */
 struct row_count {
     bool done;
     uint64_t rows;

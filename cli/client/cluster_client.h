@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The cluster as a client sees it: any of its nodes answers; when one can't, the
- * request goes to another, following the leader that answers name (endpoint_list.h),
- * until it is answered, refused for what it is (retry.h), or time is up.
+/* A blocking gRPC client for a cluster, with failover. If a node cannot serve a request, the client
+ * tries the leader that the node names, or the next endpoint (endpoint_list.h). It stops at
+ * success, at a permanent error (retry.h) or at the timeout.
  *
- * When every endpoint in turn can't even be connected to, a call gives up at
- * once: nobody is there. When time is up, the error is the last response of a live node, with the
- * message of that node's status.
+ * A call fails at once if no endpoint accepts a connection. After a timeout, the error is the last
+ * response of a live node, with that node's status message.
  *
- * One thread. Blocks. */
+ * For use by one thread. */
 #ifndef TIDEMARK_CLI_CLIENT_CLUSTER_CLIENT_H
 #define TIDEMARK_CLI_CLIENT_CLUSTER_CLIENT_H
 
@@ -25,24 +24,24 @@ struct cluster;
 
 struct cluster_options {
     const char *endpoints;     /* "a:7070,b:7070" */
-    uint64_t timeout_ms;       /* of one call, all its attempts together */
+    uint64_t timeout_ms;       /* limit for one call, including all retries */
     const char *authorization; /* borrowed; as in struct grpc_channel_options */
 };
 
-/* ERR_INVALID: an address is bad. Connects to nobody yet. */
+/* Creates the client without connecting. Returns ERR_INVALID for a malformed address. */
 MUST_CHECK enum err_code cluster_open(const struct cluster_options *options, struct cluster **out,
                                       struct err *e);
-void cluster_close(struct cluster *c); /* NULL is fine */
+void cluster_close(struct cluster *c); /* accepts NULL */
 /* Makes all connections from now on with TLS. No call may be open. 'ca_file' and the errors are
  * as for tls_context_open_client(). */
 MUST_CHECK enum err_code cluster_use_tls(struct cluster *c, const char *ca_file, struct err *e);
-struct tls_context *cluster_tls(struct cluster *c); /* NULL: none */
-/* Whether a node has refused a call for missing or wrong credentials. NULL is fine. */
+struct tls_context *cluster_tls(struct cluster *c); /* NULL without TLS */
+/* Whether a node has refused a call for missing or wrong credentials. 'c' may be NULL. */
 bool cluster_login_has_failed(const struct cluster *c);
 
 enum cluster_manner {
-    CLUSTER_QUICK, /* an attempt that takes seconds is tried elsewhere */
-    CLUSTER_SLOW,  /* one attempt may take the whole time */
+    CLUSTER_QUICK, /* try another node if an attempt takes more than a few seconds */
+    CLUSTER_SLOW,  /* one attempt may use the whole timeout */
 };
 
 struct cluster_request {
@@ -51,74 +50,77 @@ struct cluster_request {
     enum cluster_manner manner;
 };
 
-/* *answer is appended to. *ambiguous (may be NULL): an earlier attempt may have taken effect,
- * so that an answer like "exists already" can be the echo of this very call.
- * ERR_UNAVAILABLE, ERR_DEADLINE: nobody could answer. Else the server's refusal. */
+/* Makes a call with retries and appends the response to *answer. *ambiguous (may be NULL) is set if
+ * an earlier attempt may have taken effect, so that this call itself may have caused an error such
+ * as "exists already". Returns ERR_UNAVAILABLE or ERR_DEADLINE if no node could respond, and
+ * otherwise the server's result. */
 MUST_CHECK enum err_code cluster_call(struct cluster *c, const struct cluster_request *request,
                                       struct buf *answer, bool *ambiguous, struct err *e);
-/* The same, but once an attempt may have taken effect, the next ones send 'repeat'. */
+/* Like cluster_call(), but once an attempt may have taken effect, the next ones send 'repeat'. */
 MUST_CHECK enum err_code cluster_call_repeating(struct cluster *c,
                                                 const struct cluster_request *request,
                                                 struct bytes repeat, struct buf *answer,
                                                 bool *ambiguous, struct err *e);
-/* The same with messages. *answer is the caller's: protobuf_c_message_free_unpacked(). */
+/* Like cluster_call(), with protobuf-c messages. The caller frees *answer with
+ * protobuf_c_message_free_unpacked(). */
 MUST_CHECK enum err_code cluster_ask(struct cluster *c, const char *path,
                                      const ProtobufCMessage *request,
                                      const ProtobufCMessageDescriptor *answer_type,
                                      ProtobufCMessage **answer, struct err *e);
 /* Replaces *session by a new one, and closes the old one unless that is 0. */
 MUST_CHECK enum err_code cluster_open_session(struct cluster *c, uint64_t *session, struct err *e);
-/* A change that must take effect once: its message gets an id (field 1) of a new session in
- * front, so that an attempt that is repeated elsewhere gets the first answer. *ambiguous as
- * above. */
+/* Sends a change that must be applied at most once. The message is prefixed with an id (field 1)
+ * from a new session, so that a retry on any node gets the original response. *ambiguous is as for
+ * cluster_call(). */
 MUST_CHECK enum err_code cluster_ask_once(struct cluster *c, const struct cluster_request *request,
                                           const ProtobufCMessageDescriptor *answer_type,
                                           ProtobufCMessage **answer, bool *ambiguous,
                                           struct err *e);
-/* One attempt at one endpoint, nowhere else. */
+/* Makes one attempt at the given endpoint, without retry or failover. */
 MUST_CHECK enum err_code cluster_ask_one(struct cluster *c, size_t endpoint,
                                          const struct cluster_request *request,
                                          const ProtobufCMessageDescriptor *answer_type,
                                          ProtobufCMessage **answer, struct err *e);
-/* The same with an empty request. */
+/* Like cluster_ask_one(), with an empty request. */
 MUST_CHECK enum err_code cluster_ask_at(struct cluster *c, size_t endpoint, const char *path,
                                         const ProtobufCMessageDescriptor *answer_type,
                                         ProtobufCMessage **answer, struct err *e);
 
-/* What a message of a stream means for the rest of it. */
+/* What a stream's callback returns for each message. */
 enum cluster_wish {
-    CLUSTER_STOP,   /* no more: ERR_CANCELLED */
-    CLUSTER_GO_ON,  /* something is used: the answer can't begin anew */
-    CLUSTER_UNUSED, /* go on; another server may begin anew */
+    CLUSTER_STOP,   /* cancel the stream with ERR_CANCELLED */
+    CLUSTER_GO_ON,  /* continue; output was consumed, so the stream cannot restart */
+    CLUSTER_UNUSED, /* continue; the stream may still restart on another node */
 };
 
 typedef enum cluster_wish cluster_take(void *context, struct bytes message);
 
-/* A stream. 'take' is called from another thread while this one waits, one message after the
- * other, and may take its time. Tried elsewhere as long as nothing is used, but where the
- * server was at work already, no more often than there are servers. The timeout is the
- * longest silence of the server, not the whole. */
+/* Makes a server-streaming call. 'take' runs on another thread, for one message at a time, and may
+ * block. A failed stream restarts on another node as long as 'take' has consumed nothing. Attempts
+ * in which a node began to respond are limited to the number of endpoints. The timeout limits the
+ * silence between messages, not the whole call. */
 MUST_CHECK enum err_code cluster_stream(struct cluster *c, const struct cluster_request *request,
                                         cluster_take *take, void *context, struct err *e);
-/* The stream of a scan, a tidemark.v1.ScanRequest, of which only the number of rows counts. */
+/* Runs 'scan', an encoded tidemark.v1.ScanRequest, and returns only the number of rows. */
 MUST_CHECK enum err_code cluster_count_rows(struct cluster *c, struct bytes scan, uint64_t *rows,
                                             struct err *e);
 
-/* Packs into 'out', which is appended to. */
+/* Appends the encoded message to 'out'. */
 void cluster_pack(const ProtobufCMessage *message, struct buf *out);
-/* ERR_CORRUPT: not such a message. */
+/* Decodes a message. Returns ERR_CORRUPT if it is not a valid message of 'type'. */
 MUST_CHECK enum err_code cluster_unpack(const ProtobufCMessageDescriptor *type, struct bytes packed,
                                         ProtobufCMessage **out, struct err *e);
 
 /* --- for commands that keep many calls in flight --- */
 
 struct endpoint_list *cluster_endpoints(struct cluster *c);
-/* Opened when first asked for; the cluster's. NULL: no socket could be had, see 'e'. */
+/* Returns the channel to an endpoint, and opens it on first use. 'c' owns the channel. Returns NULL
+ * and sets 'e' if no socket is available. */
 struct grpc_channel *cluster_channel(struct cluster *c, size_t endpoint, struct err *e);
 struct grpc_blocking *cluster_loop(struct cluster *c);
 uint64_t cluster_now_ms(struct cluster *c);
-/* Later calls take at most so long, even if the options allow more. */
+/* Lowers the timeout of later calls to at most 'timeout_ms'. */
 void cluster_limit_timeout(struct cluster *c, uint64_t timeout_ms);
-void cluster_wait(struct cluster *c, uint64_t ms); /* runs callbacks meanwhile */
+void cluster_wait(struct cluster *c, uint64_t ms); /* runs the event loop while it waits */
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Asks the endpoints for the cluster status, and prefers the response of an active member, whose
+ * configuration is current. */
 #include "cli/client/cluster_view.h"
 
 #include <stdio.h>
@@ -16,7 +18,7 @@ static bool is_active_member(const Tidemark__V1__NodeStatusResponse *n)
            (n->role == TIDEMARK__V1__ROLE__ROLE_FOLLOWER && n->leader_id != 0);
 }
 
-/* A node lists itself first. */
+/* The first node in a response is the node that sent it. */
 static bool is_from_active_member(const Tidemark__V1__ClusterStatusResponse *r)
 {
     return r->n_nodes > 0 && is_active_member(r->nodes[0]);

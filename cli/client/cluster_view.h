@@ -28,7 +28,8 @@ struct cluster_view_missing {
 MUST_CHECK enum err_code cluster_view_ask_once(struct cluster *c,
                                                Tidemark__V1__ClusterStatusResponse **out,
                                                struct cluster_view_missing *missing, struct err *e);
-/* The same for the command's cluster, with the usual retries if no endpoint responds. */
+/* Like cluster_view_ask_once() for the command's cluster, with the usual retries if no endpoint
+ * responds. */
 MUST_CHECK enum err_code cluster_view_ask(struct cli *cli,
                                           Tidemark__V1__ClusterStatusResponse **out, struct err *e);
 /* Makes a node that leads or follows a leader the next to be asked, if an endpoint has one. For

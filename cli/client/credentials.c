@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Loads the client's password or token from a file, the environment or a prompt, and builds the
+ * authorization header. */
 #include "cli/client/credentials.h"
 
 #include <signal.h>
@@ -50,7 +52,7 @@ static enum err_code load_token(const struct credentials_source *s, struct crede
     if (code != ERR_OK) {
         return err_wrap(e, "cannot read the token");
     }
-    /* Unlike a password, a token has no blanks, so those around it come from copying it. */
+    /* Trim the blanks that copy and paste may leave. Unlike a password, a token contains none. */
     const char *start = out->token + strspn(out->token, " \t");
     size_t size = 0;
     while (start[size] > ' ' && start[size] <= '~') {

@@ -8,12 +8,13 @@
 #include "base/limits.h"
 #include "io/secret_file.h"
 
-/* NULL: not given. A file takes precedence over a secret itself. */
+/* Where a login comes from. A field is NULL if it is not given. A file takes precedence over a
+ * password or token given directly. */
 struct credentials_source {
     const char *user;
     const char *password_file, *password;
     const char *token_file, *token;
-    bool may_prompt; /* for the password of a user that has none */
+    bool may_prompt; /* prompt for the password if only a user is given */
 };
 
 /* All texts are empty without a login. Either 'token' or 'user' and 'password' are set. */
@@ -21,10 +22,11 @@ struct credentials {
     char user[LIMIT_NAME_SIZE_MAX + 1];
     char password[SECRET_FILE_SIZE_MAX + 1];
     char token[SECRET_FILE_SIZE_MAX + 1];
-    char authorization[2 * SECRET_FILE_SIZE_MAX]; /* the value of that header */
+    char authorization[2 * SECRET_FILE_SIZE_MAX]; /* value of the authorization header */
 };
 
-/* ERR_INVALID: the parts do not fit together. Other errors are those of secret_file_read(). */
+/* Loads the login. Returns ERR_INVALID if the given user, password and token do not fit together,
+ * or an error of secret_file_read(). */
 MUST_CHECK enum err_code credentials_load(const struct credentials_source *source,
                                           struct credentials *out, struct err *e);
 

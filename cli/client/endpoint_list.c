@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses --endpoints, and chooses the endpoint to try after a failure. */
 #include "cli/client/endpoint_list.h"
 
 #include <stdio.h>
@@ -78,7 +79,7 @@ void endpoint_list_failed(struct endpoint_list *l, size_t i, const char *leader)
         return;
     }
     if (i != l->current) {
-        return; /* an attempt from before the last change */
+        return; /* the list has already moved on from this endpoint */
     }
     l->turn = i < l->given ? (i + 1) % l->given : (l->turn + 1) % l->given;
     l->current = l->turn;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Heuristics that detect likely mistakes in --tags and --where, such as stray quotes or two filters
+ * in one flag. */
 #include "cli/client/filter_review.h"
 
 #include <stdio.h>
@@ -12,7 +14,7 @@
 
 enum { SHOWN_SIZE_MAX = 80 };
 
-/* The precision with which a message prints a piece of the user's text. */
+/* Returns the printf precision that limits how much of the user's text a message quotes. */
 static int shown(struct bytes b)
 {
     return b.size > SHOWN_SIZE_MAX ? SHOWN_SIZE_MAX : (int)b.size;
@@ -23,7 +25,8 @@ static bool is_one_of(uint8_t c, const char *set)
     return c != '\0' && strchr(set, c) != NULL;
 }
 
-/* Returns the size of the "and", "or" or sign at 'p', or 0. p[-1] must be readable. */
+/* Returns the size of the "and", "or", "&&", "||", comma or semicolon at 'p', or 0. p[-1] must be
+ * readable. */
 static size_t joiner_size(const char *p)
 {
     if (strncmp(p, "&&", 2) == 0 || strncmp(p, "||", 2) == 0) {
@@ -82,7 +85,8 @@ static void note_value(struct filter_doubt *d, struct bytes value, const char *a
                    value.size == 0 ? "" : (const char *)value.data, advice);
 }
 
-/* 'typed_size' is the size of the value with its escapes. NULL: the value is plain. */
+/* Returns advice about a suspicious tag value, or NULL. 'typed_size' is the size of the value with
+ * its escapes. */
 static const char *tag_advice(struct bytes value, size_t typed_size)
 {
     if (value.size == 0) {
@@ -164,7 +168,7 @@ static bool has_name(const Tidemark__V1__TableDefinition *t, struct bytes name)
     return found;
 }
 
-/* One of the two flags. */
+/* Describes --tags or --where. */
 struct filter_flag {
     const char *name;
     struct filter_doubt (*review)(const char *text);

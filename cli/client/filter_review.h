@@ -13,11 +13,11 @@
 #include "base/err.h"
 #include "cli/cli.h"
 
-/* The views point into the reviewed text. */
+/* A finding about one filter. 'joiner' and 'name' point into the reviewed text. */
 struct filter_doubt {
-    char note[ERR_TEXT_SIZE]; /* empty: the text is plain */
-    struct bytes joiner;      /* what stands before a second filter: "or", ","; empty: none */
-    struct bytes name;        /* the tag or column of that filter */
+    char note[ERR_TEXT_SIZE]; /* a note for the user; empty: nothing suspicious */
+    struct bytes joiner; /* the text before a second filter, such as "or" or ","; empty: none */
+    struct bytes name;   /* the tag or column of the second filter */
 };
 
 /* 'text' is one value of --tags, or of --where. */

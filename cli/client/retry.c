@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maps gRPC status codes to retry decisions, and computes the backoff delay. */
 #include "cli/client/retry.h"
 
 #include "base/backoff.h"

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses --from, --until and --tags, and encodes them as the row filter of a scan or delete
+ * request. */
 #include "cli/client/row_selection.h"
 
 #include <string.h>
@@ -9,7 +11,8 @@
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 
-/* Who names a year means no second of 1970, and would delete all rows. */
+/* Rejects a short date such as 2026. Read as seconds since 1970, it could make a delete remove all
+ * rows. */
 static const struct time_format time_format = {.kind = TIME_AUTO, .short_dates = true};
 
 enum { MS_NS = 1000000 };
@@ -37,7 +40,7 @@ static bool read_integer(const char *text, int64_t *out)
     return is_good;
 }
 
-/* The first stored time that is not before the text. */
+/* Parses a time into the table's unit, rounding up to the next value that the table can store. */
 static enum err_code read_time(const Tidemark__V1__TableDefinition *table, const char *text,
                                int64_t *out, struct err *e)
 {
@@ -88,7 +91,8 @@ const char *row_selection_take_value(const char *p, struct buf *value)
     return p;
 }
 
-/* "NAME=A,B": any of these; "NAME=": only where the tag has no value. */
+/* Encodes one --tags filter. "NAME=A,B" matches either value, and "NAME=" matches series whose tag
+ * is null. */
 static enum err_code put_filter(const char *text, struct buf *out, struct err *e)
 {
     const char *equals = strchr(text, '=');

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which rows a command means: --from, --until and --tags, as fields of a ScanRequest
- * or DeleteRequest, which have the same numbers for them; and of which table, as the times
- * are in its unit. */
+/* Encodes --from, --until and --tags as fields of a ScanRequest or DeleteRequest, which use the
+ * same field numbers. Times are converted to the table's unit. */
 #ifndef TIDEMARK_CLI_CLIENT_ROW_SELECTION_H
 #define TIDEMARK_CLI_CLIENT_ROW_SELECTION_H
 
@@ -10,7 +9,7 @@
 #include "cli/flag_set.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 
-/* Of --tags alone. */
+/* The definition of the --tags flag. */
 #define ROW_SELECTION_TAGS_FLAG                                                                    \
     {.name = "tags",                                                                               \
      .type = FLAG_LIST,                                                                            \
@@ -30,17 +29,18 @@
          .help = "end of the time range, exclusive"},                                              \
         ROW_SELECTION_TAGS_FLAG
 
-/* A value of --from or --until, in nanoseconds. Errors as time_text_parse(). */
+/* Parses a value of --from or --until into nanoseconds. Errors are as for time_text_parse(). */
 MUST_CHECK enum err_code row_selection_read_ns(const char *text, int64_t *out, struct err *e);
 
-/* What can be seen without the table. ERR_INVALID names the flag. */
+/* Validates the flags as far as possible without the table's definition. ERR_INVALID names the
+ * flag. */
 MUST_CHECK enum err_code row_selection_check(const struct flag_set *flags, struct err *e);
-/* Appends the fields. */
+/* Appends the time range and the tag filters to 'request'. */
 MUST_CHECK enum err_code row_selection_put(const struct flag_set *flags,
                                            const Tidemark__V1__TableDefinition *table,
                                            struct buf *request, struct err *e);
 
-/* --tags alone. */
+/* Appends only the --tags filters to 'request'. */
 MUST_CHECK enum err_code row_selection_put_tags(const struct flag_set *flags, struct buf *request,
                                                 struct err *e);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes and validates the protobuf encoding of a ScanResponse, and gives access to its values by
+ * column and row. */
 #include "cli/client/scan_message.h"
 
 #include "base/check.h"
@@ -7,7 +9,8 @@
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
 
-enum { FIELD_LIMIT = PB_COLUMN_UINT64_VALUES + 1 }; /* above all known fields of a Column */
+/* Above the highest known field number of a Column. */
+enum { FIELD_LIMIT = PB_COLUMN_UINT64_VALUES + 1 };
 
 void scan_message_deinit(struct scan_message *m)
 {
@@ -43,7 +46,7 @@ static void read_column(struct scan_message *m, struct cursor *outer, struct byt
         case PB_COLUMN_DOUBLE_VALUES:
         case PB_COLUMN_BOOL_VALUES:
         case PB_COLUMN_FLOAT_VALUES:
-            values[f.number] = wire_bytes(&in, &f); /* packed, in one piece */
+            values[f.number] = wire_bytes(&in, &f); /* a packed array, sent as a single field */
             break;
         case PB_COLUMN_STRING_VALUES:
             add_string(m, wire_bytes(&in, &f));
@@ -144,7 +147,7 @@ static void read_field(struct scan_message *m, struct cursor *in, const struct w
     }
 }
 
-/* --- what must hold of the whole --- */
+/* --- consistency checks of the whole message --- */
 
 static bool column_fits(const struct scan_message *m, size_t i)
 {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses the text of --where and --aggregate, and encodes it in a scan request. */
 #include "cli/client/scan_query.h"
 
 #include <stdio.h>
@@ -11,7 +12,7 @@
 /* --- conditions --- */
 
 static const struct operator_name {
-    const char *text; /* longer ones before those that they begin with */
+    const char *text; /* an operator is listed before its prefixes: "<=" before "<" */
     Tidemark__V1__Comparison comparison;
 } operators[] = {
     {"==", TIDEMARK__V1__COMPARISON__EQUAL},
@@ -34,7 +35,7 @@ static const struct operator_name *find_operator(const char *at)
     return NULL;
 }
 
-/* Takes "... is null" off the end of a text. */
+/* Removes a suffix such as " is null" from *b. Returns false if the suffix is not there. */
 static bool take_end(struct bytes *b, const char *end)
 {
     size_t size = strlen(end);
@@ -99,7 +100,7 @@ static const char *const functions[] = {
     [TIDEMARK__V1__FUNCTION__LAST] = "last",   [TIDEMARK__V1__FUNCTION__STDDEV] = "stddev",
 };
 
-/* 0: there is none of that name. */
+/* Returns the number of the aggregate function, or 0 for an unknown name. */
 static size_t find_function(struct bytes name)
 {
     for (size_t i = 1; i < sizeof functions / sizeof functions[0]; i++) {
@@ -110,7 +111,8 @@ static size_t find_function(struct bytes name)
     return 0;
 }
 
-/* Up to the ")" before a comma or the end: a column's name may have both within. */
+/* Finds the ")" that ends an aggregate: the first one followed by a comma or the end of the text. A
+ * column name may itself contain ")" and ",". */
 static size_t find_end(const char *text)
 {
     const char *p = text;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a person asks of a scan, in text, as fields of a tidemark.v1.ScanRequest.
+/* Parses the conditions and aggregates that a user types into fields of a tidemark.v1.ScanRequest.
  *
  *   condition:   COLUMN OPERATOR VALUE | COLUMN is null | COLUMN is not null
  *   operator:    = == != <> < <= > >=; blanks around it don't count
- *   value:       as of tags; in '...' or "..." also with blanks at its ends
+ *   value:       written like a tag value; '...' or "..." keeps blanks at its ends
  *   aggregates:  FUNCTION(COLUMN),...   count, sum, avg, min, max, first, last, stddev
- *                count, count() and count(*) are all rows */
+ *                count, count() and count(*) all count the rows */
 #ifndef TIDEMARK_CLI_CLIENT_SCAN_QUERY_H
 #define TIDEMARK_CLI_CLIENT_SCAN_QUERY_H
 
@@ -16,9 +16,10 @@
 #include "base/err.h"
 #include "base/limits.h"
 
-enum { SCAN_COLUMN_NAME_SIZE = LIMIT_SCHEMA_NAME_SIZE_MAX + 17 }; /* "stddev(...)" included */
+/* Leaves space for a function name, as in "stddev(...)". */
+enum { SCAN_COLUMN_NAME_SIZE = LIMIT_SCHEMA_NAME_SIZE_MAX + 17 };
 
-/* As the answer names its column. */
+/* The name of an aggregate's column in the response. */
 struct scan_aggregate_name {
     char text[SCAN_COLUMN_NAME_SIZE];
 };
@@ -28,10 +29,11 @@ struct bytes scan_condition_value(const char *text);
 /* Removes a pair of quotes around the whole of 'b'. */
 struct bytes scan_unquote(struct bytes b);
 
-/* Appends the field 'where'. ERR_INVALID: it is no condition. */
+/* Parses a condition and appends it as the field 'where'. Returns ERR_INVALID if it is
+ * malformed. */
 MUST_CHECK enum err_code scan_put_condition(struct buf *request, const char *text, struct err *e);
-/* Takes the next aggregate off *text and appends the field 'aggregates'; *text is "" after the
- * last. ERR_INVALID: it is none. */
+/* Parses the next aggregate in *text, advances *text, and appends the field 'aggregates'. *text is
+ * "" after the last aggregate. Returns ERR_INVALID if it is malformed. */
 MUST_CHECK enum err_code scan_put_aggregate(struct buf *request, const char **text,
                                             struct scan_aggregate_name *name, struct err *e);
 

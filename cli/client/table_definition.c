@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Lists and looks up tables through ListTables, and parses the column, tag and retention flags of
+ * the table commands. */
 #include "cli/client/table_definition.h"
 
 #include <string.h>
@@ -60,7 +62,8 @@ enum err_code table_list(struct cli *cli, const Tidemark__V1__ListTablesRequest 
     return code;
 }
 
-/* The list has only the tables on which the user has a right. */
+/* Reports a missing table and suggests a similar name. The user may just lack rights on it, because
+ * the list omits such tables. */
 static enum err_code no_table(const struct cli *cli, const struct cli_table *name,
                               const Tidemark__V1__ListTablesResponse *answer, struct err *e)
 {
@@ -79,8 +82,8 @@ static enum err_code no_table(const struct cli *cli, const struct cli_table *nam
                    has_login ? ", or the user has no right on it" : "");
 }
 
-/* Asks for the table alone, or for 'all' of its database, which may take many megabytes.
- * out->table is NULL where it is not among them. */
+/* Fetches one table's definition, or with 'all' those of its whole database, which may take many
+ * megabytes. out->table is NULL if the table is not found. */
 static enum err_code ask_for(struct cli *cli, const struct cli_table *name, bool all, bool stale,
                              struct table_lookup *out, struct err *e)
 {
@@ -112,7 +115,7 @@ enum err_code table_lookup(struct cli *cli, const struct cli_table *name, bool s
                            struct table_lookup *out, struct err *e)
 {
     enum err_code code = ask_for(cli, name, false, stale, out, e);
-    if (code == ERR_OK && out->table == NULL) { /* another one may have been meant */
+    if (code == ERR_OK && out->table == NULL) { /* list all tables, to suggest a similar name */
         table_lookup_deinit(out);
         code = ask_for(cli, name, true, stale, out, e);
     }
@@ -154,11 +157,11 @@ void table_lookup_deinit(struct table_lookup *l)
 
 /* --- definitions in flags --- */
 
-/* "name:type:word:word" */
+/* A column or tag definition split at its colons: "name:type:word:word". */
 struct parts {
     struct bytes items[8];
     size_t count;
-    enum value_type type; /* items[1] */
+    enum value_type type; /* parsed from items[1] */
     uint32_t size_max;
 };
 
@@ -229,7 +232,8 @@ static enum err_code put_column(struct buf *out, uint32_t field, const char *tex
     return ERR_OK;
 }
 
-/* 'added': to a table with rows, where it can't be not null. */
+/* Encodes a tag definition. 'added' means that the table exists. The tag is then nullable, because
+ * existing rows lack it. */
 static enum err_code put_tag(struct buf *out, uint32_t field, const char *text, bool added,
                              struct err *e)
 {

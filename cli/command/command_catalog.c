@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark db create, alter, drop, list; table create, alter, drop, list, describe */
+/* The commands `tidemark db create|alter|drop|list` and `tidemark table
+ * create|alter|drop|list|describe`. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -13,7 +14,7 @@
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/wire.h"
 
-/* Null: rows are kept for ever. */
+/* Prints a retention, or null if rows never expire. */
 static void put_retention(struct record_writer *w, uint64_t ms)
 {
     char text[DURATION_TEXT_SIZE];
@@ -24,7 +25,8 @@ static void put_retention(struct record_writer *w, uint64_t ms)
     }
 }
 
-/* For a command that has succeeded and has left an existing retention as it was. */
+/* Warns if an existing database or table has kept a shorter retention than --retention asked
+ * for. */
 static void warn_of_kept_retention(struct cli *cli, const char *kind, const char *name,
                                    uint64_t kept_ms)
 {
@@ -272,7 +274,7 @@ static enum cli_exit run_table_drop(struct cli *cli)
 
 static void put_storage(struct record_writer *w, const Tidemark__V1__TableStorage *s)
 {
-    if (s == NULL) { /* an older node */
+    if (s == NULL) { /* an older node sends no storage statistics */
         record_null(w);
         record_null(w);
         record_null(w);
@@ -283,7 +285,8 @@ static void put_storage(struct record_writer *w, const Tidemark__V1__TableStorag
     }
 }
 
-/* A script may count the fields of CSV, so that has the kind only where there are other kinds. */
+/* Whether to print the table kind. CSV omits that column if all tables are replacing tables,
+ * because scripts may rely on the number of fields. */
 static bool shows_kinds(const struct cli *cli, const Tidemark__V1__ListTablesResponse *answer)
 {
     bool shows = cli->format != FORMAT_CSV;
@@ -354,7 +357,7 @@ static enum cli_exit run_table_list(struct cli *cli)
     return cli_done(cli);
 }
 
-/* "double", "string(100)", "varchar(100)", or a type that only SQL can read. */
+/* Prints a type: "double", "string(100)", "varchar(100)", or a type that only SQL can read. */
 static void put_type(struct record_writer *w, enum value_type type, uint32_t size_max,
                      uint32_t characters_max, const char *sql_type)
 {

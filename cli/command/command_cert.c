@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark cert create */
+/* The command `tidemark cert create`, which creates a node's TLS certificate and, if needed, a
+ * CA. */
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -29,8 +30,9 @@ static enum err_code read_pem(const char *dir, const char *name, struct buf *out
     return io_read_file(io_posix(), path, PEM_SIZE_MAX, out, e);
 }
 
-/* No other user can ever read a key, and a node that reloads never sees half a file. A replaced
- * file keeps its owner, so that the node can read what root has renewed. */
+/* Writes a PEM file through a private temporary file, so that other users can never read a key and
+ * a reloading node never sees a partial file. A replaced file keeps its owner, so that the node can
+ * read a file that root has renewed. */
 static enum err_code write_pem(const char *dir, const char *name, const struct buf *text,
                                mode_t mode, struct err *e)
 {
@@ -45,7 +47,7 @@ static enum err_code write_pem(const char *dir, const char *name, const struct b
     }
     struct stat old;
     bool keeps_owner = geteuid() == 0 && stat(path, &old) == 0;
-    errno = ENOSPC; /* the cause of a short write */
+    errno = ENOSPC; /* reported after a short write, which sets no errno */
     bool good = (!keeps_owner || fchown(fd, old.st_uid, old.st_gid) == 0) &&
                 fchmod(fd, mode) == 0 && write(fd, text->data, text->size) == (ssize_t)text->size &&
                 fsync(fd) == 0 && rename(temporary, path) == 0;
@@ -60,7 +62,7 @@ static enum err_code write_pem(const char *dir, const char *name, const struct b
 
 struct creation {
     const char *dir;
-    const char *ca_dir; /* NULL: the CA is new */
+    const char *ca_dir; /* NULL: create a new CA */
     struct tls_pair ca, node;
 };
 
@@ -97,7 +99,7 @@ static enum err_code write_all(const struct creation *c, struct err *e)
     return good ? io_sync_dir(io_posix(), c->dir, e) : e->code;
 }
 
-/* A ca.crt that was there already may lack the CA of --ca. */
+/* Checks that a node can load the files. An existing ca.crt may lack the CA of --ca. */
 static enum err_code verify(const char *dir, struct err *e)
 {
     struct tls_context *tls = NULL;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The commands of the change stream: tidemark changes, and tidemark slot create, list and drop.
  *
- * A client cannot call while it takes a stream. To confirm what it has printed, "changes" therefore
- * ends the stream between two LSNs, advances the slot, and opens a new stream. After a failover it
- * continues in the same way, and skips the changes that it has already printed. */
+ * The client cannot make another call while it reads a stream. To confirm what it has printed,
+ * "changes" therefore ends the stream between two LSNs, advances the slot, and opens a new stream.
+ * After a failover it continues in the same way, and skips the changes that it has already
+ * printed. */
 #include <signal.h>
 
 #include "base/lsn.h"
@@ -20,7 +21,8 @@ static volatile sig_atomic_t interrupted;
 
 /* --- slots --- */
 
-/* 'echo' is the error that a lost earlier attempt of the same request causes. */
+/* Sends a slot request. The error 'echo' counts as success if an earlier attempt, whose response
+ * was lost, may have caused it. */
 static enum err_code change_slot(struct cli *cli, const char *path, const ProtobufCMessage *request,
                                  enum err_code echo, uint64_t *lsn, struct err *e)
 {
@@ -130,13 +132,13 @@ struct consumer {
     struct cli *cli;
     bool follow;
     bool peek;
-    bool connected;        /* a response has come at some time */
-    bool heard;            /* a response has come in this stream */
+    bool connected;        /* a response has arrived on any stream */
+    bool heard;            /* a response has arrived on the current stream */
     bool malformed;        /* a response could not be read */
-    uint64_t end_lsn;      /* of the first response */
-    uint64_t complete_lsn; /* all changes up to it are printed */
-    uint64_t lsn;          /* of the last printed change */
-    uint64_t count;        /* printed changes of that LSN */
+    uint64_t end_lsn;      /* the end LSN that the first response reported */
+    uint64_t complete_lsn; /* all changes up to this LSN are printed */
+    uint64_t lsn;          /* LSN of the last printed change */
+    uint64_t count;        /* number of changes printed at 'lsn' */
     bool unconfirmed;
     uint64_t confirm_ms; /* when the next confirmation is due */
     bool wants_pause;
@@ -153,14 +155,15 @@ static bool is_finished(const struct consumer *c)
     return interrupted != 0 || (!c->follow && c->connected && c->complete_lsn >= c->end_lsn);
 }
 
-/* All changes up to 'lsn' are printed. Returns whether the stream should end here. */
+/* Records that all changes up to 'lsn' are printed. Returns whether the stream should end here. */
 static bool reach(struct consumer *c, uint64_t lsn)
 {
     c->complete_lsn = lsn > c->complete_lsn ? lsn : c->complete_lsn;
     return c->lsn <= c->complete_lsn && (is_finished(c) || (c->unconfirmed && c->wants_pause));
 }
 
-/* False: the stream should end before this change. */
+/* Prints a change, unless it was already printed. Returns false if the stream should end before
+ * this change. */
 static bool print_change(struct consumer *c, const Tidemark__V1__Change *change)
 {
     if (change->lsn > c->lsn && reach(c, change->lsn - 1)) {
@@ -251,7 +254,7 @@ static enum err_code consume(struct consumer *c, struct err *e)
     for (;;) {
         enum err_code code = read_stream(c, e);
         if (c->cli->out.failed) {
-            return ERR_OK; /* cli_done() reports it */
+            return ERR_OK; /* cli_done() reports the output error */
         }
         if (code == ERR_OK && c->unconfirmed) {
             code = confirm(c, e);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark delete */
+/* The command `tidemark delete`, which deletes rows by time range and tags. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -14,13 +14,14 @@
 struct deletion {
     struct cli *cli;
     struct cli_table name;
-    struct buf selection; /* the fields that both requests share */
+    struct buf selection; /* encoded fields shared by the counting scan and the delete */
     bool counted;
-    uint64_t rows;  /* when they were counted */
-    bool ambiguous; /* as cluster_call() says it */
+    uint64_t rows;  /* matching rows; valid if 'counted' */
+    bool ambiguous; /* an earlier attempt may have taken effect; see cluster_call() */
 };
 
-/* Of the table as it is now: what is counted and confirmed is never another one's. */
+/* Encodes the row selection with the table's id, so that the count and the delete cannot refer to
+ * different tables of the same name. */
 static enum err_code read_selection(struct deletion *d, struct err *e)
 {
     struct table_lookup lookup = {0};
@@ -93,7 +94,7 @@ static enum err_code carry_out(struct deletion *d, struct err *e)
     return ERR_OK;
 }
 
-/* False: the person said no. */
+/* Asks for confirmation. Returns false if the user declines. */
 static bool confirm(struct deletion *d)
 {
     char question[CLI_TABLE_NAME_SIZE + 200];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark node list, add, promote, remove, replace, transfer, acknowledge */
+/* The membership commands `tidemark node list|add|promote|remove|replace|transfer|acknowledge`. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -39,8 +39,8 @@ static enum cli_exit run_list(struct cli *cli)
     return cli_done(cli);
 }
 
-/* A change of members waits until the newcomer has caught up: slow. 'echo': what a
- * lost earlier attempt of the same command makes the answer be. */
+/* Sends a membership change. It may be slow, because it waits for a new node to catch up. 'echo' is
+ * the error that a retry gets if an earlier attempt succeeded but its response was lost. */
 static enum cli_exit change(struct cli *cli, const char *path, const ProtobufCMessage *request,
                             enum err_code echo)
 {
@@ -114,7 +114,8 @@ static enum cli_exit run_promote(struct cli *cli)
     Tidemark__V1__PromoteNodeRequest request;
     tidemark__v1__promote_node_request__init(&request);
     request.name = (char *)(uintptr_t)cli_argument(cli, 0);
-    /* Not a field of the request, which an older node would ignore, and give the node a vote. */
+    /* A read replica has its own method. An older node would ignore a new request field and make
+     * the replica a voter. */
     const char *path = flag_switch(cli->flags, "read-replica")
                            ? "/tidemark.v1.Admin/PromoteReadReplica"
                            : "/tidemark.v1.Admin/PromoteNode";

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark version, completion bash, man-page */
+/* The commands that describe the program itself: `tidemark version`, `completion bash` and
+ * `man-page`. */
 #include <string.h>
 
 #include "base/version.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark scan */
+/* The command `tidemark scan`, which streams the rows or aggregates of a table and prints them. */
 #include <string.h>
 
 #include "base/check.h"
@@ -18,37 +18,38 @@
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 
-#define BUCKET_MS_MAX UINT64_C(3155760000000) /* a century: fits also in nanoseconds */
+/* A century, which still fits 64 bits in nanoseconds. */
+#define BUCKET_MS_MAX UINT64_C(3155760000000)
 
 struct scan {
     struct cli *cli;
     struct cli_table name;
     struct table_lookup lookup;
     unsigned precision;
-    bool epoch; /* times as numbers */
+    bool epoch; /* print times as numbers */
     bool count_only;
     struct buf question; /* conditions and aggregates, as fields of the request */
-    struct scan_aggregate_name *aggregates; /* owned; none: rows as they are */
+    struct scan_aggregate_name *aggregates; /* owned; empty: scan raw rows */
     size_t aggregate_count, aggregate_capacity;
-    bool timeless;        /* the answer has no times: aggregates without buckets */
-    const char **columns; /* of the output: time, columns, tags; owned array */
-    size_t value_count;   /* columns without time and tags */
+    bool timeless;        /* the response has no time column: aggregates without buckets */
+    const char **columns; /* owned array of output column names: time, values, tags */
+    size_t value_count;   /* number of output columns other than time and tags */
     size_t tag_count;
     struct record_writer *writer;
     struct scan_message message;
-    size_t *places;     /* owned: where each of the columns is in the message */
-    size_t *tag_places; /* owned: where each of the tags is among its tags */
+    size_t *places;     /* owned; each value column's position in the message */
+    size_t *tag_places; /* owned; each output tag's position among the message's tags */
     bool started;
     bool done;
     uint64_t index;
     uint64_t rows_total;
     uint64_t age_ms;
-    struct err failure; /* of an answer that can't be read, or output that can't be written */
+    struct err failure; /* set if a response is malformed or the output cannot be written */
 };
 
 /* --- the request --- */
 
-/* The words of a list with commas. */
+/* Appends each item of a comma-separated list to a repeated field. */
 static void put_words(struct buf *out, uint32_t field, const char *list)
 {
     for (const char *p = list; p != NULL && *p != '\0';) {
@@ -58,7 +59,8 @@ static void put_words(struct buf *out, uint32_t field, const char *list)
     }
 }
 
-/* Of --bucket, in the unit of the table's time. 0: it is not given, or is no whole number of them. */
+/* Returns --bucket in the table's time unit, or 0 if it is not given or is not a multiple of that
+ * unit. */
 static uint64_t bucket_width(const struct scan *s)
 {
     const Tidemark__V1__TableDefinition *t = s->lookup.table;
@@ -111,7 +113,7 @@ static enum err_code make_request(const struct scan *s, struct buf *out, struct 
     }
     wire_put_str(out, PB_SCAN_REQUEST_DATABASE, s->name.database);
     wire_put_str(out, PB_SCAN_REQUEST_TABLE, s->name.table);
-    /* The time as well: no name would mean all columns. */
+    /* Name the time column too, because an empty list would select all columns. */
     for (size_t i = 0; flag_text(flags, "columns") != NULL && i <= s->value_count; i++) {
         wire_put_str(out, PB_SCAN_REQUEST_COLUMNS, s->columns[i]);
     }
@@ -144,7 +146,7 @@ static size_t find_tag(const Tidemark__V1__TableDefinition *t, struct bytes name
     return i;
 }
 
-/* Those of aggregates: their names, then the tags of --group-by. */
+/* Chooses the output columns of an aggregate scan: the aggregates, then the tags of --group-by. */
 static enum err_code choose_aggregates(struct scan *s, struct err *e)
 {
     const Tidemark__V1__TableDefinition *t = s->lookup.table;
@@ -181,7 +183,7 @@ static enum err_code choose_columns(struct scan *s, struct err *e)
             return err_set(e, ERR_NOT_FOUND, "--columns: the table has no %scolumn '%.*s'",
                            i == t->n_columns ? "" : "other ", size > 80 ? 80 : (int)size, p);
         }
-        if (i > 0) { /* the time is there already */
+        if (i > 0) { /* the time is always the first output column */
             s->columns[1 + s->value_count++] = t->columns[i]->name;
         }
         p += size + (p[size] == ',' ? 1 : 0);
@@ -195,7 +197,7 @@ static enum err_code choose_columns(struct scan *s, struct err *e)
     return ERR_OK;
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
 static void write_time(struct scan *s, int64_t time)
 {
@@ -272,7 +274,7 @@ static void put_value(struct scan *s, size_t column, size_t row)
     case VALUE_KIND_SIGNED:
         record_int(w, scan_int64(m, column, row));
         break;
-    case VALUE_KIND_NONE: /* the message was refused */
+    case VALUE_KIND_NONE: /* scan_message_read() rejects such a column */
         break;
     }
 }
@@ -296,7 +298,8 @@ static void put_row(struct scan *s, size_t row)
     }
 }
 
-/* False: a column or tag has gone, or another name, since the table was looked up. */
+/* Locates the output columns in the message. Returns false if a column or tag was dropped or
+ * renamed since the table was looked up. */
 static bool find_places(struct scan *s)
 {
     const struct scan_message *m = &s->message;
@@ -365,7 +368,7 @@ static enum cluster_wish on_message(void *context, struct bytes message)
         (void)err_set(&s->failure, ERR_CORRUPT, "the node's response has rows without a time");
         return CLUSTER_STOP;
     }
-    if (!s->started && s->message.index > 0) { /* the first one, of each server that is asked */
+    if (!s->started && s->message.index > 0) { /* the first message of an attempt */
         s->index = s->message.index;
         find_tag_places(s);
     }
@@ -392,7 +395,7 @@ static enum cluster_wish on_message(void *context, struct bytes message)
     return s->started ? CLUSTER_GO_ON : CLUSTER_UNUSED;
 }
 
-/* 0: it is the state of now, or nobody can tell. */
+/* An age of 0 means current data for a normal read, but an unknown age with --stale. */
 static bool is_age_known(const struct scan *s)
 {
     return s->age_ms > 0 || !flag_switch(s->cli->flags, "stale");
@@ -476,7 +479,7 @@ static enum err_code scan_table(struct scan *s, struct err *e)
     if (code == ERR_OK) {
         s->places = mem_array(s->value_count + 1, sizeof *s->places);
         s->tag_places = mem_array(s->tag_count + 1, sizeof *s->tag_places);
-        find_tag_places(s); /* none, until a message names them */
+        find_tag_places(s); /* marks all tags as missing until a message names them */
         code = make_request(s, &request, e);
     }
     if (code == ERR_OK) {
@@ -486,7 +489,7 @@ static enum err_code scan_table(struct scan *s, struct err *e)
     return code;
 }
 
-/* Conditions and aggregates, which need no table. */
+/* Parses --where and --aggregate, which does not need the table's definition. */
 static enum err_code read_question(struct scan *s, struct err *e)
 {
     const struct flag_set *flags = s->cli->flags;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark settings list, get, set, reset */
+/* The commands `tidemark settings list|get|set|reset`. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -13,7 +13,8 @@ static const char *const columns[] = {
 
 enum { COLUMNS = sizeof columns / sizeof columns[0], BRIEF_COLUMNS = 6 };
 
-/* A table of the list has no room for descriptions. */
+/* Prints the first 'count' columns of a setting. A list in table format uses BRIEF_COLUMNS, because
+ * descriptions are too wide. */
 static void put_setting(struct record_writer *w, const Tidemark__V1__Setting *s, size_t count)
 {
     bool changed = strcmp(s->value, s->default_value) != 0;
@@ -105,7 +106,8 @@ static enum cli_exit finish_change(struct cli *cli, Tidemark__V1__SetSettingResp
     return cli_done(cli);
 }
 
-/* A change of the level waits for a checkpoint: one attempt may take all the time. */
+/* Sends a setting change. One attempt may use the whole timeout, because a change of the WAL level
+ * waits for a checkpoint. */
 static enum cli_exit change(struct cli *cli, const char *path, const ProtobufCMessage *request)
 {
     enum cli_exit exit = CLI_OK;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark checkpoint, hash */
+/* The commands `tidemark checkpoint`, which forces a checkpoint, and `tidemark hash`, which
+ * compares the nodes' state hashes. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -48,8 +49,8 @@ enum { NODES_MAX = LIMIT_NODES_MAX, ROUNDS_MAX = 20, ROUND_WAIT_MS = 20 };
 struct node {
     uint64_t id;
     char name[LIMIT_NAME_SIZE_MAX + 1];
-    char address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* that it says is its own */
-    size_t endpoint;                          /* where it answers; ENDPOINTS_MAX: nowhere */
+    char address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* the address that the node advertises */
+    size_t endpoint; /* the endpoint that reaches the node; ENDPOINTS_MAX: none */
     bool reached;
     uint64_t index;
     char hash[40];
@@ -59,7 +60,7 @@ struct hashes {
     struct cli *cli;
     struct node nodes[NODES_MAX];
     size_t count;
-    uint64_t target; /* index that all are asked for */
+    uint64_t target; /* the log index at which the hashes are compared */
 };
 
 static struct node *node_of_id(struct hashes *h, uint64_t id)
@@ -72,7 +73,7 @@ static struct node *node_of_id(struct hashes *h, uint64_t id)
     return NULL;
 }
 
-/* Members that hold the state, with the addresses that they say are theirs. */
+/* Lists the members that hold data, which excludes spares, with their advertised addresses. */
 static enum err_code find_members(struct hashes *h, struct err *e)
 {
     Tidemark__V1__ClusterStatusResponse *answer = NULL;
@@ -104,12 +105,13 @@ static enum err_code find_members(struct hashes *h, struct err *e)
     return ERR_OK;
 }
 
-/* What a node calls itself may be another one from here, as 127.0.0.1 is: who answers counts. The
- * addresses that the user gave come first. */
+/* Matches endpoints to members by the node id in each response, trying the user's addresses first.
+ * An advertised address such as 127.0.0.1 may reach a different node from this machine. */
 static void find_endpoints(struct hashes *h)
 {
     const struct endpoint_list *endpoints = cluster_endpoints(h->cli->cluster);
-    size_t found = 0; /* others may be names that nobody here can resolve */
+    /* Stop once all members are found, because the remaining addresses may not resolve here. */
+    size_t found = 0;
     for (size_t i = 0; i < endpoints->count && found < h->count; i++) {
         ProtobufCMessage *message = NULL;
         if (cluster_ask_at(h->cli->cluster, i, "/tidemark.v1.Admin/NodeStatus",
@@ -158,8 +160,8 @@ static void ask_hash(struct hashes *h, struct node *node)
     tidemark__v1__state_hash_response__free_unpacked(answer, NULL);
 }
 
-/* Asks those that are behind the furthest index seen, until all show the same one.
- * False: the cluster moved on every time. */
+/* Asks lagging nodes again until all report a hash at the same log index. Returns false if the
+ * cluster advanced in every round. */
 static bool meet_at_one_index(struct hashes *h)
 {
     for (unsigned round = 0; round < ROUNDS_MAX; round++) {

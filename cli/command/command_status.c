@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark status */
+/* The command `tidemark status`, which shows the state and health of the cluster or of one node. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,7 +17,7 @@ enum { WATCH_MS = 1000 };
 
 struct answer {
     Tidemark__V1__ClusterStatusResponse *cluster; /* owned; NULL with --local */
-    Tidemark__V1__NodeStatusResponse *local;      /* owned; with --local */
+    Tidemark__V1__NodeStatusResponse *local;      /* owned; set only with --local */
     struct cluster_view_missing missing;
 };
 
@@ -38,9 +38,10 @@ static const char *role_name(Tidemark__V1__Role role)
     return known ? names[role] : "?";
 }
 
-/* --- asking --- */
+/* --- requests --- */
 
-/* A health check sends no secret and wants only a verdict, so it needs no --ca-file. */
+/* Switches to TLS if the node requires it and this is a health check without a login. Such a check
+ * sends no secret, so it needs no --ca-file. */
 static bool follow_into_tls(struct cli *cli)
 {
     struct grpc_channel *channel = cluster_channel(cli->cluster, 0, NULL);
@@ -80,7 +81,7 @@ static void release(struct answer *a)
     }
 }
 
-/* --- what it means --- */
+/* --- interpreting the status --- */
 
 static uint64_t highest_commit(Tidemark__V1__NodeStatusResponse *const *nodes, size_t count)
 {
@@ -93,7 +94,7 @@ static uint64_t highest_commit(Tidemark__V1__NodeStatusResponse *const *nodes, s
     return highest;
 }
 
-/* Of logs and parts. */
+/* A node's corruption counters, summed over its logs and parts. */
 struct damage_sums {
     uint64_t holes, found, filled, dropped;
     const char *waiting;
@@ -129,7 +130,7 @@ static bool is_sound(const Tidemark__V1__NodeStatusResponse *n)
     return !is_unreachable(n) && n->healthy && sum_damage(n).holes == 0;
 }
 
-/* "ok", or what was found in logs and parts and what became of it. */
+/* Returns "ok", or a summary of the corruption found in logs and parts and of its repair. */
 static const char *disk_health(const Tidemark__V1__NodeStatusResponse *n, char *dst, size_t size)
 {
     struct damage_sums s = sum_damage(n);
@@ -212,8 +213,9 @@ static bool is_same_host(const char *a, const char *b)
     return strncmp(a, b, size) == 0 && (b[size] == ':' || b[size] == '\0');
 }
 
-/* Whether the answer has a row for this endpoint itself. It may not know the port for clients of
- * a node that it can't reach: there are as many rows as it has nodes on the host. */
+/* Whether the response already has a row for an endpoint that did not respond. The client port of
+ * an unreachable node may be unknown, so endpoints are matched to such nodes by host, one endpoint
+ * per node. */
 static bool is_listed(const struct answer *a, size_t missing)
 {
     size_t rows = 0;
@@ -261,7 +263,7 @@ static const char *checkpoint_time(const Tidemark__V1__NodeStatusResponse *n,
     return known ? utc_text_print(n->last_checkpoint->time_ms, 3, dst) : dst;
 }
 
-/* What 99 of 100 calls took less than, in microseconds. */
+/* Prints an upper bound of the 99th percentile latency, in microseconds. */
 static void put_slow(struct record_writer *w, const Tidemark__V1__LogLatency *l)
 {
     uint64_t left = l == NULL ? 0 : l->count;
@@ -269,7 +271,7 @@ static void put_slow(struct record_writer *w, const Tidemark__V1__LogLatency *l)
         record_null(w);
         return;
     }
-    uint64_t slow = left / 100; /* how many may take longer */
+    uint64_t slow = left / 100; /* number of calls above the percentile */
     size_t i = 0;
     while (i + 1 < l->n_buckets && i + 1 < WAL_LATENCY_BUCKETS && left - l->buckets[i] > slow &&
            l->buckets[i] <= left) {
@@ -343,7 +345,7 @@ static void put_logs(struct cli *cli, Tidemark__V1__NodeStatusResponse *const *n
     record_close(w);
 }
 
-/* --- json: everything --- */
+/* --- JSON output, with all fields --- */
 
 static void put_id(struct json_writer *j, const char *key, uint64_t id)
 {
@@ -367,7 +369,7 @@ static void put_json_latency(struct json_writer *j, const char *key,
                              const Tidemark__V1__LogLatency *l)
 {
     json_key(j, key);
-    if (l == NULL) { /* an older node */
+    if (l == NULL) { /* an older node sends no latencies */
         json_null(j);
         return;
     }
@@ -519,7 +521,7 @@ static void put_json(struct cli *cli, const struct answer *a,
 
 /* --- the command --- */
 
-/* Each warning once, with the nodes that have it. */
+/* Prints each distinct security warning once, with the nodes that report it. */
 static void note_warnings(struct cli *cli, Tidemark__V1__NodeStatusResponse *const *nodes,
                           size_t count)
 {
@@ -556,7 +558,8 @@ static void print(struct cli *cli, const struct answer *a, bool healthy)
     note_warnings(cli, nodes, count);
 }
 
-/* For a health check without a login, of a node that demands one. */
+/* Prints only whether the node is healthy. Used for --check without credentials when the node
+ * requires a login. */
 static enum cli_exit show_verdict(struct cli *cli)
 {
     static const char *const columns[] = {"healthy"};
@@ -575,7 +578,7 @@ static enum cli_exit show_verdict(struct cli *cli)
     return exit == CLI_OK && !healthy ? CLI_UNHEALTHY : exit;
 }
 
-/* The status once. */
+/* Fetches and prints the status once. */
 static enum cli_exit show(struct cli *cli)
 {
     struct answer a = {0};
@@ -605,8 +608,8 @@ static enum cli_exit show(struct cli *cli)
     return exit;
 }
 
-/* Until interrupted, or until nobody reads any more: a cluster that can't be
- * reached now may be there the next time. */
+/* Prints the status repeatedly until interrupted or until the output is closed. It continues after
+ * errors, because the cluster may come back. */
 static enum cli_exit watch(struct cli *cli, struct cluster *cluster)
 {
     enum cli_exit exit = CLI_OK;

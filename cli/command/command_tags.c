@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark tags set */
+/* The command `tidemark tags set`, which changes tag values of existing series. */
 #include <stdio.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
 
-/* "TAG=VALUE"; "TAG=": no value from now on. */
+/* Encodes "TAG=VALUE". "TAG=" sets the tag to null. */
 static enum err_code put_value(const char *text, struct buf *out, struct err *e)
 {
     const char *equals = strchr(text, '=');

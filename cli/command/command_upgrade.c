@@ -7,15 +7,16 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 
-/* What the statuses of all members mean together. */
+/* The upgrade state of the cluster, derived from the statuses of all members. */
 struct summary {
-    uint32_t version; /* the highest that a member has applied */
-    uint32_t newest;  /* the highest that a member supports */
-    /* Members that keep the cluster from 'newest', as text that ends with a zero; or empty. */
+    uint32_t version; /* highest cluster version that a member has applied */
+    uint32_t newest;  /* highest cluster version that a member supports */
+    /* The members that block an upgrade to 'newest', as NUL-terminated text. Empty if there are
+     * none. */
     struct buf blockers;
 };
 
-/* Release 0.1.0 sends no versions. */
+/* Treats a missing version as version 1, because release 0.1.0 sends none. */
 static uint32_t or_first(uint32_t version)
 {
     return version == 0 ? CLUSTER_VERSION_1 : version;
@@ -31,7 +32,8 @@ static const char *name_of(const Tidemark__V1__NodeStatusResponse *n)
     return n->self == NULL ? "" : n->self->name;
 }
 
-/* 'newest' starts at the version given. */
+/* Summarizes the members' versions. 'newest' is a lower bound for the result's field of that
+ * name. */
 static struct summary summarize(const Tidemark__V1__ClusterStatusResponse *status, uint32_t newest)
 {
     struct summary s = {.version = CLUSTER_VERSION_1, .newest = newest};

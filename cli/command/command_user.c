@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark user create, password, drop, grant, revoke, list; token create, revoke, list */
+/* The commands `tidemark user create|password|drop|grant|revoke|list` and `tidemark token
+ * create|revoke|list`. */
 #include <string.h>
 #include <unistd.h>
 
@@ -32,7 +33,8 @@ static enum err_code read_new_password(struct cli *cli, char dst[SECRET_FILE_SIZ
     return code;
 }
 
-/* Begins a CreateUserRequest or a SetPasswordRequest. The own password is asked for first. */
+/* Begins a CreateUserRequest or a SetPasswordRequest. It prompts for the login password before the
+ * new password. */
 static enum cli_exit put_user_and_password(struct cli *cli, struct buf *message)
 {
     char password[SECRET_FILE_SIZE_MAX + 1];
@@ -264,7 +266,7 @@ static enum cli_exit run_list_tokens(struct cli *cli)
     return list(cli, "tokens", columns, sizeof columns / sizeof columns[0], put_tokens);
 }
 
-/* 'user password' takes only the first. */
+/* The flags of 'user create'. 'user password' uses only the first entry. */
 static const struct flag_definition create_flags[] = {
     {.name = "new-password-file",
      .type = FLAG_FILE,
@@ -279,7 +281,7 @@ static const struct flag_definition drop_flags[] = {
     {.name = "yes", .type = FLAG_SWITCH, .help = "do not ask for confirmation"},
 };
 
-/* 'token create' takes only the first. */
+/* The flags of 'token revoke'. 'token create' uses only the first entry. */
 static const struct flag_definition token_flags[] = {
     {.name = "for",
      .type = FLAG_TEXT,

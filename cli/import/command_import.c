@@ -21,7 +21,7 @@
 #define LINE_ENDS "auto|lf|cr"
 #define CLOCK_CHANGES "refuse|earlier|later|order|nearest"
 
-/* The place of the flag's value among its choices. */
+/* Returns the index of the flag's value in 'choices'. */
 static unsigned choice_of(const struct flag_set *flags, const char *name, const char *choices)
 {
     const char *value = flag_text(flags, name);
@@ -133,7 +133,8 @@ static enum cli_exit run_lines(struct cli *cli)
             return cli_usage(cli, "--%s applies to CSV files, not to --lines", csv_only[i]);
         }
     }
-    /* These are accepted. Without the tag of --tag-value, rows of two files replace each other. */
+    /* With --lines these flags are ignored with a warning. Without the tag of --tag-value, rows of
+     * two files may replace each other. */
     static const char *const unused[] = {"tag-value", "tags",        "types",
                                          "skip",      "time-column", "separator"};
     for (size_t i = 0; i < sizeof unused / sizeof unused[0]; i++) {
@@ -179,7 +180,8 @@ static bool has_json_name(const char *path)
     return false;
 }
 
-/* Only a regular file can be read twice. Its errors show again when it is imported. */
+/* Whether a file begins like JSON. Only regular files are checked, because a pipe cannot be read
+ * twice. Read errors are left for the import to report. */
 static bool starts_as_json(const char *path)
 {
     struct stat status;
@@ -297,7 +299,7 @@ static const struct flag_definition flags[] = {
      .choices = "ms|us|ns|3|6|9",
      .help = "with --create: the precision of timestamps; inferred from the first rows by default"},
     {.name = "tags",
-     .type = FLAG_LIST, /* given twice it is refused */
+     .type = FLAG_LIST, /* a list only so that a repeated flag can be rejected */
      .value_name = "FIELD,...",
      .help = "with --create: fields that are primary tags"},
     {.name = "types",

@@ -23,16 +23,18 @@ struct import {
     struct cli *cli;
     struct cli_table table;
     struct json_flags json;
-    struct buf head;      /* the fields that all requests have */
-    struct buf constants; /* those that their documents have */
+    struct buf head;      /* encoded fields common to all requests */
+    struct buf constants; /* encoded fields common to all documents */
     struct import_text text;
     struct json_stream stream;
     struct json_record record;
-    struct buf batch; /* the text of its records */
+    struct buf batch; /* JSON text of the records for the next request */
     size_t batch_count;
     uint64_t lines[BATCH_RECORDS_MAX];
     uint64_t numbers[BATCH_RECORDS_MAX];
-    int64_t arrival_min_ns; /* later than the times that the node gave to earlier records */
+    /* Earliest arrival time of the next batch, after all times that the node assigned to earlier
+     * records. */
+    int64_t arrival_min_ns;
     struct import_sender *sender;
     struct import_report report;
 };
@@ -112,7 +114,8 @@ static enum err_code check_rejects(const struct import *m, struct err *e)
                          m->report.rows_acknowledged, m->stream.line);
 }
 
-/* The request has the present time, so that a retry gives records without a time the same one. */
+/* Sends the batch. The request carries the current time, so that records without a timestamp get
+ * the same time on a retry. */
 static enum err_code send_batch(struct import *m, struct err *e)
 {
     if (m->batch_count == 0) {
@@ -158,7 +161,7 @@ static enum err_code take_record(struct import *m, enum json_step step, struct e
     return is_full ? send_batch(m, e) : ERR_OK;
 }
 
-/* Takes the records that are whole, and leaves the rest in the queue. */
+/* Consumes the complete records in the queue, and leaves a partial record there. */
 static enum err_code take_records(struct import *m, struct err *e)
 {
     enum err_code code = ERR_OK;
@@ -180,7 +183,7 @@ static enum err_code take_records(struct import *m, struct err *e)
     return code;
 }
 
-/* A slow input does not hold records back. */
+/* Reads more input. If that would block, it first sends the pending records. */
 static enum err_code read_more(struct import *m, struct err *e)
 {
     bool is_stuck = byte_queue_size(&m->text.queue) >= IMPORT_TEXT_SIZE_MAX;

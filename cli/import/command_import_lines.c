@@ -19,7 +19,7 @@
 
 enum {
     SURVEY_LINES = 1000, /* an export has a marker line among its first lines */
-    ROW_PAUSE_MS = 1000, /* between two lines of a row, at most */
+    ROW_PAUSE_MS = 1000, /* longest wait for another line of the same row */
 };
 
 struct import {
@@ -28,7 +28,7 @@ struct import {
     bool surveying; /* the first pass over an export, which stores nothing */
     const char *precision;
     struct import_text text;
-    uint64_t line_next; /* number of the first line in it */
+    uint64_t line_next; /* line number of the first line in 'text' */
     struct import_sender *sender;
     struct import_report report;
 };
@@ -47,13 +47,14 @@ static enum err_code read_text(struct import *m, struct err *e)
     return code;
 }
 
-/* The lines of the next request; none: more must be read before. A quote that nothing
- * closes, which the node will refuse, must not hold back all that follows. */
+/* Sets *out to the lines of the next request, or to nothing if more input is needed. An unclosed
+ * quote must not block all later lines, so it is eventually sent for the node to reject. */
 static enum err_code cut_lines(const struct import *m, struct bytes *out, struct err *e)
 {
     struct bytes text = byte_queue_view(&m->text.queue);
     size_t size = line_whole(text, LINE_REFUSALS_MAX, !m->text.ended);
-    /* The next line may be one of the last row. It may also never come. */
+    /* The last row is held back in case the next line belongs to it. Release the row if the input
+     * pauses. */
     if (size == 0 && !m->text.ended && !import_input_is_ready(&m->text.input, ROW_PAUSE_MS)) {
         size = line_whole(text, LINE_REFUSALS_MAX, false);
     }
@@ -93,7 +94,8 @@ static bool has_cr_line_end(struct bytes lines)
     return false;
 }
 
-/* The request has the present time, so that a retry gives lines without a time the same one. */
+/* Sends lines. The request carries the current time, so that lines without a timestamp get the same
+ * time on a retry. */
 static enum err_code send_lines(struct import *m, const char *database, struct bytes lines,
                                 struct err *e)
 {
@@ -176,7 +178,7 @@ static enum err_code store_lines(struct import *m, struct bytes lines, struct er
     return code == ERR_OK ? send_lines(m, target.database, lines, e) : code;
 }
 
-/* Takes the next line if it is no row: a comment, or part of the structure of an export. */
+/* Consumes the next line if it is not a row: a comment, or part of the structure of an export. */
 static enum err_code take_other_line(struct import *m, bool *taken, struct err *e)
 {
     struct bytes text = byte_queue_view(&m->text.queue);
@@ -215,7 +217,8 @@ static enum err_code take_rows(struct import *m, struct err *e)
     return code;
 }
 
-/* A survey ends early in a file that does not begin like an export. */
+/* Whether this pass is finished. The survey pass ends early if the file does not begin like an
+ * InfluxDB export. */
 static bool is_done(const struct import *m)
 {
     return (m->text.ended && byte_queue_size(&m->text.queue) == 0) ||

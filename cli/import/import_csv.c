@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Drives a CSV import: detects the format from a sample, finds or creates the table, and sends the
+ * rows in batches. */
 #include "cli/import/import_csv.h"
 
 #include <inttypes.h>
@@ -18,11 +20,11 @@
 #include "proto/wire.h"
 
 enum {
-    INPUT_POLL_MS = 20,    /* between checks of an input that has nothing yet */
-    SAMPLE_WAIT_MS = 1000, /* for more of a slow input, before detection tries what is there */
+    INPUT_POLL_MS = 20,    /* polling interval while no input is available */
+    SAMPLE_WAIT_MS = 1000, /* wait for a slow input before detection tries a partial sample */
 };
 
-/* Why reading stopped for now. */
+/* Why fill_batch() stopped reading. */
 enum fill { FILL_BATCH, FILL_NO_INPUT, FILL_END, FILL_REJECTED };
 
 struct import {
@@ -30,7 +32,7 @@ struct import {
     const struct cli_table *name;
     struct import_request request;
     struct csv_options options;
-    struct table_lookup lookup; /* without a table until it exists */
+    struct table_lookup lookup; /* lookup.table is NULL until the table exists */
     struct csv_target *targets; /* owned; their names point into 'lookup' */
     struct import_input input;
     struct csv_source *source;
@@ -38,14 +40,14 @@ struct import {
     struct import_sender *sender;
     struct import_batch *batch;
     struct import_report report;
-    uint64_t line_done; /* each valid row up to it is in a batch */
+    uint64_t line_done; /* all valid rows up to this line are in a batch */
 };
 
-/* What a pass over the sample does, and what it has found. */
+/* The options and results of a trial pass over the sample. */
 struct trial {
     bool stops_at_first_row;
     bool reports_rejects;
-    struct record_writer *preview; /* NULL: none */
+    struct record_writer *preview; /* receives preview rows; may be NULL */
     uint64_t accepted, rejected;
     struct row_set distinct;
 };
@@ -102,8 +104,9 @@ static enum err_code read_piece(struct import *m, struct err *e)
     return code;
 }
 
-/* A slow pipe must not hold its rows back until a whole sample has arrived. If the table
- * exists, detection therefore tries what is there. The types of a new table need the sample. */
+/* Detects the CSV format from a sample. If the table exists, a partial sample from a slow pipe is
+ * tried, so that its rows are not delayed. Inferring the types of a new table needs the full
+ * sample. */
 static enum err_code detect(struct import *m, struct err *e)
 {
     bool may_sample_less = m->lookup.table != NULL && !m->input.regular;
@@ -136,7 +139,8 @@ static enum err_code detect(struct import *m, struct err *e)
 
 /* --- the table --- */
 
-/* Older nodes lack the method. Any other error shows again when the rows are sent. */
+/* Probes whether the node supports WriteRows, which older nodes lack. Other errors are ignored
+ * here, and recur when the rows are sent. */
 static bool takes_text_rows(struct import *m)
 {
     struct buf message = {0};
@@ -211,7 +215,8 @@ static enum err_code create_table(struct import *m, Tidemark__V1__TableDefinitio
     database.if_not_exists = 1;
     cluster_pack(&database.base, &message);
     enum err_code code = create(m, "/tidemark.v1.Admin/CreateDatabase", buf_bytes(&message), e);
-    if (code == ERR_OK || code == ERR_PERMISSION) { /* a table needs fewer rights */
+    /* The user may still be allowed to create a table. */
+    if (code == ERR_OK || code == ERR_PERMISSION) {
         Tidemark__V1__CreateTableRequest table;
         tidemark__v1__create_table_request__init(&table);
         table.definition = definition;
@@ -228,7 +233,8 @@ static enum err_code create_table(struct import *m, Tidemark__V1__TableDefinitio
     if (code != ERR_OK) {
         return code;
     }
-    /* Another client may have been first, so the plan follows the table that exists now. */
+    /* Another client may have created the table first, so rebuild the plan from its actual
+     * definition. */
     import_plan_deinit(&m->plan);
     return import_plan_init(&m->plan, &m->request, csv_source_layout(m->source), m->lookup.table,
                             e);
@@ -273,7 +279,7 @@ static void try_sample(struct import *m, struct trial *t)
     import_batch_close(batch);
 }
 
-/* Fails if the import would store no row of a sample that has some. */
+/* Fails if the sample has rows but the import would accept none of them. */
 static enum err_code check_first_row(struct import *m, struct err *e)
 {
     struct trial t = {.stops_at_first_row = true};
@@ -319,7 +325,7 @@ static void send_batch(struct import *m)
     }
 }
 
-/* False: one refused line too many. */
+/* Adds a row to the batch, or rejects it. Returns false once --max-rejects is exceeded. */
 static bool take_row(struct import *m, enum csv_result result, const struct csv_row *row,
                      struct err *why)
 {
@@ -334,7 +340,8 @@ static bool take_row(struct import *m, enum csv_result result, const struct csv_
     return goes_on;
 }
 
-/* Reads until a batch is full; then there is room for it. */
+/* Reads rows until the batch is full or reading must stop, and sets *fill to the reason. The sender
+ * must have capacity for the batch. */
 static enum err_code fill_batch(struct import *m, enum fill *fill, struct err *e)
 {
     struct err why = {0};
@@ -375,7 +382,7 @@ static uint64_t wait_after(enum fill fill, const struct import *m)
     return fill == FILL_BATCH && import_sender_has_room(m->sender) ? 0 : IMPORT_PROGRESS_EVERY_MS;
 }
 
-/* All rows, until they are acknowledged. */
+/* Reads and sends all rows, and waits until they are acknowledged. */
 static enum err_code pump(struct import *m, struct err *e)
 {
     enum fill fill = FILL_BATCH;
@@ -387,7 +394,7 @@ static enum err_code pump(struct import *m, struct err *e)
                 return code;
             }
         }
-        /* A slow input does not hold rows back: what is here goes when nothing is out. */
+        /* If the input is slow, send a partial batch as soon as no request is in flight. */
         if (fill != FILL_NO_INPUT || import_sender_is_empty(m->sender)) {
             send_batch(m);
         }
@@ -396,7 +403,8 @@ static enum err_code pump(struct import *m, struct err *e)
         if (code != ERR_OK) {
             return code;
         }
-        if (m->report.rejects.count > m->report.rejects.count_max) { /* the node refuses rows too */
+        /* Includes rows that the node rejected. */
+        if (m->report.rejects.count > m->report.rejects.count_max) {
             fill = FILL_REJECTED;
         }
         bool left = import_batch_rows(m->batch) > 0;
@@ -478,7 +486,8 @@ static enum err_code plan_and_send(struct import *m, Tidemark__V1__TableDefiniti
         return code;
     }
     code = send_rows(m, e);
-    /* Dropping the table could destroy rows that another client has just written to it. */
+    /* Keep the new table after a failure. Dropping it could destroy rows that another client has
+     * just written. */
     if (code != ERR_OK && guessed != NULL && m->report.rows_acknowledged == 0) {
         cli_note(m->cli,
                  "the table %s.%s was created, but the cluster acknowledged no row: run the import "

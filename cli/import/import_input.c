@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Opens, polls and reads the input of an import: a file, a pipe or standard input. */
 #include "cli/import/import_input.h"
 
 #include <errno.h>

@@ -15,20 +15,22 @@
 enum { IMPORT_PIECE_SIZE = 64 * 1024 };
 
 struct import_input {
-    int fd; /* owned, unless it is that of the standard input */
+    int fd; /* owned, unless it is standard input */
     bool regular;
-    bool ended;    /* the last piece was empty: nothing follows */
-    uint64_t size; /* of the file; 0: not known */
+    bool ended;    /* a read has reached the end of the input */
+    uint64_t size; /* file size in bytes; 0: unknown */
     uint8_t piece[IMPORT_PIECE_SIZE];
 };
 
-/* "-" is the standard input. ERR_IO names the path. */
+/* Opens 'path', or standard input for "-". Returns ERR_IO, with the path in the message. */
 MUST_CHECK enum err_code import_input_open(struct import_input *in, const char *path,
                                            struct err *e);
-void import_input_close(struct import_input *in); /* also after a failed open, or one of zeros */
-/* Whether the next read would not wait. */
+/* Also safe after a failed open, or on a zeroed struct. */
+void import_input_close(struct import_input *in);
+/* Waits up to 'wait_ms' for input. Returns true if a read would not block. */
 bool import_input_is_ready(const struct import_input *in, int wait_ms);
-/* The next bytes, valid until the next call. Waits for some. ERR_IO. */
+/* Reads the next piece, which is valid until the next call. Blocks until data arrives. Returns
+ * ERR_IO on failure. */
 MUST_CHECK enum err_code import_input_read(struct import_input *in, struct bytes *piece,
                                            struct err *e);
 

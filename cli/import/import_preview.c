@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats the parsed values of CSV rows for the preview of `import --dry-run`. */
 #include "cli/import/import_preview.h"
 
 #include "base/mem.h"

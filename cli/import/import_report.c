@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Prints an import's rejected lines, warnings, progress line and final summary. */
 #include "cli/import/import_report.h"
 
 #include <errno.h>
@@ -76,7 +77,7 @@ bool import_rejects_add(struct import_rejects *r, uint64_t line, const char *rea
     return r->count <= r->count_max;
 }
 
-/* 1234567 as "1,234,567". */
+/* Formats 1234567 as "1,234,567". */
 static const char *grouped(uint64_t v, char dst[GROUPED_SIZE])
 {
     char digits[24];

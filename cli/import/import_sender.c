@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Makes the gRPC calls of an import in the order that import_window.h decides, and adds the
+ * responses to the report. */
 #include "cli/import/import_sender.h"
 
 #include <inttypes.h>
@@ -12,7 +14,7 @@
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
 
-/* For so long, a live node's response is reported instead of a failure to connect. */
+/* How long a live node's error takes precedence over later connection failures in messages. */
 enum { RESPONSE_KEPT_MS = 5000 };
 
 static const char *const paths[] = {
@@ -28,27 +30,28 @@ _Static_assert((int)PB_WRITE_LINES_REQUEST_REPEATED == (int)PB_WRITE_ROWS_REQUES
                "the requests mark a retry in the same way");
 
 struct batch {
-    struct window_batch state; /* first */
+    struct window_batch state; /* must be first: the window's pointer is cast to struct batch */
     struct import_sender *sender;
     uint64_t line_first, line_last;
     size_t row_count;
     uint64_t *lines, *numbers, *row_hashes; /* owned, like the keys in 'state' */
     struct buf message, answer;
-    struct grpc_client_call *call; /* NULL: no attempt is out */
+    struct grpc_client_call *call; /* NULL: no attempt is in flight */
     size_t endpoint;
 };
 
 struct import_sender {
     struct import_sender_options options;
-    struct import_window window; /* its batches are owned */
+    struct import_window window; /* the sender owns the window's batches */
     uint64_t session;            /* 0: the requests have no id */
-    uint64_t progress_ms;        /* last acknowledgement, or when the window last began to fill */
-    struct buf request;          /* scratch */
-    struct err last;             /* why the last failed attempt failed */
-    uint64_t last_kept_ms;       /* until then, a failure to connect does not replace it */
+    /* Time of the last acknowledgement, or when the window became non-empty. */
+    uint64_t progress_ms;
+    struct buf request;    /* scratch */
+    struct err last;       /* why the last failed attempt failed */
+    uint64_t last_kept_ms; /* until this time, a connection failure does not overwrite 'last' */
 };
 
-/* Closes the old one, if there is one, in the same step. */
+/* Opens a write session. The same request closes the previous session, if any. */
 static enum err_code open_session(struct import_sender *s, struct err *e)
 {
     s->options.report->sessions++;
@@ -134,7 +137,7 @@ void import_sender_add(struct import_sender *s, const struct import_part *part)
     import_window_add(&s->window, &b->state);
 }
 
-/* --- answers --- */
+/* --- responses --- */
 
 static void note_write(const struct batch *b, const Tidemark__V1__WriteResponse *r,
                        struct window_end *end)
@@ -151,7 +154,7 @@ static void note_write(const struct batch *b, const Tidemark__V1__WriteResponse 
     }
 }
 
-/* 'position' counts from 1. */
+/* Returns the input line number of the batch's row at 'position', which counts from 1. */
 static uint64_t line_of(const struct batch *b, uint64_t position)
 {
     return position - 1 < b->row_count ? b->lines[position - 1] : b->line_first + position - 1;
@@ -180,7 +183,8 @@ static void note_doubt(struct import_doubt *doubt, uint64_t count, ProtobufCBina
     doubt->count += count;
 }
 
-/* Returns the keys of the rows. NULL: the node is old, or the table replaces no rows. */
+/* Adds the node's JSON warnings to the report and returns the keys of the rows. Returns NULL if the
+ * node is too old to send keys, or the table does not replace rows. */
 static const uint64_t *note_json(const struct batch *b, const Tidemark__V1__JsonReport *r)
 {
     struct import_report *report = b->sender->options.report;
@@ -199,7 +203,7 @@ static void note_distinct(const struct batch *b, const Tidemark__V1__WriteLinesR
                           const uint64_t *keys)
 {
     struct import_report *report = b->sender->options.report;
-    size_t next = 0; /* of the refusals */
+    size_t next = 0; /* next index in r->refusals */
     for (size_t i = 0; keys != NULL && i < b->row_count; i++) {
         if (next < r->n_refusals &&
             (report->is_json ? r->refusals[next]->record : r->refusals[next]->line) == i + 1) {
@@ -218,7 +222,7 @@ static void note_lines(const struct batch *b, const Tidemark__V1__WriteLinesResp
     end->start = r->start;
     import_report_lose(report, r->expired_rows, r->dropped_tag_values, r->frozen_rows);
     report->future_rows += r->future_rows;
-    if (b->row_count == 0) { /* the reader of lines does not count them */
+    if (b->row_count == 0) { /* for line protocol, only the node counts the rows */
         report->rows_read += r->lines;
         report->replaced_lines += r->replaced_rows;
     }
@@ -330,7 +334,7 @@ static enum err_code start_attempt(struct import_sender *s, struct batch *b, str
         .deadline_ms = cluster_now_ms(cluster) + import_window_timeout_ms(&s->window, &b->state),
     };
     b->call = grpc_channel_call(channel, &request, &events, b);
-    CHECK(b->call != NULL); /* far fewer than a channel's calls_max */
+    CHECK(b->call != NULL); /* the window is far smaller than a channel's calls_max */
     return ERR_OK;
 }
 
@@ -339,7 +343,8 @@ static enum err_code name_lines(const struct batch *b, struct err *e)
     return err_wrap(e, "lines %" PRIu64 " to %" PRIu64, b->line_first, b->line_last);
 }
 
-/* Without an id, a late attempt would race with its retry, so each may take the whole time. */
+/* Sends a request without an id and waits for it. An attempt may use the whole timeout, because a
+ * slow attempt would race with its retry. */
 static enum err_code call_and_wait(struct import_sender *s, struct batch *b, struct err *e)
 {
     size_t size = b->message.size;
@@ -351,7 +356,8 @@ static enum err_code call_and_wait(struct import_sender *s, struct batch *b, str
     enum err_code code = cluster_call_repeating(
         s->options.cluster, &request, buf_bytes(&b->message), &b->answer, &is_repeated, e);
     s->options.report->retries += is_repeated ? 1 : 0;
-    if (code != ERR_OK && code != ERR_STATE && is_repeated) { /* that refusal says so itself */
+    /* ERR_STATE already has this warning. */
+    if (code != ERR_OK && code != ERR_STATE && is_repeated) {
         struct err cause = *e;
         (void)err_set(e, code, "%s; some of these rows may be stored", cause.text);
     }
@@ -365,7 +371,7 @@ static enum err_code call_and_wait(struct import_sender *s, struct batch *b, str
 
 /* --- the loop --- */
 
-/* Final errors. */
+/* Returns a fatal error if the window has failed or nothing was acknowledged for too long. */
 static enum err_code check_state(struct import_sender *s, struct err *e)
 {
     uint64_t waited_ms = cluster_now_ms(s->options.cluster) - s->progress_ms;

@@ -5,9 +5,9 @@
  *   import_sender_open ──► [ has_room ──► add ] ... run ... until empty
  *
  * Writes carry the id of a session, so several can be in flight: import_window.h decides which is
- * sent when. Lines, JSON and text rows have no id. They go one request at a time, so they take effect
- * in the order of the file. Their retry says that it is one, and the node refuses it unless each
- * row would replace itself.
+ * sent when. Lines, JSON and text rows have no id. They go one request at a time, so they take
+ * effect in the order of the file. Their retries are marked as such, and the node rejects a retry
+ * unless each row would replace itself.
  *
  * The caller must call import_sender_run() often, because all callbacks run in it. One thread. */
 #ifndef TIDEMARK_CLI_IMPORT_IMPORT_SENDER_H
@@ -17,7 +17,7 @@
 #include "cli/import/import_report.h"
 #include "csv/import_batch.h"
 
-enum { IMPORT_PATIENCE_MS = 60 * 1000 }; /* without --timeout */
+enum { IMPORT_PATIENCE_MS = 60 * 1000 }; /* the default of patience_ms if --timeout is not given */
 
 enum import_method {
     IMPORT_WRITE,
@@ -25,32 +25,32 @@ enum import_method {
     IMPORT_WRITE_ROWS,
     IMPORT_WRITE_JSON,
     IMPORT_WRITE_JSON_WITH_OPTIONS
-}; /* of tidemark.v1.Data */
+}; /* methods of the service tidemark.v1.Data */
 
 struct import_sender_options {
     struct cluster *cluster;      /* borrowed */
     struct import_report *report; /* borrowed */
     enum import_method method;
-    unsigned in_flight;   /* writes that are open at once */
-    uint64_t patience_ms; /* it gives up if no write is acknowledged for so long */
+    unsigned in_flight;   /* maximum number of unacknowledged writes */
+    uint64_t patience_ms; /* give up if no write is acknowledged for this long */
 };
 
 struct import_sender;
 
-/* ERR_UNAVAILABLE, ERR_DEADLINE: nobody opens a session. */
+/* Returns ERR_UNAVAILABLE or ERR_DEADLINE if no node could open a write session. */
 MUST_CHECK enum err_code import_sender_open(const struct import_sender_options *options,
                                             struct import_sender **out, struct err *e);
-/* Calls that are under way are given up. NULL is fine. */
+/* Abandons the calls in flight and frees the sender. Accepts NULL. */
 void import_sender_close(struct import_sender *s);
 
 bool import_sender_has_room(const struct import_sender *s);
 bool import_sender_is_empty(const struct import_sender *s);
-/* Copies the part. There must be room. */
+/* Queues a copy of the request. import_sender_has_room() must be true. */
 void import_sender_add(struct import_sender *s, const struct import_part *part);
 
-/* Sends what is due. Waits for the answer to a request without an id, and otherwise for at most
- * wait_ms. An error is final: a refusal, an outcome that can't be known, or no acknowledgement for
- * too long. It names the lines concerned. */
+/* Sends the requests that are due. Waits for the response to a request without an id, and otherwise
+ * for at most wait_ms. Every error is fatal and names the affected lines: a rejection, an unknown
+ * outcome, or an acknowledgement timeout. */
 MUST_CHECK enum err_code import_sender_run(struct import_sender *s, uint64_t wait_ms,
                                            struct err *e);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads an import's input, decompresses it, converts it to UTF-8 and queues the text. */
 #include "cli/import/import_text.h"
 
 #include "csv/csv_decoder.h"
@@ -16,7 +17,7 @@ void import_text_close(struct import_text *t)
     byte_queue_deinit(&t->queue);
 }
 
-/* Passes the next piece of the file to the decoder. Waits for it. */
+/* Reads the next piece of the file, blocking if necessary, and passes it to the decoder. */
 static enum err_code feed_decoder(struct import_text *t, struct err *e)
 {
     struct bytes piece = {0};
@@ -49,7 +50,8 @@ enum err_code import_text_read(struct import_text *t, struct err *e)
     }
     struct bytes text = byte_queue_view(&t->queue);
     if (code == ERR_OK && t->ended && text.size > 0 && text.data[text.size - 1] != '\n') {
-        byte_queue_push(&t->queue, bytes_str("\n")); /* the last line belongs to its row, too */
+        /* Terminate the last line, so that it stays with the other lines of its row. */
+        byte_queue_push(&t->queue, bytes_str("\n"));
     }
     return code;
 }

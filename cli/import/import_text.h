@@ -8,23 +8,25 @@
 #include "cli/import/import_input.h"
 #include "rpc/byte_queue.h"
 
-enum { IMPORT_TEXT_SIZE_MAX = LIMIT_MESSAGE_SIZE_MAX - LIMIT_MIB }; /* read ahead, about */
+/* Approximate limit of the read-ahead, in bytes. */
+enum { IMPORT_TEXT_SIZE_MAX = LIMIT_MESSAGE_SIZE_MAX - LIMIT_MIB };
 
 struct import_text {
     struct import_input input;
     struct csv_decoder *decoder;
     struct byte_queue queue; /* the caller drops what it has used */
-    uint64_t size_read;      /* of the file */
-    bool ended;              /* all text of the file is in the queue, or has been */
+    uint64_t size_read;      /* bytes read from the file so far */
+    bool ended;              /* the whole file has been read into the queue */
 };
 
-/* 't' is zeros. "-" is the standard input. */
+/* Opens 'path', or standard input for "-". *t must be zeroed. */
 MUST_CHECK enum err_code import_text_open(struct import_text *t, const char *path, struct err *e);
-void import_text_close(struct import_text *t); /* also after a failed open */
-/* Waits for some text, and then takes what is there without waiting. A text ends with a newline. */
+void import_text_close(struct import_text *t); /* also safe after a failed open */
+/* Blocks until text arrives, and then queues all that is available. Adds a final newline if the
+ * file lacks one. */
 MUST_CHECK enum err_code import_text_read(struct import_text *t, struct err *e);
 
-/* The unit that a --time-format names, as the node calls it. NULL: it names none. */
+/* Returns the node's name for the unit of a --time-format, or NULL if the format has no unit. */
 const char *import_unit_of(const char *time_format);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The state machine that orders and retries the batches of an import. import_window.h states its
+ * rules. */
 #include "cli/import/import_window.h"
 
 #include <stdlib.h>
@@ -10,9 +12,9 @@
 #include "cli/client/retry.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 
-/* An answer is late after some multiple of what answers took lately: a leader that
- * hangs is left early, a slow disk is not asked twice. Each next node gets twice the
- * time: it says so itself once another leader is elected. */
+/* An attempt times out after a multiple of the recent latency, so that a hung leader is abandoned
+ * early but a slow disk causes no retries. The timeout doubles for each further node, which reports
+ * by itself when a new leader is elected. */
 enum { ATTEMPT_MS_MIN = 300, ATTEMPT_MS_MAX = 10000, ATTEMPT_LATENCIES = 8, LATE_MAX = 6 };
 
 _Static_assert(WINDOW_BATCHES_MAX <= LIMIT_SESSION_ANSWERS / 2,
@@ -32,7 +34,7 @@ static void set_state(struct import_window *w, enum window_state next)
     w->state = next;
 }
 
-/* The first failure counts. */
+/* Fails the window with an unknown outcome, unless it has already failed. */
 static void fail_in_doubt(struct import_window *w, const char *cause)
 {
     if (w->state != WINDOW_FAILED) {
@@ -126,9 +128,10 @@ uint64_t import_window_timeout_ms(const struct import_window *w, const struct wi
     return backoff_pause(usual > ATTEMPT_MS_MIN ? usual : ATTEMPT_MS_MIN, ATTEMPT_MS_MAX, b->late);
 }
 
-/* --- ends --- */
+/* --- outcomes of attempts --- */
 
-/* The later batches move up by one position, and so do their bits. */
+/* Removes a batch from the window. Later batches move up by one position, and so do their bits in
+ * waits_for. */
 static void take_out(struct import_window *w, const struct window_batch *b)
 {
     unsigned position = 0;
@@ -145,7 +148,8 @@ static void take_out(struct import_window *w, const struct window_batch *b)
     }
 }
 
-/* Rule 5. */
+/* Rule 5 of import_window.h: fail if a standalone node restarted after acknowledging unsynced
+ * rows. */
 static void note_durability(struct import_window *w, const struct window_end *end)
 {
     if (w->unsafe && end->start != 0 && end->start != w->start) {
@@ -160,7 +164,8 @@ static void note_durability(struct import_window *w, const struct window_end *en
     }
 }
 
-/* Rule 4. The attempts that are still out decide first. */
+/* Rule 4 of import_window.h: once no attempt is in flight, decides whether the import can continue
+ * in a new session. */
 static void settle_lost_session(struct import_window *w)
 {
     bool uncertain = false;
@@ -199,7 +204,9 @@ static void plan_retry(struct import_window *w, struct window_batch *b,
     } else if (retry_may_have_happened(end->status, end->no_effect)) {
         b->uncertain = true;
     } else if (end->status == GRPC_RESOURCE_EXHAUSTED && !b->uncertain) {
-        b->sequence = 0; /* the answer to it would be repeated, when there may be room */
+        /* Retry as a new request. The session would repeat the out-of-space error even after space
+         * is freed. */
+        b->sequence = 0;
     }
 }
 

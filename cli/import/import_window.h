@@ -46,16 +46,18 @@ enum { WINDOW_BATCHES_MAX = 32 };
 
 /* The owner embeds it in a batch, sets the first two fields and zeroes the others. */
 struct window_batch {
-    uint64_t *keys; /* borrowed, and sorted by the window: hashes of all that it may override */
+    /* Hashes of all row keys that the batch may overwrite. Borrowed, and sorted by the window. */
+    uint64_t *keys;
     size_t key_count;
 
-    uint64_t sequence; /* 0: it gets one when it is sent, so that none waits with one for another */
+    /* 0 until the batch is sent, so that a held batch keeps no sequence number open. */
+    uint64_t sequence;
     unsigned attempts;
     uint32_t waits_for; /* a bit for the position of each earlier batch that shares a key */
     bool is_sent;
     bool uncertain;    /* an attempt may have taken effect without our knowing */
-    unsigned failures; /* in a row */
-    unsigned late;     /* attempts whose answer did not come in time */
+    unsigned failures; /* consecutive failed attempts */
+    unsigned late;     /* number of attempts that timed out */
     uint64_t due_ms, sent_ms;
 };
 
@@ -69,17 +71,19 @@ struct import_window {
     enum window_state state;
     struct err failure; /* WINDOW_FAILED: why nothing more is sent */
     uint64_t sequence_last;
-    uint64_t latency_us; /* of answers, smoothed */
-    bool unsafe;         /* some acknowledged rows were on no disk yet */
-    uint64_t start;      /* of the standalone node that acknowledged last; 0: none did */
+    uint64_t latency_us; /* smoothed response latency */
+    bool unsafe;         /* some rows were acknowledged before they were synced */
+    /* Random id of the run of the standalone node that acknowledged last. It changes at a restart.
+     * 0: none. */
+    uint64_t start;
 };
 
 bool import_window_has_room(const struct import_window *w);
 /* Borrows the batch until it is acknowledged. */
 void import_window_add(struct import_window *w, struct window_batch *b);
 
-/* The next batch that is due, which then counts as sent. NULL: there is none before *wake_ms,
- * unless something else happens. UINT64_MAX means never. */
+/* Returns the next batch that is due, and marks it as sent. Otherwise returns NULL and sets
+ * *wake_ms to when a batch becomes due, or to UINT64_MAX if none is scheduled. */
 struct window_batch *import_window_next(struct import_window *w, uint64_t now_ms,
                                         uint64_t *wake_ms);
 /* The lowest sequence whose answer is still awaited. */
@@ -89,19 +93,22 @@ uint64_t import_window_timeout_ms(const struct import_window *w, const struct wi
 
 struct window_end {
     enum grpc_status status;
-    bool no_effect;       /* no server ever had it, or one says that it did nothing */
+    bool no_effect;       /* no server received the request, or the server reported doing nothing */
     bool session_unknown; /* refused, and certainly not applied, because the session is not known */
-    bool leader_named;    /* the answer said who can do it */
-    int durability;       /* tidemark.v1.Durability and start of the acknowledgement */
+    bool leader_named;    /* the response named the leader */
+    /* The acknowledgement's tidemark.v1.Durability. 'start' is its id of the node's run. */
+    int durability;
     uint64_t start;
     const char *message;
 };
 
-/* The batch's attempt has ended. True: it is acknowledged, and has left the window. */
+/* Records the outcome of an attempt. Returns true if the batch is acknowledged and has left the
+ * window. */
 bool import_window_ended(struct import_window *w, struct window_batch *b,
                          const struct window_end *end, uint64_t now_ms);
 
-/* In WINDOW_SESSION_NEEDED, after the owner has opened a session that closes the old one. */
+/* Resumes sending from WINDOW_SESSION_NEEDED. Call it after opening a session that closes the old
+ * one. */
 void import_window_renewed(struct import_window *w);
 
 #endif

@@ -28,7 +28,8 @@ struct json_flags json_flags_read(const struct flag_set *flags)
             f.given = all[i].name;
         }
     }
-    /* The node applies "refuse" to more columns if a request names it, so a default is not sent. */
+    /* Do not send the default "refuse", because the node applies an explicit "refuse" to more
+     * columns. */
     const char **rule = &f.values[JSON_OPTION_CLOCK_CHANGE];
     if (*rule != NULL && strcmp(*rule, "refuse") == 0 && !flag_is_set(flags, "clock-change")) {
         *rule = NULL;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses the markers and DDL statements of an InfluxDB export, and assigns a target database to
+ * each retention policy. */
 #include "cli/import/line_export.h"
 
 #include <stdio.h>
@@ -19,7 +21,7 @@ struct source {
     char database[NAME_SIZE];
     char policy[NAME_SIZE];
     uint64_t retention_ms;
-    bool declared;      /* the DDL section announces it */
+    bool declared;      /* the DDL section names this source */
     bool expected;      /* it has rows, or it is declared and the input is a pipe */
     bool sent;          /* rows have gone to 'target' */
     bool mapped;        /* 'target' comes from a mapping */
@@ -27,7 +29,7 @@ struct source {
 };
 
 struct line_export {
-    const char *database; /* of the command line */
+    const char *database; /* the database given on the command line */
     struct line_mapping *mappings;
     size_t mapping_count;
     size_t mapping_capacity;
@@ -36,7 +38,7 @@ struct line_export {
     size_t source_capacity;
     bool is_export;
     bool surveyed;
-    bool settled; /* the targets fit the expected sources */
+    bool settled; /* every expected source has a valid target */
     bool in_ddl;
     char context_database[NAME_SIZE];
     char context_policy[NAME_SIZE];
@@ -90,7 +92,7 @@ enum err_code line_export_map(struct line_export *x, const char *mapping, struct
 
 /* --- sources --- */
 
-/* Adds the source if it is new. NULL: there are too many. */
+/* Finds a source, or adds it. Returns NULL if there are too many sources. */
 static struct source *find_source(struct line_export *x, const char *database, const char *policy,
                                   struct err *e)
 {
@@ -120,7 +122,8 @@ static const char *target_of(const struct source *s)
     return s->target != NULL ? s->target : s->database;
 }
 
-/* A mapping of the policy wins over one of its database. NULL: there is neither. */
+/* Returns the target that --map gives a source, or NULL. A mapping of the policy overrides a
+ * mapping of its database. */
 static const char *mapped_target(struct line_export *x, const struct source *s)
 {
     const char *of_database = NULL;
@@ -203,7 +206,7 @@ static bool is_blank(int c)
     return c == ' ' || c == '\t' || c == '\r';
 }
 
-/* Takes 'prefix', in any case, and the blanks after it. */
+/* Consumes 'prefix', ignoring case, and the blanks after it. */
 static bool take_prefix(struct bytes *text, const char *prefix)
 {
     size_t size = strlen(prefix);
@@ -214,7 +217,8 @@ static bool take_prefix(struct bytes *text, const char *prefix)
     return true;
 }
 
-/* Leaves the name of a context in *line. */
+/* Recognizes a marker line such as "# DML". After a CONTEXT marker, *line holds the database or
+ * policy name. */
 static enum marker take_marker(struct bytes *line)
 {
     if (!take_prefix(line, "#")) {
@@ -244,7 +248,7 @@ static enum line_export_kind set_context(char dst[NAME_SIZE], struct bytes name,
     return LINE_EXPORT_TAKEN;
 }
 
-/* InfluxDB exports "CREATE DATABASE d WITH NAME p" for each source, which announces it. */
+/* Reads a line of DDL. InfluxDB declares each source with "CREATE DATABASE d WITH NAME p". */
 static enum line_export_kind take_statements(struct line_export *x, struct bytes line,
                                              struct err *e)
 {
@@ -320,7 +324,8 @@ size_t line_export_rows_size(struct bytes lines)
     if (lines.size == 0 || memchr(lines.data, '#', lines.size) == NULL) {
         return lines.size;
     }
-    /* The reader skips quoted text, in which a line that looks like a marker is none. */
+    /* Use the line protocol reader, so that text inside a quoted string is not mistaken for a
+     * marker. */
     const uint8_t *end = lines.data + lines.size;
     const uint8_t *gap = lines.data;
     struct line_reader r;

@@ -28,46 +28,52 @@ struct line_export;
 
 struct line_target {
     const char *database;        /* the strings are valid until the next call */
-    const char *source_database; /* "": the rows have no context */
+    const char *source_database; /* "": the file names no database for the rows */
     const char *source_policy;
-    uint64_t retention_ms; /* of the source, as the DDL section states it; 0: none */
-    bool first;            /* the first rows of this source */
+    uint64_t retention_ms; /* the source's retention from the DDL section; 0: none */
+    bool first;            /* these are the first rows of the source */
 };
 
 struct line_mapping {
     struct bytes database;
-    struct bytes policy; /* empty: all */
+    struct bytes policy; /* empty: all retention policies */
     const char *target;
     bool used;
 };
 
-/* Borrows "DATABASE=NAME" or "DATABASE/POLICY=NAME". ERR_INVALID. */
+/* Parses "DATABASE=NAME" or "DATABASE/POLICY=NAME", which *out borrows. Returns ERR_INVALID if it
+ * is malformed. */
 MUST_CHECK enum err_code line_mapping_read(const char *mapping, struct line_mapping *out,
                                            struct err *e);
 
-struct line_export *line_export_open(const char *database); /* borrowed */
-void line_export_close(struct line_export *x);              /* NULL is fine */
-/* As line_mapping_read(). */
+struct line_export *line_export_open(const char *database); /* borrows 'database' */
+void line_export_close(struct line_export *x);              /* accepts NULL */
+/* Adds a mapping. Syntax, borrowing and errors are as for line_mapping_read(). */
 MUST_CHECK enum err_code line_export_map(struct line_export *x, const char *mapping, struct err *e);
 
 enum line_export_kind {
-    LINE_EXPORT_ROW,     /* not taken: line protocol */
-    LINE_EXPORT_TAKEN,   /* empty, a comment, a context or a statement */
+    LINE_EXPORT_ROW,     /* line protocol, left for the caller */
+    LINE_EXPORT_TAKEN,   /* consumed: an empty line, a comment, a CONTEXT marker or a statement */
     LINE_EXPORT_REFUSED, /* a statement that cannot be imported; 'e' says why */
-    LINE_EXPORT_FATAL,   /* a context that cannot be used; 'e' says why */
+    LINE_EXPORT_FATAL,   /* an unusable CONTEXT marker; 'e' says why */
 };
 
-/* Looks at the next line of the file, without its newline. */
+/* Classifies the next line of the file, given without its newline, and applies it unless it is a
+ * row. */
 enum line_export_kind line_export_take(struct line_export *x, struct bytes line, struct err *e);
-/* The size of the front of 'lines' up to the first line that changes section or context. */
+/* Returns the number of bytes in 'lines' before the first DDL, DML or CONTEXT marker. */
 size_t line_export_rows_size(struct bytes lines);
-bool line_export_is_export(const struct line_export *x); /* such a line was taken */
+/* Whether a DDL, DML or CONTEXT marker has been seen. */
+bool line_export_is_export(const struct line_export *x);
 
-/* Rows follow in the current context. ERR_RANGE: too many sources. */
+/* Records that the current database and policy have rows. Returns ERR_RANGE if there are too many
+ * sources. */
 MUST_CHECK enum err_code line_export_note_rows(struct line_export *x, struct err *e);
-/* Returns to the start of the file. ERR_INVALID says which mapping is needed or is wrong. */
+/* Ends the first pass and resets the state for the second. ERR_INVALID says which mapping is
+ * missing or wrong. */
 MUST_CHECK enum err_code line_export_end_survey(struct line_export *x, struct err *e);
-/* Where the rows of the current context go. Errors as above. */
+/* Gives the target for rows of the current database and policy. Errors are as for
+ * line_export_note_rows() and line_export_end_survey(). */
 MUST_CHECK enum err_code line_export_target(struct line_export *x, struct line_target *out,
                                             struct err *e);
 

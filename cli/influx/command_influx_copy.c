@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark influx copy: plans, copies, compares the counts, and prints the replacing statements. */
+/* The command `tidemark influx copy`. It copies data from InfluxDB, compares the value counts, and
+ * prints SQL that replaces the retention policies and continuous queries. */
 #include <inttypes.h>
 #include <unistd.h>
 
@@ -14,7 +15,8 @@
 
 #define PASSWORD_VARIABLE "TIDEMARK_SOURCE_PASSWORD"
 
-enum { SOURCE_PATIENCE_MS = 60 * 60 * 1000 }; /* InfluxDB is silent while it counts */
+/* InfluxDB sends nothing while it runs a long count. */
+enum { SOURCE_PATIENCE_MS = 60 * 60 * 1000 };
 
 struct command {
     struct copy_run run;
@@ -77,7 +79,7 @@ static enum err_code read_arguments(struct command *c, struct cli *cli, struct e
                                                           : SOURCE_PATIENCE_MS},
                                .state = {.io = io_posix(), .path = flag_text(flags, "state")},
                                .step_values = flag_uint(flags, "step-values")};
-    if (!s3_endpoint_normalize(c->url)) { /* it is not shown, as it may hold a password */
+    if (!s3_endpoint_normalize(c->url)) { /* the error omits the URL, which may hold a password */
         return err_set(e, ERR_INVALID,
                        "give a URL such as http://host:8086, without a login or parameters");
     }
@@ -115,7 +117,7 @@ static enum err_code make_plan(struct command *c, struct err *e)
 
 /* --- copying --- */
 
-/* It gets no retention, so that no row expires before it is counted. */
+/* Creates the target database without a retention, so that no row expires before it is counted. */
 static enum err_code create_target(struct cli *cli, const struct copy_policy *policy, struct err *e)
 {
     Tidemark__V1__CreateDatabaseRequest request;
@@ -126,7 +128,7 @@ static enum err_code create_target(struct cli *cli, const struct copy_policy *po
     enum err_code code = cli_ask(cli, "/tidemark.v1.Admin/CreateDatabase", &request.base,
                                  &tidemark__v1__change_response__descriptor, &answer, e);
     protobuf_c_message_free_unpacked(answer, NULL);
-    /* A user who is no admin may still write to a database that exists. */
+    /* A user who may not create databases may still write to an existing one. */
     if (code == ERR_OK || code == ERR_EXISTS ||
         (code == ERR_PERMISSION && !cluster_login_has_failed(cli->cluster))) {
         return ERR_OK;
@@ -301,7 +303,7 @@ static size_t print_results(struct command *c)
         put_scripts_json(&c->plan, record_json(w));
     }
     record_close(w);
-    (void)text_sink_flush(&cli->out); /* cli_done() reports a failure */
+    (void)text_sink_flush(&cli->out); /* cli_done() reports a write error */
     if (cli->format != FORMAT_JSON) {
         struct buf text = {0};
         buf_printf(&text, "\n-- Run these statements with 'tidemark sql FILE':\n\n");

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Verifies a copy by running count queries on both InfluxDB and the cluster, for a group of columns
+ * at a time. */
 #include "cli/influx/copy_counts.h"
 
 #include "base/text/json_reader.h"
@@ -6,7 +8,7 @@
 #include "base/text/utc_text.h"
 #include "csv/value_text.h"
 
-enum { GROUP_SIZE = 50 }; /* columns of one statement */
+enum { GROUP_SIZE = 50 }; /* columns counted per statement */
 
 /* Columns that are counted together. */
 struct group {
@@ -94,7 +96,8 @@ static enum err_code count_group(struct copy_run *run, struct sql_connection *c,
     if (code != ERR_INVALID) {
         return code;
     }
-    /* A column exists only if one of its values was stored. */
+    /* A column is missing if none of its values was stored, which fails the statement. Count each
+     * column separately. */
     code = ERR_OK;
     for (size_t i = 0; code == ERR_OK && i < g->count; i++) {
         struct group one = {g->policy, g->table, {g->columns[i]}, 1};

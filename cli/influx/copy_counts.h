@@ -6,11 +6,12 @@
 #include "cli/influx/copy_rows.h"
 #include "cli/sql/sql_connection.h"
 
-/* Sets the two counts of every column of the policy's tables, for the range of the run. A missing
- * table or column has no values. Columns of remainders are not counted, as InfluxDB cannot. */
+/* Sets source_count and target_count of every column in the policy's tables, for the run's time
+ * range. A missing table or column counts as 0. Columns with is_remainder are skipped, because
+ * InfluxDB cannot count them. */
 MUST_CHECK enum err_code copy_counts_take(struct copy_run *run, struct copy_policy *policy,
                                           struct err *e);
-/* The same for one table, over an open connection to its database. */
+/* Like copy_counts_take() for one table, over an open connection to its database. */
 MUST_CHECK enum err_code copy_counts_take_table(struct copy_run *run, struct sql_connection *c,
                                                 const struct copy_policy *policy,
                                                 struct copy_table *t, struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts InfluxDB's JSON rows to line protocol, and detects names that line protocol cannot
+ * express. */
 #include "cli/influx/copy_lines.h"
 
 #include "base/mem.h"
@@ -7,8 +9,8 @@
 #include "csv/value_text.h"
 #include "proto/number_text.h"
 
-/* Returns whether a reader gets the text back. Line protocol has no escape for a newline or a
- * backslash in a name. */
+/* Appends escaped text, and returns whether a parser would read back the same text. Line protocol
+ * has no escape for a newline or a backslash in a name. */
 static bool put_escaped(struct buf *out, enum line_part part, struct bytes text)
 {
     bool is_writable = text.size > 0;
@@ -16,7 +18,8 @@ static bool put_escaped(struct buf *out, enum line_part part, struct bytes text)
     for (size_t i = 0; i < text.size; i++) {
         uint8_t c = text.data[i];
         if (c == ',' || c == ' ' || c == '=' || (c == '"' && part != LINE_TAG)) {
-            /* In a field's name, a reader takes backslashes in pairs. */
+            /* In a field name, the parser reads backslashes in pairs, so an odd number would cancel
+             * this escape. */
             is_writable = is_writable && (part != LINE_FIELD_NAME || backslashes % 2 == 0);
             buf_put_u8(out, '\\');
         }
@@ -58,7 +61,8 @@ bool copy_lines_begin(struct copy_lines *l, const struct copy_series *series)
     const char *name = l->table->name;
     buf_reset(&l->series);
     l->is_series_mangled = false;
-    /* At the start of a line, a reader skips comments, tabs and a byte order mark. */
+    /* A measurement cannot begin with '#', a tab or a byte order mark, which the parser skips at
+     * the start of a line. */
     bool is_writable = put_escaped(&l->series, LINE_MEASUREMENT, bytes_str(name)) &&
                        name[0] != '#' && name[0] != '\t' && strncmp(name, "\xef\xbb\xbf", 3) != 0;
     for (struct json_members m = {.text = series->tags}; json_reader_next(&m);) {
@@ -82,8 +86,9 @@ static bool is_number(struct bytes cell)
     return cell.data[0] == '-' || (cell.data[0] >= '0' && cell.data[0] <= '9');
 }
 
-/* InfluxDB casts between its numbers, so both cells have a value, whatever the shard's type is.
- * They come from an integer that no float equals if that integer rounds to the float. */
+/* Whether the stored value is an integer that a float cannot represent exactly. InfluxDB casts
+ * between numeric types, so both cells have a value whatever the shard's type is. The test is that
+ * the integer rounds to the float but differs from it. */
 static bool is_rounded(struct bytes integer, struct bytes floating)
 {
     bool is_negative = integer.data[0] == '-';

@@ -10,26 +10,27 @@
 
 struct copy_lines {
     const struct copy_table *table;
-    struct buf *names; /* of the columns, escaped */
-    bool *is_writable; /* whether line protocol can express that name */
+    struct buf *names; /* escaped column names */
+    bool *is_writable; /* per column: whether line protocol can express its name */
     struct bytes *cells;
-    struct buf series; /* escaped */
+    struct buf series; /* escaped measurement and tags */
     bool is_series_writable, is_series_mangled;
     struct buf text, other; /* scratch */
 };
 
 struct copy_line {
     size_t value_count; /* 0: nothing was appended */
-    bool is_writable;   /* false: a node would read another name or tag than InfluxDB has */
+    bool is_writable;   /* false: line protocol cannot express one of the names or tags */
     bool is_mangled;    /* InfluxDB has replaced bytes that are not UTF-8 */
 };
 
-void copy_lines_init(struct copy_lines *l, const struct copy_table *table); /* borrowed */
+void copy_lines_init(struct copy_lines *l, const struct copy_table *table); /* borrows 'table' */
 void copy_lines_deinit(struct copy_lines *l);
 
 /* Starts the rows of a series. False: the response is malformed. */
 bool copy_lines_begin(struct copy_lines *l, const struct copy_series *series);
-/* Appends one line with its newline. False: the row is malformed, and 'out' may hold a part. */
+/* Appends one line with its newline. False: the row is malformed, and 'out' may hold a partial
+ * line. */
 bool copy_lines_put(struct copy_lines *l, struct bytes row, struct buf *out,
                     struct copy_line *line);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Discovers InfluxDB's databases, retention policies, measurements and continuous queries with SHOW
+ * statements, and chooses the target databases. */
 #include "cli/influx/copy_plan.h"
 
 #include <inttypes.h>
@@ -13,11 +15,11 @@
 enum { LIST_WIDTH_MAX = 3, LIST_SIZE_MAX = 1024 * LIMIT_MIB };
 
 /* The response to a SHOW statement. Each row is the name of its series and then 'width' values,
- * each with a zero after it. */
+ * each NUL-terminated. */
 struct list {
     struct copy_plan *plan;
     size_t width;
-    const char *const *columns; /* the names of those values; NULL: they are the first ones */
+    const char *const *columns; /* the response columns to keep; NULL: the first 'width' columns */
     struct buf texts;
     size_t at;
     const char *row[1 + LIST_WIDTH_MAX];
@@ -27,7 +29,7 @@ static void note_unreadable(struct buf *names, struct bytes name)
 {
     for (size_t at = 0; at + name.size < names->size; at++) {
         if (memcmp(names->data + at, name.data, name.size) == 0) {
-            return; /* an earlier list had it too */
+            return; /* the name is already recorded */
         }
     }
     buf_put_bytes(names, name);
@@ -146,7 +148,8 @@ static enum err_code show_keys(struct copy_source *s, const char *kind,
     return copy_source_run(s, policy->database, take_list, out, e);
 }
 
-/* Writers are taken to send the type of a field's newest value. */
+/* For a field with several types, finds the type of its newest value. Writers are assumed to send
+ * that type now. */
 static enum err_code find_current_type(struct copy_source *s, const struct copy_policy *policy,
                                        const struct copy_table *t, struct copy_field *f,
                                        struct err *e)
@@ -208,8 +211,9 @@ static enum err_code survey_table(struct copy_plan *p, struct copy_policy *polic
     return code == ERR_OK ? ERR_OK : err_wrap(e, "measurement '%.100s'", name);
 }
 
-/* The last text of each row is the name of a measurement. A server that refuses the first statement
- * is old, or has an index that cannot tell policies apart. */
+/* Lists a policy's measurements, whose names are the last text of each row. Falls back to SHOW
+ * FIELD KEYS if the server is too old for the first statement, or its index cannot tell policies
+ * apart. */
 static enum err_code list_measurements(struct copy_source *s, const struct copy_policy *policy,
                                        struct list *out, struct err *e)
 {
@@ -267,7 +271,8 @@ static enum err_code survey_policy(struct copy_plan *p, struct copy_policy *poli
 static enum err_code survey_database(struct copy_plan *p, struct copy_source *s,
                                      const char *database, struct err *e)
 {
-    static const char *const columns[] = {"name", "duration", "default"}; /* 1.12 moved the last */
+    /* Selected by name, because InfluxDB 1.12 moved the column "default". */
+    static const char *const columns[] = {"name", "duration", "default"};
     struct list policies = {.plan = p, .width = 3, .columns = columns};
     struct list names = {.plan = p, .width = 1};
     enum err_code code = show(s, "RETENTION POLICIES", database, &policies, e);

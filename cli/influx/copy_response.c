@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Splits InfluxDB's response into JSON chunks, and passes each series in them to a callback. */
 #include "cli/influx/copy_response.h"
 
 #include "base/text/json_reader.h"
@@ -22,7 +23,7 @@ bool copy_response_cells(struct bytes row, struct bytes *cells, size_t count)
     return found == count;
 }
 
-/* Appends the characters of a piece from inside a string. */
+/* Unescapes a piece from inside a JSON string and appends it. */
 static bool put_piece(struct bytes piece, struct buf *out)
 {
     struct buf quoted = {0};
@@ -34,8 +35,8 @@ static bool put_piece(struct bytes piece, struct buf *out)
     return is_fine;
 }
 
-/* InfluxDB writes a real U+FFFD as itself, and the escape only for a byte that is not UTF-8.
- * Its strings may hold zeros, which json_reader_unquote() refuses. */
+/* InfluxDB writes a real U+FFFD as itself, and the escape only for a byte that is not UTF-8. Its
+ * strings may contain NUL characters, which json_reader_unquote() refuses. */
 bool copy_response_text(struct bytes value, struct buf *out, bool *is_mangled)
 {
     buf_reset(out);
@@ -131,7 +132,7 @@ static enum err_code read_chunk(struct copy_response *r, struct err *e)
             return read_each(r, m.value, read_result, e);
         }
         if (json_reader_is(m.key, "error") ||
-            json_reader_is(m.key, "message")) { /* InfluxDB 2 sends the latter */
+            json_reader_is(m.key, "message")) { /* InfluxDB 2 uses "message" */
             return fail_with(m.value, e);
         }
     }

@@ -15,37 +15,41 @@
 
 enum { COPY_CHUNK_SIZE_MAX = 256 * LIMIT_MIB };
 
-/* Valid JSON of the right kind, for json_reader.h. It lasts only for the call that gets it. */
+/* One series of a response. Each field is validated JSON, to be read with json_reader.h. It is
+ * valid only during the callback. */
 struct copy_series {
-    struct bytes name;    /* a string */
-    struct bytes tags;    /* an object */
-    struct bytes values;  /* an array */
-    struct bytes columns; /* an array */
+    struct bytes name;    /* a JSON string */
+    struct bytes tags;    /* a JSON object */
+    struct bytes values;  /* a JSON array of rows */
+    struct bytes columns; /* a JSON array of column names */
 };
 
 typedef enum err_code copy_series_take(void *context, const struct copy_series *series,
                                        struct err *e);
 
-/* Starts with only the first two fields set. */
+/* The caller sets 'take' and 'context', and zeroes the rest. */
 struct copy_response {
     copy_series_take *take;
     void *context;
-    struct buf pending; /* the start of a chunk */
-    bool is_complete;   /* the last chunk has announced no other */
+    struct buf pending; /* the incomplete chunk received so far */
+    bool is_complete;   /* the latest chunk was not marked "partial" */
 };
 
-/* ERR_CORRUPT: it is no such response. ERR_INVALID: it holds an error. ERR_RANGE: a chunk is too
- * large. Also the errors of 'take'. */
+/* Parses the next bytes of the response. ERR_CORRUPT: it is malformed. ERR_INVALID: InfluxDB
+ * reports an error. ERR_RANGE: a chunk is too large. Errors of 'take' are passed on. */
 MUST_CHECK enum err_code copy_response_feed(struct copy_response *r, struct bytes piece,
                                             struct err *e);
-/* As above, and ERR_UNAVAILABLE if the response is cut short. */
+/* Ends the response. Returns the errors of copy_response_feed(), or ERR_UNAVAILABLE if the response
+ * is truncated. */
 MUST_CHECK enum err_code copy_response_end(struct copy_response *r, struct err *e);
 void copy_response_deinit(struct copy_response *r);
 
-/* Sets 'cells' to the first values of a row. False: it is no array, or has fewer than 'count'. */
+/* Sets 'cells' to the first 'count' values of a row. Returns false if the row is not an array or is
+ * too short. */
 bool copy_response_cells(struct bytes row, struct bytes *cells, size_t count);
-/* Replaces 'out' by the characters of a JSON value. False: it is no string. Sets *is_mangled,
- * unless that is NULL, if InfluxDB has replaced bytes that are not UTF-8. */
+/* Decodes a JSON string into 'out', replacing its content. Returns false if the value is not a
+ * string. Sets *is_mangled, unless that is NULL, if InfluxDB has replaced bytes that are not
+ * UTF-8. */
 bool copy_response_text(struct bytes value, struct buf *out, bool *is_mangled);
 enum err_code copy_response_malformed(struct err *e); /* sets and returns ERR_CORRUPT */
 

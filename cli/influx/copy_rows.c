@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Copies one measurement: queries InfluxDB for successive time ranges, and sends the rows to the
+ * cluster as line protocol. */
 #include "cli/influx/copy_rows.h"
 
 #include <inttypes.h>
@@ -13,7 +15,7 @@
 #include "proto/wire.h"
 
 #define FIRST_WIDTH_NS UINT64_C(60000000000)
-#define GROWTH_MAX 8.0 /* of the width, from one step to the next */
+#define GROWTH_MAX 8.0 /* maximum growth factor of the time range from one query to the next */
 
 enum { REQUEST_SIZE = LIMIT_MIB, SERIES_SHOWN = 300, NOTE_EVERY_MS = 10 * 1000 };
 
@@ -22,11 +24,11 @@ struct copying {
     const struct copy_policy *policy;
     const struct copy_table *table;
     struct copy_lines lines;
-    struct buf line;  /* the newest */
+    struct buf line;  /* the most recently converted line */
     struct buf batch; /* the lines of the next request */
     size_t batch_count;
-    uint64_t batch_first; /* the number of its first line */
-    uint64_t value_count; /* of the step */
+    uint64_t batch_first; /* number of the first line in 'batch' */
+    uint64_t value_count; /* values copied in the current step */
     uint64_t noted_ms;
 };
 
@@ -48,7 +50,8 @@ uint64_t copy_rows_key(const struct copy_run *run, const struct copy_policy *pol
 
 /* --- requests --- */
 
-/* The source, the series and the time. Without a batch, the line is the newest. */
+/* Describes a rejected line by its source, series and time. If the batch is empty, the line is
+ * c->line. */
 static void describe_line(void *context, uint64_t number, struct buf *out)
 {
     const struct copying *c = context;
@@ -146,7 +149,8 @@ static enum err_code take_rows(void *context, const struct copy_series *series, 
 
 /* --- steps --- */
 
-/* With the types, InfluxDB returns the values of every shard, and not only those of one type. */
+/* Writes the SELECT for a range. Each field has an explicit type, because InfluxDB would otherwise
+ * return only the shards of one type. */
 static void put_select(struct copying *c, struct copy_range range)
 {
     struct copy_source *s = &c->run->source;
@@ -158,7 +162,7 @@ static void put_select(struct copying *c, struct copy_range range)
     copy_plan_put_from(s, c->policy, c->table, range);
 }
 
-/* Moves *next forward to the time of a row, or past the range. */
+/* Advances *next to the time of the next row, or past the range if there is none. */
 static enum err_code skip_gap(struct copying *c, int64_t *next, struct err *e)
 {
     struct copy_run *run = c->run;
@@ -191,7 +195,8 @@ static uint64_t next_width(uint64_t width, uint64_t value_count, uint64_t wanted
     return next < 0x1p62 ? (uint64_t)next + 1 : UINT64_C(1) << 62;
 }
 
-/* Assumes that the rows are spread evenly from the first one until now. */
+/* Estimates a table's progress, from 0 to COPY_TABLE_SHARE. Assumes that the rows are spread evenly
+ * from 'first' until now. */
 static uint64_t share_of(const struct copy_run *run, int64_t first, int64_t next)
 {
     double now = (double)io_wall_us(io_posix()) * 1000;
@@ -200,7 +205,7 @@ static uint64_t share_of(const struct copy_run *run, int64_t first, int64_t next
     return done < whole ? (uint64_t)(done / whole * (double)COPY_TABLE_SHARE) : COPY_TABLE_SHARE;
 }
 
-/* Without a terminal there is no progress line. */
+/* Prints a periodic progress note if there is no terminal for the progress line. */
 static void note_progress(struct copying *c, int64_t next)
 {
     struct copy_run *run = c->run;

@@ -11,30 +11,31 @@
 #include "cli/influx/copy_plan.h"
 #include "cli/influx/copy_state.h"
 
-/* What the tables of one run share. */
+/* The state of one run of the copy, shared by all tables. */
 struct copy_run {
     struct cli *cli;
     struct copy_source source;
     struct copy_state state;
     struct copy_range range;
-    uint64_t step_values; /* that a step should have */
+    uint64_t step_values; /* target number of values per query */
     struct import_sender *sender;
-    struct import_report report; /* its size is COPY_TABLE_SHARE for each table */
-    uint64_t line_count;         /* of this run, including the refused ones */
-    uint64_t mangled_count;      /* as in struct copy_line */
+    struct import_report report; /* its progress counts COPY_TABLE_SHARE units per table */
+    uint64_t line_count;         /* lines produced in this run, including rejected lines */
+    uint64_t mangled_count;      /* lines in which InfluxDB has replaced bytes that are not UTF-8 */
 };
 
 enum { COPY_TABLE_SHARE = 1000 };
 
-/* Before the policy's rows are copied. Links its target if the plan says so. Fits the fields that have
- * several types to the columns that collectors have created, and may widen such a column. */
+/* Prepares a policy's target database before the copy, and links it if the plan says so. Fields
+ * with several types are matched to the columns that metric collectors have already created, which
+ * may widen such a column. */
 MUST_CHECK enum err_code copy_target_prepare(struct copy_run *run, const struct copy_plan *plan,
                                              struct copy_policy *policy, struct err *e);
 
-/* The table's key in the state. */
+/* Returns the table's key in the resume file (copy_state.h). */
 uint64_t copy_rows_key(const struct copy_run *run, const struct copy_policy *policy,
                        const struct copy_table *table);
-/* Continues where the state says. ERR_INVALID also if too many rows are refused. */
+/* Copies a table, resuming at the saved position. Too many rejected rows give ERR_INVALID. */
 MUST_CHECK enum err_code copy_rows(struct copy_run *run, const struct copy_policy *policy,
                                    const struct copy_table *table, struct err *e);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Generates the SQL to run after a copy from InfluxDB: materialized views, retentions and policy
+ * names. */
 #include "cli/influx/copy_script.h"
 
 #include <stdio.h>
@@ -12,7 +14,8 @@ enum { COMMENT_SIZE = 4096 };
 
 static void put_comment(struct buf *out, const char *format, ...) ERR_FORMAT(2, 3);
 
-/* A newline in a name must not end the comment. */
+/* Appends a SQL comment. Control characters become '?', so that a newline in a name cannot end the
+ * comment. */
 static void put_comment(struct buf *out, const char *format, ...)
 {
     char text[COMMENT_SIZE];
@@ -43,7 +46,8 @@ static void put_renamed(const struct copy_table *t, struct buf *out)
     }
 }
 
-/* A query without a view is listed under the first policy of its database. */
+/* Appends the views for a continuous query. A query that cannot be translated is listed under the
+ * first policy of its database. */
 static void put_query(const struct copy_plan *plan, const struct copy_policy *policy,
                       const struct copy_query *q, struct buf *out)
 {
@@ -72,7 +76,8 @@ static void put_alter_database(const struct copy_policy *policy, const char *cla
     buf_printf(out, " %s", clause);
 }
 
-/* A table does not exist if it has no rows in the range of the copy. */
+/* Appends the statements that set retentions. They use IF EXISTS, because a table without rows in
+ * the copied range was not created. */
 static void put_retentions(const struct copy_policy *policy, const char *retention, struct buf *out)
 {
     put_comment(out, "For the retention policy. Older rows then expire:");
@@ -81,12 +86,14 @@ static void put_retentions(const struct copy_policy *policy, const char *retenti
         copy_policy_put_relation(policy, policy->tables[i].name, out);
         buf_printf(out, " SET RETENTIONS = %s;\n", retention);
     }
-    /* This comes last, so that its notice names only the tables that collectors have added. */
+    /* ALTER DATABASE comes last, so that its notice names only the tables that metric collectors
+     * have added. */
     put_alter_database(policy, "SET RETENTIONS = ", out);
     buf_printf(out, "%s;\n", retention);
 }
 
-/* A collector may have created the database, whose policy is then "autogen". */
+/* Sets the policy name explicitly, because a metric collector may have created the database with
+ * the policy "autogen". */
 void copy_script_put_names(const struct copy_plan *plan, const struct copy_policy *policy,
                            struct buf *out)
 {
@@ -95,7 +102,8 @@ void copy_script_put_names(const struct copy_plan *plan, const struct copy_polic
         quote_put(out, bytes_str(policy->name), '"', '"');
         buf_printf(out, ";\n");
         const struct copy_policy *other = copy_plan_find(plan, policy->database, "autogen");
-        if (other != NULL && other->table_count > 0) { /* that name must not find these rows */
+        /* "autogen" must stop resolving to this database. */
+        if (other != NULL && other->table_count > 0) {
             put_alter_database(policy, "RESET former_policies;\n", out);
         }
     }

@@ -6,8 +6,8 @@
 
 #include "cli/influx/copy_plan.h"
 
-/* Appends the part for the policy's target database. It can run in any database, and twice. The views
- * come before the retention, so that they get the buckets of all rows. */
+/* Appends the statements for the policy's target database. They are idempotent and can run in any
+ * database. The views are created before the retention is set, so that they aggregate all rows. */
 void copy_script_put(const struct copy_plan *plan, const struct copy_policy *policy,
                      struct buf *out);
 /* Appends only the statements by which InfluxDB's clients find the policy under its name. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Sends InfluxQL statements to the source InfluxDB over HTTP, and streams the responses to the
+ * parser. */
 #include "cli/influx/copy_source.h"
 
 #include "base/mem.h"
@@ -11,7 +13,7 @@ enum { CHUNK_ROWS = 2000, REFUSAL_SIZE_MAX = LIMIT_MIB };
 
 struct exchange {
     struct copy_response response;
-    struct err failure; /* of the reader */
+    struct err failure; /* error of the response parser */
 };
 
 void copy_source_deinit(struct copy_source *s)

@@ -6,23 +6,24 @@
 #include "cli/influx/copy_response.h"
 #include "s3/http_client.h"
 
-/* Starts with only the first group of fields set, which are borrowed. */
+/* The caller sets the fields up to stall_ms and zeroes the rest. The strings are borrowed. */
 struct copy_source {
     const char *url;           /* without a final slash */
-    const char *authorization; /* the value of that header; "": none */
-    const char *ca_file;       /* "": the system's */
+    const char *authorization; /* value of the Authorization header; "": none */
+    const char *ca_file;       /* "": use the system's CA certificates */
     uint64_t stall_ms;
 
-    struct buf statement; /* the caller writes the next one here */
+    struct buf statement; /* the caller builds the next statement here */
     struct http_client *http;
-    bool is_version_2; /* or later, as the last response has said */
+    bool is_version_2; /* the last response came from InfluxDB 2 or later */
 };
 
 void copy_source_deinit(struct copy_source *s);
 
 /* Appends a quoted name to the statement. */
 void copy_source_put_name(struct copy_source *s, const char *name);
-/* Takes the time of a response's first row into an int64_t, which stays as it is without a row. */
+/* A callback that stores the time of the first row in its context, an int64_t. Without a row, the
+ * value is unchanged. */
 copy_series_take copy_source_take_time;
 /* Sends the statement, and empties it. Times come in nanoseconds. ERR_PERMISSION: InfluxDB refuses
  * the login, or the user lacks a right. Other errors are those of http_client.h and copy_response.h. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Loads and saves the resume file of `tidemark influx copy`, which records how far each table is
+ * copied. */
 #include "cli/influx/copy_state.h"
 
 #include "base/hash.h"

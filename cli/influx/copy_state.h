@@ -11,7 +11,7 @@
 
 #include "io/io.h"
 
-/* Starts with only 'io' and 'path' set, which are borrowed. */
+/* The caller sets 'io' and 'path', which are borrowed, and zeroes the rest. */
 struct copy_state {
     struct io *io;
     const char *path;
@@ -19,9 +19,10 @@ struct copy_state {
 };
 
 void copy_state_deinit(struct copy_state *s);
-/* A missing file is an empty state. ERR_CORRUPT: it is another kind of file. */
+/* Loads the state. A missing file gives an empty state. Returns ERR_CORRUPT if the file is not a
+ * valid state file. */
 MUST_CHECK enum err_code copy_state_load(struct copy_state *s, struct err *e);
-/* An empty state removes the file. */
+/* Saves the state, or removes the file if the state is empty. */
 MUST_CHECK enum err_code copy_state_save(struct copy_state *s, struct err *e);
 
 bool copy_state_get(const struct copy_state *s, uint64_t key, int64_t *next);

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Chooses the column names and types for the fields of an InfluxDB measurement, including fields
+ * with several types. */
 #include "cli/influx/copy_table.h"
 
 #include "base/mem.h"
 #include "proto/ingest/point_name.h"
 
-/* In the order in which InfluxDB prefers them. */
+/* The field types, in InfluxDB's order of precedence. */
 static const enum line_type types[] = {LINE_FLOAT, LINE_INTEGER, LINE_UNSIGNED, LINE_STRING,
                                        LINE_BOOL};
 
@@ -91,7 +93,8 @@ static bool is_taken(const struct copy_table *t, const struct copy_field *f, con
            (strcmp(name, f->name) != 0 && find_field(t, name) != NULL);
 }
 
-/* A node adds the same suffix, but its choice depends on whether the tag or the field comes first. */
+/* Returns an unused column name, adding a suffix on a collision. A node would add the same suffix,
+ * but its result depends on whether the tag or the field arrives first. */
 static char *choose_name(const struct copy_table *t, const struct copy_field *f, const char *type)
 {
     char *name = type == NULL ? mem_strdup(f->name) : mem_format("%s_%s", f->name, type);
@@ -107,7 +110,8 @@ static void add_columns(struct copy_table *t, const struct copy_field *f)
 {
     unsigned wanted = f->types | ((f->types & INTEGERS) == INTEGERS ? 1U << LINE_FLOAT : 0);
     size_t first = t->column_count;
-    /* The bit of the type that keeps the name. 0: the first one does, which is a number if any is. */
+    /* The bit of the type whose column keeps the field's name. 0 means the field's first type, and
+     * numeric types come first. */
     unsigned named = f->current & f->types & (1U << LINE_STRING | 1U << LINE_BOOL);
     for (size_t i = 0; i < TYPE_COUNT; i++) {
         unsigned bit = 1U << types[i];

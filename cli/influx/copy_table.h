@@ -14,7 +14,7 @@
 #define COPY_TIME_MIN (INT64_MIN + 2)
 #define COPY_TIME_MAX (INT64_MAX - 1)
 
-/* In nanoseconds. Both ends belong to it. */
+/* An inclusive time range, in nanoseconds. */
 struct copy_range {
     int64_t first, last;
 };
@@ -29,10 +29,12 @@ struct copy_column {
     const char *field;
     char *name;
     enum line_type type;
-    bool is_remainder; /* it has only the integers that the column 'floats' rounds */
-    bool is_primary;   /* it stands for the field in queries */
+    /* Holds only the integers that the float column at index 'floats' cannot store exactly. */
+    bool is_remainder;
+    bool is_primary; /* the column that represents the field in queries */
     size_t floats;
-    uint64_t source_count, target_count; /* of values, once they are compared */
+    /* Number of values in InfluxDB and in the cluster, once counted. */
+    uint64_t source_count, target_count;
 };
 
 static inline bool copy_field_is_mixed(const struct copy_field *f)
@@ -40,7 +42,7 @@ static inline bool copy_field_is_mixed(const struct copy_field *f)
     return (f->types & (f->types - 1)) != 0;
 }
 
-/* Owns all that it points to. */
+/* A measurement and its target columns. It owns everything that it points to. */
 struct copy_table {
     char *name;
     char **tags;
@@ -53,12 +55,14 @@ struct copy_table {
 
 void copy_table_deinit(struct copy_table *t);
 void copy_table_add_tag(struct copy_table *t, const char *name);
-/* 'type' is InfluxDB's word. A field may come again with another. False: the type is unknown. */
+/* Adds a field, or another type of a known field. 'type' is InfluxDB's name of the type. Returns
+ * false if the type is unknown. */
 bool copy_table_add_field(struct copy_table *t, const char *name, const char *type);
-/* After all tags and fields, and again if a current type has changed. */
+/* Derives the columns from the fields. Call it after adding all tags and fields, and again if a
+ * field's current type changes. */
 void copy_table_choose_columns(struct copy_table *t);
 
 bool copy_table_has_tag(const struct copy_table *t, const char *name);
-const char *copy_type_name(enum line_type type); /* InfluxDB's word */
+const char *copy_type_name(enum line_type type); /* Returns InfluxDB's name of the type. */
 
 #endif

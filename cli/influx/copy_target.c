@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Prepares the database of a retention policy, which collectors may already write to. */
+/* Prepares the target database of a retention policy. Metric collectors may already be writing to
+ * it. */
 #include <stdio.h>
 
 #include "base/text/quote.h"
@@ -40,7 +41,8 @@ static enum err_code run_statement(struct target *t, struct err *e)
     return code;
 }
 
-/* Gives a column of integers the type that it would have if the copy had come first. */
+/* Changes an integer column to float8, the type that the copy would have given it, unless that
+ * could round its values. */
 static enum err_code widen_column(struct target *t, const char *table, const char *column,
                                   struct err *e)
 {
@@ -65,7 +67,8 @@ static enum err_code widen_column(struct target *t, const char *table, const cha
         cli_note(t->connection.cli,
                  "%s.%s: changed '%s' to float8, because InfluxDB also has floats",
                  t->policy->target, table, column);
-    } else if (code == ERR_RANGE || code == ERR_INVALID) { /* the rows are then rejected */
+    } else if (code == ERR_RANGE || code == ERR_INVALID) {
+        /* Not fatal: rows with floats will be rejected. */
         cli_note(t->connection.cli,
                  "%s.%s: '%s' cannot hold InfluxDB's floats, and was not changed to float8: %s",
                  t->policy->target, table, column, e->text);
@@ -84,7 +87,8 @@ static const struct copy_column *primary_column(const struct copy_table *table,
     return c;
 }
 
-/* A column that exists decides which type keeps the field's name. */
+/* If the field's column already exists, its type decides which of the field's types keeps the
+ * name. */
 static enum err_code fit_field(struct target *t, struct copy_table *table, struct copy_field *f,
                                struct err *e)
 {

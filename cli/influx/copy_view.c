@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses an InfluxDB continuous query, and writes equivalent materialized views with names that do
+ * not collide. */
 #include "cli/influx/copy_view.h"
 
 #include <inttypes.h>
@@ -19,18 +21,18 @@ struct place {
 
 struct reader {
     struct bytes rest;
-    const struct copy_table *table; /* NULL: the query is read only for its places */
+    const struct copy_table *table; /* NULL: the query is parsed only for its INTO and FROM */
     struct place into, from;
     uint64_t width_ms;
     char zone[NAME_SIZE];
     bool omits_strings;
-    struct buf calls, condition, tags; /* in SQL; calls and tags each follow a comma */
-    struct buf names;                  /* of the calls, each with a zero after it */
+    struct buf calls, condition, tags; /* SQL fragments; each call and tag is preceded by a comma */
+    struct buf names;                  /* result names of the calls, each NUL-terminated */
 };
 
 /* --- words --- */
 
-/* A keyword or a symbol. */
+/* Consumes a keyword or symbol if it comes next. */
 static bool take(struct reader *r, const char *token)
 {
     return ascii_is_alnum(token[0]) ? influx_take_word(&r->rest, token)
@@ -58,7 +60,7 @@ static bool take_string(struct reader *r, char dst[NAME_SIZE])
     return influx_take_text(&r->rest, '\'', dst, NAME_SIZE);
 }
 
-/* What follows the first 'words' in a query. Empty: it has none. */
+/* Returns the text after the first occurrence of 'words', or an empty text if there is none. */
 static struct bytes text_after(const char *query, const char *words)
 {
     const char *found = strstr(query, words);
@@ -83,7 +85,8 @@ static bool has_call_named(const struct reader *r, const char *name)
     return false;
 }
 
-/* 'field' "" stands for all. The names are those that InfluxDB gives the results. */
+/* Appends the aggregate call for 'field', or for all fields if it is "". The results are named as
+ * in InfluxDB. */
 static void put_calls(struct reader *r, const char *function, const char *field, const char *alias)
 {
     bool is_selector = strcmp(function, "first") == 0 || strcmp(function, "last") == 0;
@@ -134,7 +137,8 @@ static bool take_place(struct reader *r, const char *all, struct place *p)
            (take(r, all) || take_name(r, p->name));
 }
 
-/* InfluxDB takes a missing tag for an empty one. */
+/* Translates a tag comparison. InfluxDB treats a missing tag as an empty string, where SQL has
+ * NULL. */
 static bool take_comparison(struct reader *r)
 {
     char tag[NAME_SIZE];
@@ -202,7 +206,7 @@ static bool take_list(struct reader *r, bool (*take_item)(struct reader *r))
     return is_good;
 }
 
-/* Returns what a view cannot do, or NULL. */
+/* Parses a continuous query. Returns NULL, or the reason why it cannot become a view. */
 static const char *read_query(struct reader *r, const char *query)
 {
     r->rest = text_after(query, " BEGIN SELECT ");
@@ -255,7 +259,8 @@ static bool is_same_policy(const struct place *a, const struct place *b)
     return strcmp(a->database, b->database) == 0 && strcmp(a->policy, b->policy) == 0;
 }
 
-/* Such a measurement gets no more rows after the move, so a view of it would stand still. */
+/* Counts the continuous queries that write into a measurement. Such a measurement gets no new rows
+ * after the migration, so a view on it would never update. */
 static size_t count_filling_queries(const struct copy_plan *plan, const struct place *place,
                                     const char *name)
 {
@@ -286,14 +291,15 @@ static bool has_namesake(const struct copy_plan *plan, const struct reader *r, c
     return found;
 }
 
-/* The name of the query's target, unless a table has it or other queries have that target too. */
+/* Names a view after the query's INTO target. Adds a suffix if a table has that name or other
+ * queries have the same target. */
 static char *name_view(const struct copy_plan *plan, const struct reader *r,
                        const struct copy_policy *from, const char *query)
 {
     char text[NAME_SIZE];
     const char *wanted = r->into.name[0] != '\0' ? r->into.name : r->table->name;
     struct reader head = {.rest = text_after(query, "CREATE CONTINUOUS QUERY ")};
-    size_t of_all = count_filling_queries(plan, &r->into, ""); /* those with :MEASUREMENT */
+    size_t of_all = count_filling_queries(plan, &r->into, ""); /* queries INTO :MEASUREMENT */
     size_t of_name = count_filling_queries(plan, &r->into, wanted) - of_all;
     bool is_shared = (r->into.name[0] != '\0' ? of_name : of_all) > 1 ||
                      has_namesake(plan, r, wanted, has_table(from, wanted));

@@ -11,8 +11,8 @@
 
 #include "cli/influx/copy_plan.h"
 
-/* Appends the statements, and sets *database to where the views will be. ERR_UNSUPPORTED says what no
- * view can do, and then nothing is appended. */
+/* Appends the statements that create the views, and sets *database to their database. If the query
+ * cannot be translated, appends nothing and returns ERR_UNSUPPORTED with the reason. */
 MUST_CHECK enum err_code copy_view_put(const struct copy_plan *plan, const char *query,
                                        struct buf *out, const char **database, struct err *e);
 

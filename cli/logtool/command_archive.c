@@ -21,16 +21,16 @@ enum { DIRS_MAX = 32 };
 struct archive_item {
     char name[ARCHIVE_NAME_SIZE];
     struct archive_header named;
-    uint64_t cluster_id; /* also if the name lacks it; 0: unknown */
-    size_t dir;          /* the position of its argument */
+    uint64_t cluster_id; /* from the file name, or else from a file header; 0: unknown */
+    size_t dir;          /* index of the command-line argument that names the file's directory */
 };
 
 struct walk {
     struct cli *cli;
     struct bucket_io *buckets;
-    struct io *io; /* theirs */
+    struct io *io; /* the I/O interface of 'buckets' */
     struct record_writer *writer;
-    bool dumps; /* the records, and not the files */
+    bool dumps; /* print the records instead of listing the files */
     struct record_filter filter;
     struct entry_content content;
     struct archive_reader reader;
@@ -44,7 +44,8 @@ static int compare_items(const void *a, const void *b)
 {
     const struct archive_item *x = a;
     const struct archive_item *y = b;
-    /* The files of one cluster stay together. Its names without a cluster id come first. */
+    /* Sort the files of one cluster together. Within a cluster, names without a cluster id come
+     * first. */
     if (x->named.timeline == y->named.timeline && x->cluster_id != y->cluster_id) {
         return x->cluster_id < y->cluster_id ? -1 : 1;
     }
@@ -52,7 +53,7 @@ static int compare_items(const void *a, const void *b)
     return order != 0 ? order : (x->dir > y->dir) - (x->dir < y->dir);
 }
 
-/* 0: the header cannot be read. */
+/* Returns the cluster id in a file's header, or 0 if the header cannot be read. */
 static uint64_t read_cluster_id(const struct walk *w, const struct archive_item *item)
 {
     char path[IO_PATH_MAX];
@@ -68,7 +69,8 @@ static uint64_t read_cluster_id(const struct walk *w, const struct archive_item 
     return good ? h.cluster_id : 0;
 }
 
-/* All plain names of one timeline count as one cluster's: the first whose header is intact. */
+/* Assigns a cluster to files whose names have no cluster id. All such files of a timeline get the
+ * id from the first intact header. */
 static void assign_clusters(struct walk *w)
 {
     for (size_t i = 0; i < w->count; i++) {
@@ -168,7 +170,7 @@ static void list_file(struct walk *w, const char *path, const char *state,
     put_time(w->writer, h->range.time_last_us);
 }
 
-/* --- both --- */
+/* --- shared by list and dump --- */
 
 static enum err_code read_file(void *context, uint64_t offset, void *dst, size_t size, size_t *got,
                                struct err *e)
@@ -202,7 +204,8 @@ static enum err_code check_file(struct walk *w, const struct archive_item *item,
     return code;
 }
 
-/* 'before' is the last file with entries; NULL: there was none. */
+/* Reports missing files between 'before' and 'item'. 'before' is the previous file with entries, or
+ * NULL. */
 static void check_sequence(struct walk *w, const struct archive_item *before,
                            const struct archive_item *item)
 {

@@ -21,12 +21,12 @@
 
 enum { LOGS_MAX = 2 };
 
-/* A log to look at. */
+/* A log directory to dump or verify. */
 struct log_place {
     const char *name; /* "raft", "local", or the directory itself */
     char dir[IO_PATH_MAX];
-    struct wal_extent extent; /* how far it must reach; no segments: not known */
-    struct err why;           /* not known, and that is a problem; ERR_OK: it is none */
+    struct wal_extent extent; /* the expected range of segments; empty: unknown */
+    struct err why;           /* why the extent is unknown; ERR_OK: nothing to report */
 };
 
 struct logs {
@@ -40,7 +40,8 @@ static const struct {
     enum wal_role role;
 } known_logs[LOGS_MAX] = {{"raft", "raft", WAL_RAFT}, {"wal", "local", WAL_LOCAL}};
 
-/* One that was never begun has no files: a node alone has no Raft log. */
+/* Whether a log directory has files. An unused log has none, such as the Raft log of a standalone
+ * node. */
 static enum err_code has_files(const char *dir, bool *out, struct err *e)
 {
     struct io_name *names = NULL;
@@ -55,7 +56,8 @@ static enum err_code has_files(const char *dir, bool *out, struct err *e)
     return code;
 }
 
-/* Whether there must be that log, as far as can be told. */
+/* Reads a log's expected extent from the hard state or control file. Returns whether the log should
+ * exist, as far as is known. */
 static bool read_promise(struct log_place *p, const char *data_dir, enum wal_role role)
 {
     bool exists = false;
@@ -68,7 +70,8 @@ static bool read_promise(struct log_place *p, const char *data_dir, enum wal_rol
            (io_exists(io_posix(), p->dir, &exists, NULL) == ERR_OK && exists);
 }
 
-/* One log by itself may be in a node's directory, or anywhere. */
+/* For a log directory named directly: reads its expected extent if its parent is a data
+ * directory. */
 static void read_promise_beside(struct log_place *p)
 {
     char path[PATH_MAX];
@@ -84,8 +87,8 @@ static void read_promise_beside(struct log_place *p)
     }
 }
 
-/* A node's data directory has the logs in raft/ and wal/; anything else is a log itself. With
- * 'promised', what says how far they must reach is read, and a log that is gone is found. */
+/* Finds the logs raft/ and wal/ of a data directory. Any other directory is treated as a log
+ * itself. With 'promised', also reads their expected extents, which reveals a missing log. */
 static enum err_code find_logs(const char *dir, bool promised, struct logs *out, struct err *e)
 {
     *out = (struct logs){0};
@@ -151,18 +154,18 @@ enum {
 
 struct dump {
     struct cli *cli;
-    struct record_writer *writer; /* NULL: one for each record */
+    struct record_writer *writer; /* NULL: each record gets its own writer */
     const char *log;
     struct record_filter filter;
     struct entry_content content;
     struct logged_changes changes;
-    bool rows;               /* it prints the changes of rows, and not the records */
-    uint64_t commit_time_us; /* of the current record; 0: none */
-    uint64_t limit;          /* records of all logs; 0: all */
+    bool rows;               /* print row changes instead of log records */
+    uint64_t commit_time_us; /* commit time of the current record; 0: none */
+    uint64_t limit;          /* maximum records to print over all logs; 0: unlimited */
     uint64_t shown;
 };
 
-/* The VGroups whose bits are set: "0 3"; nothing: it has no write. */
+/* Prints the VGroups whose bits are set, as in "0 3", or null for a record without writes. */
 static void put_vgroups(struct record_writer *w, uint64_t vgroups)
 {
     char text[VGROUPS_TEXT_SIZE] = "";
@@ -300,7 +303,8 @@ static bool dump_record(void *context, const struct wal_view *v)
     d->commit_time_us = has_content ? commit_time_of_entry(v->payload) : 0;
     struct record_filter filter = d->filter;
     if (d->rows) {
-        filter.table = NULL; /* a fragment names no table, its changes do */
+        /* A fragment names no table, so --table is applied to each change instead. */
+        filter.table = NULL;
     }
     if (!record_filter_passes(&filter, v, &d->content)) {
         return true;
@@ -334,7 +338,8 @@ static enum err_code dump_all(struct dump *d, const struct logs *logs, struct er
     return code;
 }
 
-/* Until interrupted, until nobody reads any more, or until the limit is reached. */
+/* Prints records as they are appended, until interrupted, the output is closed, or the limit is
+ * reached. */
 static enum err_code follow(struct dump *d, const struct logs *logs, struct err *e)
 {
     const struct wal_visitor visitor = {.slot = dump_record, .problem = note_missing, .context = d};
@@ -359,7 +364,7 @@ static enum err_code follow(struct dump *d, const struct logs *logs, struct err 
     return code;
 }
 
-/* The flags of a dump. ERR_INVALID. */
+/* Builds the record filter from the flags of `wal dump`. Returns ERR_INVALID for a bad range. */
 static enum err_code read_filter(const struct cli *cli, struct record_filter *f, struct err *e)
 {
     static const char *const names[] = {"index", "term"};
@@ -396,7 +401,7 @@ static enum cli_exit run_dump(struct cli *cli)
         return cli_fail(cli, &e);
     }
     if (follows && cli->format == FORMAT_TABLE) {
-        cli->format = FORMAT_CSV; /* the widths of a table would have to be known before */
+        cli->format = FORMAT_CSV; /* a table needs its column widths in advance */
     }
     if (!follows || cli->format != FORMAT_JSON) {
         d.writer = d.rows ? cli_list(cli, "changes", row_columns, ROW_COLUMNS)
@@ -420,17 +425,18 @@ enum { VERIFY_COLUMNS = sizeof verify_columns / sizeof verify_columns[0] };
 
 struct verify {
     struct cli *cli;
-    struct record_writer *writer; /* of the problems */
+    struct record_writer *writer; /* prints the list of problems */
     const char *log;
     struct wal_report reports[LOGS_MAX];
-    uint64_t problems[LOGS_MAX]; /* something is missing, or can't be read */
+    uint64_t problems[LOGS_MAX]; /* per log: number of missing or unreadable items */
     uint64_t repaired[LOGS_MAX];
     uint64_t settled[LOGS_MAX];
     enum err_code codes[LOGS_MAX];
     size_t log_at;
 };
 
-/* Counts a slot that is not whole; torn ones were never acknowledged: no damage. */
+/* Counts a record that is not intact. A torn write was never acknowledged, so it does not count as
+ * corruption. */
 static void count_slot(struct verify *v, enum wal_slot_state state)
 {
     if (state == WAL_SLOT_LOST) {
@@ -467,7 +473,7 @@ static void put_problem(void *context, const struct wal_problem *p)
     record_null(w);
 }
 
-/* The log goes on from 'index' on. */
+/* Reports a loss of records that the node has already handled. The log continues at view->index. */
 static void put_answered_loss(struct verify *v, const struct wal_view *view)
 {
     struct record_writer *w = v->writer;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes a log entry just far enough to list its commands, tables and transaction steps. */
 #include "cli/logtool/entry_content.h"
 
 #include <inttypes.h>
@@ -15,7 +16,7 @@ enum { ITEM_SIZE_MAX = 2 * (LIMIT_SCHEMA_NAME_SIZE_MAX + 1), ACTION_SIZE_MAX = 1
 
 static const char SEPARATOR[] = ", ";
 
-/* The item at *at, which goes on to the next one; size 0: no more. */
+/* Returns the list item at *at and advances *at. The result is empty at the end. */
 static struct bytes next_item(struct bytes list, size_t *at)
 {
     size_t end = *at;
@@ -63,7 +64,7 @@ static void add_table(struct entry_content *c, struct bytes database, struct byt
     }
 }
 
-/* A body that cannot be read names no table. */
+/* Adds the table that a command affects, unless its body is malformed. */
 static void read_tables(struct entry_content *c, const struct command *command)
 {
     struct command_object o = command_object(command);
@@ -178,7 +179,8 @@ void entry_content_read(struct entry_content *c, struct bytes payload)
     entry_content_clear(c);
     c->readable = true;
     read_commands(c, payload, &last);
-    if (c->readable && last.kind == COMMAND_PACKED) { /* it is alone: what it holds follows */
+    /* A compressed command is alone in its entry. List the commands inside it too. */
+    if (c->readable && last.kind == COMMAND_PACKED) {
         c->readable = packed_read(last.body, &unpacked, NULL) == ERR_OK;
         read_commands(c, buf_bytes(&unpacked), &last);
     }

@@ -8,13 +8,15 @@
 
 #include "base/bytes.h"
 
-/* Zeros are an empty one. Texts are never NULL-terminated by accident: use the functions. */
+/* The summary of an entry. A zeroed struct is empty. The lists are not NUL-terminated, so search
+ * them with the functions below. */
 struct entry_content {
-    struct buf
-        commands;      /* "write", "part 2/5", "create_table"; ", " between them; equal ones once */
-    struct buf tables; /* "metrics.cpu"; the same. Of a part: nothing, it can't be read alone */
-    struct buf actions; /* the steps of transactions, as in "delete metrics.cpu"; the same */
-    bool readable;      /* false: the payload is no list of commands */
+    struct buf commands; /* distinct command names joined by ", ", such as "write" or "part 2/5" */
+    /* Distinct tables, such as "metrics.cpu". A fragment adds none, because it cannot be decoded
+     * alone. */
+    struct buf tables;
+    struct buf actions; /* distinct transaction steps, such as "delete metrics.cpu" */
+    bool readable;      /* false: the payload is not a valid list of commands */
 };
 
 /* Reads the payload of a command or metadata entry; what was there before is replaced. */
@@ -22,7 +24,7 @@ void entry_content_read(struct entry_content *c, struct bytes payload);
 void entry_content_clear(struct entry_content *c);
 void entry_content_deinit(struct entry_content *c);
 
-/* Whether one of the commands or actions is this, or is this and more words ("part"). */
+/* Whether a command or action equals 'name' or begins with that word: "part" matches "part 2/5". */
 bool entry_content_has_command(const struct entry_content *c, const char *name);
 bool entry_content_has_table(const struct entry_content *c, const char *table);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes the transaction steps in log entries, and formats their rows and definitions as text. */
 #include "cli/logtool/logged_changes.h"
 
 #include <inttypes.h>
@@ -83,7 +84,7 @@ static bool has_bit(ProtobufCBinaryData bits, size_t position)
     return position / 8 < bits.len && (bits.data[position / 8] >> (position % 8) & 1) != 0;
 }
 
-/* Text in quotes as in SQL, and anything else in hex. */
+/* Appends valid text as a quoted SQL string, and other bytes in hex. */
 static void put_string(struct buf *out, struct bytes value)
 {
     bool is_text =
@@ -151,7 +152,7 @@ static void put_tags(struct buf *out, const Tidemark__V1__WriteRequest *rows, si
     }
 }
 
-/* A key has the stored values of the primary tags, and not their names. */
+/* Formats a series key. It holds the stored values of the primary tags, but not their names. */
 static void put_key(struct buf *out, struct bytes key)
 {
     struct cursor c = cursor_of(key);
@@ -215,7 +216,8 @@ static void tell(struct visit *v, const char *kind)
     v->stopped = !v->visitor(v->context, &change);
 }
 
-/* The old and the new rows, the caller's. NULL: there are none, or they cannot be read. */
+/* Decodes the old rows into out[0] and the new rows into out[1], which the caller frees. Each is
+ * NULL if absent or malformed. */
 static void unpack_rows(const struct row_change *change, Tidemark__V1__WriteRequest *out[2])
 {
     const struct bytes stored[2] = {change->old_rows, change->new_rows};
@@ -230,7 +232,7 @@ static void unpack_rows(const struct row_change *change, Tidemark__V1__WriteRequ
     buf_deinit(&scratch[1]);
 }
 
-/* These are the hidden fields of an ordinary table (tsdb/catalog/table.h). */
+/* Whether the rows have the hidden row id fields of an ordinary table (tsdb/catalog/table.h). */
 static bool has_row_ids(const Tidemark__V1__WriteRequest *rows)
 {
     return rows->n_tag_names == 1 && strcmp(rows->tag_names[0], "ctid_block") == 0 &&

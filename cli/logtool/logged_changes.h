@@ -8,37 +8,39 @@
 
 #include "proto/large_change.h"
 
-/* The texts are valid during the visit. Values read as in "usage=0.5, note='a', up=null". */
+/* One change, as texts that are valid during the callback. Values look like "usage=0.5, note='a',
+ * up=null". */
 struct logged_change {
     uint64_t transaction_id;
     const char *kind;   /* "update", "delete" and others: see docs/reference/wal-tools.md */
-    struct bytes table; /* with its database */
+    struct bytes table; /* qualified with the database name */
     struct bytes series;
-    struct bytes time; /* of a range: "first..last", as stored. Of an ordinary table: the row id */
+    /* The stored time, "first..last" for a range, or the row id in an ordinary table. */
+    struct bytes time;
     struct bytes old_values;
     struct bytes new_values;
 };
 
-/* False: it wants no more. */
+/* Called for each change. Returns false to stop. */
 typedef bool logged_change_visitor(void *context, const struct logged_change *change);
 
-/* Zeros are ready. */
+/* The decoder's state. A zeroed struct is ready for use. */
 struct logged_changes {
     struct large_change large;
     struct buf unpacked;
-    struct bytes commands; /* of the current entry */
+    struct bytes commands; /* the encoded commands of the current entry */
     uint64_t index;
 };
 
 void logged_changes_deinit(struct logged_changes *l);
-/* The next command entry. Borrows the payload until the next call. */
+/* Makes the next command entry the current entry. Borrows the payload until the next call. */
 void logged_changes_read(struct logged_changes *l, uint64_t index, uint64_t term,
                          struct bytes payload);
-/* The transaction id of that entry. 0: it commits no rows. */
+/* Returns the transaction id of the current entry, or 0 if it commits no rows. */
 uint64_t logged_changes_id(const struct logged_changes *l);
 void logged_changes_visit(const struct logged_changes *l, logged_change_visitor *visitor,
                           void *context);
-/* Appends the first few changes of that entry, as one line. */
+/* Appends the first few changes of the current entry, as one line. */
 void logged_changes_summarize(const struct logged_changes *l, struct buf *out);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses the range flags of `tidemark wal dump`, and tests log records against the filter. */
 #include "cli/logtool/record_filter.h"
 
 #include <string.h>
@@ -17,7 +18,7 @@ static bool read_number(struct bytes text, uint64_t *out)
     return value_text_uint64(text, out);
 }
 
-/* "1/2A" as wal_lsn_text() prints it, or a bare number. */
+/* Parses an LSN: "1/2A" as wal_lsn_text() prints it, or a bare number. */
 static bool read_lsn(struct bytes text, uint64_t *out)
 {
     const uint8_t *slash = memchr(text.data, '/', text.size);

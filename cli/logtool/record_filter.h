@@ -23,20 +23,20 @@ struct record_filter {
     struct record_range lsn;
     struct record_range index;
     struct record_range term;
-    uint64_t vgroups;  /* touches one of these, a bit each; 0: any record */
-    const char *type;  /* of the record, or a command in it; NULL: any. Borrowed */
+    uint64_t vgroups;  /* bit mask: the record must write to one of these VGroups; 0: any record */
+    const char *type;  /* record kind or command name; NULL: any. Borrowed */
     const char *table; /* NULL: any. Borrowed */
 };
 
-/* Lets everything pass. */
+/* Returns a filter that accepts every record. */
 struct record_filter record_filter_all(void);
-/* ERR_INVALID, naming what is wrong. A NULL text is everything. */
+/* Parses a range. NULL gives the full range. Returns ERR_INVALID if the text is malformed. */
 MUST_CHECK enum err_code record_range_read(const char *text, struct record_range *out,
                                            struct err *e);
-/* The same of positions: "0/16B3D80", or numbers. */
+/* Like record_range_read(), for LSNs written as "0/16B3D80" or as numbers. */
 MUST_CHECK enum err_code record_range_read_lsn(const char *text, struct record_range *out,
                                                struct err *e);
-/* The bits of a range of VGroups. A NULL text is 0. */
+/* Parses a range of VGroups into a bit mask. NULL gives 0. */
 MUST_CHECK enum err_code record_vgroups_read(const char *text, uint64_t *out, struct err *e);
 bool record_filter_passes(const struct record_filter *f, const struct wal_view *view,
                           const struct entry_content *content);

@@ -20,12 +20,12 @@
 #include "io/io_posix.h"
 
 enum {
-    IDLE_MS = 250,   /* the longest wait without a look at the signal */
-    GAP_MS = 1,      /* a batch ends when no message has come for so long, */
-    COLLECT_MS = 50, /* or at this age */
+    IDLE_MS = 250,   /* longest wait between checks for a signal */
+    GAP_MS = 1,      /* a batch ends when no message arrives for this long */
+    COLLECT_MS = 50, /* maximum time spent collecting a batch */
     PAUSE_FIRST_MS = 100,
     PAUSE_MAX_MS = 5000,
-    REPEAT_LOG_MS = 10000, /* between two warnings of one kind */
+    REPEAT_LOG_MS = 10000, /* minimum interval between warnings of the same kind */
 };
 
 enum warning { WARNING_REJECTED, WARNING_FILE, WARNING_BROKER, WARNING_CLUSTER, WARNING_COUNT };
@@ -40,10 +40,10 @@ struct subscriber {
     struct mqtt_rejects rejects;
     struct mqtt_batch *batch;
     char default_id[MQTT_CLIENT_ID_SIZE];
-    struct mqtt_broker_options connection; /* of the next one */
+    struct mqtt_broker_options connection; /* options for the next connection */
     struct mqtt_broker *broker;            /* NULL: not connected */
-    uint64_t pause_ms;                     /* the last one before a connection */
-    uint64_t rejects_logged;               /* the last total in the log */
+    uint64_t pause_ms;                     /* the most recent reconnection delay */
+    uint64_t rejects_logged;               /* the total of rejected messages that was logged last */
     bool is_in_group;                      /* the session has a shared subscription */
 };
 
@@ -84,7 +84,8 @@ static bool may_warn(struct subscriber *s, enum warning kind)
     return is_due;
 }
 
-/* After a burst, the log would otherwise show only its first rejected message. */
+/* Logs the total of rejected messages. Warnings are rate-limited, so a burst would otherwise show
+ * only its first message. */
 static void log_further_rejects(struct subscriber *s)
 {
     uint64_t total = s->metrics.values[MQTT_REJECTED];
@@ -126,7 +127,8 @@ static void warn_of_group(struct subscriber *s)
 
 /* --- storing --- */
 
-/* A full disk must not stop the other messages. */
+/* Only logs a failure to write the rejects file, because a full disk must not stop valid
+ * messages. */
 static void check_rejects(struct subscriber *s, enum err_code code, const struct err *e)
 {
     if (code != ERR_OK && may_warn(s, WARNING_FILE)) {
@@ -249,7 +251,8 @@ static enum err_code collect(struct subscriber *s, struct err *e)
     return code;
 }
 
-/* Stores what the broker has dealt to this member already. The errors are as those of serve(). */
+/* Leaves the shared subscriptions, and stores the messages that the broker has already assigned to
+ * this subscriber. Errors are as for serve(). */
 static enum err_code leave_groups(struct subscriber *s, struct err *fault, struct err *e)
 {
     enum err_code link = mqtt_broker_leave_groups(s->broker, fault);
@@ -290,13 +293,15 @@ static enum err_code serve(struct subscriber *s, struct err *fault, struct err *
     mqtt_broker_close(s->broker);
     s->broker = NULL;
     s->metrics.values[MQTT_BROKER_UP] = 0;
-    /* Two subscribers with one client id end each other's connections, and must slow down. */
+    /* Reset the backoff only after a long-lived connection. Two subscribers with the same client id
+     * disconnect each other, and must slow down. */
     s->pause_ms = now_ms() - begun_ms > PAUSE_MAX_MS ? 0 : s->pause_ms;
     fault->code = link;
     return code;
 }
 
-/* Ends with an error that a retry cannot cure. The broker keeps what is not acknowledged. */
+/* Stores messages and reconnects until a signal or a permanent error. The broker keeps
+ * unacknowledged messages. */
 static enum err_code subscribe(struct subscriber *s, struct err *e)
 {
     const char *url = flag_text(s->config.flags, "broker");
@@ -336,7 +341,8 @@ static enum err_code read_config(struct subscriber *s, struct err *e)
     return code;
 }
 
-/* Links are not resolved, because a deployment may point one at each new version of the file. */
+/* Returns --client-id, or a default derived from the host and the configuration. Symbolic links are
+ * not resolved, because a deployment may point one at each new version of the file. */
 static const char *choose_client_id(struct subscriber *s)
 {
     const char *path = flag_text(s->config.flags, "config");

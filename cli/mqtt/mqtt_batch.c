@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Groups MQTT messages into write requests by route, and maps the rejections in each response back
+ * to their messages. */
 #include "cli/mqtt/mqtt_batch.h"
 
 #include <inttypes.h>
@@ -16,22 +18,25 @@
 
 enum {
     SERIES_BITS = 1 << 20,
-    CLOCK_STEP_US = 1000000, /* arrivals follow a clock that is set back by more */
+    /* Arrival times go backward only if the clock is set back by more than this. */
+    CLOCK_STEP_US = 1000000,
 };
 
-/* The batch's data has the text, the topic and the payload of each entry, in this order. */
+/* One message. At 'offset', the batch's 'data' holds its converted text, its topic and its payload,
+ * in this order. */
 struct entry {
     const struct mqtt_route *route;
     size_t offset;
     size_t text_size, topic_size, payload_size;
-    size_t line_count; /* of the text, if that is line protocol */
+    size_t line_count; /* lines in the converted text; only for line protocol */
     int64_t arrival_us;
-    uint64_t unnamed_hash; /* of its topic */
-    size_t refusal_count;  /* of its records or lines that the response lists */
+    uint64_t unnamed_hash; /* hash of the topic levels that unnamed wildcards matched */
+    size_t refusal_count;  /* number of the message's records or lines that the node rejected */
     bool is_rejected;
 };
 
-/* Messages that the node's account can only learn of from the subscriber. */
+/* Message counts that only the subscriber knows, and has yet to report for the node's ingest
+ * statistics. */
 struct unreported {
     uint64_t rejected, mixed;
 };
@@ -42,7 +47,7 @@ struct route_state {
     bool has_warned_of[MQTT_METRIC_COUNT];
 };
 
-/* Hashes of a series, and of the topic that has filled it last. */
+/* The hashes of a series and of the topic that last wrote to it. */
 struct source {
     uint64_t series, topic;
 };
@@ -52,17 +57,19 @@ struct mqtt_batch {
     struct entry *entries;
     size_t entry_count, entry_capacity;
     struct buf data;
-    size_t added_count;      /* also the messages that have no entry */
-    int64_t arrival_next_us; /* the earliest one, so that no row replaces an earlier row */
+    size_t added_count; /* all messages added, including those without an entry */
+    /* Minimum for the next arrival time, so that no row replaces an earlier row. */
+    int64_t arrival_next_us;
     struct route_state routes[MQTT_ROUTES_MAX];
     struct unreported unrouted;
     struct source sources[MQTT_SOURCES_MAX];
 
-    /* The request that is being built or sent. */
+    /* The messages of the request that is being built or sent. */
     struct entry *members[MQTT_IN_FLIGHT_MAX];
     size_t member_count;
     struct buf request, answer;
-    uint8_t series[SERIES_BITS / 8]; /* hashes of the series of its lines without a time */
+    /* Hashed bitmap of the series that have a line without a timestamp in the request. */
+    uint8_t series[SERIES_BITS / 8];
 };
 
 struct mqtt_batch *mqtt_batch_open(const struct mqtt_batch_options *options)
@@ -147,7 +154,7 @@ static void add_entry(struct mqtt_batch *b, const struct mqtt_payload *payload, 
     }
     entry.text_size = b->data.size - entry.offset;
     if (entry.text_size == 0) {
-        count(b, MQTT_SKIPPED, entry.is_rejected ? 0 : 1); /* it has only comments */
+        count(b, MQTT_SKIPPED, entry.is_rejected ? 0 : 1); /* the payload has only comments */
         return;
     }
     if (entry.route->format == MQTT_LINES) {
@@ -206,7 +213,8 @@ bool mqtt_batch_is_full(const struct mqtt_batch *b)
 
 /* --- requests --- */
 
-/* Whether a line without a time has a series that is marked. With 'marks', marks them all. */
+/* Whether the entry has a line without a timestamp whose series is set in b->series. With 'marks',
+ * also sets the series of all such lines. */
 static bool visit_series(struct mqtt_batch *b, const struct entry *entry, bool marks)
 {
     bool is_marked = false;
@@ -225,9 +233,10 @@ static bool visit_series(struct mqtt_batch *b, const struct entry *entry, bool m
     return is_marked;
 }
 
-/* Chooses the members from entry 'first' on, and returns where the next request begins. All lines
- * without a time get the time of their request, so two messages of a series need two requests. A
- * response lists only so many refused lines. */
+/* Chooses the messages of a request from entry 'first' on, and returns where the next request
+ * begins. Lines without a timestamp get the time of their request, so two such messages of one
+ * series need two requests. The line count is limited, so that the response can list every rejected
+ * line. */
 static size_t choose_members(struct mqtt_batch *b, const struct mqtt_route *route, size_t first,
                              size_t count_max)
 {
@@ -294,7 +303,8 @@ static void put_json_request(struct mqtt_batch *b, const struct mqtt_route *rout
     put_texts(b);
 }
 
-/* No request is marked as repeated: a second row is better than a lost one. */
+/* Sends the chosen messages. A retry is not marked as repeated, because a duplicate row is better
+ * than a lost row. */
 static enum err_code send_members(struct mqtt_batch *b, const struct mqtt_route *route,
                                   struct err *e)
 {
@@ -313,8 +323,8 @@ static enum err_code send_members(struct mqtt_batch *b, const struct mqtt_route 
     return code == ERR_UNSUPPORTED ? json_flags_explain(&route->json, e) : code;
 }
 
-/* A node that is old or denies the report must not stop the messages. The subscriber's own log and
- * metrics have the same counts. 'table' may be NULL. */
+/* Reports the counts of rejected and mixed messages to the node. Errors, such as from an old node,
+ * are ignored: the subscriber's own log and metrics have the same counts. 'table' may be NULL. */
 static void report(struct mqtt_batch *b, const char *database, const char *table,
                    struct unreported *counts)
 {
@@ -346,7 +356,8 @@ static void reject_entry(struct mqtt_batch *b, struct entry *entry, const char *
     }
 }
 
-/* NULL: no member has it. *number is that of the record or line within its message. */
+/* Returns the message that a rejection refers to, or NULL. *number gets the record or line number
+ * within that message. */
 static struct entry *find_refused(const struct mqtt_batch *b, const struct mqtt_route *route,
                                   const Tidemark__V1__RefusedLine *refusal, uint64_t *number)
 {
@@ -387,7 +398,8 @@ static enum err_code take_refusals(struct mqtt_batch *b, const struct mqtt_route
     return ERR_OK;
 }
 
-/* With a misspelt tag, the records of all devices are one series and may replace each other. */
+/* Warns once per route about a tag that no record has. With a misspelt tag, all devices share one
+ * series and their rows may replace each other. */
 static void warn_of_absent_tag(struct mqtt_batch *b, const struct mqtt_route *route,
                                struct bytes name)
 {
@@ -400,7 +412,7 @@ static void warn_of_absent_tag(struct mqtt_batch *b, const struct mqtt_route *ro
     }
 }
 
-/* The first loss of each kind is logged, and the metrics count them all. */
+/* Counts data that the cluster discarded, and logs the first case of each kind. */
 static void count_loss(struct mqtt_batch *b, const struct mqtt_route *route,
                        enum mqtt_metric metric, uint64_t more, const char *what)
 {
@@ -411,7 +423,8 @@ static void count_loss(struct mqtt_batch *b, const struct mqtt_route *route,
     count(b, metric, more);
 }
 
-/* The first doubt of each kind and route is logged with its example. */
+/* Counts data that may not be stored as intended. Logs the first case of each kind and route, with
+ * an example. */
 static void count_doubt(struct mqtt_batch *b, const struct mqtt_route *route,
                         enum mqtt_metric metric, uint64_t more, struct bytes example)
 {
@@ -438,7 +451,7 @@ static void count_doubt(struct mqtt_batch *b, const struct mqtt_route *route,
     count(b, metric, more);
 }
 
-/* A hash of the table and the series of a member's first record. 0: it is not known. Routes that
+/* Returns a hash of the table and series of message i's first record, or 0 if unknown. Routes that
  * differ in --column share their series on purpose. */
 static uint64_t series_of(const struct mqtt_batch *b, size_t i, const Tidemark__V1__JsonReport *r)
 {
@@ -509,8 +522,8 @@ static enum err_code take_answer(struct mqtt_batch *b, const struct mqtt_route *
     return code;
 }
 
-/* A line may name a table for which the user has no right. The node then refuses the request before
- * it stores anything, and ever smaller requests find the message. */
+/* Stores the messages of one route. If a line names a table on which the user has no right, the
+ * node rejects the whole request. The request is then halved until that message is isolated. */
 static enum err_code store_route(struct mqtt_batch *b, const struct mqtt_route *route,
                                  struct err *e)
 {

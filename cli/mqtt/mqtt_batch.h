@@ -20,7 +20,7 @@ struct mqtt_batch_options {
      * missing right, and not a failed login. */
     enum err_code (*call)(void *owner, const struct cluster_request *request, struct buf *answer,
                           struct err *e);
-    /* For a message of which at least one record cannot be stored. */
+    /* Called for a message of which at least one record cannot be stored. */
     void (*reject)(void *owner, const struct mqtt_reject *reject);
     void *owner;
 };
@@ -28,15 +28,16 @@ struct mqtt_batch_options {
 struct mqtt_batch;
 
 struct mqtt_batch *mqtt_batch_open(const struct mqtt_batch_options *options);
-void mqtt_batch_close(struct mqtt_batch *b); /* NULL is fine */
+void mqtt_batch_close(struct mqtt_batch *b); /* accepts NULL */
 
 /* Asks the cluster whether it accepts the table and the options of each route. It stores nothing. */
 MUST_CHECK enum err_code mqtt_batch_check_routes(struct mqtt_batch *b, struct err *e);
 
-/* Copies the message. A full batch still takes it. */
+/* Adds a copy of the message, even if the batch is full. */
 void mqtt_batch_add(struct mqtt_batch *b, const struct mqtt_message *message, int64_t now_us);
 bool mqtt_batch_is_full(const struct mqtt_batch *b);
-/* An error concerns a route or the cluster, so the messages must not be acknowledged. */
+/* Stores the batch. An error concerns a route or the cluster, not a single message, so the messages
+ * must not be acknowledged. */
 MUST_CHECK enum err_code mqtt_batch_store(struct mqtt_batch *b, struct err *e);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The MQTT connection, on a dynamically loaded libmosquitto. It drives reads and writes separately,
+ * so that acknowledgements leave only after the messages are stored. */
 #include "cli/mqtt/mqtt_broker.h"
 
 #include <dlfcn.h>
@@ -22,8 +24,8 @@ enum {
     CONNECT_MS = 10000,
     LEAVE_MS = 2000,
     STEP_MS = 100,
-    QUIET_MS = 1000,        /* without a message, after which a group's queue counts as empty */
-    STALE_PAUSE_MS = 10000, /* between two searches for a stale subscription */
+    QUIET_MS = 1000,        /* silence after which a shared subscription's queue counts as empty */
+    STALE_PAUSE_MS = 10000, /* minimum interval between searches for a stale subscription */
 };
 
 #define FUNCTIONS(F)                                                                               \
@@ -64,7 +66,7 @@ enum {
 #define DECLARE(name) __typeof__(mosquitto_##name) *name;
 #define LOCATE(name) {"mosquitto_" #name, (void *)&lib.name},
 
-/* Written once, by mqtt_broker_load(). */
+/* The function pointers of libmosquitto. mqtt_broker_load() sets them once. */
 static struct {
     FUNCTIONS(DECLARE)
 } lib;
@@ -73,18 +75,19 @@ struct mqtt_broker {
     struct mqtt_broker_options options;
     struct mosquitto *client;
     bool is_connected, has_resumed;
-    int subscription_ids[MQTT_ROUTES_MAX]; /* of the packets, by route */
+    int subscription_ids[MQTT_ROUTES_MAX]; /* SUBSCRIBE packet id of each route */
     size_t subscriptions_pending;
     uint64_t taken_count;
-    bool has_identifiers; /* a message names its subscription */
+    bool has_identifiers; /* messages carry subscription identifiers */
     uint32_t identifiers[MQTT_ROUTES_MAX];
     struct mqtt_copies copies;
-    struct buf stale_filters; /* to end with the next acknowledgement */
+    struct buf stale_filters; /* filters to unsubscribe from at the next acknowledgement */
     uint64_t search_from_ms;
-    size_t endings_pending; /* of subscriptions */
+    size_t endings_pending; /* UNSUBSCRIBE requests not yet confirmed */
     bool is_leaving_groups;
-    uint64_t group_heard_ms; /* since then: when the broker has last sent something for a group */
-    struct err failure;      /* the first one that a callback has seen */
+    /* While leaving groups: when the broker last sent something for a group. */
+    uint64_t group_heard_ms;
+    struct err failure;             /* the first error that a callback has seen */
     char detail[ERR_TEXT_SIZE / 2]; /* what the library has logged while connecting */
 };
 
@@ -167,7 +170,8 @@ static void on_connect(struct mosquitto *client, void *self, int code, int flags
                       : "");
 }
 
-/* The code is the broker's reason, or an error of the library, which the call returns too. */
+/* 'code' is the broker's reason code, or a libmosquitto error. The latter is ignored here, because
+ * the library call returns it too. */
 static void on_disconnect(struct mosquitto *client, void *self, int code)
 {
     (void)client;
@@ -272,7 +276,8 @@ static void on_message(struct mosquitto *client, void *self, const struct mosqui
     b->options.take(b->options.owner, &message);
 }
 
-/* Only the log tells why TLS has failed. */
+/* Keeps the library's first error message, which is the only source of the reason for a TLS
+ * failure. */
 static void on_log(struct mosquitto *client, void *self, int level, const char *text)
 {
     (void)client;
@@ -284,7 +289,8 @@ static void on_log(struct mosquitto *client, void *self, int level, const char *
 
 /* --- the socket --- */
 
-/* Call it directly after the library, whose text for MOSQ_ERR_ERRNO reads errno. */
+/* Converts a libmosquitto status to an error. Call it directly after the library call, because the
+ * text for MOSQ_ERR_ERRNO depends on errno. */
 static enum err_code check(struct mqtt_broker *b, int status, struct err *e)
 {
     if (b->failure.code != ERR_OK) {
@@ -310,7 +316,8 @@ static void set_tcp_option(int fd, int option, int value)
     (void)setsockopt(fd, IPPROTO_TCP, option, &value, sizeof value);
 }
 
-/* The library writes each acknowledgement alone. The cork joins them into few segments. */
+/* Writes the queued packets. The library writes each acknowledgement separately, so TCP_CORK joins
+ * them into few segments. */
 static enum err_code flush(struct mqtt_broker *b, struct err *e)
 {
     int fd = lib.socket(b->client);
@@ -339,7 +346,7 @@ static enum err_code set_login(struct mqtt_broker *b, struct err *e)
                : err_set(e, ERR_INVALID, "--broker-user: %s", lib.strerror(status));
 }
 
-/* Without it, OpenSSL would ask the terminal for the password of an encrypted key. */
+/* Without this callback, OpenSSL would ask the terminal for the password of an encrypted key. */
 /* NOLINTNEXTLINE(readability-non-const-parameter): libmosquitto gives the type */
 static int give_no_password(char *dst, int size, int is_writing, void *client)
 {
@@ -356,13 +363,14 @@ static enum err_code set_tls(struct mqtt_broker *b, struct err *e)
     const char *paths[3];
     for (size_t i = 0; i < 3; i++) {
         paths[i] = flag_text(b->options.config->flags, names[i]);
-        struct file *file = NULL; /* the library would not say which file it cannot read */
+        /* Test each file here, because the library would not say which one is unreadable. */
+        struct file *file = NULL;
         if (paths[i] != NULL && io_open(io_posix(), paths[i], IO_READ, &file, e) != ERR_OK) {
             return err_wrap(e, "--%s", names[i]);
         }
         file_close(file);
     }
-    /* The library needs a file or a directory, also beside the system's certificates. */
+    /* The library requires a CA file or directory even when it uses the system's certificates. */
     int status = lib.tls_set(b->client, paths[0], paths[0] == NULL ? "/etc/ssl/certs" : NULL,
                              paths[1], paths[2], give_no_password);
     if (status == MOSQ_ERR_SUCCESS && paths[0] == NULL) {
@@ -395,7 +403,8 @@ static enum err_code configure(struct mqtt_broker *b, struct err *e)
     return code == ERR_OK && b->options.config->uses_tls ? set_tls(b, e) : code;
 }
 
-/* It announces no maximum packet size, because the broker would drop larger messages silently. */
+/* Connects without announcing a maximum packet size, because the broker would silently drop larger
+ * messages. */
 static enum err_code dial(struct mqtt_broker *b, struct err *e)
 {
     mosquitto_property *properties = NULL;
@@ -430,7 +439,7 @@ static enum err_code await_connection(struct mqtt_broker *b, struct err *e)
             code = check(b, lib.loop_read(b->client, 1), e);
         }
     }
-    /* With this callback, the library would format a line for each message. */
+    /* Remove the log callback, or the library would format a log line for each message. */
     lib.log_callback_set(b->client, NULL);
     if (code == ERR_UNAVAILABLE && b->options.uses_version_5 && b->failure.code == ERR_OK &&
         b->detail[0] == '\0') {
@@ -477,7 +486,8 @@ enum err_code mqtt_broker_open(const struct mqtt_broker_options *options, struct
     if (code == ERR_OK) {
         code = await_connection(b, e);
     }
-    /* With MQTT 3.1.1, each subscription brings the retained messages again. */
+    /* Do not resubscribe in a resumed session: with MQTT 3.1.1 that redelivers the retained
+     * messages. */
     if (code == ERR_OK && !(b->has_resumed && options->was_subscribed)) {
         code = subscribe(b, e);
     }
@@ -504,7 +514,7 @@ bool mqtt_broker_is_subscribed(const struct mqtt_broker *b)
 enum err_code mqtt_broker_receive(struct mqtt_broker *b, int timeout_ms, bool *has_taken,
                                   struct err *e)
 {
-    /* The read comes first, because TLS may hold data that the socket no longer shows. */
+    /* Read before polling, because TLS may have buffered data that poll() does not see. */
     uint64_t before = b->taken_count;
     enum err_code code = check(b, lib.loop_read(b->client, 1), e);
     if (code == ERR_OK && b->taken_count == before) {
@@ -513,7 +523,9 @@ enum err_code mqtt_broker_receive(struct mqtt_broker *b, int timeout_ms, bool *h
         if (await(lib.socket(b->client), POLLIN, timeout_ms)) {
             code = check(b, lib.loop_read(b->client, 1), e);
         } else if (timeout_ms >= STEP_MS && b->copies.count == 1 && b->copies.ids[0] == 0) {
-            /* Its subscription may just have got an identifier, and a copy would be here by now. */
+            /* Forget the last message, since a duplicate would have arrived by now. Its
+             * subscription may just have got an identifier, so an equal later message would look
+             * like a duplicate. */
             b->copies.count = 0;
         }
     }
@@ -527,7 +539,8 @@ static enum err_code unsubscribe(struct mqtt_broker *b, const char *filter, stru
     return check(b, lib.unsubscribe(b->client, NULL, filter), e);
 }
 
-/* A stale subscription stays until the broker has accepted its successor. */
+/* Unsubscribes from stale filters, but only after the broker has accepted all current
+ * subscriptions. */
 static enum err_code end_stale_subscriptions(struct mqtt_broker *b, struct err *e)
 {
     if (!mqtt_broker_is_subscribed(b)) {

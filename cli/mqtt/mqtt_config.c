@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The file becomes command lines: one for the options, and one for each route. */
+/* Reads the configuration of `tidemark mqtt`. The TOML file is converted to command lines for the
+ * flag parser: one for the options, and one for each route. */
 #include "cli/mqtt/mqtt_config.h"
 
 #include <inttypes.h>

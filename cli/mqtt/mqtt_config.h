@@ -23,29 +23,31 @@ struct mqtt_route {
     struct topic_pattern pattern;
     enum mqtt_format format;
     struct cli_table target; /* with MQTT_LINES, only the database */
-    const char *tags;        /* "a,b": fields of the payload. These four may be "" */
+    /* Payload fields to store as tags: "a,b". This field and the next three may be "". */
+    const char *tags;
     const char *time;
     const char *time_unit;
     const char *time_zone;
-    const char *column; /* of a bare value: a name, or "{level}" */
+    const char *column; /* the column for a bare value: a name, or "{level}" */
     struct json_flags json;
     bool stores_retained;
 };
 
 struct mqtt_config {
-    struct flag_set *flags; /* the global flags and the command's, with the values of the file */
+    struct flag_set *flags; /* global and command flags, merged with the configuration file */
     struct net_address broker;
     bool uses_tls;
     struct mqtt_route *routes;
     size_t route_count;
-    char **words; /* which the flags and the routes point into */
+    char **words; /* strings that 'flags' and 'routes' point into */
     size_t word_count, word_capacity;
 };
 
 const struct flag_definition *mqtt_config_flags(size_t *count);
 
-/* 'given' has the global flags and the command's, and must outlive '*out'. 'file' is the text of
- * --config, or NULL. ERR_INVALID. '*out' needs its deinit in either case. */
+/* Builds the configuration, or returns ERR_INVALID. 'given' has the global and command flags, and
+ * must outlive *out. 'file' is the text of --config, or NULL. Call mqtt_config_deinit() even after
+ * an error. */
 MUST_CHECK enum err_code mqtt_config_init(struct mqtt_config *out, const struct flag_set *given,
                                           flag_environment *environment, const struct bytes *file,
                                           struct err *e);

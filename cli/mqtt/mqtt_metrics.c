@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats the MQTT subscriber's metrics, and serves them over HTTP on a separate thread. */
 #include "cli/mqtt/mqtt_metrics.h"
 
 #include <inttypes.h>

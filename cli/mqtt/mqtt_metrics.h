@@ -36,7 +36,7 @@ struct mqtt_metrics {
     _Atomic uint64_t values[MQTT_METRIC_COUNT];
 };
 
-/* Appends them in Prometheus's text format. */
+/* Appends the metrics in Prometheus's text format. */
 void mqtt_metrics_print(const struct mqtt_metrics *m, struct buf *out);
 
 struct mqtt_metrics_server;
@@ -44,6 +44,6 @@ struct mqtt_metrics_server;
 /* Serves GET /metrics, and borrows 'm' until the close. The errors are http_server_open()'s. */
 MUST_CHECK enum err_code mqtt_metrics_serve(struct mqtt_metrics *m, const char *address,
                                             struct mqtt_metrics_server **out, struct err *e);
-void mqtt_metrics_close(struct mqtt_metrics_server *s); /* NULL is fine */
+void mqtt_metrics_close(struct mqtt_metrics_server *s); /* accepts NULL */
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts MQTT payloads (JSON, bare values or line protocol) for a write request, and adds the
+ * named topic levels as tags. */
 #include "cli/mqtt/mqtt_payload.h"
 
 #include <inttypes.h>
@@ -27,7 +29,7 @@ static bool read_fields(struct line_reader *r)
 static struct bytes trim(struct bytes text)
 {
     size_t mark = ascii_starts_with(text, BYTE_ORDER_MARK) ? strlen(BYTE_ORDER_MARK) : 0;
-    /* Firmware in C often sends the zero at the end of its string. */
+    /* Firmware written in C often sends the string's terminating NUL. */
     size_t zero = text.size > mark && text.data[text.size - 1] == 0 ? 1 : 0;
     return ascii_trim(bytes_of(text.data + mark, text.size - mark - zero), ascii_is_space);
 }
@@ -109,7 +111,7 @@ static enum err_code convert_document(const struct mqtt_payload *p, struct buf *
 
 /* --- line protocol --- */
 
-/* False: line protocol has no safe escape for the text. */
+/* Appends escaped text. Returns false if line protocol cannot escape it safely. */
 static bool put_escaped(struct bytes text, struct buf *out)
 {
     for (size_t i = 0; i < text.size; i++) {
@@ -139,7 +141,8 @@ static bool put_levels(const struct topic_tags *tags, struct buf *out)
     return ok;
 }
 
-/* A level replaces the line's tag of its name, because brokers restrict who may use a topic. */
+/* Appends a line's measurement and tags. A named topic level overrides a tag of the same name,
+ * because brokers restrict who may publish to a topic. */
 static enum err_code put_series(const struct mqtt_payload *p, struct bytes series, struct buf *out,
                                 struct err *e)
 {
@@ -187,7 +190,7 @@ static enum err_code convert_lines(const struct mqtt_payload *p, struct buf *out
         return err_set(e, ERR_INVALID, "the payload is JSON: use --table without --payload lines");
     }
     size_t start = out->size;
-    uint64_t number = 1; /* of the next line in 'out' */
+    uint64_t number = 1; /* number of the next line in 'out' */
     enum err_code code = ERR_OK;
     struct line_reader r;
     line_reader_init(&r, p->text);

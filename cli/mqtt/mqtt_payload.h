@@ -19,8 +19,8 @@ struct mqtt_payload {
     int64_t arrival_us;
 };
 
-/* Appends to 'out'. Each line keeps its number and ends with a newline. ERR_INVALID tells the first
- * fault, and 'out' still gets the valid lines. */
+/* Appends the converted payload to 'out'. Each line keeps its number and ends with a newline.
+ * ERR_INVALID reports the first error, and 'out' still gets the valid lines. */
 MUST_CHECK enum err_code mqtt_payload_convert(const struct mqtt_payload *p, struct buf *out,
                                               struct err *e);
 

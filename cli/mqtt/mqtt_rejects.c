@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Appends rejected MQTT messages to a file as JSON lines, and rotates the file to bound its
+ * size. */
 #include "cli/mqtt/mqtt_rejects.h"
 
 #include <errno.h>
@@ -14,7 +16,8 @@
 #include "cli/mqtt/mqtt_limits.h"
 #include "io/io_posix.h"
 
-/* An escape takes six bytes, and a line must fit into half of the limit. */
+/* A payload is truncated to 1/16 of size_max: a JSON escape takes six bytes, and a line must fit in
+ * half of size_max. */
 enum { PAYLOAD_SHARE = 16 };
 
 static enum err_code fail(const struct mqtt_rejects *r, enum err_code code, struct err *e)
@@ -99,7 +102,7 @@ static enum err_code append(struct mqtt_rejects *r, struct bytes line, struct er
         ssize_t size = write(r->fd, line.data + done, line.size - done);
         if (size < 0 && errno != EINTR) {
             enum err_code code = fail(r, ERR_IO, e);
-            /* Half a line would also spoil the next one. */
+            /* Remove the partial line, which would also corrupt the next line. */
             return ftruncate(r->fd, (off_t)r->size) == 0 ? code : fail(r, ERR_IO, e);
         }
         done += size < 0 ? 0 : (size_t)size;

@@ -20,12 +20,12 @@ struct mqtt_reject {
 
 struct mqtt_rejects {
     const char *path;  /* borrowed */
-    uint64_t size_max; /* of both files; at least 1 MiB */
+    uint64_t size_max; /* limit for FILE and FILE.1 together; at least 1 MiB */
     int fd;            /* -1: nothing was written since the last sync */
-    uint64_t size;     /* of the open file */
+    uint64_t size;     /* bytes in the open file */
 };
 
-/* Creates no file yet. ERR_PERMISSION: it could not be written. */
+/* Does not create the file yet, but returns ERR_PERMISSION if it would not be writable. */
 MUST_CHECK enum err_code mqtt_rejects_init(struct mqtt_rejects *r, const char *path,
                                            uint64_t size_max, struct err *e);
 MUST_CHECK enum err_code mqtt_rejects_add(struct mqtt_rejects *r, const struct mqtt_reject *reject,

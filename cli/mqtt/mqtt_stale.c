@@ -4,7 +4,7 @@
 
 #include "base/hash.h"
 
-enum { ID_MAX = (1 << 28) - 1 }; /* of MQTT 5 */
+enum { ID_MAX = (1 << 28) - 1 }; /* the largest subscription identifier in MQTT 5 */
 
 struct search {
     const struct mqtt_config *config;
@@ -36,7 +36,8 @@ bool mqtt_stale_is_copy(struct mqtt_copies *c, struct bytes topic, struct bytes 
     return is_copy;
 }
 
-/* The filter has the first 'count' levels, with + for each bit of 'wildcards'. */
+/* Builds a candidate filter and keeps it if it is stale. It has the topic's first 'count' levels,
+ * with + for each bit of 'wildcards'. */
 static void try_filter(const struct search *s, size_t count, unsigned wildcards, bool has_rest)
 {
     size_t start = s->out->size;

@@ -13,18 +13,19 @@
 
 #include "cli/mqtt/mqtt_config.h"
 
-/* The copies of the last message. It begins as zeros. */
+/* The hash of the last message, and the subscriptions that have delivered it. It starts zeroed. */
 struct mqtt_copies {
     uint64_t hash;
     uint32_t ids[MQTT_COPIES_MAX];
     size_t count;
 };
 
-uint32_t mqtt_stale_id_of(const char *filter); /* not 0 */
+/* Returns a filter's subscription identifier, which is never 0. */
+uint32_t mqtt_stale_id_of(const char *filter);
 bool mqtt_stale_is_copy(struct mqtt_copies *c, struct bytes topic, struct bytes payload,
                         uint32_t id);
-/* Appends the filters that match the topic and have this identifier, each with a zero after it. The
- * identifier 0 fits all. It leaves out the configuration's own, and tries only its shared groups. */
+/* Appends the NUL-terminated filters that match the topic and hash to 'id'. An 'id' of 0 matches
+ * every filter. Configured filters are left out, and only configured shared groups are tried. */
 void mqtt_stale_put_filters(const struct mqtt_config *config, struct bytes topic, uint32_t id,
                             struct buf *out);
 

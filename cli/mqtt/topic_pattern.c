@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses MQTT topic patterns with named levels, matches topics against them, and detects
+ * overlapping patterns. */
 #include "cli/mqtt/topic_pattern.h"
 
 #include "base/hash.h"
@@ -6,7 +8,7 @@
 
 #define SHARE "$share/"
 
-/* Goes through the levels of a text. Even an empty text has one. */
+/* An iterator over the levels of a topic or pattern. An empty text has one empty level. */
 struct levels {
     struct bytes rest;
     bool has_ended;
@@ -105,7 +107,7 @@ static enum err_code add_level(struct topic_pattern *p, struct bytes text, bool 
     return ERR_OK;
 }
 
-/* A filter is never longer than its pattern. */
+/* Builds p->filter. It always fits, because a filter is never longer than its pattern. */
 static void write_filter(struct topic_pattern *p, struct bytes prefix)
 {
     memcpy(p->filter, prefix.data, prefix.size);

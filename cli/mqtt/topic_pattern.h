@@ -20,13 +20,13 @@ enum topic_level_kind { TOPIC_LITERAL, TOPIC_ANY, TOPIC_REST };
 
 struct topic_level {
     enum topic_level_kind kind;
-    struct bytes text; /* in the filter */
+    struct bytes text; /* the level as it appears in the MQTT filter */
     struct bytes name; /* empty: the level is not stored */
 };
 
 struct topic_pattern {
-    char filter[MQTT_TOPIC_SIZE_MAX + 1]; /* for the broker */
-    size_t share_size;                    /* of its $share/GROUP/; 0: it is not shared */
+    char filter[MQTT_TOPIC_SIZE_MAX + 1]; /* the MQTT filter that is sent to the broker */
+    size_t share_size; /* length of the filter's $share/GROUP/ prefix; 0: not shared */
     struct topic_level levels[MQTT_LEVELS_MAX];
     size_t level_count;
 };
@@ -37,17 +37,17 @@ struct topic_tags {
         struct bytes name, value;
     } items[MQTT_LEVELS_MAX];
     size_t count;
-    uint64_t unnamed_hash; /* of what the wildcards without a name have matched */
+    uint64_t unnamed_hash; /* hash of the levels that unnamed wildcards matched */
 };
 
-/* '*out' borrows 'text'. ERR_INVALID. */
+/* Parses a pattern, or returns ERR_INVALID. *out borrows 'text'. */
 MUST_CHECK enum err_code topic_pattern_parse(const char *text, struct topic_pattern *out,
                                              struct err *e);
 bool topic_pattern_match(const struct topic_pattern *p, struct bytes topic, struct topic_tags *out);
-/* Whether some topic matches both. */
+/* Whether some topic matches both patterns. */
 bool topic_pattern_overlap(const struct topic_pattern *a, const struct topic_pattern *b);
 bool topic_pattern_has_name(const struct topic_pattern *p, struct bytes name);
-/* Whether it matches several topics, and stores no part of them. */
+/* Whether the pattern has wildcards but no named level, so that no part of a topic is stored. */
 bool topic_pattern_is_anonymous(const struct topic_pattern *p);
 /* The name in "{name}". Empty: the text has another form. */
 struct bytes topic_pattern_name_in(struct bytes text);

@@ -22,7 +22,7 @@
 #define PASSWORD_VARIABLE "TIDEMARK_SOURCE_PASSWORD"
 #define TOKEN_VARIABLE "TIDEMARK_SOURCE_TOKEN"
 
-/* The fields of a ReadRequest. */
+/* Protobuf field numbers of Prometheus's ReadRequest. */
 enum { REQUEST_QUERY = 1, QUERY_START = 1, QUERY_END, QUERY_MATCHER };
 enum { MATCHER_TYPE = 1, MATCHER_NAME, MATCHER_VALUE, MATCHES_PATTERN = 2 };
 
@@ -30,7 +30,7 @@ enum {
     PERIOD_MS_FIRST = 64 * 1000,
     PERIOD_MS_MIN = 1000,
     PERIOD_MS_MAX = 8192 * 1000,
-    PERIOD_SIZE = 64 * LIMIT_MIB, /* the periods adapt to give about so much */
+    PERIOD_SIZE = 64 * LIMIT_MIB, /* target bytes per read; the period's length adapts to it */
     RESPONSE_SIZE_MAX = 1024 * LIMIT_MIB,
     WRITE_SIZE = 2 * LIMIT_MIB,
     STALL_MS = 5 * 60 * 1000,
@@ -43,14 +43,14 @@ enum {
 };
 
 struct server {
-    const char *name; /* for messages */
+    const char *name; /* the server's name in error messages */
     char *url;
     const char *authorization;
-    const char *ca_option; /* the flag, with its dashes */
-    struct buf headers;    /* those of the flags, as copy_headers.h gives them */
-    bool has_answered;     /* a read, with samples or without */
+    const char *ca_option; /* the flag that names the CA file, with its dashes */
+    struct buf headers;    /* extra HTTP headers from the flags, in the form of copy_headers.h */
+    bool has_answered;     /* a read has succeeded, even if it had no samples */
     struct http_client *http;
-    long status; /* of the last response */
+    long status; /* HTTP status of the last response */
     struct buf response;
 };
 
@@ -58,7 +58,7 @@ struct copy {
     struct cli *cli;
     struct server source, target;
     struct credentials source_login;
-    int64_t from_ms, until_ms; /* what is left */
+    int64_t from_ms, until_ms; /* the time range that remains to be copied */
     int64_t period_ms;
     struct buf plain, block;
     struct copy_tally tally;
@@ -77,7 +77,7 @@ static const char *print_time(int64_t ms, char text[TIME_SIZE])
 
 /* --- requests --- */
 
-/* The first line of the response, without control characters. */
+/* Sets an error with the HTTP status and the response's text up to its first control character. */
 static enum err_code refuse(const struct server *s, enum err_code code, struct err *e)
 {
     int size = 0;
@@ -89,7 +89,7 @@ static enum err_code refuse(const struct server *s, enum err_code code, struct e
                    size > 0 ? (const char *)s->response.data : "");
 }
 
-/* Repeats the request for as long as --timeout says, or longer while the server throttles it. */
+/* Retries the request until --timeout expires, or longer while the server throttles it. */
 static enum err_code send_patiently(struct copy *c, struct server *s,
                                     const struct http_client_request *request, struct err *e)
 {
@@ -126,7 +126,7 @@ static enum err_code send_patiently(struct copy *c, struct server *s,
     }
 }
 
-/* Succeeds for every status below 500, except 429. */
+/* Posts a Snappy-compressed message. Returns ERR_OK for every HTTP status below 500 except 429. */
 static enum err_code post(struct copy *c, struct server *s, const char *route, struct bytes message,
                           struct err *e)
 {
@@ -156,7 +156,8 @@ static enum err_code post(struct copy *c, struct server *s, const char *route, s
     return code;
 }
 
-/* Fills c->plain. ERR_RANGE: a shorter period may succeed. */
+/* Reads the samples from c->from_ms to end_ms into c->plain. After ERR_RANGE, a shorter period may
+ * succeed. */
 static enum err_code read_period(struct copy *c, int64_t end_ms, struct err *e)
 {
     struct buf request = {0};
@@ -244,7 +245,7 @@ static enum err_code copy_period(struct copy *c, struct err *e)
     return ERR_OK;
 }
 
-/* NULL: the same command can continue the copy. */
+/* Returns advice for a misconfigured source, or NULL if the same command can resume the copy. */
 static const char *advice_for(const struct server *source)
 {
     if (source->has_answered || source->status < 300 || source->status >= 429) {

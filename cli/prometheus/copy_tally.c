@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Counts the sent, stored and dropped samples of `tidemark prometheus copy`, and warns about
+ * losses. */
 #include "cli/prometheus/copy_tally.h"
 
 #include <inttypes.h>

@@ -12,22 +12,22 @@
 
 struct http_client;
 
-/* Each has a header in the response. */
+/* The kinds of loss that the target reports, each in its own response header. */
 enum copy_loss { COPY_EXPIRED, COPY_FROZEN, COPY_TAG_VALUES, COPY_FUTURE, COPY_LOSS_COUNT };
 
 struct copy_tally {
     uint64_t sent_count, stored_count;
-    uint64_t refused_count; /* dropped, but not for their age */
+    uint64_t refused_count; /* samples dropped for a reason other than their age */
     uint64_t losses[COPY_LOSS_COUNT];
 };
 
-/* Adds a WriteRequest and the last response of 'http'. False: the response counts no samples, so
- * the write has failed as a whole. */
+/* Counts the samples of a WriteRequest and the outcome in the last response of 'http'. Returns
+ * false if the response has no sample count, which means that the whole write failed. */
 bool copy_tally_add(struct copy_tally *t, struct bytes request, struct http_client *http,
                     long status);
 /* Prints the total and the remedy of each kind of loss. */
 void copy_tally_warn(const struct copy_tally *t, FILE *out);
-/* ERR_INVALID if something is missing from a table or a view. */
+/* Returns ERR_INVALID if any data did not reach a table or a materialized view. */
 enum err_code copy_tally_check(const struct copy_tally *t, struct err *e);
 
 #endif

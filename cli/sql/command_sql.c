@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark sql */
+/* The command `tidemark sql`. It runs statements from -e, a file or standard input over the
+ * PostgreSQL protocol. */
 #include <inttypes.h>
 #include <poll.h>
 #include <unistd.h>
@@ -25,9 +26,9 @@ struct run {
     bool interactive;
 
     struct sql_script script;
-    const char *argument; /* the text of an -e that is not read yet */
+    const char *argument; /* the unread text of the current -e argument */
     bool from_arguments;
-    bool has_run; /* any statement */
+    bool has_run; /* at least one statement has run */
 };
 
 /* --- input --- */
@@ -59,20 +60,21 @@ static enum err_code read_script(void *context, struct bytes *text, struct err *
         r->argument = "";
         return ERR_OK;
     }
-    (void)text_sink_flush(&r->cli->out); /* whoever writes the script may wait for the results */
+    /* The producer of the input may be waiting for these results. */
+    (void)text_sink_flush(&r->cli->out);
     if (r->interactive) {
         (void)fprintf(r->cli->err, "%s%s> ", r->connection.database,
                       r->script.statement.size > 0 ? "-" : "=");
         (void)fflush(r->cli->err);
     }
     enum err_code code = read_input(r, text, e);
-    r->interactive &= code == ERR_OK; /* nothing more can be read */
+    r->interactive &= code == ERR_OK; /* a read error ends interactive mode */
     return code;
 }
 
 /* --- responses --- */
 
-/* The line of the script that holds a character of the statement. */
+/* Converts a character position in the current statement to a line number in the script. */
 static uint64_t line_of(const struct sql_script *s, uint32_t position)
 {
     uint64_t line = s->statement_line;
@@ -98,7 +100,8 @@ static void take_tag(struct run *r, struct bytes body)
     }
 }
 
-/* The server reports a bad row at once, and then discards the rest of the data. */
+/* Checks during a COPY that no error has arrived. The server reports a bad row at once, and then
+ * discards the remaining data. */
 static bool is_copy_accepted(struct run *r)
 {
     struct pollfd socket = {.fd = r->connection.stream.fd, .events = POLLIN};
@@ -110,7 +113,7 @@ static bool is_copy_accepted(struct run *r)
            sql_connection_take_report(&r->connection, m) && r->connection.failure.code == ERR_OK;
 }
 
-/* 'after' 0 erases the line. */
+/* Shows how many MiB a COPY has sent. An 'after' of 0 erases the progress line. */
 static void show_progress(const struct run *r, uint64_t before, uint64_t after)
 {
     if (!r->cli->progress || r->cli->quiet || before / LIMIT_MIB == after / LIMIT_MIB) {
@@ -148,11 +151,11 @@ static bool send_copy_data(struct run *r)
     show_progress(r, sent, 0);
     bool failed = r->connection.failure.code != ERR_OK;
     pg_put_message(out, failed ? PG_COPY_FAIL : PG_COPY_DONE, bytes_of("", failed ? 1 : 0));
-    (void)pg_stream_flush(&r->connection.stream); /* the next read says why it has failed */
+    (void)pg_stream_flush(&r->connection.stream); /* the next read reports any failure */
     return true;
 }
 
-/* False: the message is malformed. */
+/* Handles one message of the server. Returns false if it is malformed. */
 static bool take_message(void *owner, struct pg_message m)
 {
     struct run *r = owner;

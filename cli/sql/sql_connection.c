@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A minimal PostgreSQL protocol client: endpoint selection, TLS, login by SCRAM or token, and
+ * simple queries. */
 #include "cli/sql/sql_connection.h"
 
 #include <unistd.h>
@@ -7,9 +9,10 @@
 #include "rpc/pg_switch.h"
 
 enum {
-    ENDPOINT_TIMEOUT_MS = 3000, /* when there are others to try */
+    ENDPOINT_TIMEOUT_MS = 3000, /* connection timeout per endpoint if there are several */
     STARTING_PAUSE_MS = 100,
-    DETAIL_SIZE_MAX = ERR_TEXT_SIZE / 3, /* leaves room for the hint */
+    /* Truncates an error's detail, so that its hint still fits. */
+    DETAIL_SIZE_MAX = ERR_TEXT_SIZE / 3,
 };
 
 static enum err_code code_of(const char *state)
@@ -65,8 +68,8 @@ static enum err_code put_scram_first(struct sql_connection *c, struct buf *out)
     return ERR_OK;
 }
 
-/* Appends the response, if the request needs one. The password itself is never sent, and a server
- * that has begun SCRAM must prove that it knows the password. */
+/* Appends the response to an authentication request, if it needs one. The password itself is never
+ * sent, and a server that has begun SCRAM must prove that it knows the password. */
 static enum err_code respond(struct sql_connection *c, uint32_t request, struct bytes data,
                              struct buf *out)
 {
@@ -161,7 +164,8 @@ static enum err_code exchange(struct sql_connection *c, struct err *e)
 {
     struct pg_message m = {0};
     c->failure.code = ERR_OK;
-    (void)pg_stream_flush(&c->stream); /* the server may have said why it has closed */
+    /* Read even if the write fails, because the server may have sent its reason for closing. */
+    (void)pg_stream_flush(&c->stream);
     bool open = true;
     while (open && m.type != PG_READY) {
         open = !c->cli->out.failed && pg_stream_read(&c->stream, false, INT32_MAX, &m) == ERR_OK &&
@@ -245,7 +249,8 @@ static enum err_code connect_to(struct sql_connection *c, const char *address, u
     return code;
 }
 
-/* A password that release 0.2.0 has stored may need that release's SASLprep. */
+/* Connects and logs in. A rejected password is retried with the SASLprep rules of release 0.2.0,
+ * which may have stored it. */
 static enum err_code log_in_at(struct sql_connection *c, const char *address, uint64_t timeout_ms,
                                bool *answered, struct err *e)
 {
@@ -259,7 +264,8 @@ static enum err_code log_in_at(struct sql_connection *c, const char *address, ui
     return code;
 }
 
-/* One round. The last attempt returns to the first node that was cut off, if there is one. */
+/* Tries each endpoint once. As a last resort, reconnects to the first node that was cut off from
+ * the cluster. */
 static enum err_code try_endpoints(struct sql_connection *c, const struct endpoint_list *endpoints,
                                    uint64_t timeout_ms, bool *answered, struct err *e)
 {

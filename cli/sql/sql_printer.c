@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes RowDescription and DataRow messages, and prints them through a record_writer. */
 #include "cli/sql/sql_printer.h"
 
 #include "base/mem.h"
@@ -6,7 +7,7 @@
 
 enum { OID_BOOL = 16 };
 
-/* int8, int2, int4, oid, float4, float8 and numeric. */
+/* Whether the type OID is int8, int2, int4, oid, float4, float8 or numeric. */
 static bool is_number(uint32_t oid)
 {
     return oid == 20 || oid == 21 || oid == 23 || oid == 26 || oid == 700 || oid == 701 ||

@@ -8,7 +8,7 @@
 
 #include "cli/text/record_writer.h"
 
-/* Starts with only the first three fields set. */
+/* The caller sets the first three fields and zeroes the rest. */
 struct sql_printer {
     struct text_sink *out;
     struct record_style style;
@@ -23,8 +23,8 @@ struct sql_printer {
 
 MUST_CHECK bool sql_printer_begin(struct sql_printer *p, struct bytes row_description);
 MUST_CHECK bool sql_printer_row(struct sql_printer *p, struct bytes data_row);
-/* Ends the result and frees its memory. 'complete' false: an error has cut it short. Returns
- * whether one was open. */
+/* Ends the current result and frees its memory. 'complete' is false if an error has cut it short.
+ * Returns whether a result was open. */
 bool sql_printer_end(struct sql_printer *p, bool complete);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* An incremental scanner that finds the ends of SQL statements. It tracks quotes, dollar quotes and
+ * nested comments across lines. */
 #include "cli/sql/sql_script.h"
 
 #include <inttypes.h>
@@ -62,7 +64,8 @@ static size_t dollar_quote_size(struct bytes text)
                                                                                        : 0;
 }
 
-/* These return the size of the piece at the front of 'rest', and note what it opens or closes. */
+/* The scan_ functions return the size of the next token in 'rest', and record any quote or comment
+ * that it opens or closes. */
 
 static size_t scan_quoted(struct sql_script *s, struct bytes rest)
 {
@@ -91,7 +94,7 @@ static size_t scan_comment(struct sql_script *s, struct bytes rest)
     }
     size_t size = 0;
     if (starts_with(rest, bytes_str("--"))) {
-        while (size < rest.size && rest.data[size] != '\r') { /* it ends a line too */
+        while (size < rest.size && rest.data[size] != '\r') { /* a CR also ends a line comment */
             size++;
         }
     }

@@ -12,9 +12,9 @@
 
 enum { SQL_SCRIPT_STATEMENT_SIZE_MAX = 64 * LIMIT_MIB }; /* the server's limit */
 
-/* Starts with only the first two fields set. */
+/* The caller sets 'read' and 'context', and zeroes the rest. */
 struct sql_script {
-    /* Gives the next text, which stays valid until the next call. Empty: the end. */
+    /* Supplies the next input text, valid until the next call. An empty text means the end. */
     enum err_code (*read)(void *context, struct bytes *text, struct err *e);
     void *context;
 
@@ -22,10 +22,10 @@ struct sql_script {
     bool ended;
     struct buf line;
     size_t line_used;
-    uint64_t line_number; /* of 'line', from 1 */
+    uint64_t line_number; /* number of 'line' in the script, from 1 */
 
-    struct buf statement;    /* without the comments and blanks before it */
-    uint64_t statement_line; /* where it starts */
+    struct buf statement;    /* the current statement, without leading comments and blanks */
+    uint64_t statement_line; /* the line on which the statement starts */
     struct buf closer;       /* the text that ends the open quote; empty: none is open */
     bool escapes;            /* a backslash in the open quote escapes the next character */
     size_t comment_depth;

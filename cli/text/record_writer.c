@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes records as an aligned table, CSV or JSON. Only the table format buffers records, to
+ * measure its column widths. */
 #include "cli/text/record_writer.h"
 
 #include "base/check.h"
@@ -10,7 +12,7 @@
 enum part { BEFORE, RECORDS, AFTER };
 
 struct cell {
-    size_t at; /* in struct record_writer's 'text' */
+    size_t at; /* offset in record_writer.text */
     size_t size;
     bool number;
     bool marked;
@@ -21,19 +23,20 @@ struct record_writer {
     struct record_style style;
     const char *const *columns; /* borrowed */
     size_t column_count;
-    size_t column; /* of the next value */
+    size_t column; /* the column of the next value */
     uint64_t count;
-    enum part part; /* json */
+    enum part part; /* JSON only: before, inside or after the records */
     struct json_writer json;
     bool mark;
     bool escapes_formulas;
     bool keeps_lines;
-    struct buf text; /* table: of the cells; csv: of an escaped formula */
-    /* Table: */
+    /* Table: the text of the buffered cells; CSV: scratch for an escaped formula. */
+    struct buf text;
+    /* Used only by the table format. */
     bool sampled; /* widths are known and the header is written */
     size_t *widths;
-    bool *numbers;      /* columns that hold numbers alone */
-    struct cell *cells; /* of whole records */
+    bool *numbers;      /* per column: whether it holds only numbers */
+    struct cell *cells; /* the cells of the buffered records */
     size_t cell_count, cell_capacity;
 };
 
@@ -177,10 +180,10 @@ static void measure(struct record_writer *w)
     }
 }
 
-/* Writes the records that are held. */
+/* Writes the buffered records. The first call also measures the columns and writes the header. */
 static void put_held(struct record_writer *w)
 {
-    CHECK(w->column == 0); /* whole records alone are held here */
+    CHECK(w->column == 0); /* no record is partly written */
     if (!w->sampled) {
         measure(w);
         for (size_t c = 0; c < w->column_count; c++) {
@@ -355,7 +358,8 @@ static void end_value(struct record_writer *w)
     }
 }
 
-/* 'text' is the value in a table or csv; of json only the key is written. */
+/* Writes 'text' as the next value of a table or CSV. For JSON it writes only the key, and the
+ * caller adds the value. */
 static void begin_value(struct record_writer *w, struct bytes text, bool number)
 {
     switch (w->style.format) {

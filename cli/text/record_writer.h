@@ -33,7 +33,7 @@ struct record_style {
     enum output_format format;
     enum record_kind kind;
     bool color;       /* table: header in bold, marked cells in red */
-    const char *name; /* json: of the array. LIST only */
+    const char *name; /* JSON key of the array; only for RECORD_LIST */
 };
 
 struct record_writer;
@@ -43,30 +43,33 @@ struct record_writer *record_open(struct text_sink *out, const struct record_sty
                                   const char *const *columns, size_t column_count);
 void record_close(struct record_writer *w);
 
-/* Before the first value. In CSV, a text or column name that a spreadsheet would run as a formula
- * then gets an apostrophe in front. Numbers and the other formats do not change. */
+/* Call it before the first value. In CSV, a text or column name that a spreadsheet would run as a
+ * formula then gets an apostrophe in front. Numbers and the other formats do not change. */
 void record_escape_formulas(struct record_writer *w);
 
-/* Before the first value. In a table, a value with line ends then takes several lines of its column. */
+/* Call it before the first value. In table format, a value with line breaks is then printed on
+ * several lines of its column. */
 void record_keep_lines(struct record_writer *w);
 
-/* The next value of the current record. */
+/* These write the next value of the current record. */
 void record_text(struct record_writer *w, struct bytes text);
 void record_str(struct record_writer *w, const char *text);
 void record_int(struct record_writer *w, int64_t v);
 void record_uint(struct record_writer *w, uint64_t v);
 void record_double(struct record_writer *w, double v);
 void record_float(struct record_writer *w, float v);
-void record_number(struct record_writer *w, const char *text); /* printed already */
+/* 'text' is an already formatted number. */
+void record_number(struct record_writer *w, const char *text);
 void record_bool(struct record_writer *w, bool v);
 void record_null(struct record_writer *w);
-/* The next value of a table is bad news: in red, where there is color. */
+/* Highlights the next value in red, if the output is a table with color. */
 void record_mark(struct record_writer *w);
 
-/* For fields beside the records, before the first or after the last; NULL unless the
- * format is json (and the kind LIST). Give whole fields: a key and its value. */
+/* Returns the JSON writer, for extra fields before the first record or after the last. Write
+ * complete key-value pairs. Returns NULL unless the format is JSON and the kind is RECORD_LIST. */
 struct json_writer *record_json(struct record_writer *w);
 
-uint64_t record_count(const struct record_writer *w); /* whole records so far */
+/* Returns the number of complete records so far. */
+uint64_t record_count(const struct record_writer *w);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The buffered output stream of the client's commands. It remembers the first write error. */
 #include "cli/text/text_sink.h"
 
 #include <stdarg.h>

@@ -19,7 +19,7 @@ enum { TEXT_SINK_FLUSH_SIZE = 64 * 1024 };
 
 struct text_sink {
     struct buf text;
-    FILE *file; /* borrowed; NULL: keep everything */
+    FILE *file; /* borrowed; NULL: all output stays in 'text' */
     bool failed;
 };
 
@@ -30,13 +30,14 @@ void text_sink_put(struct text_sink *s, struct bytes text);
 void text_sink_str(struct text_sink *s, const char *text);
 void text_sink_char(struct text_sink *s, char c);
 void text_sink_printf(struct text_sink *s, const char *format, ...) ERR_FORMAT(2, 3);
-/* For a producer that appends to 'text' itself. */
+/* Writes the buffer to the file if it has grown large. Call it after appending directly to
+ * 'text'. */
 void text_sink_write_if_large(struct text_sink *s);
 
-/* Everything so far to the file. False: a write failed, now or before. */
+/* Writes all buffered output to the file. Returns false if this or an earlier write failed. */
 bool text_sink_flush(struct text_sink *s);
 
-/* What was gathered, as a string; for tests without a file. */
+/* Returns the buffered output as a string, for tests without a file. */
 const char *text_sink_text(struct text_sink *s);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark export */
+/* The command `tidemark export`. It runs EXPORT on a node and stores the files that the node
+ * streams back. */
 #include "cli/commands.h"
 #include "cli/transfer/transfer_commands.h"
 #include "csv/value_text.h"
@@ -30,7 +31,8 @@ static bool take_message(void *owner, struct pg_message m)
     return !in.bad;
 }
 
-/* 'out->table' stays NULL for a whole database. */
+/* Reads the database or table to export from the command line. out->table stays NULL for a whole
+ * database. */
 static enum err_code read_source(struct cli *cli, struct cli_table *out, struct err *e)
 {
     const char *database = flag_text(cli->flags, "database");

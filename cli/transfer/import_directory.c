@@ -7,13 +7,14 @@
 #include "csv/value_text.h"
 #include "io/object_url.h"
 
-/* A round stays below 1 MiB, so that the node reuses its memory. */
+/* The bytes sent in one round of the exchange stay below 1 MiB, so that the node can reuse its
+ * buffer. */
 enum { ROUND_SIZE = 3 * EXPORT_PIECE_SIZE, ROWS_COLUMN = 3, REJECTS_COLUMN = 5 };
 
 struct importing {
     struct transfer transfer;
     struct export_reader *reader;
-    FILE *rejects; /* owned; NULL: rejected rows go beside the data */
+    FILE *rejects; /* owned; NULL: rejected rows are written next to the data files */
     uint64_t row_count;
     uint64_t reject_count;
 };
@@ -46,7 +47,7 @@ static bool send_round(struct importing *im)
         out->size = start;
         pg_put_message(out, failed ? PG_COPY_FAIL : PG_COPY_DONE, bytes_of("", failed ? 1 : 0));
     }
-    (void)pg_stream_flush(&c->stream); /* the next read says why it has failed */
+    (void)pg_stream_flush(&c->stream); /* the next read reports any failure */
     return true;
 }
 
@@ -104,7 +105,7 @@ static bool take_message(void *owner, struct pg_message m)
     return !in.bad;
 }
 
-/* NULL: all flags that are given apply to a directory. */
+/* Returns a given flag that applies only to importing a single file, or NULL if there is none. */
 static const char *find_flag_of_files(const struct cli *cli)
 {
     for (size_t i = 0; i < cli->command->flag_count; i++) {
@@ -151,7 +152,7 @@ static enum err_code open_files(struct importing *im, struct err *e)
         im->rejects = fopen(rejects, "we");
         return im->rejects != NULL ? ERR_OK : err_set(e, ERR_IO, "cannot create %s", rejects);
     }
-    place.dir.follows_links = false; /* the node names these files */
+    place.dir.follows_links = false; /* these paths come from the node, not from the user */
     place.path = export_reader_dir(im->reader);
     place.adds = true;
     return export_writer_open(&place, &t->writer, e);
@@ -170,7 +171,8 @@ static enum cli_exit print_summary(const struct importing *im)
     return cli_done(cli);
 }
 
-/* An error of the node names its file itself. */
+/* Runs IMPORT. If the connection is lost, adds the current file and advice to the error. An error
+ * from the node already names its file. */
 static enum err_code run_statement(struct transfer *t, struct err *e)
 {
     enum err_code code = transfer_run(t, e);

@@ -61,7 +61,8 @@ enum err_code transfer_locate(struct transfer *t, const char *argument,
 enum err_code transfer_run(struct transfer *t, struct err *e)
 {
     t->connection.cli = t->cli;
-    /* The settings of a database are meant for its applications' statements. */
+    /* Override the database's defaults, which are meant for application queries and could abort a
+     * transfer. */
     t->connection.options =
         "-c default_transaction_read_only=off -c statement_timeout=0 -c lock_timeout=0";
     enum err_code code = sql_connection_open(&t->connection, t->cli->cluster, e);

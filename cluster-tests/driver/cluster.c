@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The process harness of the cluster tests: reserves ports, starts and stops tidemarkd processes,
+ * and shows their output when a test fails. */
 #include "cluster-tests/driver/cluster.h"
 
 #include <arpa/inet.h>
@@ -25,14 +27,14 @@ enum {
     ARGUMENT_SIZE = IO_PATH_MAX + 64,
     OUTPUT_SIZE_MAX = 64 * LIMIT_MIB,
     STOP_LIMIT_MS = 30000,
-    RUN_LIMIT_MS = 120000, /* of a client */
+    RUN_LIMIT_MS = 120000, /* time limit for a client program */
     CALL_LIMIT_MS = 10000,
     BACKOFF_MAX_MS = 50,
     CONNECT_LIMIT_MS = 2000,
 };
 
 struct port {
-    int reserved; /* socket */
+    int reserved; /* the bound socket that reserves the port */
     char address[ADDRESS_SIZE];
     uint16_t number;
 };
@@ -42,9 +44,9 @@ struct node {
     char data_dir[IO_PATH_MAX];
     char output[IO_PATH_MAX];
     struct port client_port, peer_port, http_port;
-    const char *program; /* NULL: this build's */
+    const char *program; /* path of tidemarkd; NULL: the binary of this build */
     struct process process;
-    bool expected; /* to run */
+    bool expected; /* the node is expected to be running */
     struct node_client client, patient;
 };
 
@@ -54,20 +56,21 @@ struct cluster {
     struct random random;
     uint64_t seed;
     struct grpc_blocking *blocking;
-    struct tls_context *tls; /* of the clients; NULL: no TLS */
+    struct tls_context *tls; /* the clients' TLS context; NULL: no TLS */
     char certs_dir[IO_PATH_MAX];
     size_t count;
     struct node nodes[CLUSTER_NODES_MAX];
     cluster_work *work; /* NULL: none */
     void *work_context;
     bool works;
-    unsigned tries; /* of cluster_run() and cluster_try(), for their files */
+    unsigned tries; /* numbers the files of cluster_run() and cluster_try() */
 };
 
 /* --- open, close --- */
 
-/* A second socket may bind there too, because both say SO_REUSEADDR and this one
- * never listens; a connection finds nobody, and no other program is given it. */
+/* Reserves a port by binding it without listening. The node can still bind it, because both use
+ * SO_REUSEADDR. While the node is down, connections are refused and no other program is assigned
+ * the port. */
 static void reserve_port(struct port *p)
 {
     p->reserved = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -166,7 +169,7 @@ void cluster_close(struct cluster *c)
     mem_free(c);
 }
 
-/* --- looking --- */
+/* --- accessors --- */
 
 static struct node *node_of(struct cluster *c, size_t node)
 {
@@ -273,7 +276,7 @@ static struct arguments *new_arguments(const struct cluster *c)
     return a;
 }
 
-/* The founders; a node that joins later names itself besides. */
+/* Adds --peers with the initial members. A node that joins later also lists itself. */
 static void put_peers(struct arguments *a, const struct cluster *c, const struct node *n)
 {
     char peers[CLUSTER_NODES_MAX * ADDRESS_SIZE] = "";
@@ -472,7 +475,7 @@ int cluster_try(struct cluster *c, const char *const *flags, struct buf *output)
     return code;
 }
 
-/* --- turns --- */
+/* --- the event loop --- */
 
 void cluster_on_turn(struct cluster *c, cluster_work *work, void *context)
 {
@@ -536,7 +539,7 @@ void cluster_fail(struct cluster *c, const char *format, ...)
     }
     (void)fprintf(stderr, "%s: TIDEMARK_SEED=%" PRIu64 "\n", c->options.name, c->seed);
     test_true(false, text, TEST_HERE(true));
-    PANIC("a failed test goes on"); /* test_true() has left it */
+    PANIC("a failed test goes on"); /* test_true() does not return after a fatal failure */
 }
 
 unsigned cluster_rounds(unsigned full)

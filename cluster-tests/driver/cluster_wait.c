@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The part of cluster.h that waits for what nodes say about themselves. */
+/* The functions of cluster.h that poll the nodes' status and wait for a condition. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,7 +11,7 @@ enum {
     STATUS_LIMIT_MS = 3000,
     TURN_MS = 10,
     HASH_SIZE = 64,
-    HASH_LIMIT_MS = 60000, /* every row is decoded, by a program that checks itself */
+    HASH_LIMIT_MS = 60000, /* hashing decodes every row, which is slow in a build with checks */
 };
 
 bool cluster_status(struct cluster *c, size_t node, struct node_status *out)
@@ -44,7 +44,8 @@ struct asked {
     struct node_status status;
 };
 
-/* A node that is still opening its directory has no id yet, nor a log to tell of. */
+/* Whether a node responds and has opened its data directory. Before that it has no id or log
+ * status. */
 static bool has_answered(struct cluster *c, void *context)
 {
     struct asked *a = context;
@@ -76,8 +77,8 @@ size_t cluster_leader(struct cluster *c)
 struct survey {
     size_t count; /* nodes that run and are not paused */
     struct node_status nodes[CLUSTER_NODES_MAX];
-    size_t leader; /* as in cluster_leader() */
-    bool complete; /* all have answered */
+    size_t leader; /* the result of cluster_leader() */
+    bool complete; /* all those nodes have responded */
     uint64_t
         target; /* index that all must apply: what was committed when a leader was first seen */
     char why[1024];
@@ -174,7 +175,7 @@ size_t cluster_wait_healthy(struct cluster *c)
     return s.leader;
 }
 
-/* Voters that the node shows; 0: it does not answer. */
+/* Returns the number of voters that the node lists, or 0 if it does not respond. */
 static size_t count_voters(struct cluster *c, size_t node)
 {
     struct node_cluster_status status;
@@ -198,7 +199,7 @@ static bool has_leader(struct cluster *c, void *context)
     if (leader == NULL || leader->role == NODE_STANDALONE) {
         return leader != NULL;
     }
-    size_t followers = 0; /* among them the leader itself */
+    size_t followers = 0; /* includes the leader itself */
     for (size_t i = 0; i < s->count; i++) {
         followers += s->nodes[i].leader_id == leader->id && s->nodes[i].term == leader->term &&
                      strcmp(s->nodes[i].kind, "voter") == 0;
@@ -243,11 +244,11 @@ struct hashes {
     uint64_t at[CLUSTER_NODES_MAX];
     char text[CLUSTER_NODES_MAX][HASH_SIZE];
     size_t first;   /* node that was asked first */
-    struct err err; /* of the last one that did not answer */
+    struct err err; /* the error of the last node that failed to respond */
 };
 
-/* All at one index, whatever it is: only then can they be compared. Who is behind
- * the first answers when it has applied as much. */
+/* Fetches all state hashes, and returns whether they are at one index and thus comparable. A node
+ * that lags behind the first responds once it has caught up. */
 static bool are_at_one_index(struct cluster *c, void *context)
 {
     struct hashes *h = context;

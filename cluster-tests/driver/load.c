@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The write workload of the cluster tests. Concurrent writers retry across failovers and record
+ * each write in a row_book, against which scans are checked. */
 #include "cluster-tests/driver/load.h"
 
 #include <inttypes.h>
@@ -17,15 +19,18 @@ enum {
     DEPTH = 4,
     ROWS = 5,
     WRITERS_MAX = 32,
-    DEPTH_MAX = 32, /* below LIMIT_SESSION_ANSWERS */
+    DEPTH_MAX = 32, /* must stay below LIMIT_SESSION_ANSWERS */
     TRY_LIMIT_MS = 500,
     LARGE_TRY_LIMIT_MS = 10000,
     BACKOFF_MIN_MS = 5,
     BACKOFF_MAX_MS = 50,
-    UNKNOWN_ANSWERS_MAX = 8, /* in a row for one write */
-    LARGE_ONE_IN = 500,      /* most rows come from these: each check reads all, on every node */
+    /* Consecutive "outcome unknown" responses before a write is given up. */
+    UNKNOWN_ANSWERS_MAX = 8,
+    /* Large writes are rare because they add most rows, and each check reads all rows on every
+     * node. */
+    LARGE_ONE_IN = 500,
     AGAIN_ONE_IN = 4,
-    SCAN_LIMIT_MS = 120000, /* of all rows, which are more with TIDEMARK_ROUNDS=full */
+    SCAN_LIMIT_MS = 120000, /* limit for a full scan, which is large with TIDEMARK_ROUNDS=full */
     GAPS_MAX = 1000,
     FIRST_ACKS = 100,
 };
@@ -40,7 +45,7 @@ struct slot {
     struct writer *writer;
     enum slot_state state;
     struct node_write write;
-    uint64_t at_us; /* READY: not before */
+    uint64_t at_us; /* earliest time of the next attempt */
     unsigned tries;
     unsigned unknown_answers;
     bool large;
@@ -51,13 +56,13 @@ enum session_state { NO_SESSION, OPENING, OPEN };
 struct writer {
     struct load *load;
     unsigned series;
-    bool follows; /* the leader */
+    bool follows; /* the writer follows redirects to the leader */
     enum session_state state;
     uint64_t session;
     uint64_t sequence;
-    bool renew; /* its session is no good; open another when no write is open */
+    bool renew; /* the session is unusable; replace it once no write is in flight */
     uint64_t at_us;
-    size_t target; /* node */
+    size_t target; /* the node for the next request */
     struct slot slots[DEPTH_MAX];
 };
 
@@ -65,7 +70,7 @@ struct load {
     struct cluster *cluster;
     struct load_options options;
     struct row_book *book;
-    struct reg *reg; /* NULL: none */
+    struct reg *reg; /* the linearizability check; NULL: disabled */
     bool draining;
     bool closing;
     uint64_t last_ack_us;
@@ -73,7 +78,7 @@ struct load {
     uint64_t gaps_ms[GAPS_MAX];
     size_t gap_count;
     uint64_t faults;
-    char fault[256]; /* the first */
+    char fault[256]; /* description of the first failure */
     struct writer writers[WRITERS_MAX];
 };
 
@@ -98,7 +103,8 @@ static struct slot *first_open(struct writer *w)
     return first;
 }
 
-/* After a failure: where the answer points, else the next node. */
+/* Picks a writer's next node after a failure: the named leader if the writer follows redirects, or
+ * else the next node. */
 static void turn_elsewhere(struct writer *w, const struct grpc_result *r)
 {
     struct cluster *c = w->load->cluster;
@@ -164,7 +170,7 @@ static void open_session(struct writer *w)
 {
     static const struct grpc_client_events events = {on_session, on_session_done};
     struct buf request = {0};
-    wire_put_uint(&request, 1, w->session); /* close the old one */
+    wire_put_uint(&request, 1, w->session); /* closes the previous session */
     struct grpc_call_request r = {
         .path = "/tidemark.v1.Data/OpenSession",
         .message = buf_bytes(&request),
@@ -202,7 +208,7 @@ static void again(struct slot *s, const struct grpc_result *r)
 static void on_write_message(void *context, struct bytes message)
 {
     (void)context;
-    (void)message; /* its status says all */
+    (void)message; /* only the call's status matters */
 }
 
 static void on_write_done(void *context, const struct grpc_result *r)
@@ -217,7 +223,9 @@ static void on_write_done(void *context, const struct grpc_result *r)
     case GRPC_OK:
         acknowledged(s);
         return;
-    case GRPC_ABORTED: /* unknown: also when the session is forgotten, which never gets better */
+    /* The outcome is unknown. Retries are limited, because a forgotten session gives this
+     * forever. */
+    case GRPC_ABORTED:
         if (s->unknown_answers++ < UNKNOWN_ANSWERS_MAX) {
             again(s, r);
         } else {
@@ -346,7 +354,7 @@ static bool on_turn(void *context)
     return !l->draining || !is_idle(l);
 }
 
-/* --- life --- */
+/* --- starting and stopping --- */
 
 static void make_table(struct cluster *c)
 {
@@ -412,7 +420,8 @@ static bool wait_idle(struct load *l, unsigned limit_ms)
     return is_idle(l);
 }
 
-/* What is not answered by now stays unknown; its session goes with it. */
+/* Abandons the writes that wait for a retry. Their outcomes stay unknown, and the session is
+ * replaced. */
 static void give_up(struct writer *w)
 {
     for (unsigned i = 0; i < DEPTH_MAX; i++) {
@@ -429,7 +438,7 @@ void load_drain(struct load *l, unsigned limit_ms)
     if (wait_idle(l, limit_ms)) {
         return;
     }
-    /* Calls that are out end by their deadline; none is tried again. */
+    /* Let the calls in flight reach their deadlines, without retries. */
     uint64_t end_us = process_now_us() + UINT64_C(2000) * LARGE_TRY_LIMIT_MS;
     while (!is_idle(l) && process_now_us() < end_us) {
         for (unsigned i = 0; i < l->options.writers; i++) {
@@ -473,7 +482,7 @@ void load_close_checked(struct load *l, const char *title)
     load_close(l);
 }
 
-/* Until 'count' has grown by so many; it must not stand still for long. */
+/* Runs until count() has grown by 'more'. Fails the test after CLUSTER_WAIT_MS without progress. */
 static void run_until(struct load *l, uint64_t (*count)(const struct load *l), uint64_t more,
                       const char *what)
 {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the records in a stopped node's newest log segment, and inverts random bytes among them. */
 #include "cluster-tests/driver/log_damage.h"
 
 #include <stdio.h>
@@ -10,13 +11,13 @@
 
 enum {
     FLIPS_MAX = 4,
-    FLIP_SIZE_MAX = 600, /* more than a sector */
+    FLIP_SIZE_MAX = 600, /* bytes per corruption; more than a disk sector */
     SEGMENT_SIZE_MAX = 4 * LIMIT_MIB,
     SEGMENT_NAME_SIZE = 24,
 };
 
-/* The records come behind the header and the identifiers; those take the first
- * eighth of a segment. */
+/* Returns the offset of a segment's records. The header and the identifiers take the first
+ * eighth. */
 static uint64_t records_begin(uint64_t segment_size)
 {
     return segment_size / 8;

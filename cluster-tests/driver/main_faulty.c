@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemarkd-faulty: the node on a disk that keeps unsynced writes in memory, so
- * that kill -9 loses them as a power failure would. For tests alone. */
+/* tidemarkd-faulty: the node on a disk that keeps unsynced writes in memory, so that kill -9 loses
+ * them as a power failure would. Only tests use it. */
 #include "io/io_posix.h"
 #include "node/host/host_program.h"
 #include "rpc/tls_context.h"

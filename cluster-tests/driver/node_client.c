@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The test client's gRPC calls, with optional retries: status, state hash, settings, membership and
+ * checkpoints. */
 #include "cluster-tests/driver/node_client.h"
 
 #include <inttypes.h>
@@ -125,7 +127,8 @@ static void read_self(struct cursor c, struct node_status *s)
     }
 }
 
-/* Numbers by field; the others by hand. */
+/* Maps a protobuf field number to a plain integer member of the status. The caller decodes all
+ * other fields. */
 static uint64_t *number_field(struct node_status *s, uint32_t number)
 {
     switch (number) {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The table of the tests, the other half of node_client.h.
+/* The functions of node_client.h that create, write and scan the test table.
  *
  *   ct.rows   ts TIMESTAMP | value INT64 | half DOUBLE | note STRING | tag series INT64
  *
- * 'half' and 'note' follow from the value, so that a row of mixed writes shows. */
+ * 'half' and 'note' follow from the value, so that a row which mixes two writes is detected. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -152,9 +152,9 @@ void node_scan_encode(const struct node_scan *s, struct buf *out)
     wire_put_uint(out, 11, s->index_min);
 }
 
-/* What a message holds, still encoded. */
+/* The fields of a scan response, still encoded. */
 struct message {
-    struct bytes columns[COLUMNS]; /* of fixed values; the notes are read in place */
+    struct bytes columns[COLUMNS]; /* the fixed-width columns; 'notes' reads the string column */
     struct bytes series_of_row;
     unsigned tags[LIMIT_BLOCK_ROWS_MAX];
     size_t tag_count;
@@ -193,7 +193,7 @@ static bool read_column(struct cursor c, struct message *m)
         } else if ((f.number == 2 || f.number == 3) && column < COLUMNS) {
             m->columns[column] = wire_bytes(&c, &f);
         } else if (f.number == 6) {
-            return false; /* none is null */
+            return false; /* the tests write no nulls */
         }
     }
     if (column == COLUMNS - 1) {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs the child processes of tests with fork() and exec(), so that they die with the test. */
 #include "cluster-tests/driver/process.h"
 
 #include <errno.h>
@@ -18,8 +19,8 @@ enum { EXIT_NOT_EXECUTED = 127, OUTPUT_MODE = 0600, VARIABLES_MAX = 256 };
 
 extern char **environ;
 
-/* The environment without the variables that are meant for the test, which a
- * node would take for its own. */
+/* The child's environment. It omits the test's own variables, which a node would read as
+ * options. */
 struct environment {
     char *list[VARIABLES_MAX + 1];
 };
@@ -35,8 +36,8 @@ static void copy_environment(struct environment *out)
     out->list[count] = NULL;
 }
 
-/* Only what may be called between fork() and exec(). The child reports why it
- * could not execute by the number on 'report', which exec() closes. */
+/* Runs between fork() and exec(), so it may use only async-signal-safe calls. On failure it writes
+ * errno to the pipe 'report', which a successful exec() closes. */
 __attribute__((noreturn)) static void run_child(const char *const *argv, const char *output,
                                                 const struct environment *environment, pid_t parent,
                                                 int report)
@@ -45,7 +46,7 @@ __attribute__((noreturn)) static void run_child(const char *const *argv, const c
     if (fd >= 0 && dup2(fd, STDOUT_FILENO) >= 0 && dup2(fd, STDERR_FILENO) >= 0 &&
         prctl(PR_SET_PDEATHSIG, SIGKILL) == 0) {
         if (getppid() != parent) {
-            _exit(EXIT_NOT_EXECUTED); /* it died before the line above */
+            _exit(EXIT_NOT_EXECUTED); /* the parent died before prctl() took effect */
         }
         /* execve() takes char *const * for history's sake and changes nothing. */
         union {
@@ -92,7 +93,7 @@ void process_signal(struct process *p, int number)
 {
     CHECK(p->id > 0);
     int rv = kill(p->id, number);
-    CHECK(rv == 0); /* until it is waited for, the id is ours */
+    CHECK(rv == 0); /* the PID stays valid until the child is reaped */
 }
 
 void process_pause(struct process *p)
@@ -131,7 +132,7 @@ enum err_code process_wait(struct process *p, uint64_t timeout_ms, struct proces
                            struct err *e)
 {
     CHECK(p->id > 0);
-    int fd = (int)syscall(SYS_pidfd_open, p->id, 0); /* readable once it has ended */
+    int fd = (int)syscall(SYS_pidfd_open, p->id, 0); /* readable once the child has ended */
     CHECK(fd >= 0);
     struct pollfd ended = {.fd = fd, .events = POLLIN};
     int rv = poll(&ended, 1, (int)timeout_ms);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The writer and the per-node readers of the single-row linearizability check. */
 #include "cluster-tests/driver/register.h"
 
 #include <inttypes.h>
@@ -14,10 +15,10 @@ struct reader {
     struct reg *reg;
     size_t node;
     bool out;
-    bool good;      /* the answer can be read */
-    uint64_t low;   /* when it began */
-    uint64_t value; /* of the answer; 0: no row */
-    uint64_t at_us; /* not before */
+    bool good;      /* the response is well-formed */
+    uint64_t low;   /* the lowest legal value when the read began */
+    uint64_t value; /* the value read; 0: no row */
+    uint64_t at_us; /* earliest time of the next read */
 };
 
 struct reg {
@@ -25,8 +26,8 @@ struct reg {
     struct row_book *book;
     struct reg_bounds bounds;
     uint64_t session;
-    bool out;     /* a write, or the opening of the session */
-    bool open;    /* a write has no answer */
+    bool out;     /* a Write or OpenSession call is in flight */
+    bool open;    /* the current write is not acknowledged yet */
     bool gave_up; /* the outcome of the last write stays unknown */
     struct node_write write;
     size_t target;
@@ -80,7 +81,7 @@ static void on_session_done(void *context, const struct grpc_result *r)
 static void on_write_message(void *context, struct bytes message)
 {
     (void)context;
-    (void)message; /* its status says all */
+    (void)message; /* only the call's status matters */
 }
 
 static void on_write_done(void *context, const struct grpc_result *r)
@@ -163,7 +164,7 @@ static void on_read_done(void *context, const struct grpc_result *r)
     reader->out = false;
     reader->at_us = process_now_us() + (r->status == GRPC_OK ? READ_PAUSE_US : AGAIN_US);
     if (r->status != GRPC_OK) {
-        return; /* no answer is no lie */
+        return; /* a failed read cannot violate linearizability */
     }
     g->reads++;
     uint64_t low = reader->low;
@@ -198,7 +199,7 @@ static void send_read(struct reader *reader)
     buf_deinit(&request);
 }
 
-/* --- life --- */
+/* --- lifetime --- */
 
 struct reg *reg_open(struct cluster *c, struct row_book *book)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Tracks the acknowledged and pending write of every key, and detects lost, wrong, phantom and
+ * partly applied writes in a scan. */
 #include "cluster-tests/driver/row_book.h"
 
 #include <inttypes.h>
@@ -16,13 +18,13 @@ struct write {
     unsigned series;
     uint64_t first;
     uint64_t count;
-    uint64_t seen; /* rows of it in the scan */
+    uint64_t seen; /* rows of this write found by the current scan */
 };
 
 struct key {
     uint64_t acked; /* number of the last acknowledged write, 0: none */
-    uint64_t open;  /* of a write without an answer, 0: none */
-    bool seen;      /* in the scan */
+    uint64_t open;  /* number of an unacknowledged write, 0: none */
+    bool seen;      /* found by the current scan */
 };
 
 struct series {
@@ -33,7 +35,7 @@ struct series {
 
 struct row_book {
     struct series series[ROW_BOOK_SERIES_MAX];
-    struct write *writes; /* [number - 1] */
+    struct write *writes; /* indexed by the write's number - 1 */
     size_t capacity;
     uint64_t write_count;
     uint64_t acked_writes;
@@ -68,7 +70,7 @@ uint64_t row_book_begin(struct row_book *b, unsigned series, uint64_t first, uin
     CHECK(count > 0);
     CHECK(count <= ROW_BOOK_ROWS_MAX);
     struct series *s = &b->series[series];
-    CHECK(first <= s->count); /* no gaps */
+    CHECK(first <= s->count); /* a series' keys have no gaps */
     b->writes = mem_grow(b->writes, &b->capacity, b->write_count + 1, sizeof *b->writes);
     b->writes[b->write_count++] =
         (struct write){.state = OPEN, .series = series, .first = first, .count = count};
@@ -136,7 +138,7 @@ uint64_t row_book_unknown_writes(const struct row_book *b)
     return b->write_count - b->acked_writes;
 }
 
-/* --- judging --- */
+/* --- checking a scan --- */
 
 __attribute__((format(printf, 3, 4))) static void complain(struct row_book *b, uint64_t *counter,
                                                            const char *format, ...)
@@ -205,7 +207,8 @@ struct row_book_verdict row_book_scan_end(struct row_book *b)
     }
     for (uint64_t i = 0; i < b->write_count; i++) {
         const struct write *w = &b->writes[i];
-        /* An acknowledged one is judged row by row. */
+        /* Check the atomicity of unacknowledged writes. Acknowledged writes were checked row by
+         * row. */
         if (w->state == OPEN && w->seen != 0 && w->seen != w->count) {
             complain(b, &b->verdict.torn, "%" PRIu64 " of %" PRIu64 " rows of write %" PRIu64,
                      w->seen, w->count, i + 1);

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a cluster may and must hold, kept by the client that wrote it; and the
- * judgement of a scan against it.
+/* The client's model of the rows that a cluster may and must hold, and the check of a scan against
+ * it.
  *
- * A write puts 'count' rows, keys (series, first) to (series, first + count - 1),
- * all with the write's number as their value. Numbers are 1, 2, 3 ... Writes of
- * one key follow each other: the next is begun only when the one before is acknowledged.
+ * A write puts 'count' rows, keys (series, first) to (series, first + count - 1), all with the
+ * write's number as their value. Numbers are 1, 2, 3 ... Writes of one key follow each other: the
+ * next is begun only when the one before is acknowledged.
  *
  *   row_book_begin ──► OPEN ── row_book_acked ──► ACKED
  *                        └──── nothing ─────────► OPEN   (outcome unknown)
  *
- * Judged are the rows of a whole scan:
+ * A full scan must satisfy these rules:
  *   - an acknowledged write's rows are there with its value, unless a later write
  *     of the key was acknowledged, or may have taken effect;
  *   - a row's value is that of a write of its key that may be the last one;
@@ -23,32 +23,33 @@
 
 struct row_book;
 
-enum { ROW_BOOK_SERIES_MAX = 64, ROW_BOOK_ROWS_MAX = 64 * 1024 /* of one write */ };
+enum { ROW_BOOK_SERIES_MAX = 64, ROW_BOOK_ROWS_MAX = 64 * 1024 /* rows per write */ };
 
 struct row_book *row_book_open(void);
 void row_book_close(struct row_book *b);
 
-/* Returns the number of the write. */
+/* Records the start of a write, and returns its number. */
 uint64_t row_book_begin(struct row_book *b, unsigned series, uint64_t first, uint64_t count);
 void row_book_acked(struct row_book *b, uint64_t write);
 /* The next unused key of a series. */
 uint64_t row_book_next_key(const struct row_book *b, unsigned series);
-/* A key whose last write is acknowledged; false: none among those looked at. 'chance' is random. */
+/* Picks a key whose last write is acknowledged, using the random number 'chance'. Returns false if
+ * a few probes find none. */
 bool row_book_acked_key(const struct row_book *b, unsigned series, uint64_t chance, uint64_t *key);
 
 uint64_t row_book_acked_writes(const struct row_book *b);
-uint64_t row_book_acked_rows(const struct row_book *b); /* distinct keys */
+uint64_t row_book_acked_rows(const struct row_book *b); /* Counts distinct acknowledged keys. */
 uint64_t row_book_unknown_writes(const struct row_book *b);
 
-/* --- judging: begin, every row of the scan, end --- */
+/* --- checking a scan: call begin, then row for each row, then end --- */
 
 struct row_book_verdict {
-    uint64_t found;   /* rows */
+    uint64_t found;   /* rows in the scan */
     uint64_t lost;    /* keys of acknowledged rows that were not found */
-    uint64_t wrong;   /* rows with a value that they can't have */
-    uint64_t phantom; /* rows that nobody wrote, or twice in the scan */
+    uint64_t wrong;   /* rows with an impossible value */
+    uint64_t phantom; /* rows that were never written, or that appear twice */
     uint64_t torn;    /* writes of which only a part was found */
-    char first[256];  /* the first of them, in words; "": none */
+    char first[256];  /* description of the first violation; "": none */
 };
 
 void row_book_scan_begin(struct row_book *b);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Creates and cleans up the temporary directories of tests, and copies and removes directory
+ * trees. */
 #include "cluster-tests/driver/workdir.h"
 
 #include <fcntl.h>
@@ -16,7 +18,7 @@ enum { CHUNK_SIZE = 65536, DEPTH_MAX = 8 };
 
 struct workdir {
     char path[IO_PATH_MAX];
-    int alive; /* closed, by whatever end of this process, it wakes the watcher */
+    int alive; /* a pipe that closes when this process ends, which wakes the watcher */
 };
 
 static void must(enum err_code code, const struct err *e)
@@ -26,7 +28,7 @@ static void must(enum err_code code, const struct err *e)
     }
 }
 
-/* --- trees. One level per call; depth is bounded by what a node makes. --- */
+/* --- directory trees, at most DEPTH_MAX levels deep --- */
 
 static bool is_directory(const char *path)
 {
@@ -44,8 +46,7 @@ static void join(char dst[IO_PATH_MAX], const char *dir, const char *name)
     must(io_join(dst, dir, name, &e), &e);
 }
 
-/* Visits every file and directory below 'path', what is inside before the
- * directory itself. */
+/* The stack of a post-order walk of a directory tree. */
 struct walk {
     char dirs[DEPTH_MAX][IO_PATH_MAX];
     struct io_name *names[DEPTH_MAX];
@@ -64,7 +65,7 @@ static void walk_push(struct walk *w, const char *path)
     w->depth++;
 }
 
-/* The next file (*is_dir false), or directory that is done. */
+/* Gives the next file, or a directory after all of its contents. Returns false at the end. */
 static bool walk_next(struct walk *w, char path[IO_PATH_MAX], bool *is_dir)
 {
     while (w->depth > 0) {
@@ -156,7 +157,7 @@ void tree_copy(const char *from, const char *to)
     bool is_dir = false;
     while (walk_next(w, at, &is_dir)) {
         (void)snprintf(copy, sizeof copy, "%s%s%s", to, at + strlen(from), is_dir ? "/" : "");
-        make_parents(copy, strlen(to)); /* a directory itself too: empty ones count */
+        make_parents(copy, strlen(to)); /* also creates empty directories */
         if (!is_dir) {
             copy_file(at, copy);
         }
@@ -188,15 +189,16 @@ static bool keeps(void)
     return keep != NULL && keep[0] != '\0';
 }
 
-/* Outlives the test: it has a session of its own and is nobody's child, so a
- * test driver that kills the test and its children leaves it alone. */
+/* The watcher process, which removes the directory after the test ends. It runs as a daemon, so
+ * that it survives a test driver that kills the test and its children. */
 __attribute__((noreturn)) static void watch(int alive, const char *path)
 {
     (void)setsid();
     if (fork() != 0) {
         _exit(0);
     }
-    /* Holds nothing else of the test: its output would never end. */
+    /* Close the other inherited descriptors, or a reader of the test's output would never see its
+     * end. */
     (void)dup2(alive, STDIN_FILENO);
     (void)close_range(1, ~0U, 0);
     char byte = 0;

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A directory of one test, and what tests do to directories behind the back of a
- * node that does not run: copy, remove, flip bytes.
+/* The temporary directory of a test, and helpers that copy, remove and corrupt the files of a
+ * stopped node.
  *
- * It is removed by workdir_close(), and when the test's process dies in whatever
- * way, by a watcher process of its own. TIDEMARK_KEEP=1 keeps it instead and says
- * where it is. Failures here are failures of the machine: they end the program. */
+ * workdir_close() removes the directory. If the test dies, a watcher process does. TIDEMARK_KEEP=1
+ * keeps the directory and prints its path. Any I/O error here ends the program. */
 #ifndef TIDEMARK_CLUSTER_TESTS_WORKDIR_H
 #define TIDEMARK_CLUSTER_TESTS_WORKDIR_H
 
@@ -12,15 +11,15 @@
 
 struct workdir;
 
-/* Below $TMPDIR, else /tmp. */
+/* Creates the directory under $TMPDIR, or else under /tmp. */
 struct workdir *workdir_open(const char *name);
 void workdir_close(struct workdir *w);
-/* "DIR/name"; 'name' may have slashes. */
+/* Writes the path of 'name' inside the directory to 'dst'. 'name' may contain slashes. */
 void workdir_path(const struct workdir *w, const char *name, char dst[IO_PATH_MAX]);
 
-/* A missing 'path' is fine. */
+/* Removes 'path' recursively, if it exists. */
 void tree_remove(const char *path);
-/* 'to' must not exist. Holes in files stay holes. */
+/* Copies a directory tree to 'to', which must not exist. Sparse files stay sparse. */
 void tree_copy(const char *from, const char *to);
 /* Inverts 'count' bytes. */
 void tree_flip(const char *path, uint64_t offset, size_t count);

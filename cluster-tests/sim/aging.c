@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A table whose rows expire, and somebody who writes to it: rows of now, as the
- * clock of some node has it, and now and then a tag of their series. What is left of
- * them is for the state hashes to say: nobody is told more than that a change was taken.
- * Its keys move on with the time, so that series are removed, and some come back. At cluster
- * version 2 it makes the series files tiny in two seeds of three.
- * Draws from a stream of its own. */
+/* A simulated client that tests retention. It writes rows at some node's current time to a table
+ * whose rows expire, and sometimes changes a tag. It checks no results itself: the nodes' state
+ * hashes must agree.
+ *
+ * Its keys shift with time, so that series are removed and some return. At cluster version 2 it
+ * makes the series files tiny in two of three seeds. It has its own random stream. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -19,15 +19,15 @@ enum { PAUSE_MIN_MS = 50, PAUSE_MAX_MS = 500, RETENTION_MS = 3000, KEYS = 8, ROW
 enum { KEY_SIZE = 24 };
 
 struct aging {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first member */
     struct world *world;
     struct random random;
-    enum command_kind kind; /* asked for last */
+    enum command_kind kind; /* the last command proposed */
     bool asked;
-    bool made;            /* the table */
-    bool has_files;       /* the setting is made, or is not wanted */
-    uint64_t series_gone; /* the most that a node was seen to have removed */
-    int64_t floor;        /* rows before it were seen to have expired */
+    bool made;            /* the table has been created */
+    bool has_files;       /* the series file setting is applied, or this seed skips it */
+    uint64_t series_gone; /* highest count of removed series seen on any node */
+    int64_t floor;        /* highest retention cutoff seen on any node */
     uint64_t next_us;
 };
 
@@ -52,7 +52,7 @@ static void put_named(struct buf *out, uint32_t field, const char *name, const u
     wire_end(out, mark);
 }
 
-/* The clients make the database. */
+/* Encodes the table's definition. The database is created by client.c. */
 static void make_table(struct buf *out)
 {
     size_t table = wire_begin(out, 1);
@@ -113,7 +113,7 @@ static void make_write(struct aging *a, const struct node *n, struct buf *out)
     put_values(out, "v", times, count);
 }
 
-/* The site of one key, or of all. */
+/* Encodes a change of the tag "site" for one series or for all. */
 static void make_tag_change(struct aging *a, struct buf *out)
 {
     char key[KEY_SIZE];
@@ -146,11 +146,11 @@ void aging_open(struct world *w, bool on)
 
 void aging_close(struct world *w)
 {
-    CHECK(!w->aging->asked); /* the member answered */
+    CHECK(!w->aging->asked); /* closing the nodes has completed any request */
     mem_free(w->aging);
 }
 
-/* A run in which nothing expired would have tested nothing. */
+/* Counts expiries and removed series, so that a run in which nothing expired is noticed. */
 static void look(struct aging *a, const struct node *n)
 {
     const struct tsdb *db = member_tsdb(n->member);

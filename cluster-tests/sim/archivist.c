@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The operator of the archive. Turns it on, and breaks and mends it again and again, so that files
- * wait across elections, snapshots and changes of the level. Each node archives to its own disk.
- * The archivist has its own random stream. */
+/* Simulates the operator of the log archive. Turns archiving on, and repeatedly breaks and repairs
+ * it, so that files wait across elections, snapshots and changes of the WAL level. Each node
+ * archives to its own disk. The archivist has its own random stream. */
 #include <inttypes.h>
 
 #include "base/check.h"
@@ -13,7 +13,8 @@
 
 enum { RETRY_MS = 100, PHASE_MIN_MS = 500, PHASE_MAX_MS = 8000, FILES_MAX = 4096 };
 
-/* The last two repeat. No node may run a command, so a command breaks the archive. */
+/* The settings to apply in order. The last two then alternate. Simulated nodes may not run
+ * commands, so setting archive_command breaks archiving. */
 static const char *const steps[][2] = {{"archive_timeout", "1s"},
                                        {"archive_file_size", "64KiB"},
                                        {"archive_mode", "on"},
@@ -23,13 +24,13 @@ static const char *const steps[][2] = {{"archive_timeout", "1s"},
 enum { BREAK = 3, MEND = 4 };
 
 struct archivist {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first member */
     struct world *world;
     struct random random;
     size_t step;
     bool asked;
     uint64_t next_us;
-    uint64_t hashes[FILES_MAX]; /* of each file as it was first seen; 0: not yet */
+    uint64_t hashes[FILES_MAX]; /* hash of each archive file when first seen; 0: not seen yet */
     uint64_t looked_at[WORLD_NODES_MAX];
 };
 
@@ -123,7 +124,8 @@ void archivist_check_step(struct node *n)
         world_fail(w, "file %" PRIu64 " counts as stored, and no node has it",
                    s.stats.stored_number);
     }
-    /* In a cluster, corruption and wiped disks together can take all copies of an old entry. */
+    /* Only a standalone node must have no gaps. In a cluster, corruption and wiped disks together
+     * can destroy all copies of an old entry. */
     if (s.gaps.count > 0 && w->node_count == 1) {
         world_fail(w, "the archive has lost entry %" PRIu64, s.gaps.index_first);
     }

@@ -34,7 +34,7 @@ struct account {
     int64_t balance;
 };
 
-/* The table as one node had it. */
+/* A snapshot of all accounts, read on one node. */
 struct statement {
     uint64_t index;
     uint64_t table_id; /* 0: there is no table */
@@ -44,11 +44,11 @@ struct statement {
 };
 
 struct teller {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first member */
     struct bank *bank;
     bool asked;
     enum command_kind kind;
-    struct node *node; /* that it has read on; NULL: it reads next */
+    struct node *node; /* the node of the snapshot in 'read'; NULL: the next step is a read */
     uint64_t incarnation;
     struct statement read;
 };
@@ -123,7 +123,7 @@ static void put_definition(struct buf *out, uint32_t field, const char *name, en
     wire_end(out, mark);
 }
 
-/* The clients make the database. */
+/* Encodes the table's definition. The database is created by client.c. */
 static void make_table(struct buf *out)
 {
     size_t table = wire_begin(out, 1);
@@ -154,7 +154,7 @@ static void put_row(struct buf *out, size_t number, struct account a)
     }
 }
 
-/* 'before' NULL: the account is opened. */
+/* Appends the steps that change an account, or that create it if 'before' is NULL. */
 static void put_change(struct buf *out, size_t number, const struct account *before,
                        struct account after)
 {
@@ -246,7 +246,7 @@ static void commit(struct teller *t)
     struct node *n = t->node;
     t->node = NULL;
     if (!node_is_serving(n) || n->incarnation != t->incarnation) {
-        return; /* a snapshot ends with its process */
+        return; /* the snapshot was lost when its node stopped */
     }
     struct buf body = {0};
     bool may_erase = member_tsdb(n->member) != NULL &&
@@ -264,7 +264,7 @@ static void begin(struct teller *t)
 {
     struct world *w = t->bank->world;
     struct node *n = &w->nodes[random_below(&t->bank->random, w->node_count)];
-    struct err e; /* the disk may fail or be corrupt */
+    struct err e; /* read errors are expected from injected disk faults */
     if (node_is_serving(n) && member_may_view(n->member) &&
         tsdb_cluster_version(member_tsdb(n->member)) >= CLUSTER_VERSION_2 &&
         read_accounts(t->bank, n, &t->read, &e) == ERR_OK) {
@@ -290,7 +290,7 @@ void bank_open(struct world *w, bool on)
 void bank_close(struct world *w)
 {
     for (size_t i = 0; i < TELLERS; i++) {
-        CHECK(!w->bank->tellers[i].asked); /* the member answered */
+        CHECK(!w->bank->tellers[i].asked); /* closing the nodes has completed all requests */
     }
     mem_free(w->bank);
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Faults, within what the cluster promises to survive:
+/* Injects random faults, within what the cluster promises to survive:
  *   - crashes of any nodes at any time, with or without loss of unsynced writes
  *   - damage to the log of one node at a time, or, while it runs, to its log or a part,
- *     while the others are whole
+ *     while the others are intact
  *   - the loss of a synced tail of one log at a time, whatever the other nodes are doing
  *   - a wiped or rolled-back directory, one at a time, while the others are up
  *   - anything on the network
- * No such fault waits for a read replica to be well. */
+ * No such fault waits for a read replica to be healthy. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -60,8 +60,8 @@ static void crash_all(struct world *w)
     }
 }
 
-/* From the k-th call on the disk is gone: the node fails in the middle of what
- * it writes, then the power goes. */
+/* Crashes a node in the middle of a write: its disk stops after a random number of calls, and then
+ * the power may fail. */
 static void crash_in_write(struct world *w)
 {
     struct node *n = any_node(w);
@@ -92,8 +92,8 @@ static void slow_disk(struct world *w)
     world_say(w, "the disk of %s is slow", n->name);
 }
 
-/* A small disk, which the node itself fills: what it looks at once a second can't take
- * it by surprise (safety-rules.md H1). */
+/* Leaves a node's disk little free space, which the node itself then fills. Its check of the free
+ * space, once a second, must cope with that (safety-rules.md H1). */
 static void fill_disk(struct world *w)
 {
     struct node *n = any_node(w);
@@ -127,11 +127,12 @@ static void step_clock(struct world *w)
 
 /* --- damage --- */
 
-/* Every voter serves and has all that it ever held. So does 'except', which may be a replica. */
+/* Whether every voter is serving and has lost no data. The same must hold for 'except', which may
+ * be a read replica. */
 static bool others_are_well(const struct world *w, const struct node *except)
 {
     if (w->node_count == 1) {
-        return false; /* there are none to repair it */
+        return false; /* a standalone node has no peers to repair from */
     }
     if (tiering_has_damage(w)) {
         return false;
@@ -199,7 +200,7 @@ static void damage_bytes(struct node *n, const char *path)
     }
 }
 
-/* The node is down when its log is hurt; what it finds at its start is the test. */
+/* Crashes a node and corrupts its log while it is down, to test recovery at startup. */
 static void damage_one(struct world *w)
 {
     struct node *n = any_node(w);
@@ -217,7 +218,8 @@ static void damage_one(struct world *w)
     plan_restart(n);
 }
 
-/* The other nodes may be down, paused or cut off, but each has all that it has acknowledged. */
+/* Crashes a node and destroys the synced tail of its log. The other nodes may be down, paused or
+ * cut off, but must still have all that they acknowledged. */
 static void lose_tail(struct world *w)
 {
     struct node *n = any_node(w);
@@ -259,7 +261,7 @@ struct slot_pick {
     uint32_t size;
 };
 
-/* Any entry that the log holds and has synced. */
+/* Picks a random synced entry of the log, by reservoir sampling. */
 static bool pick_slot(void *context, const struct wal_view *view)
 {
     struct slot_pick *p = context;
@@ -305,7 +307,8 @@ static bool hurt_log(struct node *n, char path[IO_PATH_MAX], uint64_t *offset)
     }
     *offset = wal_lsn_offset(&layout, pick.lsn) +
               random_below(&n->world->random, WAL_RECORD_HEADER_SIZE + pick.size);
-    return *offset < fake_disk_file_size(n->disk, path); /* a lost tail may have cut the slot */
+    /* A lost tail may have truncated the record. */
+    return *offset < fake_disk_file_size(n->disk, path);
 }
 
 static bool hurt_part(struct node *n, char path[IO_PATH_MAX], uint64_t *offset)
@@ -352,8 +355,8 @@ static void hurt_one(struct world *w)
     w->counts.hurts++;
 }
 
-/* An image can be told from the directory only if a start that came after it
- * has been stored by the others (safety-rules.md B2 names this limit). */
+/* Whether the cluster could detect a rollback to the node's disk image. The other voters must have
+ * stored a later start of the node (safety-rules.md B2 names this limit). */
 static bool image_can_be_told(const struct world *w, const struct node *n)
 {
     struct member_status s = member_status(n->member);
@@ -370,7 +373,7 @@ static bool image_can_be_told(const struct world *w, const struct node *n)
         if (seen == NULL || seen->counter <= n->image_counter) {
             return false;
         }
-        /* Only who is a voter in the image's own log can condemn it. */
+        /* A rolled-back node believes only rejections from voters of the image's configuration. */
         uint64_t id = storage_hard(other->storage)->directory_id;
         if (!configuration_is_voter(&n->image_configuration, id)) {
             return false;
@@ -407,7 +410,8 @@ static void take_image(struct world *w)
     if (node_is_serving(n) && !n->replaced) {
         fake_disk_image_free(n->image);
         n->image = fake_disk_snapshot(n->disk);
-        /* Of the disk: the member learns of a counter that a checkpoint raised a moment later. */
+        /* Read the counter from storage, because the member's copy lags briefly after a checkpoint
+         * raises it. */
         n->image_counter = storage_hard(n->storage)->start_counter;
         n->image_id = member_status(n->member).directory_id;
         n->image_configuration = *member_configuration(n->member);
@@ -453,7 +457,7 @@ static void heal_network(struct world *w)
     world_say(w, "the network is whole");
 }
 
-/* --- when --- */
+/* --- scheduling faults --- */
 
 struct fault {
     unsigned weight;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What holds at every step: one leader per term, one term per applied index.
- * What holds at the end: one index, one state hash on all nodes. */
+/* The simulator's invariants. At every step there is one leader per term and one term per applied
+ * index. At the end all nodes have the same index and state hash. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -56,7 +56,7 @@ static void check_applied(struct node *n)
     }
     uint64_t index = tsdb_applied_index(db);
     if (index == 0) {
-        return; /* nothing yet */
+        return; /* no entry is applied yet */
     }
     if (index != n->applied_index) {
         n->applied_index = index;
@@ -72,7 +72,7 @@ static void check_applied(struct node *n)
     }
 }
 
-/* The last checkpoint has a part made of others. */
+/* Counts a compaction if the node has rewritten more bytes since the last check. */
 static void count_merge(struct node *n)
 {
     struct tsdb *db = member_tsdb(n->member);
@@ -85,7 +85,7 @@ static void count_merge(struct node *n)
     n->bytes_merged = merged;
 }
 
-/* Every node makes the same checkpoints of the same bytes (safety-rules.md E2). */
+/* Checks that a checkpoint's manifest is byte-identical on all nodes (safety-rules.md E2). */
 static void check_checkpoint(struct node *n, uint64_t index)
 {
     struct world *w = n->world;
@@ -96,7 +96,7 @@ static void check_checkpoint(struct node *n, uint64_t index)
     tsdb_manifest_name(index, name);
     if (io_join(path, storage_tsdb_dir(n->storage), name, &e) == ERR_OK &&
         io_read_file(fake_disk_io(n->disk), path, LIMIT_MANIFEST_SIZE_MAX, &manifest, &e) ==
-            ERR_OK) { /* else its disk has just died */
+            ERR_OK) { /* the read fails only if the disk has just died */
         uint64_t hash = hash64(buf_bytes(&manifest)) | 1;
         uint64_t *first = slot_of(&w->manifest_of_index, &w->manifest_of_index_count, index);
         if (*first == 0) {
@@ -110,8 +110,9 @@ static void check_checkpoint(struct node *n, uint64_t index)
     buf_deinit(&manifest);
 }
 
-/* Only a snapshot makes a log begin right behind the checkpoint, because a truncation keeps entries.
- * A voter that installs one completes its majority, but a read replica does not. */
+/* Counts a snapshot that a read replica has installed. Only a snapshot makes a log begin directly
+ * after the checkpoint, because truncation keeps some entries. Unlike a voter, a read replica does
+ * not count toward the checkpoint's majority. */
 static void note_snapshot(struct node *n, uint64_t cut_index)
 {
     if (cut_index > n->snapshot_index &&
@@ -121,7 +122,8 @@ static void note_snapshot(struct node *n, uint64_t cut_index)
     }
 }
 
-/* Nothing leaves a log before a majority holds it in a checkpoint (safety-rules.md E3). */
+/* Checks that no entry is truncated before a majority has it in a checkpoint (safety-rules.md
+ * E3). */
 static void check_cut(struct node *n, const struct member_status *s)
 {
     struct world *w = n->world;
@@ -132,7 +134,7 @@ static void check_cut(struct node *n, const struct member_status *s)
     uint64_t held[WORLD_NODES_MAX];
     const struct node *voters = &w->nodes[w->replica_count];
     size_t voter_count = w->node_count - w->replica_count;
-    for (size_t i = 0; i < voter_count; i++) { /* rising */
+    for (size_t i = 0; i < voter_count; i++) { /* insertion sort, ascending */
         size_t k = i;
         for (; k > 0 && held[k - 1] > voters[i].checkpoint_index; k--) {
             held[k] = held[k - 1];
@@ -152,10 +154,11 @@ static void check_cut(struct node *n, const struct member_status *s)
     }
 }
 
-/* Its scrubber has read everything since it was hurt, and nothing is left to be repaired. */
+/* Whether the node's scrubber has made a full pass since the injected corruption, and no repair is
+ * pending. */
 static bool is_read_anew(struct node *n, const struct member_status *s)
 {
-    enum { ROUNDS = 2 }; /* the first had begun before */
+    enum { ROUNDS = 2 }; /* the first round began before the corruption */
     size_t holes = 0;
     (void)wal_holes(storage_wal(n->storage, STORAGE_RAFT), &holes);
     return s->damage.rounds_logs >= n->hurt_rounds_logs + ROUNDS &&
@@ -236,7 +239,7 @@ bool check_is_converged(struct world *w)
     return true;
 }
 
-/* The index of the last change of the level. */
+/* Returns the log index of the last change of the WAL level. */
 static uint64_t level_changed_index(struct node *n)
 {
     enum { FIELD_CHANGED_INDEX = 10 };
@@ -259,8 +262,8 @@ static uint64_t level_changed_index(struct node *n)
     return index;
 }
 
-/* Since it is level byrl (or off, which is as that in a cluster), the local WAL
- * takes metadata alone (safety-rules.md D2). */
+/* Checks that the local WAL has only metadata since the WAL level became byrl, or off, which is
+ * equivalent in a cluster (safety-rules.md D2). */
 static void check_copies(struct node *n)
 {
     struct wal *local = storage_wal(n->storage, STORAGE_LOCAL);
@@ -292,7 +295,8 @@ static void check_copies(struct node *n)
     buf_deinit(&storage);
 }
 
-/* Whatever the clocks of the leaders said. */
+/* Checks the order of the commit times in the Raft log, which must hold however wrong the leaders'
+ * clocks were. */
 static void check_commit_times(struct node *n)
 {
     struct wal *log = storage_wal(n->storage, STORAGE_RAFT);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Clients: what they do, and what they were told (client_internal.h).
+/* The simulator's basic clients, which write, delete and read, and record each outcome
+ * (client_internal.h).
  *
- * The rows that one write in four adds make it too large for one entry of the log in half
- * of the worlds, so that it stands in parts (safety-rules.md W2): all its rows are there or
- * none, in every state that is read.
+ * One write in four has extra rows. In half of the worlds it is then too large for one log entry
+ * and is split into fragments (safety-rules.md W2). Every read must see all of its rows or none.
  *
- * A client repeats an operation with the same request id until it knows the outcome.
- * Readers ask any node for the register of any client: never below what was
- * acknowledged before they asked, never falling from one read to the next. */
+ * A client retries an operation with the same request id until it knows the outcome. Readers ask
+ * any node for any client's register. The value must never be below what was acknowledged before
+ * the read, nor below an earlier read. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,8 +21,8 @@
 enum {
     SETTLE_MS = 3000,
     UNKNOWN_ANSWERS_MAX = 50,
-    ROW_SIZE = 17,        /* of a write: its time, value and series */
-    WRITE_BASE_SIZE = 200 /* of a write: more than all the rest of it */
+    ROW_SIZE = 17,        /* encoded bytes per row: time, value and series */
+    WRITE_BASE_SIZE = 200 /* upper bound of a write's bytes apart from its extra rows */
 };
 
 /* --- messages --- */
@@ -49,7 +49,7 @@ static void put_column(struct buf *out, const char *name, const uint64_t *values
     wire_end(out, mark);
 }
 
-/* 'large_rows' of those that it adds. */
+/* Encodes the client's current write, with 'large_rows' extra rows. */
 static void make_write(const struct client *c, size_t large_rows, struct buf *out)
 {
     enum { IN_C, IN_R, IN_L };
@@ -187,11 +187,12 @@ static void propose(struct client *c, enum command_kind kind, const struct buf *
 
 static void done_piece(struct member_request *r, const struct member_reply *reply)
 {
-    (void)reply; /* the write itself is the answer that counts */
+    (void)reply; /* only the response to the full write is recorded */
     mem_free(r);
 }
 
-/* A change that is not one (safety-rules.md W2): half of its rows take effect by themselves. */
+/* Deliberately breaks atomicity (safety-rules.md W2) by sending half of a large write's rows as a
+ * separate command. */
 static void propose_piece(struct client *c)
 {
     struct node *n = pick_node(c->world);
@@ -263,7 +264,7 @@ static void ask(struct client *c)
 
 /* --- reading --- */
 
-/* Rows in the range; 'last' is the value of the last one. */
+/* Counts the rows in the range, and sets *last to the value of the last row. */
 static enum err_code count_rows(struct tsdb_view *view, const struct range *r, size_t *rows,
                                 uint64_t *last)
 {
@@ -287,7 +288,7 @@ static enum err_code count_rows(struct tsdb_view *view, const struct range *r, s
     return code;
 }
 
-/* The register, and in the same state the other rows of the write that is in it. */
+/* Reads a register and, in the same snapshot, counts the extra rows of the write that set it. */
 static void work_scan(struct job *job)
 {
     struct client *c = job->context;
@@ -309,7 +310,7 @@ static void done_scan(struct job *job)
     struct client *c = job->context;
     member_view_closed(c->node->member);
     if (c->scan_code == ERR_CORRUPT || c->scan_code == ERR_IO) {
-        member_damage_seen(c->node->member); /* as the service does */
+        member_damage_seen(c->node->member); /* as the real gRPC service does */
     }
     c->scanning = false;
     c->scanned = true;
@@ -359,7 +360,7 @@ static void check_read(struct client *c)
         return; /* no table yet, or the node is going down */
     }
     if (c->node->diverted) {
-        return; /* by a test, which waits for the node to notice */
+        return; /* a test has made this node diverge on purpose */
     }
     uint64_t value = c->value;
     if (client_register_time(w, value) < client_register_time(w, c->floor) ||
@@ -403,7 +404,8 @@ static void note_outcome(struct client *c, enum outcome outcome)
     }
 }
 
-/* Asked again with the same id, until the session itself is forgotten. */
+/* Whether to retry with the same request id. Unknown outcomes are retried only up to a limit,
+ * because the session may be forgotten. */
 static bool may_be_repeated(struct client *c)
 {
     enum err_code code = c->code;
@@ -434,12 +436,12 @@ static void take_write(struct client *c)
 static void take_other(struct client *c)
 {
     bool done = c->code == ERR_OK;
-    if (c->task == ALTER_TABLE) { /* of an answer that was lost, this one is the echo */
+    if (c->task == ALTER_TABLE) { /* this error means that an earlier attempt succeeded */
         done = done || c->code == (c->has_column ? ERR_NOT_FOUND : ERR_EXISTS);
     }
     wait(c, 1, 50);
     if (!done) {
-        return; /* again */
+        return; /* the task is retried */
     }
     switch (c->task) {
     case SET_INTERVAL:
@@ -489,7 +491,8 @@ static void take_answer(struct client *c)
     }
 }
 
-/* Rows that a write adds so that it needs all the parts that there may be, or fewer. */
+/* Draws the number of extra rows of a large write, which must fit in COMMAND_WRITE_PARTS_MAX
+ * fragments. */
 static size_t draw_large_rows(struct world *w)
 {
     if (w->part_size == 0) {
@@ -529,7 +532,7 @@ static void start_task(struct client *c)
         c->next_us = UINT64_MAX;
     } else if ((w->shop != NULL || w->downsampler != NULL) && !w->calm &&
                random_chance(&w->random, 3, 4)) {
-        wait(c, 100, 600); /* the time goes to the clients of the shop or the views */
+        wait(c, 100, 600); /* leave most of the run to the workloads of shop.c and downsampler.c */
     } else if (!w->calm && random_chance(&w->random, 1, w->shop != NULL ? 15 : 60)) {
         c->task = random_chance(&w->random, 1, 2) ? SET_RULE : ALTER_TABLE;
         ask(c);
@@ -604,7 +607,8 @@ void clients_node_lost(struct world *w, struct node *n)
 {
     for (size_t i = 0; i < WORLD_CLIENTS; i++) {
         struct client *c = &w->clients[i];
-        CHECK(c->node != n || (!c->asked && !c->scanning)); /* the member answered all */
+        /* A stopped member completes all requests. */
+        CHECK(c->node != n || (!c->asked && !c->scanning));
         if (c->node == n && c->scanned) {
             c->scanned = false;
             c->task = IDLE;

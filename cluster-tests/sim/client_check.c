@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What clients were told against what every node has at the end; and the requests and
- * answers that this takes. */
+/* The final check of the basic clients: compares their recorded outcomes with the rows on every
+ * node. Also has their scan encoding and decoding. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -68,7 +68,7 @@ uint64_t client_register_time(const struct world *w, uint64_t k)
 /* --- all rows of a series --- */
 
 struct found {
-    uint64_t *values; /* by time */
+    uint64_t *values; /* indexed by the row's time */
     size_t capacity;
     uint64_t last;
 };
@@ -119,12 +119,13 @@ static uint64_t value_at(const struct found *found, uint64_t time)
     return time < found->capacity ? found->values[time] : 0;
 }
 
-/* --- what must be there --- */
+/* --- the expected rows --- */
 
 /* What deletes did to the row of a write. */
 enum fate { KEPT, MAYBE_DELETED, DELETED };
 
-/* By operation; the caller's. */
+/* Returns for each of the client's operations whether a later delete removed its row. The caller
+ * frees the array. */
 static enum fate *judge_deletes(const struct client *c)
 {
     enum fate *fates = mem_array(c->operation + 1, sizeof *fates);
@@ -157,14 +158,14 @@ static void check_row(struct node *n, const struct client *c, uint64_t k, uint64
     }
 }
 
-/* Of a write that took effect all rows are there, of another one none. */
+/* Returns how many extra rows of write k must exist: all if it took effect, and otherwise none. */
 static size_t count_expected(const struct client *c, uint64_t k, uint64_t value, enum fate fate,
                              uint64_t first_large)
 {
     const struct operation *o = &c->operations[k];
     bool effect = o->outcome == ACKED || value != 0;
     if (o->outcome != ACKED && fate != KEPT) {
-        effect = first_large != 0; /* its row could tell, and is deleted */
+        effect = first_large != 0; /* the main row may be deleted, so go by the first extra row */
     }
     return effect ? o->large_rows : 0;
 }
@@ -207,7 +208,8 @@ static void check_rows(struct node *n, const struct client *c)
     mem_free(found.values);
 }
 
-/* Where rows are discarded, each is of the first write at its time that took effect. */
+/* Under the dedup rule "discard", checks that each row has the value of the first write to it that
+ * took effect. */
 static void check_first_writes(struct node *n, const struct client *c, const struct found *found)
 {
     for (uint64_t k = 1; k <= c->operation; k++) {

@@ -12,12 +12,12 @@ enum { PAUSE_MIN_MS = 300, PAUSE_MAX_MS = 4000, YEARS_MAX = 20 };
 enum { MARGIN_MS = WORLD_SMALL_CLOCK_STEP_MS + 100 };
 
 struct clock_leaps {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first member */
     struct world *world;
     struct random random;
     bool asked;
-    bool has_accepted_past; /* so the right time may be held */
-    uint64_t hold_index;    /* of the last hold that was counted */
+    bool has_accepted_past; /* a past time was accepted, so nodes may distrust the correct time */
+    uint64_t hold_index;    /* log index of the last counted clock hold */
     uint64_t next_us;
 };
 
@@ -32,7 +32,8 @@ void clock_leaps_open(struct world *w, bool on)
 
 void clock_leaps_close(struct world *w)
 {
-    CHECK(w->clock_leaps == NULL || !w->clock_leaps->asked); /* the member answered */
+    /* Closing the nodes has completed any request. */
+    CHECK(w->clock_leaps == NULL || !w->clock_leaps->asked);
     mem_free(w->clock_leaps);
 }
 
@@ -76,8 +77,9 @@ static void on_answer(struct member_request *r, const struct member_reply *reply
     c->world->counts.clock_accepts += reply->code == ERR_OK ? 1 : 0;
 }
 
-/* Accepting a time that is past destroys nothing, and makes the commit time fall. It also clears
- * the cutoffs of views, which their ledger does not follow. */
+/* Calls accept_clock() on a node unless the time is in the future. Accepting a past time destroys
+ * nothing and lowers the commit time. It also clears the cutoffs of materialized views, which
+ * downsampler.c does not model, so it is skipped there. */
 static void accept_at(struct clock_leaps *c, struct node *n)
 {
     struct world *w = c->world;
@@ -99,7 +101,7 @@ static void accept_at(struct clock_leaps *c, struct node *n)
 void clock_leaps_run(struct world *w)
 {
     struct clock_leaps *c = w->clock_leaps;
-    /* A cluster without a commit time has nothing to compare its clocks with. */
+    /* Wait for the first write. Without a commit time, the cluster cannot detect a clock jump. */
     if (c == NULL || w->calm || w->now_us < c->next_us || w->counts.acked_writes == 0) {
         return;
     }

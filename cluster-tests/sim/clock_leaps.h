@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sets wall clocks years ahead and back: one or all, while they run and across a start. It also
- * plays an operator who calls accept_clock(). Draws from a stream of its own.
+/* Sets the wall clock of one node or all nodes years ahead or back, while they run or across a
+ * restart. It also plays an operator who calls accept_clock(). It has its own random stream.
  *
  * No commit time, retention cutoff, watermark or frozen boundary may pass the real time. Each
  * function does nothing in a world without the option 'clocks'. */
@@ -16,6 +16,7 @@ void clock_leaps_close(struct world *w);
 void clock_leaps_run(struct world *w);
 void clock_leaps_heal(struct world *w); /* corrects all clocks */
 void clock_leaps_check_step(struct node *n);
-void clock_leaps_check_end(struct world *w); /* the holds have ended */
+/* Checks that no node still distrusts its corrected clock. */
+void clock_leaps_check_end(struct world *w);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs production SQL sessions in the simulator. Each session has a thread that takes turns with
+ * the simulator's thread like a coroutine, so runs stay deterministic. */
 #include "sim/connection.h"
 
 #include <errno.h>
@@ -16,7 +18,7 @@
 
 enum { SWEEP_MS = 50 };
 
-/* What node/sql/sql_server.c keeps for a process. */
+/* A simulated node's SQL state. In production, node/sql/sql_server.c holds it. */
 struct sql_side {
     struct node *node;
     struct sql_gateway gateway;
@@ -33,7 +35,7 @@ enum task { TASK_NONE, TASK_CONNECT, TASK_QUERY, TASK_DISCONNECT, TASK_EXIT };
 enum wait { WAIT_NONE, WAIT_ANSWER, WAIT_TIME, WAIT_HELD };
 
 struct connection {
-    struct sql_channel channel; /* first */
+    struct sql_channel channel; /* must be the first member */
     struct world *world;
     struct connection *next;
     unsigned number;
@@ -44,11 +46,11 @@ struct connection {
 
     enum task task;
     enum wait wait;
-    uint64_t wake_us;       /* WAIT_TIME */
-    uint64_t held_until_us; /* WAIT_HELD */
-    struct buf text;        /* of the task */
+    uint64_t wake_us;       /* when WAIT_TIME ends */
+    uint64_t held_until_us; /* when WAIT_HELD ends */
+    struct buf text;        /* the task's argument, such as the SQL text */
 
-    struct sql_side *side; /* NULL: it is closed */
+    struct sql_side *side; /* the connected node's SQL state; NULL: disconnected */
     struct sql_node_backend backend;
     struct sql_session *session;
     bool is_ending;
@@ -56,7 +58,7 @@ struct connection {
     size_t row_capacity;
 };
 
-/* --- handing over --- */
+/* --- switching between threads --- */
 
 static void hand_over(sem_t *to, sem_t *back)
 {
@@ -286,7 +288,8 @@ static void serve(struct sql_side *side)
     sql_gateway_serve(&side->gateway);
 }
 
-/* It needs no timer of its own, because the member has one. */
+/* Does a node's periodic SQL housekeeping. It needs no timer, because the member's timer already
+ * wakes the simulator. */
 static void sweep(struct sql_side *side)
 {
     struct world *w = side->node->world;
@@ -362,7 +365,8 @@ void connections_node_stopping(struct node *n)
     }
 }
 
-/* The member has answered all requests, and the gateway refuses new ones. */
+/* Ends all sessions of a stopped node. By now the member has answered all requests, and the gateway
+ * rejects new ones. */
 void connections_node_lost(struct node *n)
 {
     struct sql_side *side = n->sql;

@@ -26,7 +26,8 @@ struct connection_result {
     char message[256];
     struct connection_row *rows;
     size_t row_count;
-    uint64_t commit_index; /* of its last write or transaction that took effect; 0: none */
+    /* Log index of the last write or transaction that took effect; 0: none. */
+    uint64_t commit_index;
 };
 
 struct connection;
@@ -35,17 +36,19 @@ struct connection;
 struct connection *connection_open(struct world *w, struct sql_trial *trial);
 void connection_close(struct connection *c);
 
-/* These three make it busy. 'timeout' is the session's statement_timeout. */
+/* These three start an operation, during which the connection is busy. 'timeout' is the session's
+ * statement_timeout. */
 void connection_connect(struct connection *c, struct node *n, const char *timeout);
 void connection_send(struct connection *c, const char *text);
 void connection_disconnect(struct connection *c);
-/* Until then its writes and transactions stay in the session, as if its thread got no processor. */
+/* Delays the session's writes and commits until 'until_us', as if its thread were descheduled. */
 void connection_hold_commits(struct connection *c, uint64_t until_us);
 
 bool connection_is_busy(const struct connection *c);
-bool connection_is_held(const struct connection *c); /* a command waits in that way */
+/* Whether connection_hold_commits() is delaying a command. */
+bool connection_is_held(const struct connection *c);
 bool connection_is_connected(const struct connection *c);
-/* Of the last connect or send, until the next. */
+/* Returns the result of the last connect or send, valid until the next. */
 const struct connection_result *connection_result(const struct connection *c);
 
 #endif

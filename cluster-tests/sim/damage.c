@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Injects block corruption into simulated disks, and compares the Raft logs before and after to
+ * find lost committed entries. */
 #include "sim/damage.h"
 
 #include <inttypes.h>
@@ -13,7 +15,7 @@
 #define LOG_DIR "/data/raft"
 #define STATE_DIR "/data/tsdb"
 
-/* ---- looking ---- */
+/* --- inspecting the disks --- */
 
 struct looking {
     struct damage_view *view;
@@ -46,7 +48,7 @@ static bool see_slot(void *context, const struct wal_view *view)
     return true;
 }
 
-/* The terms of the entries that the log holds. False: it can't be read. */
+/* Records the term of each entry in the log. Returns false if the log cannot be read. */
 static bool see_entries(struct looking *l, struct wal_inspection *log)
 {
     struct wal_entry entry;
@@ -136,8 +138,8 @@ struct sights {
     const struct damage_view *after;
 };
 
-/* Somebody applied it, or it stood on the disks of a majority: its leader may have known that. A
- * log that can't tell any more what it held counts too: nobody knows that it was not one of them. */
+/* Whether an entry may be committed: a node applied it, or a majority had it on disk. A log with an
+ * unidentifiable record counts as a holder, because that cannot be ruled out. */
 static bool may_be_committed(const struct world *w, const struct sights *s, uint64_t index,
                              uint64_t term)
 {
@@ -149,9 +151,9 @@ static bool may_be_committed(const struct world *w, const struct sights *s, uint
     return applied || holders > w->node_count / 2;
 }
 
-/* The last entry that may be committed, and a node whose log held it: so may be all
- * that it held below (Log Matching). One of an older term, however high its index, is what a
- * node that lagged behind still had. */
+/* Returns the last index that may be committed, and sets *witness to a node that held it. By Raft's
+ * Log Matching, all earlier entries of that log may be committed too. The highest term wins,
+ * because an older term at a higher index is a leftover on a lagging node. */
 static uint64_t find_last(const struct world *w, const struct sights *s, size_t *witness)
 {
     uint64_t last = 0;
@@ -176,7 +178,7 @@ uint64_t damage_lost(const struct world *w, const struct damage_view *before,
     uint64_t last = find_last(w, &(struct sights){before, after}, &witness);
     CHECK(last > 0);
     for (uint64_t index = after->checkpoint + 1; index <= last; index++) {
-        uint64_t term = held_term(before, witness, index); /* 0: it was cut away there */
+        uint64_t term = held_term(before, witness, index); /* 0: already truncated on the witness */
         bool held = false;
         for (size_t i = 0; i < w->node_count && !held; i++) {
             uint64_t left = held_term(after, i, index);
@@ -209,7 +211,7 @@ static bool is_block_used(struct node *n, const char *path, uint64_t offset)
     return false;
 }
 
-/* Each used block of the log is as likely as any other, or the last one. */
+/* Picks a used block of the log uniformly at random, or the last one for DAMAGE_AT_END. */
 static bool pick_block(struct node *n, enum damage_place place, char picked[IO_PATH_MAX],
                        uint64_t *offset)
 {
@@ -271,7 +273,7 @@ bool damage_block(struct node *n, enum damage_kind kind, enum damage_place place
     return found;
 }
 
-/* Any block of a checkpoint's file. */
+/* Corrupts a random block of a checkpoint's file. */
 static void lose_of_file(struct node *n, enum damage_kind kind, const char *name)
 {
     char path[IO_PATH_MAX];

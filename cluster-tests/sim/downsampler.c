@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Two stacked materialized views on a table whose rows expire, and one client that writes late rows,
- * deletes rows and changes the retention. It also plays a deposed leader, whose refresh arrives late,
- * and states the time more often than a leader would.
+/* Two stacked materialized views on a table whose rows expire, and one client that writes late
+ * rows, deletes rows and changes the retention. It also plays a deposed leader, whose refresh
+ * arrives late, and states the time more often than a leader would.
  *
- * Its ledger has a cell for each key and time. The views must equal the ledger, also after the rows
- * have expired. A bucket is not compared if the fate of one of its cells is unknown: the answer was
- * lost, or the change raced with the cutoff. Draws from a stream of its own. */
+ * Its ledger, the model of the expected data, has a cell for each key and time. The views must
+ * equal the ledger, also after the rows have expired. A bucket is not compared if the fate of one
+ * of its cells is unknown: the answer was lost, or the change raced with the cutoff. It has its own
+ * random stream. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -30,7 +31,7 @@ enum { KEYS = 3, CELL_MS = 250, CELLS = 2048, CHANGED_MAX = 16, PAUSE_MAX_MS = 1
 enum { FINE_MS = 2000, COARSE_MS = 6000, BUCKETS = (CELLS * CELL_MS / FINE_MS) + 1 };
 enum { RETENTION_MS = 6000, LONG_RETENTION_MS = 12000, FINE_RETENTION_MS = 16000 };
 enum { TABLE_ID = 1000, FINE_ID, COARSE_ID }; /* far above the ids of the other tables */
-enum { CHECK_PERIOD = 8 };                    /* entries between two checks of a node */
+enum { CHECK_PERIOD = 8 };                    /* log entries between two checks of a node */
 enum { CLOCK_MARGIN_MS = WORLD_SMALL_CLOCK_STEP_MS + 100 };
 
 struct cell {
@@ -50,19 +51,19 @@ struct bucket_sum {
 };
 
 struct downsampler {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first member */
     struct world *world;
     struct random random;
-    enum command_kind kind; /* asked for last */
+    enum command_kind kind; /* the last command proposed */
     bool asked;
     bool made;
     struct cell cells[KEYS][CELLS];
-    struct change changes[CHANGED_MAX]; /* of the open request */
+    struct change changes[CHANGED_MAX]; /* the cells that the pending request changes */
     size_t change_count;
     int64_t epoch_ms; /* the stored time of the first cell; all other times count from it */
-    uint64_t index;   /* of the last change in the ledger */
-    int64_t floor;    /* the highest that any node was seen to have */
-    struct buf slice; /* a refresh that is on its way */
+    uint64_t index;   /* log index of the last change in 'cells' */
+    int64_t floor;    /* highest retention cutoff seen on any node */
+    struct buf slice; /* a view refresh that is held back, to be proposed late */
     uint64_t next_us;
     uint64_t index_checked[WORLD_NODES_MAX];
 };
@@ -72,7 +73,7 @@ static int64_t now_ms(const struct downsampler *d)
     return (int64_t)(d->world->now_us / WORLD_MS);
 }
 
-/* No clock has put the cutoff past this time yet. */
+/* Returns a time that the retention cutoff cannot have passed yet, on any node's clock. */
 static int64_t safe_ms(const struct downsampler *d)
 {
     return now_ms(d) + CLOCK_MARGIN_MS - RETENTION_MS;
@@ -107,7 +108,7 @@ static const struct query_aggregate aggregates[] = {
     {.function = AGGREGATE_SUM, .column = {(const uint8_t *)"v", 1}},
 };
 
-/* Adds the step, and puts the table into the catalog. Takes 't'. */
+/* Appends a step that defines table 't', and adds the table to *c. Takes ownership of 't'. */
 static void define(struct catalog **c, struct table *t, struct buf *steps)
 {
     struct buf encoded = {0};
@@ -125,7 +126,8 @@ static void define(struct catalog **c, struct table *t, struct buf *steps)
     buf_deinit(&body);
 }
 
-/* Takes the catalog, which has the database and not the table. */
+/* Appends the definitions of the table and its two views. Takes ownership of 'c', which has the
+ * database but not the table. */
 static void make_definitions(struct catalog *c, struct buf *steps)
 {
     struct table *t = table_edit_new(TABLE_REPLACING, "sim", "meter");
@@ -150,7 +152,8 @@ static void make_definitions(struct catalog *c, struct buf *steps)
     catalog_unref(c);
 }
 
-/* Most rows are on time or a little late. Some are about to expire, and some have expired. */
+/* Picks the time cell of a change. Most are current or a little late. Some are about to expire, and
+ * some have expired. */
 static size_t choose_cell(struct downsampler *d)
 {
     int64_t spread = (int64_t)random_below(&d->random, FINE_MS);
@@ -163,7 +166,8 @@ static size_t choose_cell(struct downsampler *d)
     return cell < CELLS - CHANGED_MAX ? cell : CELLS - CHANGED_MAX;
 }
 
-/* What has expired is frozen in the views, whatever happens to the table. */
+/* Records a pending change, unless its time has expired. The views are frozen there and ignore
+ * changes. */
 static void note_change(struct downsampler *d, size_t key, size_t cell, int64_t value)
 {
     if ((int64_t)cell * CELL_MS >= d->floor) {
@@ -224,7 +228,7 @@ static void make_retention(struct downsampler *d, struct buf *out)
     wire_end(out, retention);
 }
 
-/* The refresh that was made last time goes out, and the next one is made. */
+/* Gives the refresh that the previous call computed, so that it is stale, and computes the next. */
 static void make_refresh(struct downsampler *d, struct tsdb *db, struct buf *out)
 {
     *out = d->slice;
@@ -235,7 +239,8 @@ static void make_refresh(struct downsampler *d, struct tsdb *db, struct buf *out
     tsdb_view_unpin(v);
 }
 
-/* The late refreshes pause now and then, or no mark would grow old. */
+/* Picks the next command. The stale refreshes pause now and then, so that some buckets stay dirty
+ * for long. */
 static void make_request(struct downsampler *d, struct member *m, struct buf *body)
 {
     struct tsdb *db = m->db;
@@ -277,7 +282,7 @@ void downsampler_open(struct world *w, bool on)
 void downsampler_close(struct world *w)
 {
     if (w->downsampler != NULL) {
-        CHECK(!w->downsampler->asked); /* the member answered */
+        CHECK(!w->downsampler->asked); /* closing the nodes has completed any request */
         buf_deinit(&w->downsampler->slice);
         mem_free(w->downsampler);
     }
@@ -291,7 +296,7 @@ void downsampler_run(struct world *w)
     }
     d->next_us = w->now_us + (random_between(&d->random, 1, PAUSE_MAX_MS) * WORLD_MS);
     struct node *n = &w->nodes[random_below(&d->random, w->node_count)];
-    /* The clients set the dedup rule before their first write. */
+    /* Wait for the first acknowledged write, by which time client.c has set the dedup rule. */
     if (!node_is_serving(n) || !member_may_view(n->member) || w->counts.acked_writes == 0) {
         return;
     }
@@ -312,7 +317,8 @@ void downsampler_run(struct world *w)
     buf_deinit(&body);
 }
 
-/* In a calm world the test decides when it runs. */
+/* Without random faults ('calm') the downsampler has no timer, and the test decides when it
+ * runs. */
 uint64_t downsampler_next_us(const struct world *w)
 {
     const struct downsampler *d = w->downsampler;
@@ -321,7 +327,7 @@ uint64_t downsampler_next_us(const struct world *w)
 
 /* --- checking --- */
 
-/* False: a part is damaged. */
+/* Reads the count and sum of each key and bucket. Returns false if a part is corrupt. */
 static bool read_buckets(const struct downsampler *d, struct tsdb_view *v, struct tsdb_query query,
                          struct bucket_sum out[KEYS][BUCKETS], uint64_t *stored_count)
 {
@@ -353,7 +359,8 @@ static bool read_buckets(const struct downsampler *d, struct tsdb_view *v, struc
     return code == ERR_OK;
 }
 
-/* False: the fate of one of its cells is unknown. */
+/* Sums the expected cells [first, end) of a key. Returns false if any has a pending change or an
+ * unknown outcome. */
 static bool sum_cells(const struct downsampler *d, size_t key, size_t first, size_t end,
                       struct bucket_sum *out)
 {

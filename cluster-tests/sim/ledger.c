@@ -37,15 +37,15 @@ enum task { MAKE_DEBIT, MAKE_CREDIT, OPEN_SESSION, COMMIT, COMMIT_REST, REPEAT }
 static const char *const tables[] = {"debit", "credit"};
 
 struct ledger {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first member */
     struct world *world;
     struct random random;
     enum task task;
     bool asked;
     uint64_t next_us;
     uint64_t session;
-    uint64_t number;       /* of the open transaction; also its sequence */
-    uint64_t *acked_index; /* by number; 0: it was not acknowledged */
+    uint64_t number;       /* number of the current transaction, and its sequence in the session */
+    uint64_t *acked_index; /* log index by transaction number; 0: not acknowledged */
     size_t acked_capacity;
 };
 
@@ -66,7 +66,7 @@ static void put_named(struct buf *out, uint32_t field, const char *name, unsigne
     wire_end(out, mark);
 }
 
-/* The clients make the database. */
+/* Encodes a table's definition. The database is created by client.c. */
 static void make_table(struct buf *out, const char *name)
 {
     size_t table = wire_begin(out, 1);
@@ -92,7 +92,7 @@ static void end_step(struct buf *out, enum step_kind kind, struct buf *body)
     buf_deinit(body);
 }
 
-/* Rows of value k at the times from 0 on. */
+/* Appends a step that writes 'count' rows of value k at the times 0, 1, 2 and so on. */
 static void put_write(struct buf *out, const char *table, uint64_t k, size_t count)
 {
     struct buf body = {0};
@@ -153,7 +153,8 @@ static void put_debit(struct buf *out, uint64_t k)
     put_tag_change(out, "debit", k);
 }
 
-/* The first delete lets the write win under every dedup rule. */
+/* Appends the steps for sim.credit. The first delete clears the old rows, so that the next write
+ * wins under every dedup rule. */
 static void put_credit(struct buf *out, uint64_t k)
 {
     struct buf body = {0};
@@ -196,7 +197,7 @@ static void take_commit(struct ledger *l, const struct member_reply *reply)
         l->task =
             l->number > 2 && !is_split(l) && random_chance(&l->random, 1, 8) ? REPEAT : COMMIT;
     } else if (reply->code == ERR_FULL) {
-        next_transaction(l); /* the session may keep this answer */
+        next_transaction(l); /* a retry could get the same error from the session's cache */
     } else if (reply->code == ERR_INVALID || reply->code == ERR_RANGE ||
                reply->code == ERR_NOT_FOUND) {
         world_fail(l->world, "transaction %" PRIu64 " was refused: %s", l->number, reply->text);
@@ -329,7 +330,8 @@ static void check_content(struct ledger *l, const struct node *n, const struct c
     l->world->counts.transaction_reads += k != 0 ? 1 : 0;
 }
 
-/* 'index_min': the node must have all that was acknowledged up to this index. */
+/* Reads and checks both tables on a node. It must show all transactions acknowledged up to
+ * 'index_min'. */
 static enum err_code check_node(struct ledger *l, struct node *n, uint64_t index_min, struct err *e)
 {
     struct tsdb_view *view = tsdb_view_pin(member_tsdb(n->member));
@@ -361,7 +363,7 @@ void ledger_open(struct world *w, bool on)
 
 void ledger_close(struct world *w)
 {
-    CHECK(!w->ledger->asked); /* the member answered */
+    CHECK(!w->ledger->asked); /* closing the nodes has completed any request */
     mem_free(w->ledger->acked_index);
     mem_free(w->ledger);
 }
@@ -376,7 +378,7 @@ void ledger_run(struct world *w)
     struct node *reader = &w->nodes[random_below(&l->random, w->node_count)];
     if (l->number > 0 && node_is_serving(reader) && member_may_view(reader->member)) {
         struct err e;
-        (void)check_node(l, reader, 0, &e); /* the disk may fail or be corrupt */
+        (void)check_node(l, reader, 0, &e); /* injected disk faults may fail the read */
     }
     struct node *writer = &w->nodes[random_below(&l->random, w->node_count)];
     if (!l->asked && node_is_serving(writer)) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Somebody who changes ts.wal.wal_level again and again, at any node. Draws from a
- * stream of its own, so that the faults of a seed stay what they are without it. */
+/* A simulated operator who keeps changing ts.wal.wal_level through random nodes. It has its own
+ * random stream, so it does not change which faults a seed draws. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -13,11 +13,11 @@
 enum { PAUSE_MIN_MS = 20, PAUSE_MAX_MS = 4000, PAUSE_MAX_ALONE_MS = 500, LEVELS = 4 };
 
 struct leveler {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first member */
     struct world *world;
     struct random random;
     bool asked;
-    unsigned level; /* that was asked for */
+    unsigned level; /* the WAL level last requested */
     uint64_t next_us;
 };
 
@@ -35,8 +35,8 @@ static void on_answer(struct member_request *r, const struct member_reply *reply
     }
 }
 
-/* What a node alone promises at level 2 it keeps unless the power fails, and at
- * level 0 it promises nothing. */
+/* A standalone node keeps acknowledged writes at WAL level 2 (flush) only if the power never fails,
+ * and guarantees nothing at level 0. */
 bool world_may_be_level(const struct world *w, unsigned level)
 {
     return w->node_count > 1 || level == WAL_LEVEL_SYNC || level == WAL_LEVEL_BYRL ||
@@ -71,7 +71,7 @@ void leveler_open(struct world *w)
 
 void leveler_close(struct world *w)
 {
-    CHECK(!w->leveler->asked); /* the member answered */
+    CHECK(!w->leveler->asked); /* closing the nodes has completed any request */
     mem_free(w->leveler);
 }
 

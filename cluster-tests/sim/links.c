@@ -106,7 +106,7 @@ static void take_frame(struct node *n, size_t peer, struct bytes frame)
     }
 }
 
-/* --- what the member asks for --- */
+/* --- host callbacks for the member --- */
 
 static size_t peer_of_id(const struct node *n, uint64_t id)
 {
@@ -184,7 +184,7 @@ static void host_ask(void *context, uint64_t offer, uint64_t start_counter)
 
 static void host_hello_changed(void *context)
 {
-    (void)context; /* a hello is made anew for each link */
+    (void)context; /* each link builds a fresh Hello, so nothing is cached */
 }
 
 static void host_disconnect(void *context, uint64_t peer_id, const char *reason)
@@ -195,7 +195,7 @@ static void host_disconnect(void *context, uint64_t peer_id, const char *reason)
         world_say(n->world, "%s closes its link to %s: %s", n->name, n->world->nodes[peer].name,
                   reason);
         fake_net_close(n->world->net, n->number, peer, n->world->now_us);
-        n->links[peer].up = false; /* the member is told at the next turn */
+        n->links[peer].up = false; /* the next links_run() notifies the member */
     }
 }
 
@@ -210,7 +210,7 @@ void links_serve(struct member_host *host)
     host->disconnect = host_disconnect;
 }
 
-/* --- turns --- */
+/* --- event loop steps --- */
 
 bool links_run(struct node *n)
 {
@@ -218,11 +218,11 @@ bool links_run(struct node *n)
     struct world *w = n->world;
     for (size_t i = 0; i < w->node_count; i++) {
         struct link *l = &n->links[i];
-        if (l->announced && !l->up) { /* closed by our own member */
+        if (l->announced && !l->up) { /* closed by host_disconnect() */
             lose_link(n, i, false);
             any = true;
         } else if (l->up && !l->announced && l->retry_us <= w->now_us) {
-            close_link(n, i); /* the hand-shake takes too long */
+            close_link(n, i); /* the handshake has timed out */
             any = true;
         } else if (!l->up && n->dial[i] && i > n->number && l->retry_us <= w->now_us) {
             l->retry_us = w->now_us + random_between(&w->random, 20, 500) * WORLD_MS;

@@ -4,8 +4,8 @@
  *
  *   IDLE ──► ASKING ──► HOLDING ──► COMMITTING ──► RELEASING ──► IDLE
  *
- * Of any two commits under one lock, the grant of the later must cover the earlier. The lockers
- * have their own random stream. */
+ * Of any two commits under one lock, the later must have got the lock at or after the index of the
+ * earlier. The lockers have their own random stream. */
 #include <inttypes.h>
 
 #include "base/check.h"
@@ -20,7 +20,7 @@ enum { LOCKERS = 4, KEYS = 2, DEADLINE_MS = 2000, LONG_HOLD_MS = 4000 };
 enum state { IDLE, ASKING, HOLDING, COMMITTING, RELEASING };
 
 struct locker {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first member */
     struct lockers *all;
     enum state state;
     uint64_t next_us;
@@ -108,11 +108,12 @@ static void ask(struct locker *l)
         .session = (uint32_t)(l - l->all->items),
         .request = {&l->lock, 1, random_chance(r, 1, 4) ? LOCK_NOWAIT : LOCK_WAIT, NULL}};
     l->index_committed = 0;
-    pause_locker(l, ASKING, LONG_HOLD_MS); /* its lock_timeout */
+    pause_locker(l, ASKING, LONG_HOLD_MS); /* acts as the session's lock_timeout */
     member_lock(l->node->member, &l->call);
 }
 
-/* Opening a session needs no table, and the state hash shows whether a node has applied it. */
+/* Commits a dummy command under the lock's lease. OPEN_SESSION needs no table, and the state hash
+ * shows whether a node has applied it. */
 static void commit(struct locker *l)
 {
     struct buf body = {0};
@@ -149,7 +150,7 @@ static void step(struct locker *l)
     }
     struct node *n = l->node;
     if (!n->up || n->stopped || n->incarnation != l->incarnation) {
-        CHECK(l->state != ASKING); /* the member has answered */
+        CHECK(l->state != ASKING); /* a stopped member has completed the lock call */
         pause_locker(l, IDLE, 200);
         return;
     }
@@ -177,7 +178,8 @@ static void step(struct locker *l)
     }
 }
 
-/* While the world heals, they only finish. */
+/* Returns when a locker acts next. After the faults end, lockers finish their cycle and start no
+ * new one. */
 static uint64_t due_us(const struct locker *l)
 {
     bool rests = l->state == IDLE && (!l->all->on || world_is_healing(l->all->world));

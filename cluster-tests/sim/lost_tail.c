@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Zeroes, truncates or garbles the end of the newest Raft log segment on a simulated disk. */
 #include "sim/lost_tail.h"
 
 #include <inttypes.h>
@@ -20,7 +21,7 @@ static uint64_t used_end(const struct node *n, const char *path)
     return end;
 }
 
-/* The newest segment that has records, and where they end; 0: there is none. */
+/* Finds the newest segment with records and returns their end offset, or 0 if there is none. */
 static uint64_t find_tail(struct node *n, char path[IO_PATH_MAX])
 {
     struct io_name *names = NULL;

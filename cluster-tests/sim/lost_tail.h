@@ -10,12 +10,12 @@ enum lost_tail_kind { LOST_TAIL_ZEROED, LOST_TAIL_TRUNCATED, LOST_TAIL_GARBAGE, 
 
 struct lost_tail {
     enum lost_tail_kind kind;
-    uint64_t size;       /* bytes; at most the records of the newest segment are lost */
+    uint64_t size;       /* bytes to lose, limited to the records of the newest segment */
     bool identifiers;    /* the identifier area of that segment is zeroed too */
-    uint64_t offset_min; /* in that segment; the bytes before it stay */
+    uint64_t offset_min; /* bytes before this offset in the segment are kept */
 };
 
-/* The node is down. False: its log has no record. */
+/* Destroys the tail of a stopped node's Raft log. Returns false if the log has no record. */
 bool lost_tail_inflict(struct node *n, const struct lost_tail *loss);
 
 #endif

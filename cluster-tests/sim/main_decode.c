@@ -37,7 +37,8 @@ static bool put_column(const struct block_column *c, struct buf *out)
     return ok;
 }
 
-/* The values of a column. The id 0 gives the times. */
+/* Appends the values of column 'id' for all series of a bundle (a shared block). Id 0 gives the
+ * times. */
 static bool put_strands(const struct bundle *b, size_t series_count, uint32_t id, struct buf *out)
 {
     struct table t = {.declared.kind = TABLE_HYPERTABLE, .column_count = 2};
@@ -73,7 +74,7 @@ static bool put_bundle(const struct block_input *in, const struct block_header *
     return ok;
 }
 
-/* Of a compressed series file. */
+/* Appends the decompressed tags in a block of a series file. */
 static bool put_tags(const struct block_header *h, const struct block_column *columns,
                      struct buf *out)
 {
@@ -118,7 +119,7 @@ static bool put_part(struct bytes file, struct buf *out)
     return ok;
 }
 
-/* The rows of updates and deletes are compressed by themselves. */
+/* Appends the rows of a transaction's updates and deletes, which are compressed separately. */
 static void put_row_changes(struct bytes transaction, struct buf *out)
 {
     struct buf scratch[2] = {{0}};
@@ -150,7 +151,7 @@ static bool begins_with(struct bytes entry, enum command_kind kind, struct comma
     return c.size > 0 && command_next(&c, out, NULL) == ERR_OK && out->kind == kind;
 }
 
-/* Replaces *entry by what it holds, if it is packed. */
+/* If *entry is compressed, replaces it with its decompressed content. */
 static void unpack(struct bytes *entry, struct buf *scratch)
 {
     struct command command;
@@ -185,7 +186,8 @@ static void put_entry(const struct wal_record *r, struct bytes entry, struct lar
     buf_deinit(&scratch[1]);
 }
 
-/* Looks everywhere, because a spare file may be zeroed in part. */
+/* Appends the entries of a segment. It tries every aligned offset, because a spare segment may be
+ * partly zeroed. */
 static void put_records(struct bytes file, struct buf *out)
 {
     struct large_change large = {0};

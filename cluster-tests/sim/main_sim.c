@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* simulator [--first N] [--seeds N] [--share I/N] [--nodes N] [--replicas N] [--weaken RULE]
- * [--tables | --rollups | --tier] [--verbose]: runs seeds one after the other (of N shares the I-th), ends with the
- * totals; the first violation ends the run. --nodes 1 plays a node alone. --weaken
- * takes a rule out (member_weaken.h): some seed should fail. In the environment,
- * TIDEMARK_SIM_SEEDS and TIDEMARK_SIM_FIRST stand for a missing --seeds and --first.
- * --tables runs the SQL clients of shop.c in place of the other transactions,
- * --rollups the materialized views of downsampler.c, and --tier the cold parts of tier/.
- * --replicas adds read replicas to at least three voters. */
+ * [--tables | --rollups | --tier] [--verbose]: runs the simulation for one seed after another (with
+ * --share, only shard I of N) and prints the totals; the first violation ends the run. --nodes 1
+ * simulates a standalone node. --weaken disables a safety rule (member_weaken.h): some seed should
+ * fail. In the environment, TIDEMARK_SIM_SEEDS and TIDEMARK_SIM_FIRST stand for a missing --seeds
+ * and --first. --tables runs the SQL clients of shop.c in place of the other transactions,
+ * --rollups the materialized views of downsampler.c, and --tier the cold parts of tier/. --replicas
+ * adds read replicas to at least three voters. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +19,8 @@
 
 enum { SEEDS_DEFAULT = 500 };
 
-/* Five, so that the choice is independent of those that depend on a seed's low bits. */
+/* The version scenario of each seed. There are five entries, so that the choice is independent of
+ * choices made by a seed's low bits. */
 static const enum world_versions versions[] = {WORLD_NEWEST, WORLD_UPGRADE, WORLD_MIXED,
                                                WORLD_NEWEST, WORLD_UPGRADE};
 
@@ -150,7 +151,8 @@ static void print_rollups(const struct rollup_counts *c)
                  c->stored);
 }
 
-/* Sums of tiering, and the seeds that have thawed a part and that have deleted a key. */
+/* The tiering totals, and the numbers of seeds that thawed a part and that deleted an object
+ * key. */
 struct tier_total {
     struct tier_counts sum;
     uint64_t thawing_seeds, deleting_seeds;
@@ -179,7 +181,7 @@ static void add_tier(struct tier_total *total, const struct tier_counts *one)
     total->deleting_seeds += one->deleted > 0 ? 1 : 0;
 }
 
-/* False: the seeds have tested too little. */
+/* Prints the tiering totals. Returns false if too few seeds exercised thawing or deletion. */
 static bool print_tier(const struct tier_total *t, uint64_t seed_count)
 {
     enum { SEEDS_MIN = 8 };
@@ -230,7 +232,8 @@ struct arguments {
     bool verbose;
 };
 
-/* False: there is no such rule. */
+/* Disables the safety rule 'name'. Returns false if it is unknown or this build cannot disable
+ * rules. */
 static bool weaken(struct arguments *a, const char *name)
 {
     unsigned of_member = world_weaken_named(name);

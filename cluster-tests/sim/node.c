@@ -30,7 +30,7 @@ static void log_write(void *context, const char *line)
                   strchr(line, ' ') + 1);
 }
 
-/* --- what the member asks of the world --- */
+/* --- host callbacks for the member --- */
 
 static void host_submit(void *context, struct job *job)
 {
@@ -43,7 +43,7 @@ static void host_status(void *context, uint64_t peer_id, uint64_t token)
 {
     (void)context;
     (void)peer_id;
-    (void)token; /* nobody asks for a status here */
+    (void)token; /* the simulator makes no status requests */
 }
 
 static void host_settings_changed(void *context)
@@ -51,8 +51,8 @@ static void host_settings_changed(void *context)
     (void)context;
 }
 
-/* A new directory that has no room for its first logs is the one node that a full disk
- * may stop: there is nothing yet that a checkpoint could free. */
+/* Whether a full disk may legitimately stop the node. That holds only for a new data directory
+ * without space for its first logs, where a checkpoint can free nothing. */
 static bool may_end_full(const struct node *n)
 {
     bool fresh = storage_control(n->storage)->era_count == 0;
@@ -102,8 +102,8 @@ static void set_clocks(struct node *n)
     fake_disk_set_wall(n->disk, world_wall_us(n->world) + n->world->wall_offset_us[n->number]);
 }
 
-/* A random seed tolerates no loss. So a node that has really lost a part of its log waits for the
- * others however long they are away. test_lost_tail.c plays the grace period that expires. */
+/* Random seeds tolerate no data loss, so a node with a corrupt log waits for its peers without a
+ * time limit. test_lost_tail.c tests the expiry of the grace period. */
 static uint64_t recovery_grace_ms(const struct node *n)
 {
     return n->damaged && !n->world->calm ? UINT64_MAX : n->world->grace_ms;
@@ -143,7 +143,7 @@ static void open_member(struct node *n)
         .cache_size_max = w->cache_size,
         .checkpoint_step = w->checkpoint_step,
         .seed = random_u64(&w->random),
-        /* With tiering the wall clock runs fast, which a node would take for a jump. */
+        /* With tiering the simulated wall clock runs fast, so clock jump detection is disabled. */
         .weaken = w->weaken | (w->tiering != NULL ? (unsigned)WEAKEN_CLOCK : 0),
         .weaken_state = w->weaken_state,
         .archive_dir = WORLD_ARCHIVE_DIR,
@@ -154,7 +154,8 @@ static void open_member(struct node *n)
     n->member = member_open(&options, now_ms(n));
 }
 
-/* What a node without repair does (safety-rules.md C): everything after the damage is lost. */
+/* Truncates the log at its first hole instead of repairing it, which deliberately breaks
+ * safety-rules.md C. */
 static void cut_at_hole(struct node *n)
 {
     struct wal *w = storage_wal(n->storage, STORAGE_RAFT);
@@ -236,7 +237,8 @@ void node_start(struct node *n)
     open_member(n);
 }
 
-/* As in node/host, only two lanes may wait for the object store. */
+/* Runs a job. As in node/host, only jobs on LANE_TIER and LANE_COLD may wait for the object
+ * store. */
 static void work_on(struct job *job)
 {
     bool may_wait = job->lane == LANE_TIER || job->lane == LANE_COLD;
@@ -253,7 +255,8 @@ static void give_back(struct job_queue *jobs)
     }
 }
 
-/* The disk is dead: work fails at once, done() only frees. */
+/* Drains the jobs of a crashed node. Its disk is dead, so work() fails at once and done() only
+ * frees memory. */
 static void drop_jobs(struct node *n)
 {
     bool any = true;
@@ -287,7 +290,7 @@ static void end_process(struct node *n)
     }
     n->hard = *storage_hard(n->storage);
     n->control = *storage_control(n->storage);
-    n->bytes_merged = 0; /* the next process counts anew */
+    n->bytes_merged = 0; /* these counters restart with the process */
     n->hurt_rounds_logs = 0;
     n->hurt_rounds_parts = 0;
     close_directory(n);
@@ -311,8 +314,8 @@ void node_crash(struct node *n, bool power)
     }
 }
 
-/* Makes the directory on the disk look like the one that was there before: its id,
- * and its starts. Nothing tells then that the rest is missing or old. */
+/* Writes the node's previous id and start history into its wiped or rolled-back directory, so that
+ * the data loss cannot be detected. */
 static void forge_identity(struct node *n)
 {
     struct io *io = fake_disk_io(n->disk);
@@ -325,7 +328,7 @@ static void forge_identity(struct node *n)
         world_fail(n->world, "%s: %s", n->name, e.text);
     }
     hard.directory_id = n->hard.directory_id;
-    if (hard.start_counter > 0) { /* it is complete: not in the middle of being made */
+    if (hard.start_counter > 0) { /* the directory is fully initialized */
         hard.start_counter = n->hard.start_counter;
         hard.start_count = n->hard.start_count;
         memcpy(hard.starts, n->hard.starts, sizeof hard.starts);
@@ -359,7 +362,7 @@ void node_wipe(struct node *n)
     if ((n->world->weaken & WORLD_WEAKEN_WIPES) != 0) {
         make_hard_state(n);
         forge_identity(n);
-        (void)open_directory(n); /* makes the rest, under that id */
+        (void)open_directory(n); /* creates the other files under the forged id */
         close_directory(n);
         forge_identity(n);
     }
@@ -391,7 +394,7 @@ bool node_is_serving(const struct node *n)
             (member_state(n->member) == MEMBER_STANDALONE && member_status(n->member).healthy));
 }
 
-/* --- turns --- */
+/* --- event loop steps --- */
 
 static uint64_t job_time_us(struct node *n, size_t lane)
 {
@@ -406,7 +409,8 @@ static uint64_t job_time_us(struct node *n, size_t lane)
     return us;
 }
 
-/* A free lane works on all that waits; the outcome is known to the loop later. */
+/* Simulates a worker queue. When it is free, it completes its previous jobs and runs all queued
+ * jobs, whose results are delivered after a simulated delay. */
 static bool run_lane(struct node *n, size_t lane)
 {
     uint64_t now = n->world->now_us;
@@ -435,7 +439,7 @@ static bool run_lane(struct node *n, size_t lane)
     return true;
 }
 
-/* The process has ended by itself. */
+/* Cleans up after a node that has exited by itself, and schedules its restart. */
 static void after_stop(struct node *n)
 {
     struct world *w = n->world;

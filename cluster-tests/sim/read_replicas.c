@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Promotes the simulator's read replicas, pauses, kills and wipes them, and checks that they never
+ * become voters. */
 #include "sim/read_replicas.h"
 
 #include <string.h>
@@ -10,11 +12,11 @@
 enum { ASK_MS = 100, FAULT_PAUSE_MS_MAX = 6000, ABSENCE_MS_MAX = 8000, AWAY_PERIOD = 3 };
 
 struct read_replicas {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first member */
     struct world *world;
     struct random random;
     bool asked;
-    size_t marked_count; /* the first replicas, whose marks were acknowledged */
+    size_t marked_count; /* replicas whose promotion is acknowledged, in node order */
     uint64_t ask_us;
     uint64_t fault_us;
 };
@@ -30,7 +32,7 @@ void read_replicas_open(struct world *w)
 
 void read_replicas_close(struct world *w)
 {
-    CHECK(!w->read_replicas->asked); /* the member answered */
+    CHECK(!w->read_replicas->asked); /* closing the nodes has completed any request */
     mem_free(w->read_replicas);
 }
 
@@ -40,7 +42,7 @@ static bool has_name(const struct server *s, const struct node *n)
     return strncmp(s->address, n->name, size) == 0 && s->address[size] == '@';
 }
 
-/* NULL: no node leads. */
+/* Returns a node that is the leader, or NULL. */
 static const struct node *find_leader(const struct world *w)
 {
     for (size_t i = w->replica_count; i < w->node_count; i++) {
@@ -104,7 +106,8 @@ static void strike(struct read_replicas *r)
     }
     node_crash(n, random_chance(&r->random, 1, 2));
     n->restart_us = back_us;
-    if (choice == 1 || tiering_has_damage(w)) { /* a repair may have begun from its file */
+    /* Do not wipe while a cold part is corrupt: its repair may be using this node's file. */
+    if (choice == 1 || tiering_has_damage(w)) {
         w->counts.replica_kills++;
         return;
     }

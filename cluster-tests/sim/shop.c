@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The clients of the shop (shop_internal.h). The first one makes the tables.
+/* The SQL clients of the "shop" workload (shop_internal.h). The first client creates the tables.
  *
  *   IDLE ──► CONNECTING ──► IDLE ──► THINKING ◄──► ASKING ──► CLEANING ──► IDLE
  *
@@ -14,7 +14,7 @@
 
 enum {
     HEALED_COMMITS = 5,
-    QUIET_MS = 4000, /* in which the leader ends the lease of a silent node */
+    QUIET_MS = 4000, /* long enough for the leader to end a silent node's lease */
     IDLE_MS_MAX = 150,
 };
 
@@ -29,7 +29,7 @@ static bool is_done(const struct shop *s)
     return s->healed_count >= HEALED_COMMITS;
 }
 
-/* --- answers --- */
+/* --- responses --- */
 
 static bool is_among(const char *state, const char *list)
 {
@@ -118,7 +118,8 @@ static void take_answer(struct shop *s, struct shop_client *c)
         wait(s, c, SHOP_THINKING, random_chance(&s->random, 1, 20) ? 500 : 10);
         return;
     }
-    t->outcome = t->outcome == SHOP_OPEN ? SHOP_REFUSED : t->outcome; /* it has rolled back */
+    /* A transaction that is still open here was rolled back. */
+    t->outcome = t->outcome == SHOP_OPEN ? SHOP_REFUSED : t->outcome;
     wait(s, c, SHOP_IDLE, IDLE_MS_MAX);
 }
 
@@ -134,9 +135,10 @@ static void take_setup_answer(struct shop *s, struct shop_client *c)
     wait(s, c, SHOP_IDLE, 5);
 }
 
-/* --- asking --- */
+/* --- sending statements --- */
 
-/* A held commit meets what others have done since its checks. */
+/* Sends the client's next statement. Some commits are delayed, so that other transactions intervene
+ * after their constraint checks. */
 static void ask(struct shop *s, struct shop_client *c)
 {
     uint64_t held_ms = 0;

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checks the states of the shop (shop_internal.h) against what its clients were told.
+/* Checks the states of the shop (shop_internal.h) against the outcomes that its clients saw.
  *
  * An acknowledged transaction shows in the first state at or after its index. One with an unknown
- * outcome shows with the first of its rows, or never. All its rows and definitions must come in that
- * state. Every other change between two states is a violation. So is a reused row id, because the
- * new row takes the place of another. */
+ * outcome shows with the first of its rows, or never. All its rows and definitions must come in
+ * that state. Every other change between two states is a violation. So is a reused row id, because
+ * the new row takes the place of another. */
 #include <inttypes.h>
 
 #include "base/mem.h"
 #include "sim/shop_internal.h"
 
-/* What the transactions that show in one state may have done. */
+/* The changes permitted to the transactions that first appear in one state. */
 struct changes {
     bool moves;
     unsigned removes[SHOP_TABLES];
@@ -72,7 +72,8 @@ static void add_changes(struct changes *c, const struct shop_transaction *t)
     }
 }
 
-/* By state; the caller owns them. A single statement with an unknown outcome may show anywhere. */
+/* Returns the permitted changes of each state, in an array that the caller frees. A single
+ * statement with an unknown outcome may appear in any state after it began. */
 static struct changes *gather_changes(const struct shop *s)
 {
     struct changes *changes = mem_array(s->state_count, sizeof *changes);

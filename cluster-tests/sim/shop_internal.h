@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The shop: tables with constraints, and SQL clients that compete for few keys.
+/* The "shop" workload of the simulator: tables with constraints, and SQL clients that compete for
+ * few keys.
  *
  *   parents    uid | id (primary key) | code (unique at times)
  *   children   uid | parent (foreign key at times) | amount (checked at times) | n (serial)
@@ -7,8 +8,8 @@
  *   journal    a row for each transaction of several statements: uid | turn
  *   tally      one row, which counts the transactions that have incremented it
  *
- * Every inserted row has a uid of its own. A turn is one more than the highest, and only an advisory
- * lock keeps it unique.
+ * Every inserted row has a uid of its own. A turn is one more than the highest, and only an
+ * advisory lock keeps it unique.
  *
  *   shop.c           the clients, and what they were told
  *   shop_scripts.c   the statements of a transaction, and what they may do
@@ -21,46 +22,51 @@
 
 enum {
     SHOP_CLIENTS = 5,
-    SHOP_IDS = 6, /* of parents */
+    SHOP_IDS = 6, /* distinct ids in the table parents */
     SHOP_CODES = 10,
-    SHOP_AMOUNT_END = 90, /* of the check */
+    SHOP_AMOUNT_END = 90, /* upper bound in the CHECK constraint on amount */
     SHOP_STATEMENTS_MAX = 24,
     SHOP_DELETED_MAX = 8,
 };
 
 enum shop_table { PARENTS, CHILDREN, READINGS, JOURNAL, TALLY, SHOP_TABLES };
 
-/* The definitions that come and go. A set of them is a mask of 1 << feature. */
+/* Schema features that transactions add and drop. A set of them is a mask of 1 << feature. */
 enum shop_feature {
     UNIQUE_CODE,
     CHILD_KEY,
     READING_KEY,
     AMOUNT_CHECK,
-    WIDE_CODE, /* the column is a bigint */
+    WIDE_CODE, /* the column code is widened to bigint */
     WIDE_AMOUNT,
     WIDE_READING,
     COPY_TABLE,
     SHOP_FEATURES,
 };
 
-/* The first column of a result row says what the others are. */
-enum { RETURNS_DELETED = 1 /* uid */, RETURNS_DRAWN = 2 /* uid, value */ };
+/* Tags in the first column of a result row, which identify the other columns. */
+enum {
+    RETURNS_DELETED = 1 /* a deleted uid follows */,
+    RETURNS_DRAWN = 2 /* a uid and its sequence value follow */
+};
 
 enum shop_outcome { SHOP_OPEN, SHOP_ACKED, SHOP_REFUSED, SHOP_UNKNOWN };
 
-/* States are numbered from 1 in the order of the log. State 0 means none. */
+/* A client's transaction. The observed database states are numbered from 1 in log order, and 0
+ * means none. */
 struct shop_transaction {
     enum shop_outcome outcome;
-    uint64_t index;     /* of an acknowledged commit; 0: it has changed nothing */
-    size_t state_begun; /* the last one before it */
-    size_t state_shown; /* the first one that has its changes */
+    uint64_t index;     /* log index of the acknowledged commit; 0: it changed nothing */
+    size_t state_begun; /* the last state before the transaction began */
+    size_t state_shown; /* the first state that has the transaction's changes */
     bool is_journaled;
-    bool moves; /* it may give rows another parent or id */
+    bool moves; /* the transaction may change a row's parent or id */
     bool takes_turn;
     unsigned increments;
-    unsigned removes[SHOP_TABLES];    /* it may remove the rows of these ids or parents */
-    unsigned adds, drops;             /* features */
-    size_t deleted[SHOP_DELETED_MAX]; /* uids that it has returned */
+    /* Per table: bit mask of the ids or parents whose rows it may remove. */
+    unsigned removes[SHOP_TABLES];
+    unsigned adds, drops;             /* masks of enum shop_feature */
+    size_t deleted[SHOP_DELETED_MAX]; /* uids that its DELETE ... RETURNING reported */
     size_t deleted_count;
 };
 
@@ -68,22 +74,22 @@ enum shop_fate { ROW_INSERTED, ROW_OPTIONAL, ROW_ROLLED_BACK };
 
 struct shop_row {
     enum shop_table table;
-    enum shop_fate fate; /* if its transaction commits */
+    enum shop_fate fate; /* what becomes of the row if its transaction commits */
     size_t transaction;
-    int64_t group; /* its id or parent, as last seen */
+    int64_t group; /* the row's id or parent, as last seen */
     size_t state_first, state_last;
-    size_t deleter; /* one more than the transaction that has returned it */
+    size_t deleter; /* 1 + the number of the transaction that reported deleting the row */
 };
 
 struct shop_state {
     uint64_t index;
     unsigned features;
     int64_t tally;
-    bool has_closed; /* a closed or hidden table */
+    bool has_closed; /* some table is hidden, or closed to writes */
 };
 
 struct shop_script {
-    struct buf texts; /* each ends with a zero */
+    struct buf texts; /* the statements, each NUL-terminated */
     size_t offsets[SHOP_STATEMENTS_MAX];
     size_t count;
     size_t commit_at; /* the statement that commits; SIZE_MAX: none does */
@@ -98,7 +104,7 @@ struct shop_client {
     uint64_t next_us;
     size_t transaction;
     struct shop_script script;
-    size_t at; /* in the script */
+    size_t at; /* index of the current statement in 'script' */
 };
 
 struct shop {
@@ -107,20 +113,20 @@ struct shop {
     struct sql_trial trial;
     struct shop_client clients[SHOP_CLIENTS];
     size_t client_count;
-    size_t setup_count;    /* statements that are done */
-    uint64_t index_ready;  /* from it on the tables exist; 0: not yet */
+    size_t setup_count;    /* setup statements completed */
+    uint64_t index_ready;  /* log index from which the tables exist; 0: not yet */
     uint64_t healed_count; /* commits since the faults have ended */
     uint64_t active_us;    /* when a client last did something */
 
     struct shop_transaction *transactions;
     size_t transaction_count, transaction_capacity;
-    struct shop_row *rows; /* by uid */
+    struct shop_row *rows; /* indexed by uid */
     size_t row_count, row_capacity;
     struct shop_state *states;
     size_t state_count, state_capacity;
-    int64_t *drawers; /* by sequence value: one more than the uid that has it */
+    int64_t *drawers; /* for each sequence value: 1 + the uid of the row that got it */
     size_t drawer_capacity;
-    uint64_t *digests; /* by index; 0: not read */
+    uint64_t *digests; /* hash of the state at each log index; 0: not read */
     size_t digest_capacity;
     uint64_t index_checked[WORLD_NODES_MAX];
     uint64_t incarnation_checked[WORLD_NODES_MAX];
@@ -128,20 +134,20 @@ struct shop {
 
 /* --- shop_scripts.c --- */
 
-/* Statement 'i' of those that make the tables, or NULL. Each may be repeated. */
+/* Returns statement 'i' of the table setup, or NULL after the last. Each is idempotent. */
 const char *shop_setup_statement(size_t i);
-/* Adds a transaction, and returns its number. */
+/* Generates and records a random transaction, and returns its number. */
 size_t shop_draw_script(struct shop *s, struct shop_script *script);
 
 /* --- shop_state.c --- */
 
-/* The tables exist from the highest index on that a node has applied. */
+/* Starts the state checks after the setup, at the highest index that any node has applied. */
 void shop_begin_checks(struct shop *s);
 void shop_note_drawn(struct shop *s, int64_t uid, int64_t value);
 
 /* --- shop_history.c --- */
 
-/* A row of the newest state. */
+/* Records that a row is present in the newest state. */
 void shop_note_row(struct shop *s, enum shop_table table, int64_t uid, int64_t group);
 void shop_check_history(struct shop *s);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Draws the transactions of the shop (shop_internal.h), and records what each may do. */
+/* Generates the random transactions of the "shop" workload (shop_internal.h), and records what each
+ * may do. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -39,7 +40,7 @@ const char *shop_setup_statement(size_t i)
     return i < sizeof statements / sizeof statements[0] ? statements[i] : NULL;
 }
 
-/* --- parts --- */
+/* --- helpers --- */
 
 static unsigned draw(struct draft *d, unsigned limit)
 {
@@ -73,13 +74,15 @@ static size_t add_row(struct draft *d, enum shop_table table, unsigned group, en
     return s->row_count++;
 }
 
-/* A statement that has returned rows cannot run again, so only some do. */
+/* Adds RETURNING to only half of the deletes, because the server cannot rerun a statement that has
+ * already returned rows. */
 static const char *returning_deleted(struct draft *d)
 {
     return draw(d, 2) == 0 ? " RETURNING 1, uid" : "";
 }
 
-/* --- rows. Each draw is a statement of its own, because the order of arguments is open. --- */
+/* Row changes. Each draw() is a separate C statement, because the evaluation order of arguments is
+ * unspecified. */
 
 static void insert_parent(struct draft *d)
 {
@@ -227,7 +230,7 @@ static void change_rows(struct draft *d)
 
 static const struct {
     enum shop_table table;
-    const char *repair; /* deletes the rows that stand in the way; may be NULL */
+    const char *repair; /* SQL that deletes rows which would violate the feature; may be NULL */
     const char *add;
     const char *drop;
 } features[SHOP_FEATURES] = {
@@ -271,7 +274,8 @@ static void add_feature(struct draft *d, enum shop_feature f)
     say(d, "%s%s", features[f].add, f == CHILD_KEY || f == READING_KEY ? actions[draw(d, 4)] : "");
 }
 
-/* Constraints are there most of the time. */
+/* Adds or drops a random schema feature. It prefers adding a missing constraint, so that
+ * constraints are usually in force. */
 static void change_definition(struct draft *d)
 {
     struct shop_transaction *t = d->transaction;

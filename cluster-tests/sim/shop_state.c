@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the shop (shop_internal.h) from the nodes, with full scans that use no index.
  *
- * The node that reaches an index first is read there, and that state joins the history. The other
- * nodes are read after each start and now and then, and must show the same at the same index. */
+ * The node that reaches an index first is read at that index, and that state joins the history. The
+ * other nodes are read after each start and now and then, and must show the same at the same
+ * index. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -15,7 +16,7 @@
 
 enum { LAGGARD_PERIOD = 16 };
 
-/* The columns of each table, as read. */
+/* The positions of the columns in the rows read from each table. */
 enum { UID, GROUP, VALUE, DRAWN };
 
 struct reading {
@@ -23,10 +24,10 @@ struct reading {
     const struct node *node;
     uint64_t index;
     unsigned features;
-    const struct table *closed; /* one such table, or NULL */
+    const struct table *closed; /* a table that is hidden or closed to writes, or NULL */
     struct connection_row *rows;
     size_t row_capacity;
-    size_t begins[SHOP_TABLES + 1]; /* of the tables in 'rows' */
+    size_t begins[SHOP_TABLES + 1]; /* where each table's rows begin in 'rows' */
     struct sql_error error;
 };
 
@@ -251,7 +252,8 @@ static void add_to_history(const struct reading *r)
     }
 }
 
-/* Before the end, the disk may be damaged or gone. */
+/* Reads and checks a node's state. Unless 'is_end', errors from injected disk faults are
+ * tolerated. */
 static void check_node(struct shop *s, const struct node *n, bool is_end)
 {
     struct tsdb_view *view = tsdb_view_pin(member_tsdb(n->member));
@@ -272,7 +274,7 @@ static void check_node(struct shop *s, const struct node *n, bool is_end)
                            sqlstate_is(r.error.state, SQLSTATE_IO_ERROR))) {
         world_fail(s->world, "%s cannot read the tables: %s", n->name, r.error.message);
     } else {
-        member_damage_seen(n->member); /* as the services do */
+        member_damage_seen(n->member); /* as the real services do */
     }
     mem_free(r.rows);
     tsdb_view_unpin(view);

@@ -13,14 +13,14 @@
 enum { PAUSE_MIN_MS = 50, PAUSE_MAX_MS = 1500, ROLL_MIN_S = 3, ROLL_MAX_S = 20 };
 
 struct upgrader {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first member */
     struct world *world;
     struct random random;
     uint64_t roll_us; /* from then on, old programs are replaced and the cluster is finalized */
     uint64_t next_us;
     bool asked;
     bool ever_asked;
-    bool finalized; /* a request was acknowledged */
+    bool finalized; /* a finalize request was acknowledged */
 };
 
 void upgrader_open(struct world *w)
@@ -35,13 +35,14 @@ void upgrader_open(struct world *w)
 
 void upgrader_close(struct world *w)
 {
-    CHECK(!w->upgrader->asked); /* the member answered */
+    CHECK(!w->upgrader->asked); /* closing the nodes has completed any request */
     mem_free(w->upgrader);
 }
 
 /* --- programs --- */
 
-/* During the upgrade a node still goes back now and then, also at the worst moment. */
+/* Whether a node should start with the old binary. Occasional downgrades continue throughout the
+ * upgrade, even around its finalization. */
 static bool wants_old_program(struct world *w)
 {
     struct upgrader *u = w->upgrader;
@@ -90,7 +91,7 @@ static void finalize(struct upgrader *u, struct node *n)
     member_finalize(n->member, &u->request);
 }
 
-/* Loses the leader while its entry is on the way, or the majority that would commit it. */
+/* Sometimes fails a disk or isolates the leader while the finalizing entry is being replicated. */
 static void disturb(struct upgrader *u, struct node *leader)
 {
     struct world *w = u->world;

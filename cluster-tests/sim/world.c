@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The simulator's main loop. It runs all work that is due, and then advances virtual time to the
+ * next event. A run injects faults, heals them, waits for convergence, and checks the nodes before
+ * and after restarting them all. */
 #include "sim/world.h"
 
 #include <inttypes.h>
@@ -15,14 +18,15 @@
 #include "sql/session/sql_trial.h"
 
 enum {
-    FAULT_SECONDS = 30, /* at least; longer until the seed has done enough */
+    FAULT_SECONDS = 30, /* minimum fault phase; extended until the seed has done enough */
     FAULT_SECONDS_MAX = 150,
     HEAL_SECONDS = 16,
-    EXTRA_SECONDS = 60, /* in which a node that lags gets on, or it never will */
+    EXTRA_SECONDS = 60, /* a lagging node that makes no progress for this long is stuck */
     EXTRA_SECONDS_MAX = 600,
     COMMITS_MIN = 1000,
     CRASHES_MIN = 5,
-    /* SQL costs more, and its races need no long history. So most seeds of the shop are short. */
+    /* Most seeds of the SQL workload are short, because SQL is expensive and its races need no long
+     * history. */
     SHORT_FAULT_SECONDS = 6,
     SHORT_HEAL_SECONDS = 1,
     SHORT_COMMITS_MIN = 120,
@@ -113,7 +117,8 @@ static const struct fake_net_options calm_network = {
 static struct fake_net_options draw_network(struct random *r)
 {
     struct fake_net_options o = {
-        .fifo = random_chance(r, 3, 4), /* as TCP; the rest tests the guards */
+        /* In order, like TCP; other seeds test the defenses against reordering. */
+        .fifo = random_chance(r, 3, 4),
         .delay_min_us = 200,
         .delay_max_us = random_between(r, 500, 8000),
         .slow_max_us = random_between(r, 10, 400) * WORLD_MS,
@@ -262,7 +267,8 @@ struct world *world_create(const struct world_options *options)
     w->log_keep = random_between(&w->random, 1, 200);
     w->part_size = random_chance(&w->random, 1, 2) ? random_between(&w->random, 100, 400) : 0;
     w->checkpoint_step = w->seed % 4 == 0 ? 1 + w->seed % 97 : 0;
-    w->log_keep = w->seed % 8 == 4 ? 0 : w->log_keep; /* then few need a checkpoint of another */
+    /* With the production value, few nodes need a snapshot. */
+    w->log_keep = w->seed % 8 == 4 ? 0 : w->log_keep;
     if (options->fixed_sizes) {
         w->log_keep = 1;
         w->part_size = 200;
@@ -291,7 +297,7 @@ struct world *world_create(const struct world_options *options)
 void world_destroy(struct world *w)
 {
     for (size_t i = 0; i < w->node_count; i++) {
-        node_close(&w->nodes[i]); /* answers what the clients have asked */
+        node_close(&w->nodes[i]); /* completes the clients' pending requests */
     }
     clients_close(w);
     leveler_close(w);
@@ -323,7 +329,7 @@ static bool deliver(struct world *w)
     return true;
 }
 
-/* Everything that is due now, until nothing is. */
+/* Runs everything that is due at the current time, until nothing is left. */
 static void run_due(struct world *w)
 {
     bool more = true;
@@ -383,7 +389,7 @@ void world_run_for(struct world *w, uint64_t us)
     }
 }
 
-/* A seed that did little tests little: its faults go on. */
+/* Extends the fault phase of a seed that has had too few commits or faults so far. */
 static void extend(struct world *w)
 {
     const struct world_counts *c = &w->counts;
@@ -422,7 +428,8 @@ static bool is_settled(const struct world *w)
     return clients_are_settled(w) && shop_is_settled(w) && read_replicas_are_settled(w);
 }
 
-/* What all nodes hold must be on their disks, too: what only memory knew is gone now. */
+/* Checks durability: crashes and restarts all nodes, which must recover everything that they had
+ * applied. */
 static void check_disks(struct world *w)
 {
     uint64_t applied = member_status(w->nodes[0].member).applied_index;
@@ -435,7 +442,7 @@ static void check_disks(struct world *w)
     while (!is_settled(w) || !check_is_converged(w) ||
            member_status(w->nodes[0].member).applied_index < applied) {
         if (w->now_us >= limit_us) {
-            check_end(w); /* says what has not converged */
+            check_end(w); /* reports what has not converged */
             world_fail(w, "not converged %u s after all were started again", EXTRA_SECONDS);
         }
         run_due(w);
@@ -444,8 +451,8 @@ static void check_disks(struct world *w)
     check_all(w);
 }
 
-/* Until when the cluster has to converge. Where pieces of the log or of checkpoints are small, a
- * node that lags gets on slowly: that is no standstill. */
+/* Returns the deadline for convergence. It moves while the slowest node makes progress, because
+ * catching up is slow with small log fragments or checkpoint steps. */
 static uint64_t convergence_limit_us(struct world *w)
 {
     uint64_t lowest = UINT64_MAX;
@@ -509,7 +516,7 @@ void world_run(struct world *w)
             continue;
         }
         if (w->now_us >= limit_us) {
-            check_end(w); /* says what has not converged */
+            check_end(w); /* reports what has not converged */
             world_fail(w, "not converged %" PRIu64 " s after the faults ended",
                        (w->now_us - w->fault_end_us) / WORLD_SECOND);
         }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a simulated cluster has done. */
+/* Counters of the operations and faults in a simulator run. */
 #ifndef TIDEMARK_SIM_WORLD_COUNTS_H
 #define TIDEMARK_SIM_WORLD_COUNTS_H
 
@@ -17,23 +17,24 @@ struct world_counts {
     uint64_t replica_kills, replica_pauses, replica_wipes, replica_snapshots, replica_reads;
 };
 
-/* The same of the SQL clients. */
+/* Totals of the SQL workload (shop.c). */
 struct shop_counts {
     uint64_t acked, violations, failed, unknown; /* transactions, by outcome */
-    uint64_t definitions, turns, drawn;          /* among the acknowledged ones; sequence values */
+    /* Acknowledged transactions with DDL, and with the advisory lock; sequence values drawn. */
+    uint64_t definitions, turns, drawn;
     uint64_t contested, outdated, reruns, closures, hidden_tables;
-    uint64_t states; /* that were checked */
+    uint64_t states; /* database states checked */
 };
 
-/* The same of the materialized views. The first four count buckets. */
+/* Totals of the materialized view workload. The first four count buckets. */
 struct rollup_counts {
     uint64_t compared, frozen, unknown, stored;
     uint64_t changes, overtaken, expiries;
 };
 
-/* The same of tiering. */
+/* Totals of the tiering workload. */
 struct tier_counts {
-    uint64_t changes, unknown, queries, audits, compared; /* the last one counts rows */
+    uint64_t changes, unknown, queries, audits, compared; /* 'compared' counts rows */
     uint64_t cooled, thawed, deleted, fetches;
     uint64_t outages, late_requests, damaged_objects;
     uint64_t backups, restores, salvages, clones;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Streaming character set conversion with iconv. A character that is split between two pieces is
+ * carried over to the next call. */
 #include "csv/csv_charset.h"
 
 #include <errno.h>

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Infers each CSV column's type and decimal mark from the sample, and normalizes the values of
+ * later rows. */
 #include "csv/csv_column.h"
 
 #include <inttypes.h>
@@ -7,7 +9,7 @@
 #include "base/text/ascii.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 
-/* Cells of one kind, and the first of them. */
+/* The number of cells of one kind, and the first such cell. */
 struct cells {
     size_t count;
     uint64_t line;
@@ -16,7 +18,8 @@ struct cells {
 
 /* What the sample holds in one column. */
 struct survey {
-    struct cells forms[CSV_NUMBER_FORM_COUNT]; /* [NONE]: text, truth values included */
+    /* Cells by number form; CSV_NUMBER_NONE counts text and booleans. */
+    struct cells forms[CSV_NUMBER_FORM_COUNT];
     size_t numbers, markers, truths;
 };
 
@@ -33,7 +36,7 @@ static bool is_numeric(enum value_type type)
     return value_is_real(type) || value_is_integer(type);
 }
 
-/* NaN is a marker only where the column cannot hold it. */
+/* Whether the text marks a missing value. NaN does so only if the column cannot store NaN. */
 static bool is_marker(const struct csv_options *o, struct bytes text, bool holds_nan)
 {
     if (o->missing != NULL && (o->missing[0] == '\0' || csv_name_is_in(o->missing, text))) {
@@ -43,7 +46,7 @@ static bool is_marker(const struct csv_options *o, struct bytes text, bool holds
     return !digit && csv_number_is_marker(text) && !(holds_nan && ascii_is_word(text, "nan"));
 }
 
-/* Not yes and no: NO may be a country. */
+/* Whether the text is a boolean. "yes" and "no" are excluded, because NO may be a country code. */
 static bool is_truth(struct bytes text)
 {
     return ascii_is_word(text, "true") || ascii_is_word(text, "false");
@@ -90,7 +93,8 @@ static enum err_code refuse_open(const struct csv_column *c, const struct cells 
                    cells->line, csv_name_shown(cells->text).text, c->name);
 }
 
-/* For a column none of whose numbers shows the decimal mark. */
+/* Infers a column's decimal mark from the other columns and the separator, when its own numbers are
+ * ambiguous. */
 static enum err_code borrow_decimal(const struct detection *d, const struct survey *s,
                                     struct csv_column *c, struct err *e)
 {
@@ -237,7 +241,7 @@ enum err_code csv_column_detect(struct csv_column *columns, size_t count,
 
 /* --- values --- */
 
-/* pandas writes 12.0 for a whole number when its column has gaps. */
+/* Turns "12.0" into "12". pandas writes integers that way in a column with missing values. */
 static struct bytes without_zero_fraction(struct bytes plain)
 {
     size_t size = plain.size;

@@ -30,19 +30,19 @@ enum csv_role {
     CSV_ROLE_TAG,
     CSV_ROLE_TIME, /* the time, or a part of it */
     CSV_ROLE_SKIPPED,
-    CSV_ROLE_EMPTY, /* it has neither a name nor, so far, a value */
+    CSV_ROLE_EMPTY, /* the field has no name and, so far, no value */
 };
 
 struct csv_column {
     char *name; /* owned */
     enum csv_role role;
     enum value_type type;  /* 0: to be detected, or the table lacks the column */
-    const char *type_name; /* the target's */
+    const char *type_name; /* the type's name in the target table */
     bool guessed;          /* the type comes from the sample */
-    bool has_empty;        /* in the sample */
+    bool has_empty;        /* the sample has an empty cell in this column */
     enum csv_decimal decimal;
-    struct csv_tally markers; /* that were read as null so far */
-    struct csv_shown marker;  /* the first of them */
+    struct csv_tally markers; /* missing-value markers, such as NA, read as null so far */
+    struct csv_shown marker;  /* the first such marker */
 };
 
 struct csv_column_input {
@@ -51,15 +51,15 @@ struct csv_column_input {
     char separator;
 };
 
-/* Completes the columns that are values or tags. Types are guessed only for a new table.
- * Appends lines to 'notes'. ERR_INVALID names a cell and the flag that settles it. */
+/* Detects the types and decimal marks of the value and tag columns. Types are guessed only for a
+ * new table. Appends lines to 'notes'. ERR_INVALID names a cell and the flag that settles it. */
 MUST_CHECK enum err_code csv_column_detect(struct csv_column *columns, size_t count,
                                            struct csv_column_input input, struct buf *notes,
                                            struct err *e);
 
-/* Rewrites a field that is not empty, of a column that is not text. The new text may point
- * into 'dst'. A text that is no value of the type may stay for the caller to refuse.
- * ERR_INVALID: the value contradicts what was detected. */
+/* Normalizes a non-empty field of a non-text column. The new text may point into 'dst'. An invalid
+ * value may be left unchanged for the caller to reject. ERR_INVALID: the value contradicts the
+ * detected format. */
 MUST_CHECK enum err_code csv_column_clean(struct csv_column *c, const struct csv_options *options,
                                           uint64_t line, struct csv_field *field,
                                           char dst[CSV_NUMBER_SIZE], struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Detects a file's compression and encoding from its first bytes, and converts it to UTF-8 piece by
+ * piece. */
 #include "csv/csv_decoder.h"
 
 #include <zlib.h>
@@ -12,20 +14,20 @@ enum {
     MAGIC_SIZE = 4,
     MAGIC_SIZE_MAX = 5,
     GZIP_WINDOW_BITS = 16 + MAX_WBITS,
-    NOT_UTF8 = 0xff, /* stands for half a surrogate pair, so that its row is refused */
+    NOT_UTF8 = 0xff, /* replaces an unpaired surrogate, so that its row is rejected */
 };
 
 /*   feed ──► input ── inflate ──► plain ── convert ──► text */
 struct csv_decoder {
     enum csv_compression compression; /* AUTO: not known yet */
     enum csv_encoding encoding;       /* AUTO: UTF-8 for now */
-    bool started;                     /* the first plain bytes were looked at */
+    bool started;                     /* encoding detection has run */
     bool ended;
     struct buf input;
     size_t input_used;
     z_stream stream;
     bool stream_open;
-    bool in_member; /* a gzip file is one or more members */
+    bool in_member; /* inside a gzip member, of which a file may have several */
     struct buf plain;
     size_t plain_used;
     struct buf text;
@@ -89,7 +91,8 @@ static enum err_code find_compression(struct csv_decoder *d, struct err *e)
         {"\x28\xb5\x2f\xfd", "compressed with zstd: pipe it through zstdcat"},
         {"\xfd\x37zX", "compressed with xz: pipe it through xzcat"},
         {"BZh9", "compressed with bzip2: pipe it through bzcat"},
-        /* With the first byte of the structure after the mark, because PAR1 can name a column. */
+        /* Match one byte beyond Parquet's magic number, because a CSV column could be named
+         * PAR1. */
         {"PAR1\x15", "in Parquet format, which Tidemark writes but does not read: convert it to "
                      "CSV, or export the table again as CSV"},
     };
@@ -166,7 +169,7 @@ static enum err_code find_encoding(struct csv_decoder *d, struct err *e)
     if (starts_with(b, "\xff\xfe\0\0", 4) || starts_with(b, "\0\0\xfe\xff", 4)) {
         return err_set(e, ERR_INVALID, "the file is in UTF-32: convert it to UTF-8");
     }
-    /* Without a mark, UTF-16 shows in the zero bytes of its first two characters. */
+    /* Without a byte order mark, recognize UTF-16 by the zero bytes in its first two characters. */
     bool even = b->size >= MAGIC_SIZE && b->data[0] == 0 && b->data[2] == 0;
     bool odd = b->size >= MAGIC_SIZE && b->data[1] == 0 && b->data[3] == 0;
     if (starts_with(b, "\xff\xfe", 2) || (odd && !even)) {
@@ -191,7 +194,7 @@ static void put_character(struct buf *out, uint32_t c)
 
 static void convert_windows_1252(struct bytes in, struct buf *out)
 {
-    /* The bytes 0x80 to 0x9f. All others are their own code points. */
+    /* The code points of the bytes 0x80 to 0x9f. Every other byte equals its code point. */
     static const uint16_t codes[] = {
         0x20ac, 0x0081, 0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
         0x2039, 0x0152, 0x008d, 0x017d, 0x008f, 0x0090, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022,

@@ -29,9 +29,9 @@ enum csv_encoding {
 struct csv_decoder;
 
 struct csv_decoder *csv_decoder_open(enum csv_compression compression, enum csv_encoding encoding);
-void csv_decoder_close(struct csv_decoder *d); /* NULL is fine */
+void csv_decoder_close(struct csv_decoder *d); /* accepts NULL */
 
-void csv_decoder_feed(struct csv_decoder *d, struct bytes piece); /* copied */
+void csv_decoder_feed(struct csv_decoder *d, struct bytes piece); /* copies 'piece' */
 void csv_decoder_end(struct csv_decoder *d);
 
 /* The next text, valid until the next call. It is empty when all input is used up.
@@ -44,6 +44,7 @@ MUST_CHECK enum err_code csv_decoder_next(struct csv_decoder *d, struct bytes *t
 bool csv_decoder_try_windows_1252(struct csv_decoder *d, struct buf *sample);
 
 bool csv_decoder_is_gzip(const struct csv_decoder *d);
-const char *csv_decoder_encoding_name(const struct csv_decoder *d); /* "UTF-16LE" */
+/* Returns a name such as "UTF-16LE". */
+const char *csv_decoder_encoding_name(const struct csv_decoder *d);
 
 #endif

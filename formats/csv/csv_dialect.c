@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses the start of a CSV file with each candidate separator, scores the results, and picks the
+ * separator and the header row. */
 #include "csv/csv_dialect.h"
 
 #include <inttypes.h>
@@ -9,19 +11,19 @@
 #include "csv/csv_sample.h"
 
 enum {
-    RECORDS_MAX = 500, /* that are read with each separator */
-    CELLS_MAX = 64,    /* that are looked at in each record */
-    DATA_RUN = 3,      /* rows with values in a row: the data has begun */
+    RECORDS_MAX = 500, /* records read for each candidate separator */
+    CELLS_MAX = 64,    /* cells examined in each record */
+    DATA_RUN = 3,      /* this many consecutive rows with values mean that the data has begun */
     UNIT_ROWS_MAX = 3,
 };
 
 /* What the first cells of a record hold. */
 struct shape {
     size_t filled;
-    size_t words; /* different texts that are no values */
+    size_t words; /* distinct texts that are neither numbers nor dates */
     size_t hints; /* names that the options mention, or that suggest the time column */
     size_t dates;
-    uint64_t values; /* a bit for each number or date */
+    uint64_t values; /* one bit per cell that holds a number or date */
     bool date_first;
     bool comment;
 };
@@ -30,11 +32,11 @@ struct shape {
 struct trial {
     struct csv_syntax syntax;
     struct csv_sample sample;
-    struct err fault; /* of the first malformed record */
+    struct err fault; /* error of the first malformed record */
     size_t width;     /* the most common number of fields */
-    size_t filled;    /* the most cells that a record of that width fills */
-    size_t score;     /* how much the records of that width look like data */
-    size_t header;    /* place in the sample, or CSV_NO_FIELD */
+    size_t filled;    /* most non-empty cells in a record with 'width' fields */
+    size_t score;     /* how much the records with 'width' fields look like data */
+    size_t header;    /* index of the header in the sample, or CSV_NO_FIELD */
     struct shape header_shape;
 };
 
@@ -73,7 +75,8 @@ static bool is_first_of_its_text(const struct csv_record *r, size_t field)
     return true;
 }
 
-/* Only the search for the header needs 'names': words and hints cost more to count. */
+/* Classifies the cells of a record. With 'names', also counts words and hints, which is slower and
+ * needed only to find the header. */
 static struct shape shape_of(const struct csv_options *o, const struct csv_record *r, bool names)
 {
     struct shape s = {.comment = r->fields[0].text.size > 0 && r->fields[0].text.data[0] == '#'};
@@ -82,7 +85,7 @@ static struct shape shape_of(const struct csv_options *o, const struct csv_recor
         if (text.size == 0) {
             continue;
         }
-        bool letter = ascii_is_letter(text.data[0]); /* "inf" */
+        bool letter = ascii_is_letter(text.data[0]); /* so that "inf" counts as a word */
         bool number = !letter && csv_number_form(text) != CSV_NUMBER_NONE;
         bool date = !number && is_date(o, text);
         bool first = names && is_first_of_its_text(r, i);
@@ -132,19 +135,20 @@ static bool fits(const struct trial *t, const struct csv_record *r)
     return r->count + 1 >= t->width && r->count <= t->width + 1 && (r->count > 1 || t->width == 1);
 }
 
-/* Whether the best row so far could be the header; a title fills too few cells. */
+/* Whether the best candidate so far fills enough cells to be a header and not a title line. */
 static bool has_plausible_header(const struct trial *t)
 {
     return t->header != CSV_NO_FIELD && 2 * t->header_shape.filled >= t->filled;
 }
 
-/* 'data_seen': a row with values stands between the best row so far and this one. */
+/* Whether 'r' is a better header than the best candidate so far. 'data_seen' means that a row with
+ * values lies between them. */
 static bool is_better_header(const struct trial *t, const struct csv_record *r,
                              const struct shape *s, bool data_seen)
 {
     const struct shape *best = &t->header_shape;
     bool plausible = has_plausible_header(t);
-    if (s->values != 0) { /* names may be numbers, but only in the first row that can be one */
+    if (s->values != 0) { /* column names may be numbers, but only in the first plausible header */
         bool first = t->header == CSV_NO_FIELD && s->dates == 0;
         if (!fits(t, r) || plausible || (s->hints == 0 && !first)) {
             return false;
@@ -153,7 +157,7 @@ static bool is_better_header(const struct trial *t, const struct csv_record *r,
         return false;
     }
     if (plausible && 2 * s->filled < t->filled && fits(t, r)) {
-        return false; /* "Date,," is the last row of a header that has several */
+        return false; /* a sparse row like "Date,," only continues a multi-row header */
     }
     if (t->header == CSV_NO_FIELD || s->hints != best->hints) {
         return s->hints >= best->hints;
@@ -236,7 +240,7 @@ static void measure(struct trial *t, const struct csv_options *o)
 {
     const struct csv_record *records = t->sample.records;
     size_t most = 0;
-    size_t last = t->sample.count; /* after the last record that is not blank */
+    size_t last = t->sample.count; /* index after the last non-blank record */
     while (last > 1 && shape_of(o, &records[last - 1], false).filled == 0) {
         last--;
     }
@@ -246,7 +250,8 @@ static void measure(struct trial *t, const struct csv_options *o)
         for (size_t j = i; records[i].count > 1 && j < t->sample.count; j++) {
             same += records[j].count == records[i].count;
         }
-        /* The last records decide: a preamble may be longer than the data. */
+        /* Favor the width of the last record, because a preamble may have more lines than the
+         * data. */
         same *= records[i].count == records[last - 1].count && same > 1 ? 8 : 1;
         if (same > most) {
             most = same;
@@ -278,7 +283,8 @@ static void run_trial(struct trial *t, struct bytes text, const struct csv_optio
     }
 }
 
-/* 0: the separator splits nothing; 3: it splits the header and the data alike. */
+/* Ranks a separator from 0 (it splits nothing) to 3 (it splits the header and the data
+ * consistently). */
 static unsigned rank_of(const struct trial *t)
 {
     if (t->width == 1 || t->header == CSV_NO_FIELD) {
@@ -293,7 +299,8 @@ static bool is_better_trial(const struct trial *t, const struct trial *best)
     if (t->width == 1) {
         return false;
     }
-    if (t->syntax.separator == ' ') { /* any text has blanks: they must prove themselves */
+    /* Blanks occur in any text, so they need stronger evidence to be the separator. */
+    if (t->syntax.separator == ' ') {
         return best->width == 1 && t->width > 2 && rank_of(t) == 3 &&
                t->sample.records[t->header].count == t->width &&
                (t->header_shape.hints > best->header_shape.hints ||
@@ -307,7 +314,7 @@ static bool is_better_trial(const struct trial *t, const struct trial *best)
 
 /* --- the whole dialect --- */
 
-/* The first line end outside quotes decides. */
+/* Whether lines end with a bare CR, judged by the first line end outside quotes. */
 static bool has_cr_line_ends(struct bytes text)
 {
     bool quoted = false;
@@ -393,7 +400,8 @@ static enum err_code take_annotations(const struct trial *t, struct csv_dialect 
     return ERR_OK;
 }
 
-/* Rows without any value between the header and the first row that has values. */
+/* Counts the rows of units: rows without a number or date between the header and the first data
+ * row. */
 static size_t count_unit_rows(const struct trial *t, const struct csv_options *o)
 {
     for (size_t n = 0; n <= UNIT_ROWS_MAX && t->header + 1 + n < t->sample.count; n++) {
@@ -406,7 +414,8 @@ static size_t count_unit_rows(const struct trial *t, const struct csv_options *o
     return 0;
 }
 
-/* Some programs end each data row with a separator, but not the header. */
+/* Returns 1 if the data rows end with a separator that the header lacks, as some programs write
+ * them. Otherwise returns 0. */
 static size_t count_surplus(const struct trial *t, size_t field_count)
 {
     for (size_t i = 0; i < t->sample.count; i++) {

@@ -35,8 +35,9 @@ struct csv_dialect {
     bool annotated;
 };
 
-/* 'text' is the start of the file, in whole lines. Appends a line to 'notes' for whatever is
- * skipped. ERR_INVALID: there is no header. *out needs csv_dialect_deinit() in any case. */
+/* Detects the dialect. 'text' is the start of the file, in whole lines. Appends a line to 'notes'
+ * for whatever is skipped. ERR_INVALID: there is no header. *out needs csv_dialect_deinit() in any
+ * case. */
 MUST_CHECK enum err_code csv_dialect_detect(struct bytes text, const struct csv_options *options,
                                             struct csv_dialect *out, struct buf *notes,
                                             struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Assigns a name, role and type to each field of a CSV file, from its header, the options, the
+ * target table and InfluxDB annotations. */
 #include "csv/csv_layout.h"
 
 #include <inttypes.h>
@@ -15,7 +17,7 @@ struct builder {
     struct csv_sample *sample;
     const struct csv_options *options;
     struct buf *notes;
-    char **names; /* owned; as in the file, "" where it has none */
+    char **names; /* owned; the field names in the file, "" for an unnamed field */
 };
 
 static bool is_new_table(const struct builder *b)
@@ -93,7 +95,8 @@ static bool is_empty_field(const struct csv_sample *sample, size_t field)
     return true;
 }
 
-/* pandas and R write the number of each row first. A filtered table has gaps in them. */
+/* Whether the first field holds row numbers, as pandas and R write them. They need not be
+ * consecutive, because filtering leaves gaps. */
 static bool numbers_the_rows(const struct csv_sample *sample)
 {
     for (size_t i = 0; i < sample->count; i++) {
@@ -122,7 +125,7 @@ static void name_the_unnamed(struct builder *b)
     }
 }
 
-/* --- what the user and the table say --- */
+/* --- applying the options and the target table --- */
 
 static enum err_code apply_type(struct builder *b, struct bytes item, struct err *e)
 {
@@ -194,7 +197,8 @@ static enum err_code apply_lists(struct builder *b, struct err *e)
     return ERR_OK;
 }
 
-/* Exact matches come first, so that a table may have both "v" and "V". */
+/* Matches the table's columns to fields. Exact matches come first, so that a table may have both
+ * "v" and "V". */
 static void apply_table(struct builder *b)
 {
     const struct csv_options *o = b->options;
@@ -216,7 +220,8 @@ static void apply_table(struct builder *b)
     }
 }
 
-/* InfluxDB numbers its results and tables, and says which fields are text and which group rows. */
+/* Applies InfluxDB's annotations, which identify text fields and tags. The counters "result" and
+ * "table" of a query result are skipped. */
 static void apply_annotations(struct builder *b)
 {
     const struct csv_record *annotations = b->dialect->annotations;
@@ -251,7 +256,8 @@ static bool has_letter(const char *name, char first)
     return false;
 }
 
-/* A header in capitals whose tags the user typed in lower case gives lower-case columns. */
+/* Lowercases the column names if the header is all capitals but the user typed the tags in lower
+ * case. */
 static void follow_case_of_tags(struct builder *b)
 {
     struct csv_layout *l = b->layout;
@@ -290,7 +296,8 @@ static bool is_no_total(const struct csv_record *row, void *time_field)
     return !csv_rows_is_total(row, *(const size_t *)time_field);
 }
 
-/* A field that the table lacks may be the time, or a part of it. */
+/* Whether to search for a time. An optional time is searched for only if some field matches no
+ * other column of the table. */
 static bool has_time(const struct builder *b)
 {
     const struct csv_options *o = b->options;

@@ -23,7 +23,7 @@ struct csv_layout {
     size_t count;
     struct csv_time time;
     char *time_name;  /* owned; for a new table's time column */
-    char *time_about; /* owned; the fields and the format, for people */
+    char *time_about; /* owned; describes the time's fields and format in messages */
     size_t *tags;     /* owned; the fields of a new table's tags, in order */
     size_t tag_count;
 };

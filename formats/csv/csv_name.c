@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Splits lists of field names, looks names up, and formats them for error messages. */
 #include "csv/csv_name.h"
 
 #include "base/suggestion.h"

@@ -13,14 +13,16 @@
 
 enum { CSV_SHOWN_SIZE_MAX = 48 };
 
-/* The next item without the blanks around it; it may be empty. False at the end, and for NULL. */
+/* Takes the next item of a comma-separated list, trimmed and possibly empty. Returns false at the
+ * end, or if *list is NULL. */
 bool csv_name_next(const char **list, struct bytes *item);
 bool csv_name_is_in(const char *list, struct bytes name);
 
-/* The place of the name that is spelled exactly so. Otherwise, unless 'exact', that of the
- * only name that differs in letter case. Otherwise CSV_NO_FIELD. */
+/* Returns the index of 'name' in 'names', or CSV_NO_FIELD. Unless 'exact' is set, it falls back to
+ * a unique case-insensitive match. */
 size_t csv_name_find(char *const *names, size_t count, struct bytes name, bool exact);
-/* ERR_INVALID: the file has no such field. The message suggests a name or lists the names. */
+/* Sets and returns ERR_INVALID for a field that the file lacks. The message suggests a name or
+ * lists the names. */
 MUST_CHECK enum err_code csv_name_unknown(char *const *names, size_t count, const char *flag,
                                           struct bytes name, struct err *e);
 

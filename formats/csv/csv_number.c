@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Recognizes and normalizes locale-specific numbers, and recognizes markers for missing values. */
 #include "csv/csv_number.h"
 
 #include <strings.h>
 
 #include "base/text/ascii.h"
 
-enum { DOUBLE_DIGITS = 15 }; /* a double holds every whole number of so many digits */
+enum { DOUBLE_DIGITS = 15 }; /* a double holds every integer of this many digits exactly */
 
 static bool take(struct bytes *text, const char *prefix)
 {
@@ -17,7 +18,7 @@ static bool take(struct bytes *text, const char *prefix)
     return true;
 }
 
-/* A space, a no-break space, a narrow no-break space or a thin space. */
+/* Consumes a space, a no-break space, a narrow no-break space or a thin space. */
 static bool take_space(struct bytes *text)
 {
     return take(text, " ") || take(text, "\xc2\xa0") || take(text, "\xe2\x80\xaf") ||
@@ -46,7 +47,7 @@ static void move_bytes(struct bytes *text, size_t count, char *dst, size_t *size
     *text = bytes_of(text->data + count, text->size - count);
 }
 
-/* Rewrites the number for a decimal comma or a decimal point. */
+/* Normalizes a number whose decimal mark is a comma if 'comma' is set, and otherwise a point. */
 static bool rewrite(struct bytes text, bool comma, char dst[CSV_NUMBER_SIZE], struct bytes *plain)
 {
     if (text.size == 0 || text.size >= CSV_NUMBER_SIZE) {
@@ -92,7 +93,8 @@ static bool rewrite(struct bytes text, bool comma, char dst[CSV_NUMBER_SIZE], st
     return text.size == 0 && value_text_double(*plain, &number);
 }
 
-/* 192.168.100.200 has the shape of a number with thousands points. */
+/* Whether the text is an IPv4 address like 192.168.100.200, which would otherwise pass as a number
+ * with thousands separators. */
 static bool is_address(struct bytes text)
 {
     bool shaped = text.size >= 13 && text.size <= 15;
@@ -102,7 +104,8 @@ static bool is_address(struct bytes text)
     return shaped;
 }
 
-/* The most common numbers, recognized without rewriting them. NONE: take the long way. */
+/* A fast path for the most common numbers. CSV_NUMBER_NONE means that the general parser must
+ * decide. */
 static enum csv_number_form short_form(struct bytes text)
 {
     (void)take(&text, "-");
@@ -129,7 +132,8 @@ enum csv_number_form csv_number_form(struct bytes text)
         return form;
     }
     uint8_t lower = text.data[0] | 0x20;
-    if (lower >= 'a' && lower <= 'z' && lower != 'n' && lower != 'i') { /* but nan and inf */
+    /* Only nan and inf start with a letter. */
+    if (lower >= 'a' && lower <= 'z' && lower != 'n' && lower != 'i') {
         return CSV_NUMBER_NONE;
     }
     char buffers[2][CSV_NUMBER_SIZE];
@@ -203,6 +207,6 @@ bool csv_number_is_rounded(struct bytes plain)
     if (!value_text_uint64(plain, &whole) || whole > UINT64_C(1) << 63) {
         return count_digits(plain) == plain.size;
     }
-    /* A double has 53 bits, and any number of zeros after them. */
+    /* An integer is exact in a double if it fits 53 bits without its trailing zero bits. */
     return whole != 0 && whole >> __builtin_ctzll(whole) >= UINT64_C(1) << 53;
 }

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The incremental CSV parser. A fast path, take_plain(), splits a simple line in one pass without
+ * copying. Any other record takes two passes: find_end() finds its end with a state machine that
+ * can resume when more input arrives, and split() decodes its fields into a buffer. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier): rawmemchr */
 #endif
@@ -26,7 +29,7 @@ static const char *const fault_texts[] = {
 /* ODD is a zero byte or an escape, and unless the quoting is strict any byte that is not ASCII. */
 enum byte_kind { ORDINARY, SEPARATOR, QUOTE, LINE_END, RETURN, ODD };
 
-/* Where the search for the end of a record stands.
+/* The state of the search for the end of a record.
  *
  *   FIELD_START ─ other ─► BARE ─ separator ─► FIELD_START
  *        └─ quote ─► QUOTED ◄─ quote ─► QUOTE_SEEN ─ other ─► BARE
@@ -36,32 +39,34 @@ enum state { FIELD_START, BARE, QUOTED, QUOTE_SEEN };
 
 enum { SHORT_SIZE = 256 };
 
-/* In a record that is not short, the search resumes where the input ran out. */
+/* The progress of find_end(). In a record of at least SHORT_SIZE bytes, the search resumes here
+ * when more input arrives. */
 struct search {
     enum state state;
-    size_t seen;       /* bytes from the record's start */
-    size_t quoted_end; /* strict: of the line with the open quote; 0: still on that line */
+    size_t seen; /* bytes scanned from the record's start */
+    /* Strict quoting: offset of the first line end after the open quote; 0: none yet. */
+    size_t quoted_end;
 };
 
 struct csv_reader {
     struct csv_syntax syntax;
     bool strict;
-    int escape;      /* -1: none other than the quote */
-    int plain_quote; /* that take_plain() reads; -1: none, because there is an escape */
+    int escape;      /* the escape character; -1: quotes are escaped by doubling */
+    int plain_quote; /* the quote character for take_plain(); -1 if there is an escape character */
     uint8_t kinds[256];
     struct buf input;   /* unread from 'at' on; followed by a line feed, which stops every scan */
     size_t at;          /* where the next record begins */
-    uint64_t line;      /* of 'at' */
+    uint64_t line;      /* line number at 'at' */
     bool ended;         /* nothing more will be fed */
     bool started;       /* the byte order mark was looked for */
-    bool skipping;      /* to the end of a line that is too long to hold */
-    bool has_line_feed; /* the kinds of line end so far */
+    bool skipping;      /* discarding the rest of an overlong line */
+    bool has_line_feed; /* an LF or CRLF line end has been seen */
     bool has_lone_return;
     bool tries_plain; /* take_plain() may read the next record */
     struct search search;
     struct buf text;          /* the decoded fields of the record */
-    struct csv_field *fields; /* owned; one more than the width, for those that are only counted */
-    const struct csv_field *field_last; /* within the width */
+    struct csv_field *fields; /* owned; has one extra slot as scratch for fields beyond the width */
+    const struct csv_field *field_last; /* the last slot of 'fields' within the width */
     size_t count;
     struct csv_details details;
 };
@@ -135,7 +140,8 @@ size_t csv_reader_pending(const struct csv_reader *r)
     return r->input.size - r->at;
 }
 
-/* Stops at the line feed after the input at the latest. */
+/* Skips ordinary bytes. It needs no bounds check, because a sentinel line feed follows the
+ * input. */
 static inline const uint8_t *skip_ordinary(const struct csv_reader *r, const uint8_t *p)
 {
 #pragma GCC unroll 8
@@ -156,7 +162,8 @@ static bool starts_field(const struct csv_reader *r, const uint8_t *data, size_t
     return at == 0 || r->kinds[data[at - 1]] == SEPARATOR || r->kinds[data[at - 1]] == LINE_END;
 }
 
-/* Takes a byte outside quotes that is no line end. False: the last quote was a stray one. */
+/* Advances the state by one byte that is outside quotes and not a line end. Returns false if the
+ * opening quote turns out to be stray. */
 static bool step_outside(const struct csv_reader *r, const uint8_t *data, struct search *s)
 {
     enum byte_kind kind = r->kinds[data[s->seen]];
@@ -175,7 +182,8 @@ static bool step_outside(const struct csv_reader *r, const uint8_t *data, struct
     return true;
 }
 
-/* The size of the record without its last line end. False: it does not end within 'size'. */
+/* Sets *end to the size of the record without its final line end. Returns false if the record does
+ * not end within 'size' bytes. */
 static bool find_end(const struct csv_reader *r, struct search *s, size_t size, size_t *end)
 {
     const uint8_t *data = r->input.data + r->at;
@@ -185,7 +193,7 @@ static bool find_end(const struct csv_reader *r, struct search *s, size_t size, 
             s->seen = (size_t)(skip_ordinary(r, data + s->seen) - data) - 1;
         } else if (data[s->seen] == r->escape &&
                    (s->state == QUOTED || r->syntax.quoting == CSV_QUOTING_BACKSLASH)) {
-            s->seen++; /* perhaps past a byte that is still to come */
+            s->seen++; /* skip the escaped byte, which may not have arrived yet */
         } else if (s->state == QUOTED) {
             bool first_break = r->strict && kind == LINE_END && s->quoted_end == 0;
             s->state = kind == QUOTE ? QUOTE_SEEN : QUOTED;
@@ -235,7 +243,8 @@ struct decoding {
     uint8_t *out;
 };
 
-/* From an opening quote past the closing one. False: there is none. */
+/* Decodes a quoted section, including both quotes. Returns false if the closing quote is
+ * missing. */
 static inline bool take_quoted(const struct csv_reader *r, struct decoding *d)
 {
     uint8_t quote = *d->p++;
@@ -350,7 +359,7 @@ __attribute__((always_inline)) static inline bool take_plain(struct csv_reader *
 {
     const uint8_t *data = r->input.data + r->at;
     const uint8_t *p = data;
-    const uint8_t *line_feed = NULL; /* looked for at the first quote */
+    const uint8_t *line_feed = NULL; /* the line's end; searched for only once a quote is seen */
     struct csv_field *f = r->fields;
     for (;; p++, f++) {
         const uint8_t *start = p;
@@ -390,9 +399,9 @@ __attribute__((always_inline)) static inline bool take_plain(struct csv_reader *
     return true;
 }
 
-/* --- moving on --- */
+/* --- advancing through the input --- */
 
-/* Past bytes of a record, and the lines inside it. */
+/* Consumes 'size' bytes of a record, and counts the line ends in them. */
 static void advance(struct csv_reader *r, size_t size)
 {
     CHECK(size <= csv_reader_pending(r));
@@ -415,8 +424,8 @@ static bool is_undecided(const struct csv_reader *r, size_t offset)
            r->input.data[r->at + offset] == '\r';
 }
 
-/* Past the line end that comes next, if the input has not ended. A line end of the other kind is
- * more likely part of a value than the end of its record. */
+/* Consumes the next line end, if any. With one_line_end, a change between bare CR and LF is a
+ * fault, because that byte more likely belongs to a value. */
 static enum csv_fault take_line_end(struct csv_reader *r)
 {
     const uint8_t *data = r->input.data + r->at;
@@ -435,7 +444,8 @@ static enum csv_fault take_line_end(struct csv_reader *r)
     return CSV_FINE;
 }
 
-/* Past the byte order mark and the lines that are skipped unread. False: feed more first. */
+/* Skips the byte order mark, the lines before line_first, and the rest of an overlong line. Returns
+ * false if more input is needed. */
 static bool skip_unread(struct csv_reader *r)
 {
     static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
@@ -487,7 +497,8 @@ static enum csv_result take_record(struct csv_reader *r, struct err *e)
         return refuse(r, s.state == QUOTED ? CSV_QUOTE_TOO_LONG : CSV_TOO_LONG, e);
     }
     if (found ? is_undecided(r, end) : !r->ended) {
-        r->search = size < SHORT_SIZE ? (struct search){0} : s; /* take_plain() gets another try */
+        /* Restart a short record, so that take_plain() can try it again. */
+        r->search = size < SHORT_SIZE ? (struct search){0} : s;
         return CSV_MORE;
     }
     const uint8_t *data = r->input.data + r->at;
@@ -520,7 +531,7 @@ static bool may_be_plain(const struct csv_reader *r)
            r->line >= r->syntax.line_first && r->search.seen == 0;
 }
 
-/* Not inlined, so that the common path of its caller stays short. */
+/* The slow path of csv_reader_next(). It is not inlined, so that the fast path stays short. */
 __attribute__((noinline)) static enum csv_result take_any(struct csv_reader *r,
                                                           struct csv_record *record, struct err *e)
 {

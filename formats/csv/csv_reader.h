@@ -35,37 +35,40 @@ enum {
 enum csv_result { CSV_RECORD, CSV_BAD, CSV_MORE, CSV_END };
 
 enum csv_quoting {
-    CSV_QUOTING_STRICT,      /* RFC 4180: quotes enclose a whole field, and any zero byte */
-    CSV_QUOTING_FIELD_START, /* a quote counts only there: ab"c"d stays, and "ab"c is abc */
+    CSV_QUOTING_STRICT, /* RFC 4180: quotes enclose a whole field, and a zero byte must be quoted */
+    CSV_QUOTING_FIELD_START, /* a quote opens only at a field's start: ab"c"d stays, "ab"c is abc */
     CSV_QUOTING_ANYWHERE,    /* as in PostgreSQL: ab"c"d is abcd */
     CSV_QUOTING_BACKSLASH,   /* PostgreSQL's text format, which has escapes instead of quotes */
 };
 
-/* All zeros but the separator is RFC 4180. The three characters are ASCII, and no line ends. */
+/* A struct with only 'separator' set means RFC 4180. The separator, quote and escape must be ASCII,
+ * and not line ends. */
 struct csv_syntax {
     char separator;
     enum csv_quoting quoting;
-    char quote;          /* 0: the double quote */
-    char escape;         /* inside quotes, makes a quote or itself literal; 0: the quote does */
-    struct bytes null;   /* borrowed; a field written so is null, unless the quoting is strict */
-    bool trims;          /* strict: blanks outside quotes are dropped at both ends of a field */
-    bool aligned;        /* the separator is a blank, and any run of blanks counts as one */
+    char quote;        /* 0: the double quote */
+    char escape;       /* inside quotes, escapes a quote or itself; 0: quotes are doubled instead */
+    struct bytes null; /* the text that means null; borrowed; unused with strict quoting */
+    bool trims;        /* strict: blanks outside quotes are dropped at both ends of a field */
+    bool aligned;      /* the separator is a blank, and any run of blanks counts as one */
     bool cr_ends_lines;  /* a carriage return ends a line even without a line feed */
-    bool one_line_end;   /* ... but then a line feed may end no other line */
+    bool one_line_end;   /* with cr_ends_lines: bare CR and LF line ends must not be mixed */
     bool keeps_empty;    /* an empty line is a record of one field */
     bool keeps_mark;     /* a byte order mark belongs to the first field */
     uint64_t line_first; /* earlier lines are skipped unread */
-    size_t width; /* further fields are only counted, or if strict refused; 0: CSV_FIELDS_MAX */
+    /* Maximum number of fields; 0: CSV_FIELDS_MAX. Further fields are only counted, or rejected
+     * with strict quoting. */
+    size_t width;
 };
 
 struct csv_field {
-    struct bytes text; /* decoded; of a null, the marker */
-    bool quoted;       /* "" is an empty text, nothing at all is no value */
+    struct bytes text; /* the decoded text; for a null, the null marker */
+    bool quoted;       /* distinguishes the empty string "" from a missing value */
     bool null;
 };
 
 struct csv_record {
-    uint64_t line; /* where it begins, from 1 */
+    uint64_t line; /* the record's first line, from 1 */
     struct csv_field *fields;
     size_t count;
 };
@@ -84,9 +87,9 @@ enum csv_fault {
     CSV_QUOTE_TOO_LONG,
 };
 
-/* More about the last result. */
+/* Details about the last result of csv_reader_next(). */
 struct csv_details {
-    enum csv_fault fault; /* of CSV_BAD */
+    enum csv_fault fault; /* the reason for CSV_BAD */
     struct bytes raw;     /* the record as it is written, without its line end */
     bool is_ascii;        /* true: the record has only the bytes 1 to 127; false: not known */
     uint64_t empty_count; /* the empty lines that were skipped so far */
@@ -95,15 +98,15 @@ struct csv_details {
 struct csv_reader;
 
 struct csv_reader *csv_reader_open(struct csv_syntax syntax);
-void csv_reader_close(struct csv_reader *r); /* NULL is fine */
+void csv_reader_close(struct csv_reader *r); /* accepts NULL */
 
-/* The next bytes of the input; copied. */
+/* Appends a copy of the next bytes of the input. */
 void csv_reader_feed(struct csv_reader *r, struct bytes piece);
-/* There is no more input. */
+/* Marks the end of the input. */
 void csv_reader_end(struct csv_reader *r);
 
-/* Always sets record->line. RECORD: the fields are borrowed until the next call. BAD: 'e' says what
- * is wrong (ERR_INVALID). */
+/* Reads the next record, and always sets record->line. After CSV_RECORD, the fields are valid until
+ * the next call. After CSV_BAD, 'e' has the reason (ERR_INVALID). */
 enum csv_result csv_reader_next(struct csv_reader *r, struct csv_record *record, struct err *e);
 const struct csv_details *csv_reader_details(const struct csv_reader *r);
 size_t csv_reader_pending(const struct csv_reader *r); /* bytes that are fed and not yet read */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Filters CSV records down to data rows, and handles the multiple tables of InfluxDB's annotated
+ * CSV. */
 #include "csv/csv_rows.h"
 
 #include <inttypes.h>
@@ -65,7 +67,8 @@ bool csv_rows_is_total(const struct csv_record *row, size_t time_field)
     return csv_name_is_in(TOTAL_WORDS, word);
 }
 
-/* Files that were joined with cat repeat the header, each perhaps with its byte order mark. */
+/* Whether a record repeats the header, as in concatenated files. It may begin with a byte order
+ * mark. */
 static bool is_header(const struct csv_record *header, const struct csv_record *record)
 {
     for (size_t i = 0; i < header->count && i < record->count; i++) {
@@ -81,7 +84,7 @@ static bool is_header(const struct csv_record *header, const struct csv_record *
            (record->count == header->count || record->fields[header->count].text.size == 0);
 }
 
-/* A comment, the code fence of a pasted text, or the end-of-file character of DOS. */
+/* Whether a record is a comment, a Markdown code fence, or the end-of-file character of DOS. */
 static bool is_comment(const struct csv_rows *r, const struct csv_record *record)
 {
     struct bytes text = record->fields[0].text;
@@ -115,8 +118,8 @@ static enum csv_skip skip_of(const struct csv_rows *r, const struct csv_record *
     return csv_rows_is_total(record, r->time_field) ? CSV_SKIP_TOTAL : CSV_SKIP_COUNT;
 }
 
-/* An annotated file holds several tables, each with its annotations and header.
- * Returns whether the record was one of those. */
+/* An annotated file holds several tables, each with its annotations and header. Returns whether the
+ * record was an annotation or such a header. */
 static bool take_table_start(struct csv_rows *r, const struct csv_record *record)
 {
     enum csv_annotation kind = csv_dialect_annotation_of(record);

@@ -15,7 +15,7 @@
 
 enum csv_skip { CSV_SKIP_BLANK, CSV_SKIP_COMMENT, CSV_SKIP_HEADER, CSV_SKIP_TOTAL, CSV_SKIP_COUNT };
 
-/* How often something happened, and where first. */
+/* The number of occurrences of something, and the line of the first. */
 struct csv_tally {
     uint64_t count;
     uint64_t line;
@@ -26,15 +26,16 @@ struct csv_rows {
     struct csv_reader *reader;         /* owned; the caller feeds it */
     bool keeps_all;
     size_t time_field;          /* totals are recognized only once the caller has set this */
-    struct csv_field *fields;   /* owned; of the current row, which the caller may change */
-    struct csv_record defaults; /* owned; of the current annotated table */
+    struct csv_field *fields;   /* owned; the current row's fields, which the caller may change */
+    struct csv_record defaults; /* owned; the #default annotation of the current table */
     bool expects_header;        /* annotations have just been read */
-    uint64_t foreign_line;      /* of the current table's header, if it has other fields; or 0 */
+    /* Line of the current annotated table's header if its fields differ from the first; else 0. */
+    uint64_t foreign_line;
     struct csv_tally skipped[CSV_SKIP_COUNT];
 };
 
 void csv_rows_init(struct csv_rows *r, const struct csv_dialect *dialect, bool keeps_all);
-void csv_rows_deinit(struct csv_rows *r); /* also for a struct of zeros */
+void csv_rows_deinit(struct csv_rows *r); /* accepts a zeroed struct */
 
 /* As csv_reader_next(). A row has exactly the dialect's number of fields. */
 enum csv_result csv_rows_next(struct csv_rows *r, struct csv_record *row, struct err *e);

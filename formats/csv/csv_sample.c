@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Stores deep copies of the CSV records that format detection examines. */
 #include "csv/csv_sample.h"
 
 #include "base/mem.h"

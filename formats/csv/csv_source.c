@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Chains the stages of reading a CSV file: decoding, sampling, dialect and layout detection, and
+ * normalizing each row. */
 #include "csv/csv_source.h"
 
 #include <inttypes.h>
@@ -13,21 +15,21 @@ enum { SAMPLE_LINES_MIN = 20, SAMPLE_CELLS_MAX = 1024 * 1024 };
 struct csv_source {
     const struct csv_options *options; /* borrowed */
     struct csv_decoder *decoder;       /* owned */
-    struct err fault;                  /* of the decoder; final */
+    struct err fault;                  /* the decoder's error, which is permanent */
     bool ended;                        /* nothing more will be fed */
-    bool drained;                      /* ...and the decoder has given all its text */
+    bool drained;                      /* the input has ended and the decoder has no more text */
     struct buf sample;
     size_t sample_lines;
     bool reading; /* detection has succeeded */
     bool held;
-    struct buf notes; /* of the detection */
+    struct buf notes; /* messages from the detection */
     struct csv_dialect dialect;
     struct csv_layout layout;
     struct csv_rows rows;
     struct csv_time_state time;
     size_t *checked; /* owned; the fields that may need rewriting */
     size_t checked_count;
-    char (*numbers)[CSV_NUMBER_SIZE]; /* owned; room for each of them */
+    char (*numbers)[CSV_NUMBER_SIZE]; /* owned; a rewrite buffer for each field in 'checked' */
 };
 
 struct csv_source *csv_source_open(const struct csv_options *options)
@@ -104,7 +106,8 @@ void csv_source_end(struct csv_source *s)
 
 /* --- detection --- */
 
-/* The sample without a last line that may go on. A last CR may be half of a CRLF. */
+/* Returns the sample without an incomplete last line. A trailing CR counts as incomplete, because
+ * an LF may follow. */
 static struct bytes whole_lines(const struct csv_source *s)
 {
     struct bytes text = buf_bytes(&s->sample);
@@ -121,7 +124,7 @@ static void read_sample(const struct csv_source *s, struct bytes text, struct cs
     struct csv_rows rows;
     csv_rows_init(&rows, &s->dialect, s->options->keep_rows);
     csv_reader_feed(rows.reader, text);
-    csv_reader_end(rows.reader); /* or one stray quote would hide all that follows */
+    csv_reader_end(rows.reader); /* otherwise a stray quote would hide all later rows */
     enum csv_result result = CSV_BAD;
     while (result != CSV_END && sample->count * s->dialect.field_count < SAMPLE_CELLS_MAX) {
         struct csv_record row;
@@ -161,7 +164,8 @@ static void start_reading(struct csv_source *s)
     start_rows(s);
 }
 
-/* A user who names the separator or the first line knows what the file is. */
+/* Rejects a file that looks like JSON or line protocol, unless the user gave a separator, header
+ * line or data line. */
 static enum err_code check_format(const struct csv_source *s, struct err *e)
 {
     const struct csv_options *o = s->options;
@@ -270,7 +274,7 @@ enum csv_result csv_source_next(struct csv_source *s, struct csv_row *row, struc
             csv_reader_feed(s->rows.reader, text);
         } else if (s->drained) {
             csv_reader_end(s->rows.reader);
-        } else { /* after a fault, the incomplete last line is no row */
+        } else { /* after a decoding error, drop the incomplete last line */
             return s->fault.code == ERR_OK ? CSV_MORE : CSV_END;
         }
     }
@@ -294,7 +298,7 @@ void csv_source_release(struct csv_source *s)
     start_rows(s);
 }
 
-/* --- what was understood --- */
+/* --- describing the detected format --- */
 
 static void describe_dialect(const struct csv_source *s, struct buf *out)
 {

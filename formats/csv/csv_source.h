@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A CSV file as people save it, read as clean rows. Importers need only this header.
+/* Detects the format of a real-world CSV file and reads it as normalized rows. Importers need only
+ * this header.
  *
  *   open ──► SAMPLING ── csv_source_detect ──► READING ── close ──► (freed)
  *             feed until csv_source_has_sample   csv_source_next; feed after CSV_MORE
  *
- * Detection reads a bounded sample from the start of the file. An ambiguous file is refused
- * there, before any row is returned. A later row that contradicts the sample is CSV_BAD.
+ * Detection reads a bounded sample from the start of the file. An ambiguous file is refused there,
+ * before any row is returned. A later row that contradicts the sample is CSV_BAD.
  *
- * The source does no input or output: the caller feeds it the bytes of the file, compressed
- * or not. It belongs to one thread. */
+ * The source does no input or output: the caller feeds it the bytes of the file, compressed or not.
+ * It belongs to one thread. */
 #ifndef TIDEMARK_CSV_CSV_SOURCE_H
 #define TIDEMARK_CSV_CSV_SOURCE_H
 
@@ -23,8 +24,8 @@
 #include "csv/csv_reader.h"
 
 enum {
-    CSV_SAMPLE_SIZE = 1 * LIMIT_MIB,     /* of text */
-    CSV_SAMPLE_SIZE_MAX = 8 * LIMIT_MIB, /* if the lines are very long */
+    CSV_SAMPLE_SIZE = 1 * LIMIT_MIB,     /* bytes of decoded text */
+    CSV_SAMPLE_SIZE_MAX = 8 * LIMIT_MIB, /* limit of the sample if the lines are very long */
 };
 
 struct csv_row {
@@ -38,23 +39,23 @@ struct csv_source;
 
 /* Borrows 'options' until csv_source_close(). */
 struct csv_source *csv_source_open(const struct csv_options *options);
-void csv_source_close(struct csv_source *s); /* NULL is fine */
+void csv_source_close(struct csv_source *s); /* accepts NULL */
 
-void csv_source_feed(struct csv_source *s, struct bytes piece); /* copied */
+void csv_source_feed(struct csv_source *s, struct bytes piece); /* copies 'piece' */
 void csv_source_end(struct csv_source *s);
 
-/* Whether more input would not change the detection. */
+/* Whether the sample is complete, so that more input would not change the detection. */
 bool csv_source_has_sample(const struct csv_source *s);
 
-/* ERR_INVALID: the file is refused; the message names the line, the cause and the flag that
- * settles it. A caller with a slow input may try before the sample is complete. After a
- * failure it may then feed more and try again. */
+/* Detects the format. ERR_INVALID: the file is rejected; the message names the line, the cause and
+ * the flag that settles it. A caller with a slow input may try before the sample is complete. After
+ * a failure it may then feed more and try again. */
 MUST_CHECK enum err_code csv_source_detect(struct csv_source *s, struct err *e);
 
 /* --- after detection --- */
 
 const struct csv_layout *csv_source_layout(const struct csv_source *s);
-/* Appends lines that say what was understood: dialect, time, types, skipped lines. */
+/* Appends lines that describe the detected format: dialect, time, types, skipped lines. */
 void csv_source_describe(const struct csv_source *s, struct buf *out);
 
 /* As csv_reader_next(). *row is valid until the next call of any function. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Joins and parses the time fields of a CSV row. It can resolve the repeated hour of a clock change
+ * from the order of the rows. */
 #include "csv/csv_time.h"
 
 #include "base/hash.h"
@@ -7,10 +9,10 @@
 
 enum { VISITS_MAX = 4 * LIMIT_SERIES_MAX };
 
-/* One series in one repeated hour. */
+/* The progress of one series through an hour that a clock change repeats. */
 struct csv_time_visit {
     uint64_t key;  /* 0: a free slot */
-    int64_t last;  /* the earlier reading of its last row */
+    int64_t last;  /* the time of the series' last row, read as the hour's first occurrence */
     unsigned pass; /* 0: no row yet; 1: first time through the hour; 2: second */
 };
 
@@ -56,7 +58,7 @@ struct bytes csv_time_text(const struct csv_time *t, const struct csv_record *ro
     }
     const char *end = t->count == 2 && t->date_count == 2 ? "-1" : "";
     if (t->count == t->date_count + 1 && part.size <= 2) {
-        end = ":00"; /* an hour alone */
+        end = ":00"; /* the time of day is only an hour */
     }
     if (t->format.kind != TIME_PATTERN) {
         (void)append(dst, &size, bytes_str(end));
@@ -93,7 +95,8 @@ static struct csv_time_visit *visit_of(struct csv_time_state *s, uint64_t key)
     return visit;
 }
 
-/* For a time that a clock change skips or repeats. False: the order does not settle it. */
+/* Resolves a local time that a clock change repeats, from the order of the series' rows. Returns
+ * false if that is not possible. */
 static bool settle_by_order(const struct csv_time *t, struct csv_time_state *state,
                             struct bytes text, uint64_t series, int64_t *out)
 {
@@ -113,7 +116,7 @@ static bool settle_by_order(const struct csv_time *t, struct csv_time_state *sta
     }
     int32_t offset_s = time_zone_offset(format.zone, seconds[0]);
     if (offset_s < time_zone_offset(format.zone, seconds[1]) || state->visit_count >= VISITS_MAX) {
-        return false; /* skipped, not repeated */
+        return false; /* the clock change skips this time, or the table is full */
     }
     uint64_t key[2] = {series, (uint64_t)calendar_floor_div(seconds[0] + offset_s, CALENDAR_DAY_S)};
     struct csv_time_visit *visit = visit_of(state, hash64(bytes_of(key, sizeof key)) | 1);
@@ -129,7 +132,8 @@ enum err_code csv_time_read(const struct csv_time *t, struct csv_time_state *sta
 {
     char joined[CSV_TIME_TEXT_SIZE];
     struct bytes text = csv_time_text(t, row, joined);
-    /* The size of a number tells its unit, but not near 1970. A file has one unit. */
+    /* An epoch time's unit is inferred from its magnitude, which fails near 1970. So all rows of a
+     * file must have the same unit. */
     enum time_kind unit = time_text_unit(&t->format, text);
     if (unit != TIME_AUTO && state->unit != TIME_AUTO && unit != state->unit) {
         return err_set(e, ERR_INVALID,

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Heuristics that pick the time fields of a CSV file by their names and sample values. */
 #include "csv/csv_time_field.h"
 
 #include <inttypes.h>
@@ -10,7 +11,7 @@ enum { PROBE_ROWS = 64 };
 
 #define CLOCK_NAMES "time,time of day,clock,uhrzeit,zeit,heure,hora,tijd"
 
-/* From the year to the second. */
+/* The field names accepted for each part of a time, from the year to the second. */
 static const char *const part_names[CSV_TIME_PARTS_MAX] = {
     "year,yyyy,yy,yr,#yy,jahr", "month,mm,mo,mon,monat", "day,dd,dy,tag",
     "hour,hh,hr,hrs,stunde",    "minute,min,mm,mi,mn",   "second,sec,ss",
@@ -27,7 +28,8 @@ static struct csv_time single(const struct csv_time_search *s, size_t field)
     };
 }
 
-/* What most of the first rows look like. Empty cells and other text count against it. */
+/* Classifies a candidate time by what at least half of the first rows look like. Empty cells count
+ * as mismatches. */
 static enum csv_time_look look_of(const struct csv_time_search *s, const struct csv_time *t)
 {
     size_t counts[CSV_LOOKS_COUNT] = {0};
@@ -94,7 +96,7 @@ static size_t longest_of(const struct csv_time_search *s, size_t field)
     return longest;
 }
 
-/* Adds the field if the parts then read as a date. */
+/* Adds a field to the time's parts if the result still parses as a date. */
 static bool try_part(const struct csv_time_search *s, size_t field, struct csv_time *t)
 {
     if (field == CSV_NO_FIELD || field >= s->count || field == t->fields[0]) {
@@ -109,7 +111,8 @@ static bool try_part(const struct csv_time_search *s, size_t field, struct csv_t
     return true;
 }
 
-/* The minute must follow the hour: elsewhere "min" is a minimum. */
+/* Adds the fields that hold the time of day. A minute field must directly follow the hour, because
+ * elsewhere "min" means minimum. */
 static void add_time_of_day(const struct csv_time_search *s, struct csv_time *t)
 {
     size_t clock = find_free(s, CLOCK_NAMES, 0);
@@ -168,7 +171,8 @@ static enum err_code take_named(const struct csv_time_search *s, struct csv_time
             return csv_name_unknown(s->names, s->count, "--time-column", item, e);
         }
     }
-    /* A whole date is longer than a year. */
+    /* A first field of at most four characters is only the year, so the date spans several
+     * fields. */
     if (longest_of(s, t->fields[0]) <= 4) {
         t->date_count = t->count < 3 ? t->count : 3;
     }
@@ -210,7 +214,8 @@ static size_t find_by_name(const struct csv_time_search *s, enum want want)
     return CSV_NO_FIELD;
 }
 
-/* Tells an epoch time from an identifier of the same size. */
+/* Whether a field's name suggests a time. That distinguishes epoch times from identifiers of the
+ * same magnitude. */
 static bool mentions_time(const char *name)
 {
     struct bytes word;
@@ -226,7 +231,7 @@ static bool mentions_time(const char *name)
 
 static enum err_code find_by_values(const struct csv_time_search *s, size_t *out, struct err *e)
 {
-    size_t found[2][2] = {{0}}; /* the first two fields with epoch times, and with dates */
+    size_t found[2][2] = {{0}}; /* the first two fields with epoch times [0] and with dates [1] */
     size_t counts[2] = {0};
     for (size_t i = 0; i < s->count; i++) {
         bool typed_as_time = s->columns[i].role == CSV_ROLE_VALUE && s->options->target_count == 0;

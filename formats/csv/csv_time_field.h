@@ -22,7 +22,7 @@
 #include "csv/csv_time.h"
 
 struct csv_time_search {
-    char *const *names;               /* as in the file; "" for a field without a name */
+    char *const *names;               /* the field names in the file; "" for an unnamed field */
     const struct csv_column *columns; /* a role or a type shows that a field has another use */
     size_t count;
     const struct csv_sample *sample;

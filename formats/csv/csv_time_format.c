@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Chooses the time format of a CSV file by trying numeric formats and each order of day, month and
+ * year on the sample. */
 #include "csv/csv_time_format.h"
 
 #include <inttypes.h>
@@ -11,7 +13,7 @@
 enum {
     SERIAL_1970 = 25569,
     SERIAL_2100 = 73051,
-    SERIAL_DECIMALS = 5, /* with so many, a fraction of a day can name a second */
+    SERIAL_DECIMALS = 5, /* decimals that a fraction of a day needs to resolve one second */
 };
 
 static const struct time_format automatic = {.kind = TIME_AUTO};
@@ -88,10 +90,10 @@ enum csv_time_look csv_time_format_look(const struct time_format *given, struct 
 struct numbers {
     size_t count;
     size_t recent, serials, years;
-    size_t dates;      /* 20260314 and 20260314100000 */
-    size_t date_hours; /* 2026031410 */
+    size_t dates;      /* numbers that look like 20260314 or 20260314100000 */
+    size_t date_hours; /* numbers that look like a date and hour: 2026031410 */
     size_t decimals_max;
-    enum time_kind unit; /* of the first recent one */
+    enum time_kind unit; /* unit of the first plausible epoch time */
     struct bytes example;
     uint64_t line;
 };
@@ -155,15 +157,15 @@ static enum err_code choose_for_numbers(struct csv_time *t, const char *name,
 
 /* --- dates --- */
 
-/* How one order of day, month and year reads the sample. */
+/* The result of parsing the sample with one order of day, month and year. */
 struct reading {
     size_t count;
     size_t open; /* rows in which the order matters */
     bool has_month_name;
     struct calendar_date first;
-    bool same_day; /* all rows have the day and month of the first */
+    bool same_day; /* all rows have the same day and month as the first row */
     bool same_year;
-    size_t row_first; /* that this order reads */
+    size_t row_first; /* the first row that parses in this order */
 };
 
 static struct reading read_in_order(const struct csv_time *t, const struct csv_sample *sample,
@@ -188,8 +190,8 @@ static struct reading read_in_order(const struct csv_time *t, const struct csv_s
     return r;
 }
 
-/* 14/03/26, 15/03/26 and 16/03/26 are hardly March 26 of three years. Yearly figures are
- * dated at the start or the end of a month. */
+/* Whether a date order is implausible because only the year varies. 14/03/26, 15/03/26 and 16/03/26
+ * are hardly March 26 of three years. Real yearly data is dated at the start or end of a month. */
 static bool is_far_fetched(const struct reading *r)
 {
     return r->same_day && !r->same_year && r->first.day > 1 && r->first.day < 28;
@@ -259,7 +261,7 @@ static enum err_code check_rival(const struct csv_time *t, const struct csv_samp
     if (r->count == readings[best].count) {
         size_t row = find_difference(t, sample, best, other);
         if (row == CSV_NO_FIELD && sample->complete) {
-            return ERR_OK; /* 01/01/2026 */
+            return ERR_OK; /* both orders agree on all rows, as on 01/01/2026 */
         }
         size_t rows[2] = {row == CSV_NO_FIELD ? r->row_first : row, r->row_first};
         char joined[CSV_TIME_TEXT_SIZE];
@@ -269,7 +271,8 @@ static enum err_code check_rival(const struct csv_time *t, const struct csv_samp
         }
         return refuse_orders(t, sample, orders, rows, e);
     }
-    size_t rows[2] = {CSV_NO_FIELD, CSV_NO_FIELD}; /* that only one of the two reads */
+    /* For each order, a row that only it can parse. */
+    size_t rows[2] = {CSV_NO_FIELD, CSV_NO_FIELD};
     for (size_t i = sample->count; i-- > 0;) {
         char joined[CSV_TIME_TEXT_SIZE];
         struct bytes text = csv_time_text(t, &sample->records[i], joined);
@@ -361,7 +364,8 @@ static bool has_time(const struct csv_record *row, void *context)
     int64_t time = 0;
     enum err_code code = time_text_parse(&t->format, text, digits, &time, NULL);
     if (code != ERR_INVALID && code != ERR_RANGE && c->sets_precision && digits > t->precision) {
-        t->precision = digits; /* not for the year 9999, which has no nanoseconds */
+        /* Out-of-range times, such as the year 9999 in nanoseconds, do not raise the precision. */
+        t->precision = digits;
     }
     struct err *why = code == ERR_INVALID ? &c->first_unread : NULL;
     if (code == ERR_STATE && !t->by_order) {

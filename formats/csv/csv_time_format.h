@@ -14,7 +14,7 @@
 #include "csv/csv_sample.h"
 #include "csv/csv_time.h"
 
-/* What one cell may be. */
+/* What kind of time a cell looks like. */
 enum csv_time_look {
     CSV_LOOKS_OTHER,
     CSV_LOOKS_NUMBER, /* a time only if the user or the field's name says so */

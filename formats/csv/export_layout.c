@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the pieces of an export, and maps table names to safe directory names. */
 #include "csv/export_layout.h"
 
 #include <inttypes.h>

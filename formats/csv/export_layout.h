@@ -35,15 +35,16 @@ struct export_piece {
 };
 
 void export_piece_put(struct buf *out, struct export_piece piece);
-/* False: the input has ended, or it is malformed and the cursor is bad. A path is not empty, has
- * no zero byte and is shorter than IO_PATH_MAX. */
+/* Decodes the next piece. False: the input has ended, or it is malformed and the cursor is bad. A
+ * path is not empty, has no zero byte and is shorter than IO_PATH_MAX. */
 bool export_piece_next(struct cursor *in, struct export_piece *out);
 
-/* "public/TABLE". A slash, a percent sign and a leading dot are written as %XX. A name that is
- * then too long ends with a hash. Different tables get different directories. */
+/* Writes a table's directory name, "public/TABLE". A slash, a percent sign and a leading dot are
+ * written as %XX. A name that is then too long ends with a hash. Different tables get different
+ * directories. */
 void export_table_dir(const char *table, char out[EXPORT_TABLE_DIR_SIZE]);
-/* Also escapes the characters by which readers of Parquet would take the name for a pattern, or for
- * the value of a column, as in "a=b". */
+/* Like export_table_dir(), but also escapes the characters that Parquet readers treat as a glob
+ * pattern or as a partition value, as in "a=b". */
 void export_parquet_table_dir(const char *table, char out[EXPORT_TABLE_DIR_SIZE]);
 /* Whether an import reads a file of that name when it is given the directory. */
 bool export_is_data_name(const char *name);

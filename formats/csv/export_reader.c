@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Lists the files of an export in import order, and streams them in pieces. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier): strverscmp */
 #endif
@@ -14,7 +15,7 @@ enum { ORDER_SIZE_MAX = 16 * 1024 * 1024 };
 struct export_reader {
     struct confined_dir dir;
     char path[IO_PATH_MAX];
-    char **names; /* relative to 'path' */
+    char **names; /* the files to read, relative to 'path' */
     size_t count;
     size_t capacity;
     uint64_t size;
@@ -116,7 +117,7 @@ static enum err_code read_order(const struct export_reader *r, struct buf *out, 
     return code;
 }
 
-/* Marks the name as added. */
+/* Adds the data files of a table's directory, unless *is_added is already set, and sets it. */
 static enum err_code add_table(struct export_reader *r, const struct io_name *name, bool *is_added,
                                struct err *e)
 {
@@ -129,7 +130,7 @@ static enum err_code add_table(struct export_reader *r, const struct io_name *na
     return code == ERR_OK ? add_data(r, dir, e) : code;
 }
 
-/* NULL: the line names none of the directories. */
+/* Returns the table directory that a line of order.txt names, or NULL. */
 static const struct io_name *find_table(const struct io_name *names, size_t count, const char *line,
                                         size_t size)
 {

@@ -15,11 +15,11 @@ struct export_reader;
  * is nothing to import. ERR_STATE: the export is incomplete. */
 MUST_CHECK enum err_code export_reader_open(struct confined_dir dir, const char *path,
                                             struct export_reader **out, struct err *e);
-void export_reader_close(struct export_reader *r); /* NULL is fine */
+void export_reader_close(struct export_reader *r); /* accepts NULL */
 
 /* The directory to which the paths of the pieces are relative. */
 const char *export_reader_dir(const struct export_reader *r);
-uint64_t export_reader_size(const struct export_reader *r); /* of all files */
+uint64_t export_reader_size(const struct export_reader *r); /* total bytes of all files */
 
 /* The piece is valid until the next call. After the last one, its kind is EXPORT_END. */
 MUST_CHECK enum err_code export_reader_next(struct export_reader *r, struct export_piece *out,

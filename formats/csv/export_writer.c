@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes the files of an export to a directory or an object store, and removes them if the export
+ * is not finished. */
 #include "csv/export_writer.h"
 
 #include <inttypes.h>
@@ -13,13 +15,13 @@ enum { SPACE_CHECK_SIZE = 16 * LIMIT_MIB };
 struct export_writer {
     struct export_writer_options options;
     char path[IO_PATH_MAX];
-    char **made; /* the files and directories below 'path', parents first */
+    char **made; /* the files and directories created below 'path', parents first */
     size_t made_count;
     size_t made_capacity;
-    char dir[IO_PATH_MAX]; /* of the current file, relative to the export */
+    char dir[IO_PATH_MAX]; /* the current file's directory, relative to the export */
     struct file *file;
     uint64_t file_size;
-    uint64_t unchecked_size; /* written since the last look at the free space */
+    uint64_t unchecked_size; /* bytes written since the last check of the free space */
     bool finished;
 };
 
@@ -38,8 +40,8 @@ static void remember(struct export_writer *w, const char *path)
     w->made[w->made_count++] = mem_strdup(path);
 }
 
-/* Dropping the cache starts the write-back, so that the syncs at the end find little to do. An
- * object exists only after its own sync. */
+/* Closes the current file. For a local file, dropping the page cache starts write-back, which
+ * shortens the final syncs. In an object store, the sync is what creates the object. */
 static enum err_code end_file(struct export_writer *w, struct err *e)
 {
     enum err_code code = ERR_OK;
@@ -154,7 +156,7 @@ bool export_writer_discard(struct export_writer *w)
     bool removes = !keeps;
     while (w->made_count > 0) {
         char *path = w->made[--w->made_count];
-        /* The marker goes last, and stays if anything else does. */
+        /* The file "incomplete" is removed last, and stays if any other removal fails. */
         removes = removes && confined_dir_remove(w->options.dir, path, NULL) == ERR_OK;
         mem_free(path);
     }

@@ -19,18 +19,18 @@ struct export_writer;
 
 struct export_writer_options {
     struct confined_dir dir; /* its root must outlive the writer */
-    const char *path;        /* of the export's directory, which is created if it is missing */
-    bool adds;               /* the files join an existing export, and always stay */
-    uint64_t free_size_min;  /* writing stops before the file system has less free space */
+    const char *path;        /* the export's directory, which is created if it is missing */
+    bool adds;               /* add files to an existing export, and keep them after a failure */
+    uint64_t free_size_min;  /* bytes that must stay free on the file system */
 };
 
 /* ERR_EXISTS: the directory of a new export is not empty. */
 MUST_CHECK enum err_code export_writer_open(const struct export_writer_options *options,
                                             struct export_writer **out, struct err *e);
 /* Removes the files of an unfinished export now; only close may follow. False: some could not be
- * removed, and EXPORT_LEFT_FILES tells the user so. NULL is fine. */
+ * removed, and EXPORT_LEFT_FILES tells the user so. 'w' may be NULL. */
 bool export_writer_discard(struct export_writer *w);
-void export_writer_close(struct export_writer *w); /* NULL is fine */
+void export_writer_close(struct export_writer *w); /* accepts NULL */
 
 MUST_CHECK enum err_code export_writer_put(struct export_writer *w, struct export_piece piece,
                                            struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses and validates the values of CSV rows against the table's types, and encodes them in a
+ * write request. */
 #include "csv/import_batch.h"
 
 #include <inttypes.h>
@@ -23,12 +25,12 @@
 _Static_assert(IMPORT_BATCH_SIZE_MAX + CSV_RECORD_SIZE_MAX < LIMIT_MESSAGE_SIZE_MAX,
                "a batch that takes one more record, however long, fits in a message");
 
-/* A value of the record that is being looked at. */
+/* A parsed value of the current record. */
 struct value {
     bool null;
-    uint64_t bits;      /* numbers and bools */
-    unsigned precision; /* of a time */
-    struct bytes text;  /* as in the file */
+    uint64_t bits;      /* the binary value of a number, bool or time */
+    unsigned precision; /* for a time: fractional digits of a second */
+    struct bytes text;  /* the field's text in the file */
 };
 
 struct import_batch {
@@ -37,12 +39,12 @@ struct import_batch {
     struct import_part part;
     struct write_builder rows; /* the time, then the columns of the plan */
     struct value *values;      /* scratch: columns, then tags */
-    struct buf scratch;        /* of one value */
-    struct buf text_rows;      /* instead of 'rows', if the plan says so */
-    uint64_t *lines;           /* of each text row */
+    struct buf scratch;        /* buffer for one value */
+    struct buf text_rows;      /* used instead of 'rows' if plan->as_text */
+    uint64_t *lines;           /* input line number of each text row */
     uint64_t *row_hashes;
-    uint64_t *series_hashes; /* of each row; when the plan has other tags */
-    struct buf body;         /* of the part */
+    uint64_t *series_hashes; /* one per row; only if the table has non-primary tags */
+    struct buf body;         /* the storage of part.message */
 };
 
 struct import_batch *import_batch_open(const struct import_plan *plan, size_t rows_max)
@@ -52,7 +54,8 @@ struct import_batch *import_batch_open(const struct import_plan *plan, size_t ro
     struct import_batch *b = mem_zalloc(sizeof *b);
     b->plan = plan;
     b->rows_max = rows_max;
-    if (plan->as_text && rows_max > LINE_REFUSALS_MAX) { /* the node names no more refused rows */
+    /* A response lists at most this many rejected rows. */
+    if (plan->as_text && rows_max > LINE_REFUSALS_MAX) {
         b->rows_max = LINE_REFUSALS_MAX;
     }
     write_builder_init(&b->rows, 1 + plan->column_count);
@@ -128,7 +131,7 @@ static enum err_code check_text(struct bytes text, const struct import_column *c
     return ERR_OK;
 }
 
-/* The text of bytes stays what it is until it is encoded; here it is only checked. */
+/* Validates the hex text of a bytes value. The value stays in hex until the row is encoded. */
 static enum err_code check_bytes(struct bytes text, const struct import_column *c, const char *kind,
                                  struct err *e)
 {
@@ -143,7 +146,8 @@ static enum err_code check_bytes(struct bytes text, const struct import_column *
     return code;
 }
 
-/* A number or a bool. False: it is none. */
+/* Parses a number or bool into its binary form. Returns false if the text is invalid for the
+ * type. */
 static bool read_word(struct bytes text, enum value_type type, uint64_t *bits)
 {
     int64_t whole = 0;
@@ -171,8 +175,8 @@ static bool read_word(struct bytes text, enum value_type type, uint64_t *bits)
     return good && value_word_is_valid(type, *bits);
 }
 
-/* A tag is text to the node, and a time in it a number in the table's unit: so it is
- * written in an export, whatever the form of the others. */
+/* Reads a timestamp tag that is a plain integer in the table's unit, unless the user gave an epoch
+ * unit. An export writes such tags that way, whatever the format of its other times. */
 static bool is_tag_number(const struct import_plan *p, const struct import_column *c,
                           struct bytes text, int64_t *time)
 {
@@ -181,7 +185,7 @@ static bool is_tag_number(const struct import_plan *p, const struct import_colum
     return c->tag && c->form == IMPORT_STORED && !unit_is_said && value_text_int64(text, time);
 }
 
-/* Dates in further columns may be spelled like those of the time column. */
+/* Tries to parse another column's time in the format that was detected for the time column. */
 static bool is_like_time_column(const struct import_plan *p, const struct value *v, int64_t *time)
 {
     return p->time_format_detected.kind >= TIME_YMD &&
@@ -193,8 +197,8 @@ static bool is_infinity(struct bytes text)
     return ascii_is_word(text, "infinity") || ascii_is_word(text, "-infinity");
 }
 
-/* Each column of an ordinary table has its own precision, to which the node rounds. So has a date
- * or a timestamp without zone in any table. */
+/* Parses a time value. Columns of an ordinary table, and dates and timestamps without a zone in any
+ * table, have their own precision. The node rounds to it. */
 static enum err_code read_time(const struct import_plan *p, const struct import_column *c,
                                struct value *v, struct err *e)
 {
@@ -237,7 +241,8 @@ static enum err_code read_text(const struct import_plan *p, struct bytes text,
                    c->name);
 }
 
-/* A field without anything is no value; "" is an empty text. */
+/* Reads a column's value from a record. An empty field is null, and a quoted "" is an empty
+ * string. */
 static enum err_code read_value(const struct import_plan *p, const struct csv_record *record,
                                 const struct import_column *c, const char *kind, struct value *out,
                                 struct err *e)
@@ -263,7 +268,8 @@ static enum err_code read_value(const struct import_plan *p, const struct csv_re
     return ERR_OK;
 }
 
-/* No two texts may mean the same series, and NaN is no name: finite numbers only. */
+/* Requires a floating-point tag to be finite. A series needs one unambiguous key, which NaN cannot
+ * give. */
 static enum err_code check_tag(const struct import_column *c, const struct value *v, struct err *e)
 {
     double real = 0;
@@ -299,8 +305,8 @@ static enum err_code read_record(struct import_batch *b, const struct csv_record
 
 /* --- series --- */
 
-/* A tag's value in the one form that the key and the request have; -0 and 0 are one to the
- * node. */
+/* Returns a tag's value as canonical text, for both the series hash and the request. -0 becomes 0,
+ * because the node treats them as equal. */
 static struct bytes tag_text(const struct import_column *c, const struct value *v,
                              char number[DIGITS_SIZE])
 {
@@ -329,7 +335,7 @@ static struct bytes tag_text(const struct import_column *c, const struct value *
     return bytes_str(number);
 }
 
-/* Digits of bytes may be written either way. */
+/* Lowercases hex digits, so that equal bytes have equal text. */
 static void lower_digits(uint8_t *text, size_t size)
 {
     for (size_t i = 0; i < size; i++) {
@@ -337,7 +343,7 @@ static void lower_digits(uint8_t *text, size_t size)
     }
 }
 
-/* Returns a hash of the primary tags, which stand first. */
+/* Adds the row's tags to the request. Returns a hash of the primary tags, which come first. */
 static uint64_t put_tags(struct import_batch *b)
 {
     const struct import_plan *p = b->plan;
@@ -366,7 +372,7 @@ static uint64_t put_tags(struct import_batch *b)
 
 /* --- text rows --- */
 
-/* NULL: a date has a time of day. */
+/* Formats a time for a text row. Returns NULL on overflow, or if a date has a time of day. */
 static const char *time_text(const struct import_plan *p, enum import_form form,
                              const struct value *v, char dst[UTC_TEXT_SIZE])
 {
@@ -406,7 +412,7 @@ static enum err_code put_text(struct import_batch *b, const struct import_column
     return ERR_OK;
 }
 
-/* The columns, the tags and then the time, if there is one. */
+/* Appends a text row: the columns, the tags, and then the time if there is one. */
 static enum err_code put_text_row(struct import_batch *b, int64_t time, struct err *e)
 {
     const struct import_plan *p = b->plan;
@@ -503,7 +509,7 @@ enum err_code import_batch_add(struct import_batch *b, const struct csv_record *
         b->series_hashes[place] = primary_hash;
     }
     if (b->plan->as_text) {
-        write_builder_drop_row(&b->rows); /* its tags were only hashed */
+        write_builder_drop_row(&b->rows); /* the builder was used only to hash the tags */
         b->lines[place] = record->line;
         if (put_text_row(b, time, e) != ERR_OK) {
             return e->code;
@@ -527,7 +533,8 @@ size_t import_batch_rows(const struct import_batch *b)
 bool import_batch_is_full(const struct import_batch *b)
 {
     size_t size = write_builder_size(&b->rows) + b->text_rows.size;
-    /* The node takes room for eight rows of all columns for each series, and refuses too much. */
+    /* Estimate the node's memory for the request. It allocates eight rows of all columns for each
+     * series, and rejects a write that needs too much. */
     uint64_t memory = (uint64_t)b->part.row_count * b->plan->table_column_count * 9 * 9;
     return b->part.row_count == b->rows_max || size >= IMPORT_BATCH_SIZE_MAX ||
            memory >= LIMIT_WRITE_MEMORY_SIZE_MAX / 2;

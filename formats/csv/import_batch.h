@@ -18,36 +18,39 @@
 #include "csv/csv_reader.h"
 #include "csv/import_plan.h"
 
-enum { IMPORT_BATCH_SIZE_MAX = 512 * LIMIT_KIB }; /* a batch that large takes no more rows */
+enum { IMPORT_BATCH_SIZE_MAX = 512 * LIMIT_KIB }; /* a batch of this size accepts no more rows */
 
-/* One request. Of lines, only the message and the first line are known. */
+/* One encoded request of an import. For line protocol, only 'message' and 'line_first' are set. */
 struct import_part {
-    struct bytes message; /* without an id */
+    struct bytes message; /* the encoded request, without a request id */
     uint64_t line_first, line_last;
     size_t row_count;
     /* Each array has an item for each row, or is NULL. */
-    const uint64_t *lines;      /* where the node may refuse single rows */
-    const uint64_t *numbers;    /* of records of JSON, in the file */
-    const uint64_t *row_hashes; /* of series and time, where rows replace each other */
-    const uint64_t *keys;       /* as in the client's import_window.h */
+    const uint64_t *lines;      /* input line numbers; set if the node may reject single rows */
+    const uint64_t *numbers;    /* the numbers of the JSON records in the file */
+    const uint64_t *row_hashes; /* hashes of series and time; set if rows replace each other */
+    /* Keys that order overlapping batches; see the client's import_window.h. */
+    const uint64_t *keys;
 };
 
 struct import_batch;
 
-/* Borrows 'plan' for its life. */
+/* The batch borrows 'plan' until it is closed. */
 struct import_batch *import_batch_open(const struct import_plan *plan, size_t rows_max);
-void import_batch_close(struct import_batch *b); /* NULL is fine */
-void import_batch_reset(struct import_batch *b); /* empty again, keeps its memory */
+void import_batch_close(struct import_batch *b); /* accepts NULL */
+void import_batch_reset(struct import_batch *b); /* Empties the batch and keeps its memory. */
 
-/* 'record' has every field that the plan names. ERR_INVALID, ERR_RANGE: the row is refused. */
+/* Adds a row. 'record' must have every field that the plan names. Returns ERR_INVALID or ERR_RANGE
+ * if the row is rejected. */
 MUST_CHECK enum err_code import_batch_add(struct import_batch *b, const struct csv_record *record,
                                           int64_t time, struct err *e);
 
 size_t import_batch_rows(const struct import_batch *b);
 bool import_batch_is_full(const struct import_batch *b);
 
-/* The request of at least one row, valid until the batch changes. Its keys are the hashes of the
- * rows, or those of the series if the first row of a series also sets its other tags. */
+/* Encodes a non-empty batch. The result is valid until the batch changes. Its keys are the row
+ * hashes. With non-primary tags they are the series hashes, because the first row of a series sets
+ * those tags. */
 const struct import_part *import_batch_encode(struct import_batch *b);
 
 #endif

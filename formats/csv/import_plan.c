@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maps CSV fields to the columns and tags of an existing table, or derives a new table's definition
+ * from them. */
 #include "csv/import_plan.h"
 
 #include <string.h>
@@ -68,7 +70,8 @@ static void put_tag(struct buf *out, const char *name, enum value_type type, boo
     wire_end(out, mark);
 }
 
-/* Tags may be null where the sample has them empty, but never all of them. */
+/* Appends the tag definitions. A tag that is empty somewhere in the sample is nullable, unless that
+ * would make all tags nullable. */
 static void put_tags(const struct import_request *r, const struct csv_layout *l, struct buf *out)
 {
     bool some_not_null = r->constant_count > 0;
@@ -118,7 +121,7 @@ enum err_code import_guess_table(const struct import_request *request,
 
 /* --- a plan for a table --- */
 
-/* PostgreSQL's. */
+/* PostgreSQL's type OIDs. */
 enum { OID_CHAR = 1042, OID_DATE = 1082, OID_TIMESTAMP = 1114, OID_NUMERIC = 1700 };
 
 static enum import_form form_of(uint32_t oid)
@@ -137,7 +140,8 @@ static enum value_type type_of(Tidemark__V1__Type stored, uint32_t oid)
     return form_of(oid) == IMPORT_SQL_TEXT ? VALUE_STRING : VALUE_TIMESTAMP;
 }
 
-/* The time of a hypertable may be an integer, which is read like any other. */
+/* Whether the table's time column is a timestamp. An integer time of a hypertable is read like any
+ * other integer column. */
 static bool has_time(const Tidemark__V1__TableDefinition *t)
 {
     return table_has_time(t) &&
@@ -154,7 +158,8 @@ static enum err_code precision_of(const Tidemark__V1__TableDefinition *t, unsign
     return ERR_OK;
 }
 
-/* A numeric is cleaned like a double, which keeps all its digits. */
+/* Describes a column to the CSV reader. A numeric is declared as a double, whose normalization is
+ * textual and keeps all digits. */
 static struct csv_target target_of(const char *name, Tidemark__V1__Type stored, uint32_t oid,
                                    const char *sql_type, bool tag)
 {
@@ -263,7 +268,7 @@ static enum err_code plan_tag(struct import_plan *p, const struct import_request
     }
     bool given = field != IMPORT_NO_FIELD || constant != NULL;
     if (!given && tag->has_default) {
-        p->adds_rows = p->adds_rows || tag->primary; /* each row may get another value */
+        p->adds_rows = p->adds_rows || tag->primary; /* the default may differ for each row */
         return ERR_OK;
     }
     if (!given && tag->not_null) {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A bounded set of 64-bit row hashes, with open addressing and linear probing. */
 #include "csv/row_set.h"
 
 #include "base/check.h"

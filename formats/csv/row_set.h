@@ -16,18 +16,19 @@
 enum { ROW_SET_MAX = 16 * 1024 * 1024 }; /* 256 MiB of memory */
 
 struct row_set {
-    uint64_t *slots;   /* owned; 0: free */
+    uint64_t *slots;   /* owned hash table; 0 marks a free slot */
     size_t slot_count; /* a power of two, or 0 */
     size_t count;
-    bool has_zero; /* the hash 0 can't stand in a slot */
+    bool has_zero; /* the set contains the hash 0, which a slot cannot hold */
     bool full;
 };
 
-void row_set_deinit(struct row_set *s); /* a set of zeros is empty and ready */
-/* At most count_max different rows: ROW_SET_MAX, but for tests. */
+void row_set_deinit(struct row_set *s); /* A zeroed struct is a valid empty set. */
+/* Adds a row's hash. The set stops counting beyond 'count_max' distinct rows, which is ROW_SET_MAX
+ * except in tests. */
 void row_set_add(struct row_set *s, uint64_t hash, size_t count_max);
-void row_set_give_up(struct row_set *s); /* as if there were too many */
-/* False: there were too many to count. */
+void row_set_give_up(struct row_set *s); /* Stops counting, and makes the count unknown. */
+/* Gives the number of distinct rows. Returns false if it is unknown. */
 bool row_set_count(const struct row_set *s, uint64_t *count);
 
 #endif

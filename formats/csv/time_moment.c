@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Three parsers from text to calendar fields: RFC 3339, strptime-style patterns, and common written
+ * forms. */
 #include "csv/time_moment.h"
 
 #include <strings.h>
@@ -15,15 +17,15 @@ struct reader {
     size_t at;
     enum half_day half;
     unsigned day_of_year; /* from 1; 0: not given */
-    char *pattern;        /* NULL: nobody wants it */
+    char *pattern;        /* receives a pattern that describes the text; may be NULL */
     size_t pattern_size;
 };
 
 /* One of the three parts of a written date. */
 struct token {
     unsigned value;
-    size_t digits; /* 0: the name of a month */
-    size_t place;  /* of its directive's letter in the pattern */
+    size_t digits; /* number of digits; 0: the token is a month name */
+    size_t place;  /* offset of the token's directive letter in the pattern */
 };
 
 static const struct time_moment epoch = {.date = {1970, 1, 1}};
@@ -62,7 +64,7 @@ static bool take_word(struct reader *r, const char *word)
     return true;
 }
 
-/* Newer locale data puts a no-break space before AM and PM. */
+/* Consumes a blank or a no-break space, which newer locale data puts before AM and PM. */
 static bool take_blank(struct reader *r)
 {
     return take(r, ' ') ||
@@ -78,7 +80,7 @@ static size_t digits_ahead(const struct reader *r)
     return count;
 }
 
-/* Between min and max digits. */
+/* Reads a number of 'min' to 'max' digits. */
 static inline bool take_number(struct reader *r, size_t min, size_t max, unsigned *out)
 {
     unsigned v = 0;
@@ -91,7 +93,7 @@ static inline bool take_number(struct reader *r, size_t min, size_t max, unsigne
     return count >= min;
 }
 
-/* From 'min' to two digits. */
+/* Reads a number of 'min' to two digits, which must lie in low..high. */
 static inline bool take_part(struct reader *r, size_t min, unsigned low, unsigned high,
                              unsigned *out)
 {
@@ -119,7 +121,7 @@ static bool take_date(struct reader *r, size_t min, struct time_moment *m)
            take(r, '-') && take_part(r, min, 1, 31, &m->date.day);
 }
 
-/* Digits of a second. Those after the ninth must be zero. */
+/* Reads fractional seconds. Digits after the ninth must be zero. */
 static bool take_fraction(struct reader *r, struct time_moment *m)
 {
     uint32_t unit = 1000 * 1000 * 1000;
@@ -158,7 +160,8 @@ static bool take_offset(struct reader *r, struct time_moment *m)
     return true;
 }
 
-/* Other abbreviations are not read: CST, for example, names several zones. */
+/* Consumes "UTC" or "GMT". Other zone abbreviations are ambiguous: CST, for example, names several
+ * zones. */
 static bool take_utc(struct reader *r, struct time_moment *m)
 {
     bool found = take_word(r, "utc") || take_word(r, "gmt");
@@ -166,7 +169,8 @@ static bool take_utc(struct reader *r, struct time_moment *m)
     return found;
 }
 
-/* A name in full, or its first three letters ("Sept" too). *out counts from 1. */
+/* Reads a month or weekday name in full, or its first three letters ("Sept" too). *out counts from
+ * 1. */
 static bool take_name(struct reader *r, const char *const *names, unsigned count, unsigned *out)
 {
     if (!ascii_is_letter(peek(r, 0)) || r->size - r->at < 3) {
@@ -194,7 +198,7 @@ static bool take_half_day(struct reader *r)
     return r->half != HALF_NONE;
 }
 
-/* Applies what needs more than one field. */
+/* Checks that all text was read, and applies AM/PM and the day of the year. */
 static bool finish(const struct reader *r, struct time_moment *m)
 {
     if (r->at != r->size || (r->half != HALF_NONE && m->hour > 12)) {
@@ -236,7 +240,7 @@ bool time_moment_rfc3339(struct bytes text, struct time_moment *out)
         (!take_part(r, 2, 0, 60, &out->second) || (take(r, '.') && !take_fraction(r, out)))) {
         return false;
     }
-    (void)take(r, ' '); /* "14:30:00 +0100" */
+    (void)take(r, ' '); /* allow a blank before the offset: "14:30:00 +0100" */
     return r->at == r->size || (take_offset(r, out) && r->at == r->size);
 }
 
@@ -342,7 +346,8 @@ static void redescribe(const struct reader *r, size_t place, char letter)
     }
 }
 
-/* At most one of 'signs', then any blanks. False: neither is there. */
+/* Consumes at most one of the separators in 'signs', then any blanks. Returns false if nothing was
+ * consumed. */
 static bool take_gap(struct reader *r, const char *signs)
 {
     size_t start = r->at;
@@ -400,7 +405,7 @@ static bool order_date(const struct reader *r, enum time_order order, const stru
                                    : set_date(r, &t[2], &t[0], &t[1], m);
 }
 
-/* 1030 or 103000. */
+/* Reads a time of day without separators: 1030 or 103000. */
 static bool take_compact_clock(struct reader *r, size_t digits, struct time_moment *m)
 {
     describe(r, digits == 6 ? "%H%M%S" : "%H%M");
@@ -408,13 +413,14 @@ static bool take_compact_clock(struct reader *r, size_t digits, struct time_mome
            (digits == 4 || take_part(r, 2, 0, 60, &m->second));
 }
 
-/* Some locales write 18.30.00. Without the seconds, that would be a number. */
+/* Returns the separator in a time of day. Some locales write 18.30.00. A point counts only with
+ * seconds, because 18.30 is a number. */
 static char clock_sign(const struct reader *r, size_t digits)
 {
     return peek(r, digits) == '.' && peek(r, digits + 3) == '.' ? '.' : ':';
 }
 
-/* The minutes and any seconds after the hour. */
+/* Reads the minutes and any seconds after the hour. */
 static bool take_minutes(struct reader *r, char sign, bool *seconds, struct time_moment *m)
 {
     describe(r, sign == ':' ? ":%M" : ".%M");
@@ -458,7 +464,7 @@ static bool take_clock(struct reader *r, struct time_moment *m)
     return compact || minutes || r->half != HALF_NONE;
 }
 
-/* "Z", "+01:00", "UTC", "GMT+0100", "+0000 UTC", or nothing. */
+/* Reads an optional zone: "Z", "+01:00", "UTC", "GMT+0100" or "+0000 UTC". */
 static bool take_zone(struct reader *r, struct time_moment *m)
 {
     describe(r, take_utc(r, m) ? "%Z" : "");
@@ -480,7 +486,7 @@ static bool take_clock_after_date(struct reader *r, struct time_moment *m)
     return r->at == r->size || (take_gap(r, "Tt,:_") && take_clock(r, m) && take_zone(r, m));
 }
 
-/* 20260314, 202603141000, 20260314100000, 20260314T100000Z. */
+/* Reads a date without separators: 20260314, 202603141000, 20260314100000 or 20260314T100000Z. */
 static bool take_compact(struct reader *r, size_t digits, struct time_moment *m)
 {
     unsigned year = 0;
@@ -508,7 +514,7 @@ static bool take_written(struct reader *r, enum time_order order, struct time_mo
         return false;
     }
     bool named = t[0].digits == 0 || t[1].digits == 0;
-    if (r->at == r->size) { /* a month: 2026-03, Mar 2026 */
+    if (r->at == r->size) { /* only a year and month: 2026-03, Mar 2026 */
         struct token first = {.value = 1, .digits = 1, .place = SIZE_MAX};
         size_t year = t[0].digits == 4 ? 0 : 1;
         return t[year].digits == 4 && (named || (t[1 - year].digits == 2 && sign != '.')) &&

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts epoch numbers, spreadsheet serials and calendar dates to timestamps of a given
+ * precision, with time zones and overflow checks. */
 #include "csv/time_text.h"
 
 #include <stdbool.h>
@@ -32,7 +34,8 @@ static enum err_code scale(int64_t seconds, uint32_t nanos, unsigned precision, 
                        precision);
     }
     int64_t rest = nanos / unit;
-    if (seconds < 0 && rest > 0) { /* towards zero first, or the lowest times overflow */
+    /* Round the seconds toward zero, or the earliest times would overflow. */
+    if (seconds < 0 && rest > 0) {
         seconds++;
         rest -= scales[precision];
     }
@@ -45,7 +48,7 @@ static enum err_code scale(int64_t seconds, uint32_t nanos, unsigned precision, 
     return ERR_OK;
 }
 
-/* *seconds is a local time before, and UTC afterwards. */
+/* Converts *seconds from local time to UTC. */
 static enum err_code from_local(const struct time_format *format, int64_t *seconds, struct err *e)
 {
     struct time_zone_utc utc = time_zone_to_utc(format->zone, *seconds);
@@ -74,7 +77,7 @@ static enum err_code from_moment(const struct time_format *format, const struct 
     return scale(seconds, m->nanos, precision, out, e);
 }
 
-/* Digits of a second of each epoch_ kind. */
+/* Returns the fractional digits of an epoch unit: 0, 3, 6 or 9. */
 static unsigned kind_digits(enum time_kind kind)
 {
     CHECK(kind >= TIME_EPOCH_S);
@@ -82,7 +85,8 @@ static unsigned kind_digits(enum time_kind kind)
     return (unsigned)(kind - TIME_EPOCH_S) * 3;
 }
 
-/* Seconds until the year 5138; then each unit has as much room again. */
+/* Infers an epoch time's unit from its magnitude: the coarsest unit that puts it before the year
+ * 5138. */
 static enum time_kind guess_epoch(int64_t v)
 {
     uint64_t size = v < 0 ? 0 - (uint64_t)v : (uint64_t)v;
@@ -156,8 +160,9 @@ static bool read_fraction(struct bytes fraction, size_t count, int64_t *out)
     return exact;
 }
 
-/* A fraction of a day is rarely exact. It means the whole second that rounds to the digits
- * written, if there is one, and otherwise the nearest millisecond. */
+/* Parses a spreadsheet's serial date. A fraction of a day is rarely exact. It means the whole
+ * second that rounds to the digits written, if there is one, and otherwise the nearest
+ * millisecond. */
 static bool read_serial(struct bytes text, struct time_moment *out)
 {
     enum { DIGITS = 11 };
@@ -171,11 +176,11 @@ static bool read_serial(struct bytes text, struct time_moment *out)
         return false;
     }
     (void)read_fraction(fraction, DIGITS, &part);
-    int64_t step = 1; /* of the last digit written */
+    int64_t step = 1; /* the weight of the last digit written */
     for (size_t i = fraction.size; i < DIGITS; i++) {
         step *= 10;
     }
-    int64_t exact = part * CALENDAR_DAY_S; /* seconds, times 'one' */
+    int64_t exact = part * CALENDAR_DAY_S; /* seconds of the day, scaled by 'one' */
     int64_t seconds = (exact + one / 2) / one;
     int64_t distance = exact > seconds * one ? exact - seconds * one : seconds * one - exact;
     int64_t ms = 2 * distance <= step * CALENDAR_DAY_S ? seconds * 1000
@@ -206,8 +211,8 @@ static bool read_moment(const struct time_format *format, struct bytes text,
     return time_moment_written((enum time_order)(format->kind - TIME_YMD), text, out, NULL);
 }
 
-/* 20260101: a date to people, an hour of August 1970 to us; and so with the time of day behind
- * it. 'date' gets how to write it. */
+/* Whether an integer could be a date without separators, with or without a time of day. As epoch
+ * seconds, 20260101 would fall in August 1970. 'date' gets the unambiguous spelling. */
 static bool may_be_date(const struct time_format *format, struct bytes text, char date[DATE_SIZE])
 {
     static const uint8_t places[] = {0, 1, 2, 3, 5, 6, 8, 9, 11, 12, 14, 15, 17, 18, 20, 21, 22};
@@ -280,7 +285,7 @@ unsigned time_text_digits(const struct time_format *format, struct bytes text)
     if (is_epoch(format, text)) {
         bool guess = format->kind == TIME_AUTO;
         if (guess && !value_text_int64(text, &v)) {
-            return 0; /* it is no time */
+            return 0; /* not a valid time */
         }
         struct bytes whole;
         struct bytes fraction;

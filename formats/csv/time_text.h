@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads times. A time is a number of units since 1970 UTC; the
- * precision of a table says which: 0 seconds, 3 milli-, 6 micro-, 9 nanoseconds.
+/* Reads times. A time is a number of units since 1970 UTC; the precision of a table says which: 0
+ * seconds, 3 milli-, 6 micro-, 9 nanoseconds.
  *
  *   auto      a whole number: seconds, or milli-, micro-, nanoseconds, by its size;
- *             else as rfc3339. What may be a date without its signs, 20260101 or
+ *             else as rfc3339. What may be a date without separators, 20260101 or
  *             20260101143000, is refused
  *   epoch_s, epoch_ms, epoch_us, epoch_ns    a number in that unit; it may have a fraction
  *   rfc3339   2014-02-14T14:30:00.5+01:00; a blank for the T, no seconds, no time
@@ -14,9 +14,9 @@
  *
  * A date without an offset is local time in the format's zone, which is UTC by default.
  *
- * Years may have a sign and more than four digits, so that every time that can be
- * stored can be printed and read back. A time finer than the precision is
- * refused, never rounded: rounding could make two rows one. */
+ * Years may have a sign and more than four digits, so that every time that can be stored can be
+ * printed and read back. A time finer than the precision is refused, never rounded: rounding could
+ * merge two distinct rows. */
 #ifndef TIDEMARK_CSV_TIME_TEXT_H
 #define TIDEMARK_CSV_TIME_TEXT_H
 
@@ -38,7 +38,7 @@ enum time_kind {
     TIME_EPOCH_US,
     TIME_EPOCH_NS,
     TIME_RFC3339,
-    TIME_YMD, /* these three are in the order of enum time_order */
+    TIME_YMD, /* YMD, DMY and MDY are in the order of enum time_order */
     TIME_DMY,
     TIME_MDY,
     TIME_SERIAL,
@@ -51,31 +51,36 @@ enum time_choice { TIME_CHOICE_REFUSE, TIME_CHOICE_EARLIER, TIME_CHOICE_LATER };
 struct time_format {
     enum time_kind kind;
     char pattern[TIME_TEXT_PATTERN_SIZE];
-    bool short_dates; /* auto: 2026 and 202601 are refused, too; in a file they are small numbers */
+    /* With TIME_AUTO, also reject 2026 and 202601 as ambiguous. Off for files, where they are just
+     * small numbers. */
+    bool short_dates;
     const struct time_zone *zone; /* borrowed; NULL: UTC */
     enum time_choice choice;
 };
 
-/* ERR_INVALID: neither a name of the list above nor a usable pattern. */
+/* Parses a format name, such as "epoch_ms", or a pattern. Returns ERR_INVALID for anything else. */
 MUST_CHECK enum err_code time_text_format(const char *text, struct time_format *out, struct err *e);
 
-/* An IANA name, or an offset such as +02:00. The caller owns *out. Errors as time_zone_open(). */
+/* Opens a time zone by its IANA name, or by an offset such as +02:00. The caller owns *out. Errors
+ * as time_zone_open(). */
 MUST_CHECK enum err_code time_text_open_zone(struct io *io, const char *name,
                                              struct time_zone **out, struct err *e);
 
 /* The text that time_text_format() reads as this format. */
 const char *time_text_format_name(const struct time_format *format);
 
-/* ERR_INVALID: not such a time; ERR_RANGE: it can't be held, or is finer than the
- * precision; ERR_STATE: a clock change skips or repeats it, and the choice is to refuse. */
+/* Parses a time into units of 'precision'. ERR_INVALID: it does not match the format. ERR_RANGE: it
+ * is out of range, or finer than the precision. ERR_STATE: a clock change skips or repeats it, and
+ * the choice is TIME_CHOICE_REFUSE. */
 MUST_CHECK enum err_code time_text_parse(const struct time_format *format, struct bytes text,
                                          unsigned precision, int64_t *out, struct err *e);
 
-/* Digits of a second that the form of such a time has, though they may be zeros: 0, 3, 6 or 9. */
+/* Returns the precision in which a time is written, counting trailing zeros: 0, 3, 6 or 9 digits of
+ * a second. */
 unsigned time_text_digits(const struct time_format *format, struct bytes text);
 
-/* The unit that 'auto' takes a whole number for. TIME_AUTO: the text is none, its unit is said, or
- * it is 0, which has none. */
+/* Returns the epoch unit that the format "auto" infers for an integer. Returns TIME_AUTO for
+ * another format, a non-integer, or 0. */
 enum time_kind time_text_unit(const struct time_format *format, struct bytes text);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Strict, locale-independent parsers for integers, floating-point numbers and type names. */
 #include "csv/value_text.h"
 
 #include <math.h>
@@ -87,8 +88,8 @@ bool value_text_float(struct bytes text, float *out)
     if (!value_text_double(text, &wide)) {
         return false;
     }
-    float v = (float)wide; /* NaN and infinities, as they were written */
-    if (isfinite(wide)) {  /* from the digits: rounded once */
+    float v = (float)wide; /* exact for NaN and the infinities */
+    if (isfinite(wide)) {  /* parse the text again as a float, to avoid double rounding */
         char copy[VALUE_TEXT_NUMBER_SIZE_MAX];
         memcpy(copy, text.data, text.size);
         copy[text.size] = '\0';
@@ -116,5 +117,5 @@ enum value_type value_text_sized_type(struct bytes name, uint32_t *size_max)
         *size_max = (uint32_t)size;
         name = head;
     }
-    return value_type_find(name); /* no type has a parenthesis in its name */
+    return value_type_find(name); /* fails if a malformed size is still attached */
 }

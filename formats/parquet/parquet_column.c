@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Buffers the values of a Parquet column, chooses their encoding, and writes the pages and metadata
+ * of its chunk. */
 #include "parquet/parquet_column.h"
 
 #include <zstd.h>
@@ -8,7 +10,8 @@
 #include "parquet/parquet_statistics.h"
 
 enum { ZSTD_LEVEL = 1, DEFINITION_MASK = 3, STRING_OVERHEAD_SIZE = 16, LENGTH_SIZE = 4 };
-enum { REPEATS_MIN = 4 }; /* of the average floating-point number in a dictionary */
+/* Average occurrences per floating-point value that justify a dictionary. */
+enum { REPEATS_MIN = 4 };
 
 /* The numbers in these enums are those of parquet.thrift. */
 enum encoding { PLAIN = 0, RLE = 3, DELTA_BINARY_PACKED = 5, RLE_DICTIONARY = 8 };
@@ -34,8 +37,8 @@ enum metadata_field {
 struct chunk {
     enum parquet_storage storage;
     enum encoding encoding;
-    struct parquet_words words; /* with a dictionary: the numbers of the values */
-    size_t distinct_count;      /* in the dictionary; 0: there is none */
+    struct parquet_words words; /* the values, or their indexes if there is a dictionary */
+    size_t distinct_count;      /* entries in the dictionary; 0: no dictionary */
     uint64_t offset;
     uint64_t data_offset;
     uint64_t size_raw;
@@ -173,7 +176,7 @@ static void put_values(const struct parquet_column *c, const struct chunk *k, st
         parquet_pack_deltas(words, width_of(k), out);
     } else if (k->storage == PARQUET_AS_BOOLEAN) {
         parquet_pack_bits(words, 1, out);
-    } else if (k->storage == PARQUET_AS_INT32) { /* without the extended sign */
+    } else if (k->storage == PARQUET_AS_INT32) { /* drop the sign extension of the 64-bit words */
         for (size_t i = 0; i < words.count; i++) {
             buf_put_u32(out, (uint32_t)words.items[i]);
         }
@@ -186,7 +189,8 @@ static void put_values(const struct parquet_column *c, const struct chunk *k, st
     }
 }
 
-/* Plain strings are chosen only if they are hardly larger than the dictionary. That bounds a page. */
+/* Writes the string dictionary, unless plain encoding is at most a quarter larger than it. That
+ * rule bounds the size of a page. */
 static void put_distinct_strings(const struct parquet_column *c, struct chunk *k, struct buf *out)
 {
     uint64_t distinct_size = c->strings.values.size + (c->strings.count * LENGTH_SIZE);
@@ -201,8 +205,9 @@ static void put_distinct_strings(const struct parquet_column *c, struct chunk *k
     }
 }
 
-/* Measurements have few digits, so they repeat. Their numbers then spare the compressor most of its
- * work. Returns the memory of k->words, which the caller frees. */
+/* Writes a dictionary of floating-point values if they repeat, as low-precision measurements do.
+ * Indexes compress much faster than the values. Returns the memory for k->words, which the caller
+ * frees. */
 static uint64_t *put_distinct_reals(struct chunk *k, struct buf *out)
 {
     size_t count_max = k->words.count / REPEATS_MIN;
@@ -228,7 +233,8 @@ void parquet_encoder_init(struct parquet_encoder *e, bool compresses)
     CHECK(e->zstd != NULL);
     size_t level = ZSTD_CCtx_setParameter(e->zstd, ZSTD_c_compressionLevel, ZSTD_LEVEL);
     CHECK(ZSTD_isError(level) == 0);
-    /* Few readers verify Parquet's own checksum of a page, but the decompressor verifies this. */
+    /* Enable zstd's checksum, which the decompressor verifies. Few readers verify Parquet's own
+     * page checksum. */
     size_t checksum = ZSTD_CCtx_setParameter(e->zstd, ZSTD_c_checksumFlag, 1);
     CHECK(ZSTD_isError(checksum) == 0);
 }
@@ -282,7 +288,7 @@ static void put_description(const struct parquet_column *c, const struct parquet
 {
     bool has_dictionary = k->encoding == RLE_DICTIONARY;
     thrift_begin(t, THRIFT_ITEM);
-    thrift_put_i64(t, CHUNK_FILE_OFFSET, 0); /* required, but without a meaning */
+    thrift_put_i64(t, CHUNK_FILE_OFFSET, 0); /* required by the format, but unused */
     thrift_begin(t, CHUNK_METADATA);
     thrift_put_i32(t, METADATA_TYPE, k->storage);
     thrift_put_list(t, METADATA_ENCODINGS, THRIFT_I32, has_dictionary ? 3 : 2);
@@ -305,8 +311,8 @@ static void put_description(const struct parquet_column *c, const struct parquet
     thrift_end(t);
 }
 
-/* Memory is kept only if this row group needed it, so that the peaks of different row groups in
- * different columns do not add up. */
+/* Empties the column. Oversized buffers are freed, so that the columns' peaks from different row
+ * groups do not add up. */
 static void clear(struct parquet_column *c)
 {
     if (c->word_capacity / 2 > c->levels.size || c->levels.capacity / 2 > c->levels.size) {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Open-addressing hash tables for Parquet's dictionary encoding of strings and 64-bit words. */
 #include "parquet/parquet_dictionary.h"
 
 #include "base/check.h"
@@ -8,7 +9,7 @@
 enum { SLOT_COUNT_MIN = 16, PROBE_COUNT_MAX = 100 };
 
 struct parquet_entry {
-    uint32_t end; /* of its bytes */
+    uint32_t end; /* offset in 'values' at which the entry's bytes end */
     uint32_t hash;
 };
 
@@ -33,7 +34,7 @@ static void grow(struct parquet_dictionary *d)
         }
         d->slots[slot] = (uint32_t)number + 1;
     }
-    buf_reserve(&d->values, 1); /* an empty value needs an address too */
+    buf_reserve(&d->values, 1); /* so that an empty value has a non-NULL pointer */
 }
 
 size_t parquet_dictionary_add(struct parquet_dictionary *d, struct bytes value)
@@ -74,7 +75,7 @@ size_t parquet_dictionary_memory(const struct parquet_dictionary *d)
            (d->slot_count / 2 * sizeof *d->entries);
 }
 
-/* The hash is weak, so words that collide too often are also given up. */
+/* The hash function is weak, so this also returns 0 after too many collisions. */
 size_t parquet_dictionary_number(struct parquet_words words, size_t count_max, uint64_t *numbers,
                                  uint64_t *distinct)
 {

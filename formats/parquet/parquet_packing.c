@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parquet's integer encoders: bit packing, the RLE and bit-packing hybrid, and
+ * DELTA_BINARY_PACKED. */
 #include "parquet/parquet_packing.h"
 
 #include "base/check.h"
@@ -20,7 +22,7 @@ void parquet_pack_bits(struct parquet_words words, unsigned width, struct buf *o
     buf_reserve(out, size + sizeof(uint64_t));
     uint8_t *at = out->data + out->size;
     uint64_t pending = 0;
-    unsigned used = 0; /* bits of 'pending' */
+    unsigned used = 0; /* number of bits in 'pending' */
     for (size_t i = 0; i < words.count; i++) {
         pending |= words.items[i] << used;
         used += width;
@@ -57,7 +59,7 @@ static void pack_groups(struct parquet_words words, unsigned width, struct buf *
     buf_put_zeros(out, end - out->size);
 }
 
-/* Only the last group may be padded, so a run can begin only after a whole group. */
+/* Only the last bit-packed group may be padded, so a run can begin only after a full group of 8. */
 void parquet_pack_runs(struct parquet_words words, unsigned width, struct buf *out)
 {
     CHECK(width >= 1);

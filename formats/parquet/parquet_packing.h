@@ -13,15 +13,16 @@ struct parquet_words {
 /* The bits that a value needs: 0 to 64. */
 unsigned parquet_width_of(uint64_t value);
 
-/* Appends 'width' bits of each word, and fills the last byte with zeros. The words have no others. */
+/* Appends 'width' bits of each word, and fills the last byte with zeros. All higher bits of the
+ * words must be zero. */
 void parquet_pack_bits(struct parquet_words words, unsigned width, struct buf *out);
 
-/* The encoding RLE, without a length before it. The width is from 1 to 32.
+/* Appends Parquet's RLE encoding, without a length prefix. The width is from 1 to 32.
  *
  *   equal values:  count << 1 varint | the value, in whole bytes
  *   others:        groups << 1 | 1 varint | groups of 8 packed values */
 void parquet_pack_runs(struct parquet_words words, unsigned width, struct buf *out);
-/* The same for 'count' times one value. */
+/* Appends one RLE run of 'count' copies of 'word'. */
 void parquet_pack_run(uint64_t word, size_t count, unsigned width, struct buf *out);
 
 /* The encoding DELTA_BINARY_PACKED of at least one signed integer of 32 or 64 bits. Differences wrap

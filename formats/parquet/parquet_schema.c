@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maps field types to Parquet's physical, logical and converted types, and writes the schema in the
+ * footer. */
 #include "parquet/parquet_schema.h"
 
 #include "base/check.h"
@@ -32,7 +34,7 @@ enum logical_type {
     LOGICAL_UUID = 14,
 };
 
-/* What older readers take in place of the logical type. */
+/* The legacy type annotation, which older readers use instead of the logical type. */
 enum converted_type {
     CONVERTED_NONE = -1,
     CONVERTED_UTF8 = 0,
@@ -142,7 +144,7 @@ static void put_column(struct thrift_writer *t, const struct parquet_field *fiel
     thrift_end(t);
 }
 
-/* The caller ends the struct. */
+/* Begins the schema element of a group. The caller ends it with thrift_end(). */
 static void begin_group(struct thrift_writer *t, const char *name, enum repetition repetition,
                         size_t child_count)
 {

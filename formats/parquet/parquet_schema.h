@@ -17,12 +17,13 @@
 enum {
     PARQUET_DECIMAL_DIGITS_MAX = 18,
     PARQUET_WIDE_DIGITS_MAX = 38,
-    PARQUET_FIXED_SIZE = 16, /* of a UUID and of a wide decimal */
-    PARQUET_FIELD_IDS = 5,   /* that one field may use, counted from its own */
+    PARQUET_FIXED_SIZE = 16, /* bytes in a UUID or a wide decimal */
+    PARQUET_FIELD_IDS = 5,   /* consecutive ids reserved for a field and its children */
 };
 
 enum parquet_type {
-    /* A value is a word. Integers are extended by their sign. A float is in the low half. */
+    /* Types whose value is passed as a 64-bit word. Integers are sign-extended, and a float is in
+     * the low half. */
     PARQUET_BOOL,
     PARQUET_INT16,
     PARQUET_INT32,
@@ -34,17 +35,17 @@ enum parquet_type {
     PARQUET_TIME,             /* microseconds since midnight */
     PARQUET_TIMESTAMP_MILLIS, /* since 1970 */
     PARQUET_TIMESTAMP_MICROS,
-    /* A value is a string of bytes. */
+    /* Types whose value is passed as a string of bytes. */
     PARQUET_WIDE_DECIMAL, /* the number times 10^scale, big-endian, in two's complement */
     PARQUET_UUID,
     PARQUET_STRING, /* UTF-8 */
     PARQUET_JSON,
     PARQUET_BYTES,
-    /* A value is a word in each of three columns. */
+    /* Stored in three columns: months, days and microseconds. */
     PARQUET_INTERVAL,
 };
 
-/* How a column stores its values. The numbers are those of the format. */
+/* Parquet's physical types, with their numbers in the file format. */
 enum parquet_storage {
     PARQUET_AS_BOOLEAN = 0,
     PARQUET_AS_INT32 = 1,
@@ -59,18 +60,18 @@ struct parquet_field {
     const char *name; /* UTF-8, and different from that of every other field */
     uint32_t id;
     enum parquet_type type;
-    bool is_list;              /* of values of that type */
-    bool is_utc;               /* of a timestamp; else it has no time zone */
-    bool has_plain_integers;   /* for readers that know no deltas */
-    uint32_t precision, scale; /* of a decimal; the scale is at most the precision */
+    bool is_list;              /* the field is a list of 'type' */
+    bool is_utc;               /* the timestamp is in UTC; false: it has no time zone */
+    bool has_plain_integers;   /* avoid delta encoding, for readers that lack it */
+    uint32_t precision, scale; /* for a decimal; the scale is at most the precision */
 };
 
 size_t parquet_column_count(const struct parquet_field *field);
-/* 'part' says which of the field's columns is meant. */
+/* Returns the physical type of the field's column number 'part'. */
 enum parquet_storage parquet_storage_of(const struct parquet_field *field, size_t part);
 
-/* Both write a list, as the field 'id' of an open struct: the elements of the schema, and the names
- * that lead to a column. */
+/* These write a Thrift list as the field 'id' of an open struct. The first writes the schema
+ * elements, and the second a column's path in the schema. */
 void parquet_schema_put(struct thrift_writer *t, unsigned id, const struct parquet_field *fields,
                         size_t count);
 void parquet_schema_put_path(struct thrift_writer *t, unsigned id,

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Computes the null count, minimum and maximum of a Parquet column chunk. */
 #include "parquet/parquet_statistics.h"
 
 /* The numbers are those of parquet.thrift. */
@@ -38,7 +39,8 @@ static void put_integers(struct thrift_writer *t, const struct parquet_column *c
     put_word_bounds(t, (uint64_t)least, (uint64_t)greatest, size);
 }
 
-/* Without its sign, a number's bits are ordered as its magnitude is. */
+/* Writes the bounds of a floating-point column. Values are compared as integers, because the bits
+ * without the sign sort like the magnitude. */
 static void put_reals(struct thrift_writer *t, const struct parquet_column *c, size_t size)
 {
     uint64_t sign = size == sizeof(float) ? FLOAT_SIGN : DOUBLE_SIGN;

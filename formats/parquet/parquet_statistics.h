@@ -11,7 +11,7 @@
 
 enum { PARQUET_BOUND_SIZE_MAX = 256 };
 
-/* Writes them as the field 'id' of an open struct. */
+/* Writes the column's statistics as the field 'id' of an open struct. */
 void parquet_statistics_put(struct thrift_writer *t, unsigned id, const struct parquet_column *c);
 
 #endif

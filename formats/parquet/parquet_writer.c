@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Assembles column chunks into row groups, and writes the footer of each Parquet file. */
 #include "parquet/parquet_writer.h"
 
 #include "base/check.h"
@@ -23,15 +24,15 @@ struct parquet_writer {
     struct parquet_options options;
     struct parquet_column *columns;
     size_t column_count;
-    size_t *first_columns; /* of each field */
+    size_t *first_columns; /* index of each field's first column */
     struct parquet_encoder encoder;
-    size_t pending_rows; /* in the columns */
+    size_t pending_rows; /* rows buffered in the columns */
 
-    /* Of the current file. */
+    /* The state of the current file. */
     uint64_t size;
-    uint64_t row_count; /* in its written row groups */
+    uint64_t row_count; /* rows in the row groups written so far */
     size_t group_count;
-    struct buf groups; /* their descriptions */
+    struct buf groups; /* encoded metadata of those row groups, for the footer */
 };
 
 struct parquet_writer *parquet_writer_open(const struct parquet_options *options)

@@ -18,29 +18,29 @@
 
 struct parquet_writer;
 
-/* All that it points to must outlive the writer. */
+/* Everything that the options point to must outlive the writer. */
 struct parquet_options {
     const struct parquet_field *fields;
     size_t field_count;  /* at least 1 */
-    const char *program; /* "NAME version 1.2.3" */
-    bool compresses;     /* with zstd */
+    const char *program; /* the footer's created_by: "NAME version 1.2.3" */
+    bool compresses;     /* compress pages with zstd */
     size_t group_rows_max;
-    size_t group_size_max; /* bytes in memory */
+    size_t group_size_max; /* limit of a row group's bytes in memory */
     bool (*write)(void *owner, struct bytes bytes);
     void *owner;
 };
 
 struct parquet_writer *parquet_writer_open(const struct parquet_options *options);
-void parquet_writer_close(struct parquet_writer *w); /* NULL is fine */
+void parquet_writer_close(struct parquet_writer *w); /* accepts NULL */
 
 /* The columns of a field: an array of parquet_column_count(). It is valid as long as the writer. */
 struct parquet_column *parquet_writer_columns(struct parquet_writer *w, size_t field_index);
-/* Says that every column has got 'count' more rows. */
+/* Call it after adding 'count' rows to every column. It writes the row group if that is full. */
 MUST_CHECK bool parquet_writer_end_rows(struct parquet_writer *w, size_t count);
-/* A file may have no rows. */
+/* Writes the remaining rows and the footer. A file may have no rows. */
 MUST_CHECK bool parquet_writer_end_file(struct parquet_writer *w);
 
-/* The bytes of the current file that are written, and those that its footer has so far. */
+/* These return the bytes written to the current file, and the size of its footer so far. */
 uint64_t parquet_writer_file_size(const struct parquet_writer *w);
 size_t parquet_writer_footer_size(const struct parquet_writer *w);
 size_t parquet_writer_memory(const struct parquet_writer *w);

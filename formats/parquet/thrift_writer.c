@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes the subset of Thrift's compact protocol that Parquet's metadata needs. */
 #include "parquet/thrift_writer.h"
 
 #include "base/check.h"

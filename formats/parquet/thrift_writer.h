@@ -25,11 +25,11 @@ enum thrift_type {
     THRIFT_STRUCT = 12,
 };
 
-/* Starts with only 'out' set. */
+/* The caller sets 'out' and zeroes the rest. */
 struct thrift_writer {
     struct buf *out;
     size_t depth;
-    unsigned previous_ids[THRIFT_DEPTH_MAX]; /* of each open struct */
+    unsigned previous_ids[THRIFT_DEPTH_MAX]; /* the last field id in each open struct */
 };
 
 static inline uint64_t thrift_zigzag(int64_t value)
@@ -37,15 +37,16 @@ static inline uint64_t thrift_zigzag(int64_t value)
     return ((uint64_t)value << 1) ^ (value < 0 ? UINT64_MAX : 0);
 }
 
-void thrift_begin(struct thrift_writer *t, unsigned id); /* a struct or a union */
+void thrift_begin(struct thrift_writer *t, unsigned id); /* Begins a struct or a union. */
 void thrift_end(struct thrift_writer *t);
-void thrift_put_empty(struct thrift_writer *t, unsigned id); /* a struct without fields */
-/* The caller then writes the items. */
+void thrift_put_empty(struct thrift_writer *t, unsigned id); /* Writes a struct without fields. */
+/* Writes a list header. The caller then writes the items. */
 void thrift_put_list(struct thrift_writer *t, unsigned id, enum thrift_type type, size_t count);
 
-void thrift_put_bool(struct thrift_writer *t, unsigned id, bool value); /* not as an item */
+/* 'id' must not be THRIFT_ITEM. */
+void thrift_put_bool(struct thrift_writer *t, unsigned id, bool value);
 void thrift_put_i8(struct thrift_writer *t, unsigned id, uint8_t value);
-/* Both take sizes, counts and numbers of enums, which must fit the signed type. */
+/* These write a non-negative size, count or enum value, which must fit the signed Thrift type. */
 void thrift_put_i32(struct thrift_writer *t, unsigned id, uint64_t value);
 void thrift_put_i64(struct thrift_writer *t, unsigned id, uint64_t value);
 void thrift_put_binary(struct thrift_writer *t, unsigned id, struct bytes value);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts an uploaded CSV file into records one row at a time, using the format detection and row
+ * conversion of `tidemark import`. */
 #include "ingest/csv/csv_records.h"
 
 #include <inttypes.h>
@@ -16,7 +18,7 @@
 
 enum {
     PIECE_SIZE = 64 * LIMIT_KIB,
-    SAMPLE_REJECTS_MAX = 100,   /* rows that may contradict the rest of the sample */
+    SAMPLE_REJECTS_MAX = 100,   /* sampled rows that may fail to fit the detected format */
     DISTINCT_MAX = 1024 * 1024, /* rows among which repeated keys are counted; 16 MiB */
 };
 
@@ -29,13 +31,14 @@ struct csv_records {
     struct csv_source *source;
     Tidemark__V1__TableDefinition *table;
     struct import_plan plan;
-    struct import_batch *batch; /* of one row */
+    struct import_batch *batch; /* holds one row at a time */
     struct sql_record_value *values;
     uint64_t accepted_count;
     struct row_set distinct;
 };
 
-/* Returns the place of the text among the choices, from 1. 0: it is NULL. */
+/* Returns the 1-based index of 'text' in 'choices'. Returns 0 if 'text' is NULL, or with an error
+ * in 'e' if it is not a choice. */
 static size_t choose(const char *flag, const char *text, const char *const choices[3],
                      struct err *e)
 {
@@ -89,7 +92,7 @@ static enum err_code take_table(struct csv_records *c, const struct table *table
     struct buf field = {0};
     table_put_definition(table, &sql_declared_printer, &field, PB_LIST_TABLES_RESPONSE_TABLES);
     struct cursor in = cursor_of(buf_bytes(&field));
-    (void)cursor_varint(&in); /* the field's number */
+    (void)cursor_varint(&in); /* skip the protobuf field tag */
     struct bytes packed = cursor_blob(&in);
     c->table = tidemark__v1__table_definition__unpack(NULL, packed.size, packed.data);
     CHECK(c->table != NULL);
@@ -101,7 +104,7 @@ static enum err_code take_table(struct csv_records *c, const struct table *table
     return import_plan_targets(c->table, &c->options, &c->targets, e);
 }
 
-/* False: there is no more. */
+/* Passes the next piece of the file to the CSV reader. Returns false at the end of the file. */
 static bool feed(struct csv_records *c)
 {
     struct bytes file = c->request->file;
@@ -130,7 +133,8 @@ static enum err_code plan(struct csv_records *c, struct err *e)
     if (c->table == NULL && import_guess_table(&request, layout, &c->table, e) != ERR_OK) {
         return e->code;
     }
-    c->table->needs_sql = true; /* so that every table gets its rows as texts */
+    /* Makes the importer encode the rows as text, whatever the kind of table. */
+    c->table->needs_sql = true;
     return import_plan_init(&c->plan, &request, layout, c->table, e);
 }
 
@@ -185,7 +189,7 @@ const Tidemark__V1__TableDefinition *csv_records_table(const struct csv_records 
     return c->table;
 }
 
-/* The batch has the row in the form in which the client would send it. */
+/* Turns the batch's row, encoded as the import client would send it, into 'record'. */
 static enum csv_step take_row(struct csv_records *c, struct sql_record *record, struct err *e)
 {
     const struct import_part *part = import_batch_encode(c->batch);

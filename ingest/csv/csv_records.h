@@ -15,10 +15,11 @@ struct csv_records;
 struct io;
 struct table;
 
-/* The options have the meaning of the importer's flags, which the messages name. NULL: detect it. */
+/* The options have the same meaning as the flags of `tidemark import`, and messages refer to them
+ * by those flags. A NULL option is detected from the file. */
 struct csv_request {
     struct bytes file;
-    bool is_start;     /* the file goes on beyond these bytes */
+    bool is_start;     /* 'file' is only the beginning of a longer file */
     bool wants_sample; /* only the rows from which the format is detected are read */
     const char *database, *table;
     const char *tags, *tag_value, *types, *skip, *missing, *names;
@@ -26,8 +27,9 @@ struct csv_request {
     const char *separator, *decimal;
 };
 
-/* Detects the format. Borrows the request. 'table' is NULL if it does not exist, and its definition
- * is then guessed. An error says why the file is refused. *out needs the close in any case. */
+/* Detects the file's format. Borrows the request. If the table does not exist, 'table' is NULL and
+ * a definition is guessed. An error says why the file is rejected. Call csv_records_close() on *out
+ * even after an error. */
 MUST_CHECK enum err_code csv_records_open(const struct csv_request *request, struct io *io,
                                           const struct table *table, struct csv_records **out,
                                           struct err *e);
@@ -36,8 +38,8 @@ void csv_records_close(struct csv_records *c); /* NULL is fine */
 const Tidemark__V1__TableDefinition *csv_records_table(const struct csv_records *c);
 
 enum csv_step {
-    CSV_STEP_RECORD, /* it is valid until the next call */
-    CSV_STEP_BAD,    /* only its position is set, and 'e' has the reason */
+    CSV_STEP_RECORD, /* a record was read; it is valid until the next call */
+    CSV_STEP_BAD,    /* a bad record: only its position is set, and 'e' has the reason */
     CSV_STEP_PIECE,  /* there is no record, but a further piece of the file has been read */
     CSV_STEP_END,
 };

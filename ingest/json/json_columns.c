@@ -8,7 +8,8 @@
 #include "proto/ingest/point_name.h"
 #include "sql/catalog/sql_catalog.h"
 
-enum { NAMES_MAX = 8 * LIMIT_COLUMNS_MAX }; /* also those of nulls and of refused records */
+/* Distinct names per request, including those of null values and rejected records. */
+enum { NAMES_MAX = 8 * LIMIT_COLUMNS_MAX };
 
 void json_columns_deinit(struct json_columns *c)
 {
@@ -18,7 +19,8 @@ void json_columns_deinit(struct json_columns *c)
     buf_deinit(&c->scratch);
 }
 
-/* A parameter may write a dot where the keys are joined. */
+/* Whether a request parameter refers to the flattened key 'name'. The parameter may write "." for
+ * the "_" between nested keys. */
 static bool is_named(struct bytes name, struct bytes parameter)
 {
     bool is_same = name.size == parameter.size && name.size > 0;
@@ -40,8 +42,9 @@ static bool is_skipped(const struct json_columns *c, struct bytes name)
     return false;
 }
 
-/* The catalog does not say who has added a column. Writes create tables that join rows, and add one
- * column to a plain table with each version. They declare neither a type of SQL nor a limit. */
+/* Whether ingest may have created this column and guessed its type. The catalog does not record
+ * that, so it is inferred. Tables that ingest creates have 'joins_rows'. On other plain tables,
+ * ingest adds one column per table version. It declares neither a SQL type nor a size limit. */
 static bool may_be_guessed(const struct json_columns *c, struct stored_index index)
 {
     const struct table *t = c->table;
@@ -139,7 +142,8 @@ struct json_column *json_columns_suffixed(struct json_columns *c, struct bytes n
     return json_columns_find(c, buf_bytes(&c->scratch), e);
 }
 
-/* A table that a write has created keeps doing what that write did. */
+/* Whether a JSON key with the name of the time column supplies the time. It does not in a table
+ * that ingest created, so that later writes behave like the first. */
 static bool takes_time_by_name(const struct json_columns *c)
 {
     return c->table != NULL && c->request->time_field.size == 0 &&
@@ -185,7 +189,8 @@ struct json_key *json_columns_key(struct json_columns *c, const struct json_key 
     if (!has_room(&c->keys, buf_bytes(&c->scratch), e)) {
         return NULL;
     }
-    uint8_t name[LIMIT_SCHEMA_NAME_SIZE_MAX] = {0}; /* column_of() reuses the scratch */
+    /* Copy the name, because column_of() reuses c->scratch. */
+    uint8_t name[LIMIT_SCHEMA_NAME_SIZE_MAX] = {0};
     size_t size = c->scratch.size;
     if (size > 0) {
         memcpy(name, c->scratch.data, size);
@@ -202,7 +207,8 @@ struct json_key *json_columns_key(struct json_columns *c, const struct json_key 
     return key;
 }
 
-/* An ordinary table stores the time in the column of its name, if it has one. */
+/* Finds the column that receives a record's time. An ordinary table uses the column called 'named',
+ * if it has one. */
 static bool find_time(const struct table *t, struct bytes named, struct stored_index *index)
 {
     return (table_has_row_ids(t) && named.size > 0 && table_find_field(t, named, index) &&

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Tells beforehand whether a value fits its column, so that its record can be stored without it. */
+/* Checks in advance whether a JSON value fits its column, so that a record can be stored without a
+ * bad field. */
 #include "base/utf8.h"
 #include "ingest/json/json_parts.h"
 #include "ingest/lines/line_value.h"

@@ -7,7 +7,7 @@
 #include "ingest/json/json_parts.h"
 #include "proto/number_text.h"
 
-/* A switch without a value is on. */
+/* Reads a boolean option. An option given without a value is true. */
 static enum err_code read_switch(const struct json_request *r, enum json_option option, bool *out,
                                  struct err *e)
 {
@@ -18,7 +18,9 @@ static enum err_code read_switch(const struct json_request *r, enum json_option 
                : err_set(e, ERR_INVALID, "%s must be true or false", json_option_name(option));
 }
 
-/* An upload may have CSV's rule "order". It settles no time here, and each refusal says what does. */
+/* Reads the rule for local times that a clock change skips or repeats. The CSV rule "order" is
+ * accepted for uploads, but such JSON times are then rejected with a message that names the rules
+ * that work. */
 static enum err_code read_clock_change(struct bytes rule, struct json_options *o, struct err *e)
 {
     if (rule.size == 0 || ascii_is_word(rule, "refuse") || ascii_is_word(rule, "order")) {
@@ -36,7 +38,8 @@ static enum err_code read_clock_change(struct bytes rule, struct json_options *o
     return ERR_OK;
 }
 
-/* From 2^53 on, different integers have the same double, so only their texts can be compared. */
+/* Parses a number that can safely be compared as a double. Returns false from 2^53 on, where
+ * different integers round to the same double. */
 static bool read_comparable(struct bytes text, double *out)
 {
     if (text.size == 0) {
@@ -75,7 +78,8 @@ enum err_code json_options_read(const struct json_request *request, struct json_
     return read_clock_change(request->options[JSON_OPTION_CLOCK_CHANGE], out, e);
 }
 
-/* Without the option, a common marker makes a new column text, because other text may follow. */
+/* Unless the request lists null markers, a common marker in a new column is kept as text, because
+ * other text may follow. */
 bool json_options_mean_null(const struct json_options *o, struct bytes text,
                             enum json_target target)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the sources of the JSON mapping (json_records.h) share. */
+/* Internal declarations shared by the files that map JSON to records (json_records.h). */
 #ifndef TIDEMARK_SQL_RECORDS_JSON_PARTS_H
 #define TIDEMARK_SQL_RECORDS_JSON_PARTS_H
 
@@ -19,9 +19,9 @@ static inline bool json_kind_is_number(enum json_kind kind)
     return kind == JSON_KIND_WHOLE || kind == JSON_KIND_FRACTION;
 }
 
-/* What a column takes. */
+/* The kind of value that a column accepts. */
 enum json_target {
-    JSON_TO_NEW, /* the table lacks it, and no stored record has had it */
+    JSON_TO_NEW, /* a new column, whose type no stored record has determined yet */
     JSON_TO_DOUBLE,
     JSON_TO_FLOAT,
     JSON_TO_INTEGER,
@@ -29,7 +29,7 @@ enum json_target {
     JSON_TO_BOOL,
     JSON_TO_TEXT,
     JSON_TO_INSTANT,
-    JSON_TO_DATE, /* a date */
+    JSON_TO_DATE,
     JSON_TO_JSON,
     JSON_TO_ARRAY,
 };
@@ -43,29 +43,34 @@ struct json_column {
     struct bytes name;
     uint32_t id;
     enum json_target target;
-    bool exists; /* in the table */
+    bool exists; /* the table already has this column */
     bool is_tag;
-    bool renames_tag; /* it is a column of a plain table, so a tag of its name gets a suffix */
-    bool is_guessed;  /* a write may have chosen its type */
-    struct stored_index index; /* if it exists */
-    enum value_type type; /* as stored; of a new column: by the last value that could decide it */
-    size_t tag_name;      /* 1 more than its index in the request's tag names; 0: it is not there */
+    /* A plain table has a field of this name, so a tag with the name gets a suffix. */
+    bool renames_tag;
+    bool is_guessed;           /* ingest may have guessed the column's type */
+    struct stored_index index; /* valid if 'exists' is set */
+    /* The stored type; for a new column, inferred from the last value that implied a type. */
+    enum value_type type;
+    size_t tag_name; /* 1 + the index in the request's tag names; 0: not among them */
 
-    uint64_t filled_by;          /* the position of the last record that had it */
-    uint64_t constant_by;        /* the same, as a tag of its document */
-    struct bytes constant;       /* the value of that tag */
-    enum json_target target_new; /* that the value of that record would give it */
+    uint64_t filled_by; /* position of the last record that gave this column a value */
+    /* Position of the last record that got this column from a document-wide tag. */
+    uint64_t constant_by;
+    struct bytes constant; /* the value of the document-wide tag */
+    /* The 'target' that a new column gets if the current record is stored. */
+    enum json_target target_new;
 };
 
-/* A member at one path. Records mostly repeat the keys of the record before them. */
+/* A JSON key at one nesting path. Records mostly repeat the previous record's keys, so 'first' and
+ * 'next' predict the next key. */
 struct json_key {
     const struct json_key *parent;
     struct bytes written;
-    struct bytes name; /* joined */
+    struct bytes name; /* the flattened name, with nested keys joined by "_" */
     struct json_column *column;
     bool is_skipped;
-    struct json_key *first; /* in the last object of this key */
-    struct json_key *next;  /* that followed it last */
+    struct json_key *first; /* the first child key in this key's most recent object */
+    struct json_key *next;  /* the sibling key that followed this key most recently */
 };
 
 /* --- json_options.c: the options of a request --- */
@@ -73,24 +78,25 @@ struct json_key {
 enum { JSON_MARKERS_MAX = 64, JSON_OPTION_SIZE_MAX = 4096 };
 
 struct json_options {
-    struct bytes markers[JSON_MARKERS_MAX]; /* that the request names for null */
+    struct bytes markers[JSON_MARKERS_MAX]; /* the texts that the request declares to mean null */
     size_t marker_count;
     double numbers[JSON_MARKERS_MAX]; /* the values of the markers that are numbers */
     size_t number_count;
     bool has_common_markers;
     enum time_choice clock_change;
-    bool takes_nearest;  /* it overrides 'clock_change' */
-    bool always_refuses; /* the request names the rule "refuse", which then holds in every column */
+    bool takes_nearest; /* the rule "nearest", which overrides 'clock_change' */
+    /* The request explicitly sets clock_change=refuse, which then applies to every column. */
+    bool always_refuses;
     bool rounds_time;
     bool keeps_good_fields;
 };
 
 MUST_CHECK enum err_code json_options_read(const struct json_request *request,
                                            struct json_options *out, struct err *e);
-/* Whether the text of a string or number is a marker for null in such a column. */
+/* Whether the text of a string or number means null in a column of kind 'target'. */
 bool json_options_mean_null(const struct json_options *o, struct bytes text,
                             enum json_target target);
-/* Whether a text is a number with the value of a marker, as -999.0 is for -999. */
+/* Whether 'text' is numerically equal to a null marker, as -999.0 is to -999. */
 bool json_options_name_number(const struct json_options *o, struct bytes text);
 
 /* --- json_columns.c: which column a member fills --- */
@@ -107,7 +113,7 @@ struct json_columns {
     struct buf scratch;
 };
 
-/* 'c' is zeros, or has been started before. */
+/* Resets 'c' for a table. 'c' must be zeroed or previously started. */
 void json_columns_start(struct json_columns *c, const struct json_request *request,
                         const struct table *table, struct bytes time_name);
 void json_columns_deinit(struct json_columns *c);
@@ -122,23 +128,27 @@ struct json_column *json_columns_suffixed(struct json_columns *c, struct bytes n
 
 struct json_values {
     struct time_format time_format; /* its kind is TIME_AUTO, or the unit of numbers */
-    int64_t unit_ns; /* of a plain table's timestamps; 0: SQL's writer takes the records */
+    /* Nanoseconds per timestamp unit of a plain table; 0: the records go through SQL's row
+     * writer. */
+    int64_t unit_ns;
     struct json_options options;
     struct io *io;
-    int64_t arrival_ns; /* of the document */
-    struct arena arena; /* of one record */
+    int64_t arrival_ns; /* when the current document arrived */
+    struct arena arena; /* reset for each record */
     struct buf scratch;
 };
 
-/* A string without its quotes and escapes, or any other value without its blanks. */
+/* Sets *out to a member's text: a string unquoted and unescaped, or any other value as compact
+ * JSON. */
 MUST_CHECK enum err_code json_values_text(struct json_values *v, const struct json_member *m,
                                           struct bytes *out, struct err *e);
-/* Whether a text is a number, also as in +3.5, 05.5 or .5. It then becomes a number of JSON. */
+/* Whether *text is a number, allowing forms such as +3.5, 05.5 and .5. If so, rewrites it as a
+ * valid JSON number. */
 bool json_values_as_number(struct json_values *v, struct bytes *text, enum json_kind *kind);
-/* The same number without an exponent, and without zeros at the end of a fraction. A number with a
- * large exponent stays as it is. */
+/* Rewrites a number without its exponent and trailing fractional zeros. A number with a large
+ * exponent is returned unchanged. */
 struct bytes json_values_write_out(struct json_values *v, struct bytes number);
-/* Sets the type, and the word or the text. The member is not null. */
+/* Converts a non-null member for a column. Sets out->type, and out->word or out->text. */
 MUST_CHECK enum err_code json_values_convert(struct json_values *v, const struct json_member *m,
                                              enum json_target target, struct sql_record_value *out,
                                              struct err *e);
@@ -146,16 +156,18 @@ MUST_CHECK enum err_code json_values_unquote(struct bytes string, struct buf *ou
 
 /* --- json_times.c --- */
 
-/* ERR_STATE: a clock change skips or repeats the time, and '*time_ns' is the later instant. */
+/* Parses a time. Returns ERR_STATE if a clock change skips or repeats it, with *time_ns set to the
+ * later instant. */
 MUST_CHECK enum err_code json_times_read(struct json_values *v, const struct json_member *m,
                                          int64_t *time_ns, struct err *e);
-/* Rounds the time of a key to a multiple of 'unit_ns', as far as the options allow. */
+/* Rounds a row's key timestamp to a multiple of 'unit_ns'. Fails if the options do not allow that
+ * much rounding. */
 MUST_CHECK enum err_code json_times_round(const struct json_options *o, int64_t unit_ns,
                                           int64_t *time_ns, struct err *e);
 
 /* --- json_fit.c --- */
 
-/* Whether the writers take the converted value for the column's type. It checks no constraint. */
+/* Checks that the converted value fits the column's type. Does not check constraints. */
 MUST_CHECK enum err_code json_fit_check(const struct json_columns *columns,
                                         const struct json_column *c,
                                         const struct sql_record_value *v, struct io *io,

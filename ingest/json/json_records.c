@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maps JSON documents to records. It flattens nested objects, converts each member for its column,
+ * and gives a record without a timestamp its time of arrival. */
 #include "ingest/json/json_records.h"
 
 #include <stdio.h>
@@ -20,16 +22,16 @@ enum { MICROSECOND_NS = 1000, STORED_DIGITS_MAX = 9 };
 
 _Static_assert(JSON_DOCUMENTS_MAX <= UINT64_MAX >> JSON_DOCUMENT_SHIFT, "a position has room");
 
-/* All that the next record depends on. */
+/* A read position, with all state needed to resume at the next record. */
 struct place {
     size_t document;
-    size_t size_before;  /* of the documents before it */
-    size_t record_count; /* of all documents */
+    size_t size_before;  /* total bytes of the preceding documents */
+    size_t record_count; /* records read so far, across all documents */
     struct json_stream stream;
-    int64_t clock_ns; /* the earliest time for the next record that has none */
+    int64_t clock_ns; /* the earliest time that the next record without a timestamp may get */
 };
 
-/* The first record of a series that got a certain time of arrival. */
+/* Identifies the first record that was assigned a given arrival time within a series. */
 struct claim {
     uint64_t hash;
     uint64_t position;
@@ -40,7 +42,7 @@ struct json_records {
     int64_t now_ns;
     struct time_zone *zone;
     struct buf time_name;
-    bool has_tag[LIMIT_TAGS_MAX]; /* by the request's tag names */
+    bool has_tag[LIMIT_TAGS_MAX]; /* for each tag name in the request: whether any record had it */
     struct place *stops;
     size_t stop_count;
     size_t stop_capacity;
@@ -48,26 +50,29 @@ struct json_records {
     struct arena claim_arena;
     struct json_findings findings;
 
-    /* Since the start. */
+    /* Reset by json_records_start(): */
     struct json_columns columns;
     struct json_values values;
-    int64_t clock_unit_ns; /* of the time column; 0: the arrival does not fill it */
-    int64_t key_unit_ns;   /* of a timestamp by which rows replace each other; 0: there is none */
+    /* Nanoseconds per unit of the time column; 0: the arrival time is not used for it. */
+    int64_t clock_unit_ns;
+    /* Nanoseconds per unit of a replacing table's key timestamp; otherwise 0. */
+    int64_t key_unit_ns;
     struct place place;
 
-    /* Of the last record. */
+    /* State of the last record read: */
     struct place before;
     struct json_record parsed;
     struct json_row *row;
     struct sql_record_value *items;
     size_t item_capacity;
-    struct json_column **fresh; /* its columns that have no type yet */
+    struct json_column **fresh; /* the record's new columns, which have no type yet */
     size_t fresh_count;
     size_t fresh_capacity;
     struct buf series;
     bool has_time_value;
     bool has_good_field;
-    struct err dropped; /* why its last bad field is left out; no code: it has none */
+    /* Why the record's last bad field was dropped; the code is ERR_OK if none was. */
+    struct err dropped;
 };
 
 struct json_position json_position_of(uint64_t position)
@@ -79,7 +84,7 @@ struct json_position json_position_of(uint64_t position)
     };
 }
 
-/* --- life --- */
+/* --- opening and closing --- */
 
 static enum err_code read_unit(struct bytes name, enum time_kind *kind, struct err *e)
 {
@@ -189,9 +194,10 @@ const struct json_findings *json_records_findings(const struct json_records *j)
     return &j->findings;
 }
 
-/* --- places --- */
+/* --- read positions --- */
 
-/* A default such as now() would give the rows of a replacing table one time. */
+/* Returns the unit, in ns, in which the arrival time fills the time column, or 0 if it does not. A
+ * replacing table ignores a default such as now(), which would give all rows the same time. */
 static int64_t find_clock_unit(const struct json_columns *c)
 {
     const struct table *t = c->table;
@@ -275,7 +281,8 @@ add_value(struct json_records *j, const struct json_column *c, enum sql_record_t
     return v;
 }
 
-/* The account names one column for all doubts of a record, so different doubts name none. */
+/* Flags the record as suspicious for the write account. Only one column can be named per record, so
+ * none is named if there are different reasons. */
 static void add_doubt(struct json_records *j, enum write_reason reason, const struct json_column *c)
 {
     struct write_doubts *doubts = &j->row->record.doubts;
@@ -318,7 +325,8 @@ static enum err_code add_constants(struct json_records *j, struct err *e)
     return ERR_OK;
 }
 
-/* An integer time column takes a number as it is, unless both of them have a unit. */
+/* Whether the member is parsed as a point in time. An integer time column stores a number
+ * unchanged, unless both the column and the request specify a unit. */
 static bool takes_instant(const struct json_records *j, const struct json_member *m)
 {
     const struct table *t = j->columns.table;
@@ -340,7 +348,8 @@ static void note_fresh(struct json_records *j, struct json_column *c, enum sql_r
     j->fresh[j->fresh_count++] = c;
 }
 
-/* Digits in quotes are often an id, so a string counts as a number only with a decimal point. */
+/* Flags a number that goes into a column whose type was guessed as text. Quoted digits are often an
+ * id, so a string counts as a number only with a decimal point. */
 static void check_guessed_text(struct json_records *j, const struct json_column *c,
                                const struct json_member *m, struct bytes text)
 {
@@ -390,7 +399,8 @@ static void add_null(struct json_records *j, const struct json_column *c)
     }
 }
 
-/* The time and the tags identify a row, so no option changes them. */
+/* Whether 'c' is neither the time nor a tag. Those identify the row, so no option may drop them or
+ * make them null. */
 static bool is_field(const struct json_records *j, const struct json_column *c)
 {
     return !c->is_tag && c != j->columns.time;
@@ -410,7 +420,8 @@ static bool is_marker(struct json_records *j, const struct json_column *c,
             (is_numeric && json_options_name_number(o, text)));
 }
 
-/* After add_field() has failed. The column gets a null, because a default would invent a reading. */
+/* Drops the field that add_field() rejected, if the options allow it. The column gets a null,
+ * because its default would invent a reading. */
 static bool drop_field(struct json_records *j, const struct json_column *c, const struct err *why)
 {
     if (!j->values.options.keeps_good_fields || !is_field(j, c) ||
@@ -426,7 +437,8 @@ static bool drop_field(struct json_records *j, const struct json_column *c, cons
     return true;
 }
 
-/* The time of an ordinary table is a field like any other, so storage does not judge it. */
+/* Flags a time in 1970 as suspicious. The storage engine does not check this for an ordinary table,
+ * whose time is a normal column. */
 static void check_field_time(struct json_records *j, const struct json_column *c,
                              const struct json_member *m)
 {
@@ -504,7 +516,8 @@ static enum err_code take_member(struct json_records *j, const struct json_key *
 /* An object that is being flattened. */
 struct level {
     struct json_key *key;
-    struct json_key **expected; /* where the key of its next member was the last time */
+    /* The link to the predicted next key, as seen in the previous record. */
+    struct json_key **expected;
     size_t end;
 };
 
@@ -543,7 +556,7 @@ static enum err_code take_members(struct json_records *j, struct err *e)
 
 /* --- keys --- */
 
-/* Of the primary tags, in any order. */
+/* Hashes a record's primary tags, independently of their order. */
 static uint64_t hash_series(const struct json_records *j, const struct sql_record *r)
 {
     const struct table *t = j->columns.table;
@@ -558,7 +571,7 @@ static uint64_t hash_series(const struct json_records *j, const struct sql_recor
     return hash;
 }
 
-/* In the unit of its column. */
+/* Hashes a record's time, in the unit of the time column. */
 static uint64_t hash_time(const struct json_records *j, const struct sql_record *r)
 {
     int64_t time = j->clock_unit_ns > 1 ? calendar_floor_div(r->time, j->clock_unit_ns) : r->time;
@@ -570,7 +583,7 @@ static uint64_t hash_time(const struct json_records *j, const struct sql_record 
     return hash64(bytes_of(&time, sizeof time));
 }
 
-/* A record that is read again overwrites its key. */
+/* Stores 'key' at 'index', so that rereading a record overwrites its earlier key. */
 static void set_key(struct buf *keys, size_t index, uint64_t key)
 {
     while (keys->size <= index * sizeof key) {
@@ -579,7 +592,8 @@ static void set_key(struct buf *keys, size_t index, uint64_t key)
     bytes_put_u64(keys->data + (index * sizeof key), key);
 }
 
-/* The records of a new table are read again after its creation. */
+/* Records the row and series hashes for a replacing table. A missing table is skipped, because its
+ * records are read again after it is created. */
 static void note_keys(struct json_records *j, const struct sql_record *r, bool is_good)
 {
     const struct table *t = j->columns.table;
@@ -603,7 +617,8 @@ static bool is_claim(const void *item, const void *key)
     return ((const struct claim *)item)->hash == *(const uint64_t *)key;
 }
 
-/* Steps of a coarse unit would soon reach times that the next request gets. */
+/* Rejects a second record of a series with the same arrival time. With a coarse time unit, records
+ * cannot get consecutive times instead, because those would collide with the next request's. */
 static enum err_code claim_time(struct json_records *j, const struct sql_record *r, struct err *e)
 {
     CHECK(j->columns.table != NULL);

@@ -3,9 +3,10 @@
  *
  *   open ──► start ──► next ── (keep) ── next ... ──► stop ──► start ... ──► close
  *
- * The result depends on the table's definition, so a request is read again from any place where it
- * has stopped before. A record for a plain table, or for one that does not exist, has only the types
- * of line protocol. The time of a record is in nanoseconds. One thread at a time. */
+ * The result depends on the table's definition, so reading can restart, with a new definition, at
+ * any record where it stopped before. A record for a plain table, or for one that does not exist,
+ * has only the types of line protocol. The time of a record is in nanoseconds. One thread at a
+ * time. */
 #ifndef TIDEMARK_SQL_RECORDS_JSON_RECORDS_H
 #define TIDEMARK_SQL_RECORDS_JSON_RECORDS_H
 
@@ -14,14 +15,15 @@
 #include "proto/influx/line_protocol.h"
 #include "proto/ingest/json_request.h"
 
-/* The position of a record has its document, its number and its line, from the high bits down. */
+/* A record's 64-bit position packs its document, record number and line, from the high bits
+ * down. */
 enum { JSON_LINE_BITS = 26, JSON_NUMBER_BITS = 25 };
 enum { JSON_DOCUMENT_SHIFT = JSON_LINE_BITS + JSON_NUMBER_BITS };
 enum { JSON_DOCUMENT_SIZE_MAX = 1 << JSON_NUMBER_BITS };
 
 struct json_position {
     uint32_t document; /* from 0 */
-    uint64_t number;   /* these two from 1, within the document */
+    uint64_t number;   /* 'number' and 'line' count from 1 within the document */
     uint64_t line;
 };
 
@@ -31,27 +33,31 @@ struct io;
 struct json_records;
 struct table;
 
-/* It is valid until the next one is read. The names are valid until the next start. */
+/* A mapped record, valid until the next record is read. Its column names are valid until the next
+ * json_records_start(). */
 struct json_row {
     struct sql_record record;
-    size_t offset;       /* rises with each record, and is below the size of all documents */
-    struct bytes series; /* not empty, and equal only for records with equal tags */
+    size_t offset; /* increases with each record, and stays below the total size of all documents */
+    struct bytes series; /* a non-empty series key, equal only for records with equal tags */
     bool uses_clock;
-    bool is_type_conflict;   /* of a bad record */
-    struct bytes bad_column; /* that has the type conflict */
+    bool is_type_conflict;   /* the record was rejected because a value has the wrong type */
+    struct bytes bad_column; /* the column with the type conflict */
 };
 
-enum { JSON_KEYS_MAX = 1 << 16 }; /* later records of a request get no key */
+enum { JSON_KEYS_MAX = 1 << 16 }; /* records per request whose row keys are reported */
 
-/* For a tidemark.v1.JsonReport. It covers the records that have been read. */
+/* The data for a tidemark.v1.JsonReport, covering the records read so far. */
 struct json_findings {
-    struct err dropped;                /* why a field was last left out; no code: none was */
-    char text_column[WRITE_NAME_SIZE]; /* that has last got a number */
-    struct buf row_keys; /* these two are packed, and empty unless the request wants them */
+    struct err dropped; /* why a field was last dropped; the code is ERR_OK if none was */
+    char text_column[WRITE_NAME_SIZE]; /* the last text column that received a number */
+    /* This and 'series_keys' are packed 64-bit hashes. They are empty unless the request asks for
+     * them. */
+    struct buf row_keys;
     struct buf series_keys;
 };
 
-/* Borrows the request. 'now_ns' is for documents without an arrival. ERR_INVALID: a parameter is. */
+/* Borrows the request. 'now_ns' is used for documents without an arrival time. Returns ERR_INVALID
+ * if a parameter is invalid. */
 MUST_CHECK enum err_code json_records_open(const struct json_request *request, struct io *io,
                                            int64_t now_ns, struct json_records **out,
                                            struct err *e);
@@ -60,21 +66,21 @@ void json_records_close(struct json_records *j); /* NULL is fine */
 /* The name of the time column of a new table. */
 struct bytes json_records_time_name(const struct json_records *j);
 
-/* Borrows the table until the next start. NULL: it does not exist. 'offset' is 0, or that of a
- * record at which the reading has stopped. */
+/* Starts or restarts reading. Borrows 'table', which is NULL if it does not exist, until the next
+ * start. 'offset' is 0, or the offset of a record at which json_records_stop() was called. */
 void json_records_start(struct json_records *j, const struct table *table, size_t offset);
 /* After JSON_STEP_BAD, only the record's position is set, and 'e' has the reason. */
 enum json_step json_records_next(struct json_records *j, struct json_row *row, struct err *e);
-/* The last record is stored, so its new columns have their types. */
+/* Reports that the last record will be stored, which fixes the types of its new columns. */
 void json_records_keep(struct json_records *j);
-/* The last record is left for a later start. */
+/* Saves the position before the last record, so that json_records_start() can resume there. */
 void json_records_stop(struct json_records *j);
 
-/* One of the request's tag names that no record has had so far. NULL: there is none. */
+/* Returns a tag name from the request that no record has had so far, or NULL. */
 const struct bytes *json_records_absent_tag(const struct json_records *j);
 const struct json_findings *json_records_findings(const struct json_records *j);
 
-/* Of a value that is neither null nor a tag. */
+/* Returns the line protocol type of a value that is neither null nor a tag. */
 enum line_type json_records_line_type(enum sql_record_type type);
 
 #endif

@@ -88,8 +88,9 @@ static enum err_code read_date(struct json_values *v, enum time_kind kind, struc
     return ERR_OK;
 }
 
-/* ISO 8601 without dashes. As a number, a date of this or the last century would be in 1970 or 1976,
- * or out of range. Ten digits are seconds, and a named unit makes any digits a number. */
+/* Whether 'text' looks like an ISO 8601 date without dashes. Read as an epoch number, a date in
+ * 19xx or 20xx would fall in 1970 or 1976, or be out of range. Ten digits are epoch seconds. If the
+ * request names a unit, every digit string is an epoch number. */
 static bool may_be_basic_date(const struct json_values *v, struct bytes text)
 {
     size_t count = skip_digits(text, 0);
@@ -138,7 +139,8 @@ enum err_code json_times_read(struct json_values *v, const struct json_member *m
     return code;
 }
 
-/* Rounding can make two rows one. No device tells readings apart by less than a microsecond. */
+/* Rounding can give two rows the same key, so without round_time it goes only to microseconds. No
+ * device distinguishes readings by less. */
 enum err_code json_times_round(const struct json_options *o, int64_t unit_ns, int64_t *time_ns,
                                struct err *e)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Converts a JSON value for its column. A value of the wrong type is passed on as it is, so that the
- * writer refuses it in the words that it has for line protocol. */
+/* Converts a JSON value for its column. A value of the wrong type is passed on as it is, so that
+ * the writer rejects it with the same message as for line protocol. */
 #include <float.h>
 #include <math.h>
 
@@ -15,11 +15,12 @@
 
 enum {
     SHOWN_SIZE_MAX = 40,
-    SHIFT_MAX = 30, /* of an exponent that is written out */
+    SHIFT_MAX = 30, /* the largest exponent that is expanded into digits */
     NANOSECOND_DIGITS = 9,
 };
 
-#define EXACT_MAX (UINT64_C(1) << DBL_MANT_DIG) /* a double holds every integer up to it */
+/* A double represents every integer up to this exactly. */
+#define EXACT_MAX (UINT64_C(1) << DBL_MANT_DIG)
 
 static int shown(struct bytes text)
 {
@@ -70,7 +71,7 @@ enum err_code json_values_text(struct json_values *v, const struct json_member *
     return code;
 }
 
-/* As SQL writes an array. An element that is an object or an array becomes its JSON text. */
+/* Converts a JSON array to a SQL array literal. A nested object or array becomes its JSON text. */
 static enum err_code put_array(struct json_values *v, struct bytes array, struct bytes *out,
                                struct err *e)
 {
@@ -192,8 +193,8 @@ static void set_real(struct sql_record_value *out, double real)
     memcpy(&out->word, &real, sizeof real);
 }
 
-/* A new column holds doubles, so that a fraction may follow. Only an integer that a double may not
- * hold gives it an integer type. */
+/* Converts a JSON integer. A new column becomes double, so that later values may have fractions. It
+ * becomes an integer column only if a double might not hold the value exactly. */
 static enum err_code convert_whole(struct bytes text, enum json_target target,
                                    struct sql_record_value *out, struct err *e)
 {
@@ -239,8 +240,9 @@ static enum err_code convert_fraction(struct json_values *v, struct bytes text,
 
 /* --- times --- */
 
-/* It is rounded as by INSERT. SQL reads more strings than a plain table takes, and
- * gives a time in a clock change the later instant. */
+/* Converts a value for a timestamp column, rounded as by INSERT. A table written through SQL
+ * accepts more string formats than a plain table, and resolves a time in a clock change to the
+ * later instant. */
 static enum err_code convert_instant(struct json_values *v, const struct json_member *m,
                                      struct sql_record_value *out, struct err *e)
 {
@@ -269,7 +271,7 @@ static enum err_code convert_instant(struct json_values *v, const struct json_me
 
 /* --- values --- */
 
-/* For a column of numbers or booleans, or a new one. */
+/* Converts a value for a numeric, boolean or new column. */
 static enum err_code convert_scalar(struct json_values *v, const struct json_member *m,
                                     enum json_target target, struct sql_record_value *out,
                                     struct err *e)

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Compares a line with the row that it joins, and with the first line of its series. */
+/* Detects the data that a line protocol batch loses, by comparing each line with the row that it
+ * merges into and with the first line of its series. */
 #include "ingest/lines/line_account.h"
 
 #include "base/mem.h"
 #include "tsdb/store/parsed_write.h"
-/* NULL: the series has no value for the tag at that place. */
+/* Returns the series' value for the tag at position 'place', or NULL if it has none. */
 static const struct bytes *find_tag(const struct draft_series *s, size_t place)
 {
     for (size_t i = 0; i < s->count; i++) {
@@ -54,7 +55,8 @@ enum write_reason line_account_judge_join(const struct line_account *a, const st
                        : row_overlap_floor(a->catalog, t->draft.table, a->options->overlap.now_ms);
     }
     if (s->draft->time_last < t->floor) {
-        return WRITE_REASON_EXPIRED; /* storage counts the first line of the row */
+        /* Storage counts an expired row only once, so its further lines are counted here. */
+        return WRITE_REASON_EXPIRED;
     }
     if (differs_in_tag(s)) {
         return WRITE_REASON_TAG_OUTSIDE_KEY;

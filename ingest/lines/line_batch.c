@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts line protocol text, or the points of another parser, into catalog changes and write
+ * requests. line_batch.h describes the rules. */
 #include "ingest/lines/line_batch.h"
 
 #include "base/check.h"
@@ -31,18 +33,18 @@ struct command_list {
 
 struct line_batch {
     struct line_options options;
-    const struct line_source *source; /* that is being read */
+    const struct line_source *source; /* the source that is being read */
     struct line_tables tables;
     struct line_series_map series;
-    struct line_fields fields; /* of the line that is being read */
-    struct line_cell *carried; /* of a row that continues in the next request */
+    struct line_fields fields; /* fields of the current line */
+    struct line_cell *carried; /* values of a row that moves into the next request */
     size_t carried_count;
     size_t carried_capacity;
-    size_t size;        /* of rows and writes, about */
-    const uint8_t *end; /* in the text: lines from there on are for the next batch */
+    size_t size;        /* approximate bytes of the buffered rows and encoded writes */
+    const uint8_t *end; /* text position at which the next batch starts */
     struct line_counts counts;
     struct line_account account;
-    const struct line_table *table; /* of the line that is being read; NULL: it has none */
+    const struct line_table *table; /* table of the current line, or NULL */
     struct command_list changes;
     struct command_list writes;
     struct line_span *spans;
@@ -50,7 +52,7 @@ struct line_batch {
     size_t span_capacity;
 };
 
-/* --- life --- */
+/* --- opening, closing and accessors --- */
 
 static void free_commands(struct command_list *l)
 {
@@ -193,8 +195,8 @@ static void put_write(struct line_batch *b, struct line_table *t)
     b->size += body->size;
 }
 
-/* What the lines before this one have put into its row moves on into the next request: with
- * ts.dedup.rule=discard the first of two pieces would be all that stays. */
+/* Moves the values that earlier lines put into the current row into the next request. A row must
+ * not be split between requests, because ts.dedup.rule=discard would keep only the first piece. */
 static enum err_code carry_row(struct line_batch *b, struct row_draft *d,
                                const struct draft_series *s, struct err *e)
 {
@@ -225,7 +227,8 @@ static enum err_code store_row(struct line_batch *b, const struct line_series *s
     enum write_reason loss =
         goes_on ? line_account_judge_join(&b->account, s, &b->fields) : WRITE_REASON_COUNT;
     b->carried_count = 0;
-    if (goes_on && d->row_count == 1) { /* nothing else is in the request: it grows */
+    /* The request has only this row, so it may exceed the usual size. */
+    if (goes_on && d->row_count == 1) {
         code = check_row_size(size, e);
     } else if (d->row_count > 0 && (size > b->options.size_max || row_draft_is_full(d))) {
         code = goes_on ? carry_row(b, d, s->draft, e) : ERR_OK;
@@ -251,7 +254,7 @@ static enum err_code store_row(struct line_batch *b, const struct line_series *s
     return ERR_OK;
 }
 
-/* Of a table in the catalog, or of a new one if 't' is NULL. */
+/* Returns whether options.left_out excludes this time of table 't'. 't' is NULL for a new table. */
 static bool is_left_out(const struct line_batch *b, const struct table *t, int64_t time)
 {
     if (b->options.left_out == NULL || t == NULL) {
@@ -270,7 +273,8 @@ static enum err_code convert_time(const struct line_batch *b, const struct line_
                : code;
 }
 
-/* Of the table that the fields were read for. */
+/* Checks the size of the current line's row. For the first row of a new table, also checks the
+ * limit on tables. */
 static enum err_code check_row(struct line_batch *b, const struct line_table *t, struct err *e)
 {
     enum err_code code = check_row_size(b->fields.text_size, e);
@@ -287,13 +291,14 @@ static enum err_code count_row(struct line_batch *b, const struct line_series *s
     return code;
 }
 
-/* ERR_STATE: the batch is full, and this line for the next one. Lines of one row stay together,
- * unless others that are refused among them take as much again. ERR_UNSUPPORTED: its table is not
- * plain. */
+/* Reads one line into the batch. ERR_STATE: the batch is full, and the line belongs to the next
+ * batch. The lines of one row stay together, unless refused lines among them grow the batch to
+ * twice its size limit. ERR_UNSUPPORTED: only SQL can write the line's table. */
 static enum err_code read_line(struct line_batch *b, struct line_reader *r, struct err *e)
 {
     struct line_series made = {0};
-    size_t size = b->tables.arena.size + b->size; /* without this line: a batch has one at least */
+    /* Excludes this line, so that a batch always takes at least one line. */
+    size_t size = b->tables.arena.size + b->size;
     bool full = size > LINE_BATCH_SIZE || r->series.data >= b->end;
     if (size > 2 * LINE_BATCH_SIZE) {
         return ERR_STATE;
@@ -334,7 +339,7 @@ static enum err_code read_line(struct line_batch *b, struct line_reader *r, stru
     return count_row(b, s, time, e);
 }
 
-/* As read_line(). */
+/* Like read_line(), for a point from a line_source. */
 static enum err_code take_point(struct line_batch *b, struct line_table *t,
                                 const struct line_point *p, struct err *e)
 {
@@ -377,7 +382,7 @@ static enum err_code take_point(struct line_batch *b, struct line_table *t,
     return count_row(b, s, time, e);
 }
 
-/* --- what the catalog lacks --- */
+/* --- creating missing databases, tables and columns --- */
 
 static void put_database(struct line_batch *b)
 {
@@ -526,7 +531,8 @@ static void take_points(struct line_batch *b, struct line_table *t)
     }
 }
 
-/* False: some point may have to be refused, skipped, or left for the next batch. */
+/* Fast path that lets the source encode all its points as write requests itself. Returns false if
+ * some point may have to be refused, skipped, or left for the next batch. */
 static bool take_whole(struct line_batch *b, struct line_table *t, size_t start)
 {
     const struct line_source *source = b->source;
@@ -599,7 +605,7 @@ static enum err_code read_source(struct line_batch *b, size_t start, size_t end,
     return ERR_OK;
 }
 
-/* An error of a table fails the whole text. */
+/* Reads the points of all sources. An error that concerns a table fails the whole input. */
 static enum err_code read_points(struct line_batch *b, size_t text_size, struct err *e)
 {
     size_t start = b->counts.size;
@@ -618,7 +624,8 @@ static enum err_code read_points(struct line_batch *b, size_t text_size, struct 
     return code;
 }
 
-/* Commands are all that is kept: they may wait for long. */
+/* Encodes the remaining commands and frees the parsing state, because the commands may wait for a
+ * long time. */
 static void end_tables(struct line_batch *b)
 {
     for (size_t i = 0; i < b->tables.count; i++) {

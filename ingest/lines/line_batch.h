@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Turns lines of the line protocol (proto/influx/line_protocol.h) into commands for the log: first the
- * changes that the catalog needs, then write requests, each for one table.
+/* Turns lines of the line protocol (proto/influx/line_protocol.h) into commands for the log: first
+ * the changes that the catalog needs, then write requests, each for one table.
  *
  *   measurement  a table (line_table.h). A table created here has nanosecond precision.
  *   tag          a tag (line_series.h). A new tag is a primary string tag that may be null.
  *   field        a column (line_fields.h), with the types of line_value.h
  *   time         converted exactly to the table's precision, or the line is refused
  *
- * Consecutive lines of one series and time become one row. A line that cannot be stored is
- * skipped and counted, and the first such line is reported with its number and the reason.
- * The reason depends only on the line and the catalog, so sending the line again does not help.
+ * Consecutive lines of one series and time become one row. A line that cannot be stored is skipped
+ * and counted, and the first such line is reported with its number and the reason. The reason
+ * depends only on the line and the catalog, so sending the line again does not help.
  *
- * The lines of a table that is not plain (decision 47) are neither read nor counted. The batch
- * lists their spans, for SQL's writer.
+ * The lines of a table that only SQL can write (decision 47) are neither read nor counted. The
+ * batch lists their spans, for SQL's writer.
  *
  * Write requests can be far larger than their lines, for example for a wide table. A batch
  * therefore ends at LINE_BATCH_SIZE, and the next batch continues in the same text.
@@ -36,7 +36,7 @@
 #include "tsdb/series/series_limits.h"
 #include "tsdb/store/row_overlap.h"
 
-/* What a batch holds when it leaves the lines that follow to the next one. */
+/* A batch ends when it holds this many bytes. The remaining lines go into the next batch. */
 enum { LINE_BATCH_SIZE = 16 * LIMIT_MIB };
 
 struct extents;
@@ -47,42 +47,45 @@ struct parsed_write;
 struct write_tally;
 
 struct line_counts {
-    uint64_t lines;     /* that hold something */
-    uint64_t refused;   /* of them */
-    struct err reason;  /* of the first one: "line 17: ..." */
-    bool type_conflict; /* that reason is a value of another type than its column */
-    bool uses_clock;    /* a stored line has no time */
-    size_t size;        /* of the text that was read; less than all: another batch is needed */
-    uint64_t number;    /* of the first line behind it */
+    uint64_t lines;     /* lines with data */
+    uint64_t refused;   /* how many of 'lines' were refused */
+    struct err reason;  /* error of the first refused line: "line 17: ..." */
+    bool type_conflict; /* 'reason' is a mismatch between a value's type and its column */
+    bool uses_clock;    /* a stored line had no timestamp and got the current time */
+    size_t size;        /* bytes of text consumed; if text remains, another batch is needed */
+    uint64_t number;    /* line number of the first unread line */
 };
 
 /* Consecutive lines, by their offsets in the text. */
 struct line_span {
     size_t start;
     size_t end;
-    uint64_t number; /* of the first */
+    uint64_t number; /* line number of the first line */
 };
 
 struct line_options {
     struct bytes database;
-    int64_t unit_ns; /* of the times in the lines */
+    int64_t unit_ns; /* unit of the timestamps in the lines */
     int64_t now_ns;  /* since 1970 UTC; for lines without a time, truncated to the unit */
-    bool create;     /* what lines name and the catalog lacks is made */
-    size_t size_max; /* of a write request, about; 0: as large as one log entry */
+    bool create;     /* create missing databases, tables, columns and tags */
+    size_t size_max; /* approximate size limit of a write request; 0: the size of a log entry */
     struct series_limits series_limits; /* zeros: the defaults */
     struct future_rule future;
     struct overlap_rule overlap;
-    uint32_t doubts; /* of write_reason_bit(): every stored line is counted under these */
-    /* Of the batches that read the text in front of this one: it goes on, and counts on, there. */
+    /* Mask of write_reason_bit(): every stored line is counted under these reasons. */
+    uint32_t doubts;
+    /* The counts of the earlier batches of the same text. This batch resumes reading and counting
+     * from them. */
     struct line_counts before;
-    /* 0, or where the batch ended when it was read before: it ends no later, but for lines of a
-     * row that goes on there. */
+    /* The text offset at which the batch ended when it was read before, or 0. The batch ends no
+     * later than this, except to finish a row that spans several lines. */
     size_t end;
-    /* The lines within these times of their tables are skipped (line_outage.h). May be NULL. */
+    /* Per-table time ranges whose lines are skipped (line_outage.h). May be NULL. */
     const struct extents *left_out;
-    /* NULL, or it gives points in place of the lines. Only the size of the text counts then. */
+    /* If not NULL, supplies parsed points instead of lines. Only the size of the text is used
+     * then. */
     const struct line_source *source;
-    /* Told of each line that is refused. NULL: nobody is. */
+    /* Called for each refused line. May be NULL. */
     void (*refused)(void *context, uint64_t line, const char *reason);
     void *context;
 };
@@ -90,46 +93,51 @@ struct line_options {
 struct line_command {
     enum command_kind kind;
     struct buf body;
-    struct parsed_write *parsed; /* of a write, after line_batch_parse_writes(); may be NULL */
+    struct parsed_write *parsed; /* set for a write by line_batch_parse_writes(); may be NULL */
 };
 
 struct line_batch *line_batch_open(void);
 void line_batch_close(struct line_batch *b); /* NULL is fine */
 
-/* ERR_NOT_FOUND: there is no such database, and it may not be made. ERR_INVALID, ERR_RANGE: it
- * can't be, for its name or for how many there are. */
+/* Reads one batch from the text. ERR_NOT_FOUND: the database does not exist and may not be created.
+ * ERR_INVALID, ERR_RANGE: it cannot be created, because its name is invalid or there are too many
+ * databases. */
 MUST_CHECK enum err_code line_batch_read(struct line_batch *b, const struct catalog *catalog,
                                          const struct line_options *options, struct bytes text,
                                          struct err *e);
 const struct line_counts *line_batch_counts(const struct line_batch *b);
-/* Completes the tally of a batch that has a source. It is cheaper after line_batch_parse_writes(). */
+/* Completes the loss counts of a batch that was read from a line_source. It is cheaper after
+ * line_batch_parse_writes(). */
 void line_batch_compare_writes(struct line_batch *b);
-/* The lost and doubtful lines of this batch alone, without those that only storage can tell. */
+/* Returns the counts of this batch's lost and doubtful lines, excluding those that only storage can
+ * detect. */
 const struct write_tally *line_batch_tally(const struct line_batch *b);
-/* To be carried out one after the other, then read again with the new catalog: writes that name
- * the table by its id, and all its primary tags, come of that. ERR_EXISTS: somebody else was
- * quicker; read again as well. */
+/* Returns the catalog changes that the lines need. Apply them in order, and then read the batch
+ * again with the new catalog, so that the writes name the table's id and all its primary tags. If a
+ * change fails with ERR_EXISTS, another writer made it first: read again in that case too. */
 const struct line_command *line_batch_changes(const struct line_batch *b, size_t *count);
-/* In this order, once no change is needed. What is one row is in one of them. ERR_STATE: the table
- * was made anew meanwhile. */
+/* Returns the writes, to be applied in order once no catalog change is needed. No row is split
+ * between writes. A write fails with ERR_STATE if its table was recreated meanwhile. */
 const struct line_command *line_batch_writes(const struct line_batch *b, size_t *count);
-/* The lines for tables that are not plain. */
+/* Returns the spans of the lines for tables that only SQL can write. */
 const struct line_span *line_batch_spans(const struct line_batch *b, size_t *count);
-/* Moves a write to an earlier place. Those between the two follow it. */
+/* Moves a write to an earlier position. The writes in between shift back by one. */
 void line_batch_move_write(struct line_batch *b, size_t from, size_t to);
 /* Parses the writes (store/parsed_write.h), which spares that work to the thread that proposes
  * them. It does nothing while changes are needed. */
 void line_batch_parse_writes(struct line_batch *b, const struct catalog *catalog);
-/* Hands the parsed write at that place, or NULL, to the caller. */
+/* Returns the parsed write at position 'place', or NULL. The caller takes ownership. */
 struct parsed_write *line_batch_take_parsed(struct line_batch *b, size_t place);
-/* Takes the writes of a batch that has read the next lines of the same text without a refusal or
- * a change. 'b' is newly opened, or has only been given other batches in this way. */
+/* Moves the writes of 'next' to the end of 'b'. 'next' must have read the following lines of the
+ * same text, without a refusal or a catalog change. 'b' must be new, or filled only by this
+ * function. */
 void line_batch_append(struct line_batch *b, struct line_batch *next);
-/* Before the batch is read again: that can take a while, and they are large. */
+/* Frees the writes early when the batch must be read again, because they are large and the wait can
+ * be long. */
 void line_batch_drop_writes(struct line_batch *b);
 
-/* How many lines go with the reader's line, which is refused for the reason in 'e'. If there are
- * several, it adds that to the reason. */
+/* Returns how many lines are refused together with the reader's current line, including that line.
+ * A missing quote can swallow several lines, which is then added to the error 'e'. */
 size_t line_batch_count_refused(struct line_reader *r, struct err *e);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maps the fields of a line to columns and converts their values. A fast path handles lines that
+ * repeat the "usual" numeric fields of an earlier line. */
 #include "ingest/lines/line_fields.h"
 
 #include "base/check.h"
@@ -27,7 +29,8 @@ static struct line_column *find_column(const struct reading *in, struct bytes wr
 {
     struct line_table *t = in->table;
     size_t i = in->fields->count;
-    if (i < t->order_count && t->order[i]->written.data == written.data) { /* as expected */
+    /* Same field order as in the previous line. */
+    if (i < t->order_count && t->order[i]->written.data == written.data) {
         return t->order[i];
     }
     struct line_column *k = line_table_column(in->set, t, written);
@@ -46,8 +49,8 @@ static bool is_new(const struct draft_column *c)
     return c->fresh && !c->used;
 }
 
-/* Skips names that the timestamp or a tag has. The answer is not cached, because the tags of a
- * refused line are taken back. */
+/* Adds suffixes to a field name until it differs from the timestamp column and all tags. The result
+ * is not cached, because the tags of a refused line are removed again. */
 static struct line_column *avoid_taken_names(const struct reading *in, struct line_column *k)
 {
     struct line_table *t = in->table;
@@ -149,9 +152,10 @@ static enum line_step next_field(const struct reading *in, struct line_reader *r
     return line_step(r, f);
 }
 
-/* --- the usual fields --- */
+/* --- fast path for the "usual" fields: those of an earlier line --- */
 
-/* Whether the column takes every number of one type of the protocol as it is, by a plain name. */
+/* Returns whether the fast path can fill this column: an existing DOUBLE or INT64 column whose name
+ * needs no escapes. */
 static bool may_be_usual(const struct draft_column *c)
 {
     bool plain = !c->fresh && (c->type == VALUE_DOUBLE || c->type == VALUE_INT64);
@@ -190,7 +194,8 @@ static bool take_usual(struct line_fields *fields, const struct line_table *t,
     uint64_t words[USUAL_COUNT_MAX];
     uint32_t places[USUAL_COUNT_MAX];
     size_t count = line_take_usual(r, t->usual, t->usual_count, words, places);
-    CHECK(count <= fields->capacity); /* the line that made them usual had as many cells */
+    /* The line from which t->usual was learned has already grown the array. */
+    CHECK(count <= fields->capacity);
     size_t width = 0;
     size_t not_null_count = 0;
     for (size_t i = 0; i < count; i++) {
@@ -230,7 +235,8 @@ enum err_code line_fields_read(struct line_fields *fields, struct line_tables *s
     if (step == LINE_BAD) {
         return err_set(e, ERR_INVALID, "%s", r->why);
     }
-    /* Where the lines keep changing their fields, learning them costs more than it saves. */
+    /* Relearn the usual fields with exponential backoff. If lines keep changing their fields,
+     * learning costs more than it saves. */
     t->usual_misses = usual ? 0 : t->usual_misses + 1;
     if (!usual && (t->usual_misses & (t->usual_misses - 1)) == 0) {
         note_usual(fields, t);
@@ -238,7 +244,8 @@ enum err_code line_fields_read(struct line_fields *fields, struct line_tables *s
     return check_not_null(fields, t, e);
 }
 
-/* As read_field(), for a float whose column of doubles has had this place before. False: not done. */
+/* Fast path of read_field(), for a float whose DOUBLE column was at the same position in the
+ * previous line. Returns false if it does not apply. */
 static inline bool take_usual_float(const struct reading *in, const struct line_field *f)
 {
     struct line_fields *fields = in->fields;

@@ -15,7 +15,7 @@
 struct line_cell {
     struct draft_column *column;
     uint64_t word;
-    struct bytes text; /* STRING, BYTES */
+    struct bytes text; /* the value of a STRING or BYTES column */
 };
 
 /* A struct of zeros is ready. */
@@ -24,20 +24,21 @@ struct line_fields {
     size_t count;
     size_t capacity;
     size_t width;     /* bytes that the cells add to each row of the write request */
-    size_t text_size; /* of all cells */
+    size_t text_size; /* total bytes of the cells' texts */
     size_t not_null_count;
-    size_t fresh_count;           /* cells whose column is new to the table and its rows */
-    bool type_conflict;           /* the line was refused because a column has another type */
-    struct bytes conflict_column; /* the name of that column */
+    size_t fresh_count; /* cells whose column is neither in the table nor in an earlier row */
+    bool type_conflict; /* the line was refused because a column has another type */
+    struct bytes conflict_column; /* name of the column with the type conflict */
 };
 
 void line_fields_deinit(struct line_fields *fields);
 
-/* Reads the rest of the reader's line, including its time. An error is the reason to refuse it. */
+/* Reads the fields and the time of the reader's current line. An error means that the line is
+ * refused. */
 MUST_CHECK enum err_code line_fields_read(struct line_fields *fields, struct line_tables *set,
                                           struct line_table *t, struct line_reader *r,
                                           struct err *e);
-/* The same for the fields of a point, which it changes. */
+/* Like line_fields_read(), for a parsed point. It converts the point's fields in place. */
 MUST_CHECK enum err_code line_fields_take(struct line_fields *fields, struct line_tables *set,
                                           struct line_table *t, const struct line_point *point,
                                           struct err *e);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Checks each line of a batch against the limits on tables, columns and series. */
 #include "ingest/lines/line_limits.h"
 
 #include "base/check.h"
@@ -6,8 +7,9 @@
 #include "tsdb/catalog/series.h"
 
 enum {
-    LINE_SIZE_MIN = 8, /* of one that names a series of its own: "m,t=a v=1" */
-    STORED_MAX = 8,    /* bytes that a byte of a tag's text takes in a series, at most */
+    /* Lower bound on the bytes of a line with a new series, such as "m,t=a v=1". */
+    LINE_SIZE_MIN = 8,
+    STORED_MAX = 8, /* most stored bytes that one byte of tag text can become */
 };
 
 static size_t rest(size_t limit, size_t used)
@@ -90,8 +92,8 @@ enum err_code line_limits_take_column(struct line_limits *r, struct err *e)
     return ERR_OK;
 }
 
-/* Puts the series' key together as a write request does. False: it has a tag that the
- * table lacks. The draft has the table's primary tags first, in the table's order. */
+/* Builds the series key in the same way as a write request. Returns false if the series has a tag
+ * that the table lacks. The draft has the table's primary tags first, in the table's order. */
 static bool make_key(struct line_limits *r, const struct row_draft *d, const struct bytes *tags)
 {
     size_t place = 0;
@@ -123,11 +125,11 @@ static bool is_known(struct line_limits *r, const struct row_draft *d, const str
 enum err_code line_limits_take_series(struct line_limits *r, const struct row_draft *d,
                                       const struct bytes *tags, struct err *e)
 {
-    enum { TAG_SIZE = 8 }; /* id and size of a value, about */
+    enum { TAG_SIZE = 8 }; /* approximate bytes for a tag's id and length */
     if (!r->series_counted || is_known(r, d, tags)) {
         return ERR_OK;
     }
-    size_t size = 0; /* of the key, and of all tags */
+    size_t size = 0; /* each tag counts twice: in the key and in the list of all tags */
     for (size_t i = 0; i < d->tag_count; i++) {
         size += tags[i].data == NULL ? 0 : 2 * (tags[i].size + TAG_SIZE);
     }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Orders and filters the writes of a line protocol request, so that it can be retried safely during
+ * an outage of the object store. */
 #include "ingest/lines/line_outage.h"
 
 #include "base/mem.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a request in the line protocol does about cold rows, which an outage of the store can keep it
- * from writing (safety rule O6).
+/* Handles line protocol requests that overlap cold rows. Such lines cannot be written during an
+ * outage of the object store (safety rule O6).
  *
  * The sender repeats such a request until it succeeds, and may hold back newer ones meanwhile. If a
  * repeat cannot duplicate a row, the lines outside the cold times are therefore stored at once.
@@ -17,8 +17,9 @@
 /* Moves the writes of the tables that may need cold rows to the front. Those of one table keep their
  * order. */
 void line_outage_order(struct line_batch *b, const struct version *v);
-/* Reads all of the text. Whether every line for a plain table has a time, and none is refused.
- * The lines for other tables do not matter, because they are stored only after all of these. */
+/* Returns whether a retry of the request cannot duplicate rows: every line has a timestamp, and
+ * none is refused. Reads the whole text. Lines for tables that only SQL can write are ignored,
+ * because they are stored after all others. */
 bool line_outage_is_repeatable(const struct catalog *catalog, const struct line_options *options,
                                struct bytes text);
 /* For line_options.left_out: the times of each table in the parts that are cold or being uploaded.

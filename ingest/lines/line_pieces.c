@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Splits line protocol text at line boundaries for parallel parsing, and verifies that the joined
+ * result equals that of a sequential parse. */
 #include "ingest/lines/line_pieces.h"
 
 #include <stdatomic.h>
@@ -15,7 +17,7 @@ struct piece {
     size_t start;
     size_t end;
     struct line_batch *batch;
-    bool clean; /* all its lines, and no others, are in parsed writes */
+    bool clean; /* the piece's parsed writes hold exactly its own lines */
     size_t row_count;
 };
 
@@ -28,9 +30,10 @@ struct line_pieces {
     struct piece items[LINE_PIECES_MAX];
 };
 
-/* --- cutting --- */
+/* --- splitting the text --- */
 
-/* Near a limit, whether a line is refused depends on all lines before it. */
+/* Returns whether the text could reach a series limit. It cannot be parsed in parallel then,
+ * because refusing a line depends on all earlier lines. */
 static bool counts_series(const struct catalog *catalog, const struct line_options *options,
                           size_t text_size)
 {
@@ -56,8 +59,8 @@ static struct bytes series_at(struct bytes text, size_t start)
     return bytes_of(text.data + start, find_byte(text, start, ' ') - start);
 }
 
-/* The start of a line soon after 'from'; 0: there is none. It is where the series changes, if
- * possible, because neighbours of one series are often one row. */
+/* Returns the start of a line soon after 'from', or 0 if there is none. It prefers a line at which
+ * the series changes, because adjacent lines of one series often form one row. */
 static size_t find_cut(struct bytes text, size_t from)
 {
     struct bytes window = bytes_of(text.data, from + CUT_SEARCH_SIZE);
@@ -160,8 +163,9 @@ bool line_pieces_read(struct line_pieces *p, size_t place)
 
 /* --- joining --- */
 
-/* Hashes of table, series and time. The low bits of a slot hold the place of the piece instead.
- * A collision only makes the caller read the text as one batch. */
+/* A hash set of (table, series, time) that detects rows which occur in two pieces. The low bits of
+ * a slot hold the piece number. A hash collision only makes the caller read the text as one
+ * batch. */
 struct row_set {
     uint64_t *slots; /* 0: free */
     size_t mask;

@@ -21,7 +21,7 @@ enum {
 struct line_pieces;
 
 /* Cuts the text into at most 'count_max' pieces. Borrows the catalog and the text. NULL: the text
- * is too short or too long or no line protocol, a limit on series is near, or the cluster
+ * is too short or too long or is not line protocol, a limit on series is near, or the cluster
  * version is 1. */
 struct line_pieces *line_pieces_open(const struct catalog *catalog,
                                      const struct line_options *options, struct bytes text,
@@ -29,9 +29,11 @@ struct line_pieces *line_pieces_open(const struct catalog *catalog,
 void line_pieces_close(struct line_pieces *p); /* NULL is fine */
 size_t line_pieces_count(const struct line_pieces *p);
 
-/* Any thread, once for each piece. True: all other pieces have been read as well. */
+/* Reads one piece. Returns true if it was the last piece to finish. Call it once for each piece, on
+ * any thread. */
 bool line_pieces_read(struct line_pieces *p, size_t place);
-/* Moves all writes, which are parsed, into a newly opened batch. False: it is left as it was. */
+/* Moves the parsed writes of all pieces into a newly opened batch. Returns false, and leaves the
+ * batch unchanged, if the pieces cannot be joined. */
 bool line_pieces_join(struct line_pieces *p, struct line_batch *into);
 
 #endif

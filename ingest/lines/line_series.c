@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses and validates the measurement and tags of a line, and maps all spellings of a series to
+ * one entry. */
 #include "ingest/lines/line_series.h"
 
 #include "base/check.h"
@@ -7,7 +9,7 @@
 #include "tsdb/catalog/schema_rules.h"
 
 enum {
-    TAG_OVERHEAD_SIZE = 16, /* of a tag in the key of its series, at most */
+    TAG_OVERHEAD_SIZE = 16, /* most bytes that a tag adds to a series key, besides its value */
     LINE_SIZE_SHORT = 64,
     EXPECTED_COUNT_MAX = 6000,
 };
@@ -146,9 +148,11 @@ static enum err_code read_tags(struct line_tables *set, struct line_table *t, st
     return code == ERR_OK ? check_tags(t, tags, e) : code;
 }
 
-/* --- plain texts --- */
+/* --- fast path for "plain" series texts: no escapes, and only primary string tags in table order
+ * --- */
 
-/* Sets the top bit of the first byte of the word that is 'byte', and perhaps of later ones. */
+/* Returns a mask with the top bit set in the first byte of 'word' that equals 'byte'. Later bytes
+ * may be false positives. */
 static uint64_t mark_byte(uint64_t word, uint8_t byte)
 {
     const uint64_t each = UINT64_C(0x0101010101010101);
@@ -156,7 +160,8 @@ static uint64_t mark_byte(uint64_t word, uint8_t byte)
     return (word - each) & ~word & 0x80 * each;
 }
 
-/* The next comma or equals sign, or the end. The eight bytes before the end are readable. */
+/* Returns the next comma or equals sign, or 'end'. The eight bytes before 'end' must be
+ * readable. */
 static const uint8_t *find_separator(const uint8_t *p, const uint8_t *end)
 {
     for (; p < end; p += 8) {
@@ -170,7 +175,7 @@ static const uint8_t *find_separator(const uint8_t *p, const uint8_t *end)
     return end;
 }
 
-/* Takes what stands before the next comma or equals sign, or before the end. */
+/* Consumes the text up to the next comma or equals sign, or up to the end. */
 static inline struct bytes take_word(struct bytes *left, bool is_long)
 {
     size_t size =
@@ -192,7 +197,8 @@ static bool take_byte(struct bytes *left, uint8_t byte)
     return true;
 }
 
-/* The tag of that name at *place or later. NULL: there is none, or one before it is required. */
+/* Finds the tag 'name' at *place or later. Returns NULL if it is not there, or if a NOT NULL tag
+ * would be skipped. */
 static const struct draft_tag *skip_to_tag(const struct row_draft *d, struct bytes name,
                                            size_t *place)
 {
@@ -208,7 +214,8 @@ static const struct draft_tag *skip_to_tag(const struct row_draft *d, struct byt
     return NULL;
 }
 
-/* The value is UTF-8. */
+/* Stores the value of a primary string tag, or returns false. The value must already be valid
+ * UTF-8. */
 static inline bool put_plain_tag(const struct draft_tag *tag, size_t place, struct bytes value,
                                  struct line_tag_list *tags)
 {
@@ -234,7 +241,8 @@ static inline bool ends_plain_tags(const struct row_draft *d, const struct line_
     return tags->size <= LIMIT_SERIES_KEY_SIZE_MAX;
 }
 
-/* As read_tags(), for UTF-8 without a backslash. False: the tags are not plain, or not valid. */
+/* Fast path of read_tags(), for UTF-8 without a backslash. Returns false unless the tags are valid
+ * primary string tags in table order. */
 static bool read_plain_tags(const struct row_draft *d, struct bytes left,
                             struct line_tag_list *tags)
 {
@@ -271,8 +279,8 @@ static void put_key_tag(struct buf *key, size_t place, struct bytes stored)
     buf_put_blob(key, stored);
 }
 
-/* The identity of a series however its tags are written: the stored values of its primary tags.
- * Keys share the map with the texts of series. The leading zero keeps the two apart. */
+/* Builds the canonical key of a series from the stored values of its primary tags. Keys and series
+ * texts share one map, and a key's leading zero byte distinguishes them. */
 static struct bytes key_tags(struct line_tables *set, const struct row_draft *d,
                              const struct line_tag_list *tags)
 {
@@ -316,7 +324,8 @@ static const struct line_series *find_key(const struct line_series_map *m, struc
     return index_map_find(&m->items, hash64(key), is_series, &key);
 }
 
-/* Gives keys to the plain series that the table has so far. */
+/* Adds canonical keys to the map for the table's series that so far are known only by their
+ * text. */
 static void key_table(struct line_series_map *m, struct line_tables *set, struct line_table *t)
 {
     for (const struct line_series *s = t->unkeyed; s != NULL; s = s->older) {
@@ -358,7 +367,8 @@ static bool has_tag_outside_key(const struct row_draft *d, const struct line_tag
     return false;
 }
 
-/* The series of the tags that were read, which another spelling may have made already. */
+/* Finds or creates the series for m->tags by its canonical key. Another spelling may have created
+ * it already. */
 static enum err_code find_by_key(struct line_series_map *m, struct line_tables *set,
                                  struct line_series *out, struct err *e)
 {

@@ -19,18 +19,21 @@
 #include "ingest/lines/line_table.h"
 
 struct line_series {
-    struct bytes written; /* or its key; empty: not kept yet, and it has no key */
+    /* The series text or its canonical key; empty for a series without a key that is not yet
+     * kept. */
+    struct bytes written;
     struct line_table *table;
-    struct draft_series *draft;       /* one for all ways to write its tags */
-    const struct draft_series *given; /* the tags of this text; NULL: all are in the key */
-    struct line_series *older;        /* in line_table.unkeyed */
+    struct draft_series *draft;       /* shared by all spellings of the series */
+    const struct draft_series *given; /* the tags as this text gave them; NULL if all are primary */
+    struct line_series *older;        /* next in the list line_table.unkeyed */
 };
 
-/* The tags of the series that is being read, by their place in the draft. */
+/* The tags of the series that is being read, by their position in the draft. */
 struct line_tag_list {
     struct bytes values[LIMIT_TAGS_MAX]; /* data NULL: the series lacks the tag */
-    struct bytes stored[LIMIT_TAGS_MAX]; /* equal values have equal bytes here */
-    size_t end;                          /* all places from here on are empty */
+    /* Canonical stored form, in which equal values have equal bytes. */
+    struct bytes stored[LIMIT_TAGS_MAX];
+    size_t end; /* all positions from here on are empty */
     size_t count;
     size_t size;
 };
@@ -38,8 +41,8 @@ struct line_tag_list {
 /* A struct of zeros is empty and ready. */
 struct line_series_map {
     struct index_map items; /* struct line_series, in the arena of the tables */
-    uint64_t hash;          /* of the text that was looked up last */
-    size_t tag_mark;        /* tags of the table before the last series was read */
+    uint64_t hash;          /* hash of the text that was looked up last */
+    size_t tag_mark;        /* the draft's tag count before the last series was read */
     struct line_tag_list tags;
 };
 
@@ -47,19 +50,21 @@ struct line_series_map {
 void line_series_expect(struct line_series_map *m, size_t text_size);
 void line_series_clear(struct line_series_map *m);
 
-/* NULL: no stored line had this text. */
+/* Finds a series by its text. Returns NULL if no accepted line had this text. */
 const struct line_series *line_series_find(struct line_series_map *m, struct bytes written);
-/* Adds the tags that the table lacks to its draft. An error is the reason to refuse the line. */
+/* Parses the measurement and tags of a line, and adds missing tags to the table's draft. An error
+ * means that the line is refused. */
 MUST_CHECK enum err_code line_series_read(struct line_series_map *m, struct line_tables *set,
                                           struct bytes written, struct line_series *out,
                                           struct err *e);
-/* The same for the tags of a point. out->table is set. */
+/* Like line_series_read(), for a parsed point. The caller sets out->table first. */
 MUST_CHECK enum err_code line_series_take(struct line_series_map *m, struct line_tables *set,
                                           const struct line_point *point, struct line_series *out,
                                           struct err *e);
 void line_series_keep(struct line_series_map *m, struct line_tables *set, struct bytes written,
                       const struct line_series *s);
-/* Takes back the tags that the last line_series_read() added, also if it failed. */
+/* Removes the tags that the last line_series_read() added to the draft, even if that call
+ * failed. */
 void line_series_forget(const struct line_series_map *m, const struct line_series *s);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Points that another parser gives to a batch (line_batch.h) in place of lines. Those of a source are
- * all for one table, and their names and texts have no escapes.
+/* Points that another parser gives to a batch (line_batch.h) in place of lines. The points of one
+ * source are all for one table, and their names and texts have no escapes.
  *
  *   start ──► next ── (keep) ── next ... ──► stop, if the batch is full ──► start ... */
 #ifndef TIDEMARK_TSDB_LINES_LINE_SOURCE_H
@@ -13,49 +13,56 @@ struct table;
 
 struct line_tag {
     struct bytes name;
-    struct bytes value; /* its data is not NULL */
+    struct bytes value; /* its data pointer is never NULL */
 };
 
-/* It is valid until the next one is read. The names are valid until the next start. */
+/* A parsed point, valid until the next point is read. Its names stay valid until the next
+ * start(). */
 struct line_point {
-    uint64_t number;     /* not 0, and rising; a refusal reports it */
-    size_t offset;       /* rising, and below the size of the batch's text */
-    struct bytes series; /* equal only for equal tags; its first byte is not 0 */
+    uint64_t number; /* nonzero and increasing; identifies the point in error messages */
+    size_t offset;   /* rising, and below the size of the batch's text */
+    /* Identifies the series: equal bytes imply equal tags. The first byte is not 0. */
+    struct bytes series;
     struct line_tag *tags;
     size_t tag_count;
     struct line_field *fields;
     size_t field_count;
     int64_t time; /* in the unit of the batch's options */
     bool uses_clock;
-    bool is_type_conflict;   /* of a bad point */
-    struct bytes bad_column; /* that has the type conflict */
-    /* Equal tags have an equal 'series'. That and the tags' values stay valid while the batch reads. */
+    bool is_type_conflict;   /* the point was refused for a type conflict */
+    struct bytes bad_column; /* the column with the type conflict */
+    /* Set if equal tags always give an equal 'series', and if 'series' and the tag values stay
+     * valid while the batch is read. */
     bool is_canonical;
     struct write_doubts doubts;
 };
 
 struct line_source {
     struct bytes table;
-    struct bytes time_name; /* of a new table */
-    /* 'table' is NULL if it is new. 'offset' is 0, or that of a point at which a batch stopped. */
+    struct bytes time_name; /* name of the time column if the table is created */
+    /* Starts reading. 'table' is NULL if it does not exist yet. 'offset' is 0, or the offset of the
+     * point at which the previous batch stopped. */
     void (*start)(void *self, const struct table *table, size_t offset);
-    /* LINE_FIELD: it has read a point. LINE_BAD: only its number is set, and 'e' has the reason. */
+    /* Reads the next point, and returns LINE_FIELD on success. After LINE_BAD, only the point's
+     * number is set, and 'e' has the reason. */
     enum line_step (*next)(void *self, struct line_point *point, struct err *e);
-    void (*keep)(void *self); /* the point is stored; may be NULL */
-    void (*stop)(void *self); /* the point is left for the next batch; may be NULL */
+    void (*keep)(void *self); /* called when the point is accepted; may be NULL */
+    void (*stop)(void *self); /* called when the point is left for the next batch; may be NULL */
     void *self;
-    /* NULL: a new table gets what its points have. Otherwise, after start(), it appends the fields of
-     * a tidemark.v1.TableDefinition other than the names. */
+    /* Appends the tidemark.v1.TableDefinition of a new table, without the database and table names.
+     * Called after start(). If NULL, the definition is derived from the points. */
     void (*define)(void *self, struct buf *out);
-    /* May be NULL. After start(): whether the table takes all points as they are. It then sets their
-     * latest time, and the batch may call put_request() in place of next(). */
+    /* Returns whether the table accepts all points unchanged, and if so sets *latest to their
+     * latest time. The batch may then call put_request() instead of next(). Called after start().
+     * May be NULL. */
     bool (*fits_whole)(void *self, const struct table *table, int64_t *latest);
     /* Appends a write request with points from 'offset' on, and returns their number. The offsets
      * count the points, up to 'end'. */
     size_t (*put_request)(void *self, const struct table *table, size_t offset, size_t size_max,
                           struct buf *out);
-    uint32_t cluster_version; /* below it, every point is refused */
-    /* NULL, or the source of the offsets from 'end' on. No two sources have equal series. */
+    uint32_t cluster_version; /* minimum cluster version; below it every point is refused */
+    /* The next source, which supplies the offsets from 'end' on, or NULL. No two sources may use
+     * the same 'series' bytes. */
     const struct line_source *following;
     size_t end;
 };

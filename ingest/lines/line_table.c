@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Resolves the measurement and field names of a batch of lines to tables and columns, and caches
+ * the results. */
 #include "ingest/lines/line_table.h"
 
 #include <stdio.h>
@@ -9,7 +11,7 @@
 #include "tsdb/catalog/references.h"
 #include "tsdb/catalog/schema_rules.h"
 
-enum { SHOWN_SIZE_MAX = 100 }; /* a message has room for two names and its reason */
+enum { SHOWN_SIZE_MAX = 100 }; /* so that an error message fits two names and the reason */
 
 void line_tables_begin(struct line_tables *set, const struct catalog *catalog,
                        struct bytes database, bool create, size_t text_size)
@@ -95,7 +97,8 @@ static enum err_code check_new_name(const struct line_tables *set, struct bytes 
     return ERR_OK;
 }
 
-/* The entry stays even if its line is refused: a table without rows is never created. */
+/* Adds a table to the batch. The entry stays even if the line is refused. That is harmless, because
+ * a table without rows is never created. */
 static enum err_code add_table(struct line_tables *set, struct bytes name, struct line_table **out,
                                struct err *e)
 {

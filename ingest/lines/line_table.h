@@ -18,14 +18,14 @@
 
 /* A field name that a line has used. */
 struct line_column {
-    struct bytes written; /* with its escapes */
+    struct bytes written; /* the name as written, including escapes */
     struct draft_column *column;
 
-    /* For line_fields.c. */
+    /* The remaining fields belong to line_fields.c. */
     struct line_column *renamed; /* the same name with a suffix; NULL: not needed so far */
     uint64_t line;               /* the last line with a value for the column */
-    size_t place;                /* among the fields of that line */
-    const uint8_t *source;       /* 'written' of the field that gave the value */
+    size_t place;                /* position among the fields of line 'line' */
+    const uint8_t *source;       /* name, as written, of the field that supplied the value */
 };
 
 struct line_series;
@@ -42,19 +42,19 @@ struct line_table {
     struct draft_column **usual_columns;
     size_t usual_count;
     size_t usual_capacity;
-    size_t usual_misses;   /* lines since the last one that had these fields */
-    int64_t unit_ns;       /* of the table's times */
+    size_t usual_misses;   /* lines since the last one that matched 'usual' */
+    int64_t unit_ns;       /* unit of the table's times */
     size_t not_null_count; /* columns that each row must have, besides the time */
 
-    /* For line_account.c. */
-    uint64_t line_count;    /* that are not refused */
+    /* These fields belong to line_account.c. */
+    uint64_t line_count;    /* accepted lines */
     bool has_falling_times; /* some row is not later than the one before it in its series */
     bool has_floor;
-    int64_t floor; /* earlier rows have expired */
+    int64_t floor; /* retention cutoff: earlier rows have expired */
 
-    /* For line_series.c. */
-    bool keyed;                  /* its series are in the map by key, too */
-    struct line_series *unkeyed; /* until then: the newest of its series */
+    /* These fields belong to line_series.c. */
+    bool keyed; /* the table's series are also in the map under their canonical keys */
+    struct line_series *unkeyed; /* the table's series, newest first, until 'keyed' is set */
 };
 
 /* A struct of zeros is ready for line_tables_begin(). */
@@ -68,7 +68,7 @@ struct line_tables {
     struct arena arena;
     struct buf scratch;
     struct index_map by_name;
-    struct line_table *recent; /* found last; NULL: none */
+    struct line_table *recent; /* the table that was found last, or NULL */
     struct line_table **items; /* in the order of first use */
     size_t count;
     size_t capacity;
@@ -79,21 +79,22 @@ void line_tables_begin(struct line_tables *set, const struct catalog *catalog,
 void line_tables_end(struct line_tables *set); /* frees the tables and the arena */
 void line_tables_deinit(struct line_tables *set);
 
-/* The table of a measurement. ERR_NOT_FOUND: it does not exist and may not be created.
- * ERR_INVALID: no table can have that name. ERR_UNSUPPORTED, without a text: it is not plain. */
+/* Finds or adds the table of a measurement. ERR_NOT_FOUND: it does not exist and may not be
+ * created. ERR_INVALID: no table can have that name. ERR_UNSUPPORTED, without a message: only SQL
+ * can write the table. */
 MUST_CHECK enum err_code line_tables_find(struct line_tables *set, struct bytes name,
                                           struct line_table **out, struct err *e);
 /* 'written' without its escapes, valid until line_tables_end(). */
 struct bytes line_tables_unescape(struct line_tables *set, enum line_part part,
                                   struct bytes written);
-/* 'name' with 'suffix' appended, valid as long. */
+/* Returns 'name' with 'suffix' appended, valid until line_tables_end(). */
 struct bytes line_tables_suffixed(struct line_tables *set, struct bytes name, const char *suffix);
 
 /* The entry of a field name, created on first use. It adds no column to the table. */
 struct line_column *line_table_column(struct line_tables *set, struct line_table *t,
                                       struct bytes written);
-/* The name under which the table and its rows so far store a tag or field (proto/ingest/point_name.h).
- * A name with a suffix is in the set's scratch buffer. */
+/* Returns the name under which a tag or field is stored, given the table and the rows drafted so
+ * far (proto/ingest/point_name.h). A name that needs a suffix is built in set->scratch. */
 struct bytes line_table_resolve(struct line_tables *set, const struct line_table *t,
                                 enum point_part part, struct bytes name);
 

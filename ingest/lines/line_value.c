@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts line protocol values and timestamps to the types and precision of a table. */
 #include "ingest/lines/line_value.h"
 
 #include <float.h>
@@ -113,7 +114,8 @@ enum err_code line_value_convert(enum value_type type, uint32_t size_max, struct
     if (type == VALUE_FLOAT) {
         return convert_float(f, e);
     }
-    /* A word with its top bit set means another number with a sign than without one. */
+    /* A word with its top bit set would change its value when converted between signed and
+     * unsigned. */
     bool sign_differs = (f->type == LINE_UNSIGNED) != value_is_unsigned(type);
     return (sign_differs && f->word > INT64_MAX) || !value_word_is_valid(type, f->word)
                ? out_of_range(type, e)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Values of lines (proto/influx/line_protocol.h) as values of columns.
+/* Converts line protocol values (proto/influx/line_protocol.h) to column types:
  *
  *   float              DOUBLE, or the nearest FLOAT
  *   integer, unsigned  INT64, UINT64, INT32, INT16, TIMESTAMP, if it is in their range;
@@ -22,14 +22,15 @@ enum value_type line_value_type(enum line_type type, uint32_t cluster_version);
 /* Whether a column of that type takes this kind of value. */
 bool line_value_matches(enum value_type type, const struct line_field *f);
 
-/* Changes the field's word to one of the column's type; its text is unescaped already.
- * ERR_INVALID, ERR_RANGE: the column does not hold it. */
+/* Converts the field's value in place to the column's type. Its text must already be unescaped.
+ * ERR_INVALID, ERR_RANGE: the column cannot hold the value. */
 MUST_CHECK enum err_code line_value_convert(enum value_type type, uint32_t size_max,
                                             struct line_field *field, struct err *e);
 
-/* Nanoseconds of one step of a table's times. */
+/* Returns the nanoseconds per time unit at the given precision. */
 int64_t line_value_unit(uint32_t precision);
-/* A time in units of so many nanoseconds as one in others. ERR_RANGE; ERR_INVALID: not exactly. */
+/* Converts a time from 'unit_ns' to the table's unit. ERR_RANGE: it overflows. ERR_INVALID: the
+ * conversion would be inexact. */
 MUST_CHECK enum err_code line_value_time(int64_t time, int64_t unit_ns, int64_t table_unit_ns,
                                          int64_t *out, struct err *e);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Buffers the rows of one table in columnar form, tracks their encoded size, and encodes the write
+ * requests and the schema changes that they need. */
 #include "ingest/lines/row_draft.h"
 
 #include "base/check.h"
@@ -10,13 +12,13 @@
 
 enum {
     ROWS_MIN = 64,
-    FIELD_SIZE = 12, /* tag and size of any field, at most */
+    FIELD_SIZE = 12, /* most bytes of a protobuf field's tag and length */
     /* The definition of a new table must fit in one log entry. Columns beyond this size are
      * added when the lines are read again. */
     NEW_COLUMNS_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX / 4 * 3,
     TIME_SIZE = 8,
-    PLACE_SIZE = 3, /* of a series, as a varint */
-    NULL_SIZE = 3,  /* of a tag that a series lacks, at most */
+    PLACE_SIZE = 3, /* bytes of a series position as a varint */
+    NULL_SIZE = 3,  /* most bytes of a null tag */
 };
 
 _Static_assert(LIMIT_WRITE_ROWS_MAX <= 1 << (7 * PLACE_SIZE), "a place fits");
@@ -70,9 +72,10 @@ void row_draft_forget_tags(struct row_draft *d, size_t tag_count)
     d->tag_count = tag_count;
 }
 
-/* --- life --- */
+/* --- setup and cleanup --- */
 
-/* What the tags take that the request does not name yet: all its series lack them. */
+/* Returns the bytes needed to add the tags that the request does not name yet. They are null in all
+ * its existing series. */
 static size_t new_tags_size(const struct row_draft *d)
 {
     size_t size = 0;
@@ -149,7 +152,7 @@ size_t row_draft_width(const struct row_draft *d, const struct draft_column *c)
     if (c->request == d->request) {
         return 0;
     }
-    size_t null_bit = 1; /* rounded up, so that a bit never needs to be counted */
+    size_t null_bit = 1; /* the null bit is rounded up to a byte */
     if (value_is_long(c->type)) {
         return null_bit + 1 + PLACE_SIZE;
     }
@@ -225,8 +228,8 @@ size_t row_draft_row(struct row_draft *d, struct draft_series *s, int64_t time)
     return row;
 }
 
-/* Room for so many rows. One line may bring thousands of columns behind a request of thousands
- * of rows: a column's room is its own. */
+/* Grows one column to hold 'row_count' rows. Each column has its own capacity, because a single
+ * line may add thousands of columns to a request with thousands of rows. */
 static void grow_column(struct row_draft *d, struct draft_column *c, size_t row_count)
 {
     size_t capacity = c->capacity;
@@ -385,7 +388,8 @@ void row_draft_encode(struct row_draft *d, struct buf *out)
     CHECK(d->row_count > 0);
     struct write_builder b;
     write_builder_init(&b, 0);
-    /* Times are in the unit of this very table, and its tags tell series apart. */
+    /* Include the table id, because the time unit and the series tags are valid only for this exact
+     * table. */
     write_builder_set_table(&b, d->database, d->name, d->table == NULL ? 0 : d->table->id);
     for (size_t i = 0; i < d->tag_named; i++) {
         write_builder_add_tag(&b, d->tags[i].name);

@@ -11,8 +11,10 @@
 
 /* An empty text stands for the default. */
 struct metric_options {
-    struct bytes cluster_label, replica_label; /* the names of the labels of a pair */
-    struct bytes promoted; /* keys of an OTLP resource's attributes, with commas; "*": all */
+    /* Names of the labels that identify the senders of a high-availability pair. */
+    struct bytes cluster_label, replica_label;
+    /* comma-separated OTLP resource attributes to turn into labels; "*": all. */
+    struct bytes promoted;
 };
 
 static inline struct bytes metric_options_cluster_label(const struct metric_options *o)

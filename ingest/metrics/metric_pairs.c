@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decides for each sample of a pair's sender whether the other sender has delivered it. */
+/* Decides, for each sample from a sender of a high-availability pair, whether the other sender has
+ * already delivered it. */
 #include "ingest/metrics/metric_pairs.h"
 
 #include <stdlib.h>
@@ -10,16 +11,17 @@
 #include "ingest/metrics/series_notes.h"
 
 enum { AHEAD_MS_MAX = 60 * 1000 }; /* a sample that is further in the future does not wait */
-/* How far from a sample its neighbors are searched. The first reach usually stays in memory. */
+/* The growing time distance within which a sample's stored neighbors are searched. The first search
+ * usually reads only memory. */
 enum { REACH_MS_FIRST = 40 * 1000, REACH_FACTOR = 4, REACH_MS_MAX = 640 * 1000 };
 
 _Static_assert(REACH_MS_MAX > 2 * METRIC_PAIRS_INTERVAL_MS_MAX, "two samples are within reach");
 
 enum fate {
     DUPLICATE,
-    UNDECIDED, /* the chosen sender may still deliver it */
-    MISSING,   /* the chosen sender has not delivered it */
-    ABANDONED, /* the same, and its series has stopped when that sender did */
+    UNDECIDED, /* the chosen sender may still deliver the sample */
+    MISSING,   /* the chosen sender has not delivered the sample */
+    ABANDONED, /* like MISSING, and the series stopped when the chosen sender stopped */
 };
 
 struct decision {
@@ -57,7 +59,8 @@ static bool is_next_overdue(const struct decision *d, int64_t last_ms, int64_t i
 
 /* --- one sample --- */
 
-/* These two give 0 if the series has too few samples on that side. */
+/* These return the scrape interval observed before or after a sample, or 0 if that side has too few
+ * samples. */
 static int64_t interval_before(const struct pair_neighbors *n)
 {
     return n->before_count > 1 ? n->before_ms[0] - n->before_ms[1] : 0;
@@ -68,7 +71,8 @@ static int64_t interval_after(const struct pair_neighbors *n)
     return n->after_count > 1 ? n->after_ms[1] - n->after_ms[0] : 0;
 }
 
-/* A missed scrape doubles the step between two samples. */
+/* Returns whether a step is a single scrape interval, with 50 % tolerance. A missed scrape would
+ * double it. */
 static bool is_one_step(int64_t step_ms, int64_t interval_ms)
 {
     return 2 * step_ms <= 3 * interval_ms;
@@ -88,8 +92,9 @@ static bool is_covered(const struct pair_neighbors *n, int64_t time_ms, bool is_
            (is_one_step(step_ms, interval_before(n)) || is_one_step(step_ms, interval_after(n)));
 }
 
-/* For a sample after all stored ones. Those may be of both senders, but of any three samples two
- * have the same sender. So the span of three is at least the scrape interval. */
+/* Classifies a sample that is later than all stored samples. The stored samples may come from both
+ * senders, but two of any three share a sender. So three samples span at least one scrape
+ * interval. */
 static enum fate judge_last(const struct decision *d, const struct pair_neighbors *n,
                             int64_t time_ms)
 {
@@ -106,7 +111,8 @@ static enum fate judge_last(const struct decision *d, const struct pair_neighbor
     return d->choice.rival.reached_ms < n->before_ms[0] + interval_before(n) ? ABANDONED : MISSING;
 }
 
-/* For a sample before all stored ones. It is a scrape of its own if it is about an interval earlier. */
+/* Classifies a sample that is earlier than all stored samples. It is a separate scrape, not a
+ * duplicate, if it is about one interval earlier or more. */
 static enum fate judge_first(const struct decision *d, const struct pair_neighbors *n,
                              int64_t time_ms)
 {
@@ -119,7 +125,8 @@ static enum fate judge_first(const struct decision *d, const struct pair_neighbo
     return 10 * (n->after_ms[0] - time_ms) < 9 * interval_after(n) ? DUPLICATE : MISSING;
 }
 
-/* For a sample between two stored ones, whose step is not known to be the usual one. */
+/* Classifies a sample between two stored samples whose distance is not known to be the normal
+ * scrape interval. */
 static enum fate judge_between(const struct decision *d, const struct pair_neighbors *n,
                                int64_t time_ms)
 {
@@ -127,13 +134,15 @@ static enum fate judge_between(const struct decision *d, const struct pair_neigh
     if (n->after_count > 1) {
         return MISSING;
     }
-    /* The only step of a series is usual if it ends the series, or the chosen sender paused in it. */
+    /* With only two stored samples, their distance counts as the normal interval if the second ends
+     * the series, or if the chosen sender paused between them. */
     if (n->before_count == 1 && (n->ends_next || d->choice.rival.since_ms > time_ms) &&
         is_one_step(step_ms, METRIC_PAIRS_INTERVAL_MS)) {
         return DUPLICATE;
     }
-    /* If both senders were stored in turn, each usual step looks like a gap. Filling it would keep
-     * both for ever, so the step after it must decide. */
+    /* If samples of both senders were stored alternately, a normal interval looks like a gap.
+     * Filling it would keep storing both senders forever, so wait for the next interval to
+     * decide. */
     bool may_be_usual =
         n->before_count == 1 || 10 * llabs(time_ms - n->before_ms[1] - step_ms) < step_ms;
     return may_be_usual && !is_next_overdue(d, n->after_ms[0], step_ms) ? UNDECIDED : MISSING;
@@ -194,13 +203,15 @@ static enum err_code judge(const struct decision *d, struct pair_reader *r,
 
 /* --- the request --- */
 
-/* The chosen sender can repeat only what its predecessor has stored. */
+/* Returns whether a sample may be a duplicate. The chosen sender's samples can duplicate only those
+ * of the previously chosen sender. */
 static bool needs_check(const struct decision *d, const struct metric_write_row *row)
 {
     return !d->choice.is_chosen || row->time_ms - METRIC_PAIRS_MARGIN_MS <= d->choice.others_ms;
 }
 
-/* The samples after the first that must wait are not checked. */
+/* Removes the duplicate samples of one table. Once a sample must wait, the remaining samples are
+ * not checked. */
 static enum err_code remove_duplicates(struct decision *d, struct pair_reader *r,
                                        enum metric_table table, struct err *e)
 {
@@ -224,7 +235,8 @@ static enum err_code remove_duplicates(struct decision *d, struct pair_reader *r
     return code;
 }
 
-/* With these notes, the next samples of a series that only this sender has need not wait. */
+/* Remembers the newest sample that this sender stored in each series, so that later samples need
+ * not wait in series that only this sender has. */
 static void note_own_samples(const struct decision *d, const struct metric_write_rows *rows)
 {
     for (size_t i = 0; i < rows->count; i++) {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Presents decoded metric rows as a line_source, and defines the metric tables for their automatic
+ * creation. */
 #include "ingest/metrics/metric_points.h"
 
 #include "base/check.h"
@@ -13,7 +15,8 @@
 #define NAME(text) {(const uint8_t *)(text), sizeof(text) - 1}
 #define LABEL_TAGS {NAME("__name__"), NAME("job"), NAME("instance"), NAME("labels")}
 
-/* An empty name ends a list. The first tag is never null. */
+/* The schema of each metric table. An empty name ends the list of tags or columns. The first tag is
+ * NOT NULL. */
 static const struct layout {
     const char *name;
     struct bytes tags[METRIC_TAG_COUNT];
@@ -170,7 +173,7 @@ void metric_points_init(struct metric_points *p, const struct metric_write *w)
             link = &p->sources[i].following;
         }
     }
-    /* The batch estimates from this how many series may come, and how large they are. */
+    /* The batch uses this size to estimate the number and size of new series. */
     p->text_size = end > 0 ? end + w->size : 0;
 }
 

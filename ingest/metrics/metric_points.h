@@ -14,9 +14,9 @@ enum { METRIC_COLUMNS_MAX = 3, METRIC_UNIT_NS = 1000 * 1000 };
 
 struct metric_points {
     const struct line_source *first; /* NULL: there are no rows */
-    size_t text_size;                /* for the batch */
+    size_t text_size;                /* the text size to pass to line_batch_read() */
 
-    /* Its own. */
+    /* Private to metric_points.c. */
     const struct metric_write *write;
     struct line_source sources[METRIC_TABLE_COUNT];
     enum metric_table table;
@@ -29,10 +29,11 @@ struct metric_points {
 void metric_points_init(struct metric_points *p, const struct metric_write *w);
 const char *metric_table_name(enum metric_table table);
 
-/* Returns the table of the point, which is valid until the next one is read. */
+/* Reads the point at 'offset' and returns its table. The point is valid until the next read. */
 enum metric_table metric_points_read(struct metric_points *p, size_t offset,
                                      struct line_point *point);
-/* Whether a tidemark.v1.WriteRequest names the tag __name__ first, as those of samples do. */
+/* Whether a tidemark.v1.WriteRequest names the tag __name__ first, as writes of metric samples
+ * do. */
 bool metric_points_are_in(struct bytes write_request);
 
 #endif

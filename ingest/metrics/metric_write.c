@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Collects the series, samples and metadata that a metrics decoder produces. It validates the
+ * labels and converts them to tags. */
 #include "ingest/metrics/metric_write.h"
 
 #include "base/check.h"
@@ -10,14 +12,15 @@
 enum { HOUR_MS = 3600 * 1000, SHOWN_SIZE_MAX = 100 };
 enum {
     STEP_SIZE = 16,
-    PLAIN_SIZE_MAX = 120 * STEP_SIZE, /* a signed byte counts the steps */
+    PLAIN_SIZE_MAX = 120 * STEP_SIZE, /* limited because count_special() counts in signed bytes */
     QUOTES_PER_LABEL = 4,
     CACHE_LINE_SIZE = 64,
-    AHEAD_SIZE = 5 * CACHE_LINE_SIZE, /* about that of a series */
-    BLOCK_SIZE_MAX = 256 * LIMIT_KIB, /* the arena's largest would be mapped anew for each write */
+    AHEAD_SIZE = 5 * CACHE_LINE_SIZE, /* prefetch distance: about the size of one series */
+    /* The arena's largest block size would need a new memory mapping for each write. */
+    BLOCK_SIZE_MAX = 256 * LIMIT_KIB,
 };
 
-/* The years 1 to 9999, which every client of SQL can show. */
+/* Sample times must lie in the years 1 to 9999, which every SQL client can display. */
 static const int64_t time_min_ms = INT64_C(-62135596800000);
 static const int64_t time_max_ms = INT64_C(253402300799999);
 
@@ -77,8 +80,8 @@ static size_t key_size(const struct bytes tags[METRIC_TAG_COUNT])
     return size;
 }
 
-/* The key is the table and the tags, from the last to the first. Zeros stand between the tags, which
- * have none. */
+/* Builds a series key: the table number, then the tags from last to first. Zero bytes separate the
+ * tags, which contain none. */
 static void fill_series(struct metric_write_series *s, uint8_t *key, enum metric_table table,
                         const struct bytes tags[METRIC_TAG_COUNT])
 {
@@ -94,7 +97,7 @@ static void fill_series(struct metric_write_series *s, uint8_t *key, enum metric
     s->key = bytes_of(key, size);
 }
 
-/* Room for the key follows it. */
+/* Allocates a series, followed by 'room' bytes for its key. */
 static struct metric_write_series *take_series(struct metric_write *w, size_t room)
 {
     w->arena.block_size =
@@ -217,7 +220,8 @@ static void take_sender(struct metric_write *w)
     note_sender(w, cluster, replica);
 }
 
-/* How many bytes are not plain (metric_text_is_plain()). */
+/* Counts the bytes that are not printable ASCII or that JSON must escape (see
+ * metric_text_is_plain()). */
 static size_t count_special(const uint8_t *text, size_t step_count)
 {
     typedef int8_t lanes __attribute__((vector_size(STEP_SIZE)));
@@ -243,8 +247,8 @@ static inline uint8_t *put_plain_member(uint8_t *p, struct bytes name, struct by
     return p + 1;
 }
 
-/* As metric_labels_to_tags() and fill_series(), without the label of the replica. False: the names
- * are not in order, one is empty, or the key would need escapes. */
+/* Fast path that combines metric_labels_to_tags() and fill_series(), and omits the replica label.
+ * Returns false if the names are unsorted, a name is empty, or the key would need escapes. */
 static bool fill_plain_series(struct metric_write_series *s, const struct metric_labels *l,
                               struct bytes replica_label, struct bytes *replica)
 {
@@ -288,8 +292,9 @@ static bool fill_plain_series(struct metric_write_series *s, const struct metric
     return count_special(key, (s->key.size / STEP_SIZE) + 1) == special_count;
 }
 
-/* Nearly all series have sorted labels of plain text, which one pass over their key can confirm.
- * 'size' is that of all labels as JSON. False: this is another. */
+/* Fast path for sorted ASCII labels without escapes, which nearly all series have. One pass over
+ * the key verifies that. 'size' is the size of all labels as JSON. Returns false if the general
+ * path is needed. */
 static bool read_plain_labels(struct metric_write *w, size_t size)
 {
     struct bytes cluster = {0};
@@ -345,7 +350,8 @@ static enum err_code read_labels(struct metric_write *w, struct err *e)
     take_sender(w);
     metric_labels_to_tags(l, w->tags);
     size_t stored_size = key_size(w->tags);
-    w->size += stored_size > size ? stored_size - size : 0; /* for escapes */
+    /* Also charge the bytes that JSON escapes have added. */
+    w->size += stored_size > size ? stored_size - size : 0;
     return w->tags[METRIC_TAG_NAME].size > 0
                ? ERR_OK
                : err_set(e, ERR_INVALID, "a series lacks the label __name__");
@@ -380,7 +386,7 @@ static void drop_sample(struct metric_write *w, enum metric_table table, struct 
     metric_write_drop(w, table, WRITE_REASON_INVALID_SAMPLE, e);
 }
 
-/* NULL: the sample is dropped. */
+/* Adds a row to the current series. Returns NULL if the sample is dropped. */
 static struct metric_write_row *add_to_series(struct metric_write *w, enum metric_table table,
                                               int64_t time_ms)
 {

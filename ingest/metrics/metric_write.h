@@ -19,7 +19,8 @@
 
 struct series_notes;
 
-/* Of the rows and their labels, which a short message can repeat many times. */
+/* Limits the decoded size of the rows and their labels, because a short message can repeat labels
+ * many times. */
 enum { METRIC_WRITE_SIZE_MAX = 128 * LIMIT_MIB };
 
 enum metric_table {
@@ -32,7 +33,7 @@ enum metric_table {
 
 enum { METRIC_SAMPLE_TABLE_COUNT = METRIC_TABLE_METADATA }; /* the first tables hold samples */
 
-/* The numbers are those of remote write. */
+/* The values match the Prometheus remote write protocol. */
 enum metric_type {
     METRIC_UNKNOWN,
     METRIC_COUNTER,
@@ -47,14 +48,14 @@ enum metric_type {
 
 struct metric_write_series {
     struct bytes key;                    /* equal only for the same table and tags */
-    struct bytes tags[METRIC_TAG_COUNT]; /* in the order of the table's; empty: null */
+    struct bytes tags[METRIC_TAG_COUNT]; /* in the table's tag order; empty means null */
 };
 
 struct metric_write_row {
     const struct metric_write_series *series;
     int64_t time_ms;
-    uint64_t words[2];    /* the table's numbers, in the order of its columns */
-    struct bytes buckets; /* of a histogram; empty: a stale marker */
+    uint64_t words[2];    /* the values of the numeric columns, in column order */
+    struct bytes buckets; /* histograms only; empty for a stale marker */
 };
 
 static inline bool metric_write_is_stale(enum metric_table table,
@@ -69,41 +70,44 @@ struct metric_write_rows {
     struct metric_write_row *items;
     size_t count;
     size_t capacity;
-    size_t key_size_max; /* of their series */
+    size_t key_size_max; /* size of the largest series key among the rows */
 };
 
-/* Starts as {0}, with the first four fields set. */
+/* The decoded rows of one request. Zero it, and then set the first four fields. */
 struct metric_write {
     int64_t now_ms;
     struct metric_options options;
-    struct series_notes *notes;  /* of the node; NULL: nothing is remembered between requests */
-    uint64_t database_hash;      /* keeps the notes of databases apart */
-    struct metric_labels labels; /* of the next series */
+    /* The node's per-series hints; NULL: nothing is remembered between requests. */
+    struct series_notes *notes;
+    uint64_t database_hash;      /* mixed into the keys of 'notes', to separate databases */
+    struct metric_labels labels; /* labels collected for the next series */
 
     struct metric_write_rows tables[METRIC_TABLE_COUNT];
     uint64_t dropped_count;  /* samples and histograms */
-    struct err drop_reason;  /* of the first */
-    uint64_t exemplar_count; /* none is stored */
+    struct err drop_reason;  /* why the first sample was dropped */
+    uint64_t exemplar_count; /* exemplars are counted but not stored */
     size_t size;             /* counts toward METRIC_WRITE_SIZE_MAX */
-    /* The samples that were dropped, discarded or doubted before they reached a table. */
+    /* Counts of the samples that were lost, duplicate or doubtful before they reached storage, by
+     * table and reason. */
     uint64_t counts[METRIC_SAMPLE_TABLE_COUNT][WRITE_REASON_COUNT];
 
-    /* A series with both labels of a pair loses that of the replica. One sender can have several
-     * clusters, because a series' own label takes the place of an external label. */
-    struct bytes replica;   /* of the first such series; empty: there is none */
-    struct bytes *clusters; /* of all such series, each once */
+    /* High-availability pairs. If a series has both the cluster label and the replica label, the
+     * replica label is removed. One sender can have several clusters, because a series' own label
+     * overrides an external label. */
+    struct bytes replica;   /* replica label of the first series with both labels; empty: none */
+    struct bytes *clusters; /* the distinct cluster labels of the series with both labels */
     size_t cluster_count;
-    bool has_other_senders; /* some series has another replica, or is of no pair */
-    bool lacks_cluster;     /* a series has the replica's label alone */
+    bool has_other_senders; /* some series has a different replica label, or belongs to no pair */
+    bool lacks_cluster;     /* some series has a replica label but no cluster label */
 
-    /* Its own. */
+    /* Private to metric_write.c. */
     struct arena arena;
     struct buf scratch;
     struct index_map descriptions;
     struct bytes tags[METRIC_TAG_COUNT];
     const struct metric_write_series *current[METRIC_TABLE_METADATA];
-    struct metric_write_series *spare; /* taken from the arena, and not used so far */
-    size_t spare_room;                 /* for its key; 0: there is none */
+    struct metric_write_series *spare; /* a series that is allocated but not yet used */
+    size_t spare_room;                 /* key capacity of 'spare' in bytes; 0: no spare */
     struct index_map known_clusters;
     size_t cluster_capacity;
     struct err series_error;
@@ -111,32 +115,38 @@ struct metric_write {
 
 void metric_write_deinit(struct metric_write *w);
 
-/* For work that the decoder does. False: the write is too large, and the decoder should stop. */
+/* Counts 'size' bytes of decoding work toward METRIC_WRITE_SIZE_MAX. Returns false if the write is
+ * too large, and the decoder should stop. */
 bool metric_write_charge(struct metric_write *w, size_t size);
-/* ERR_RANGE: the write is too large, and lacks rows. */
+/* Returns ERR_RANGE if the write exceeded its size limit and is therefore incomplete. */
 MUST_CHECK enum err_code metric_write_check(const struct metric_write *w, struct err *e);
 
-/* In any order. The texts are borrowed until the last sample of the series. */
+/* Adds a label to the next series, in any order. The texts are borrowed until the series' last
+ * sample. */
 static inline void metric_write_add_label(struct metric_write *w, struct bytes name,
                                           struct bytes value)
 {
-    if (w->labels.count < LIMIT_SERIES_KEY_SIZE_MAX / 4) { /* so many are too large already */
+    /* This many labels already exceed the key size limit. */
+    if (w->labels.count < LIMIT_SERIES_KEY_SIZE_MAX / 4) {
         metric_labels_add(&w->labels, name, value);
     }
 }
 
-/* Takes the labels, and leaves none. If they are invalid, the samples of the series are dropped. */
+/* Starts a series from the collected labels, and clears them. If they are invalid, the series'
+ * samples are dropped. */
 void metric_write_begin_series(struct metric_write *w);
-bool metric_write_has_series(const struct metric_write *w); /* its labels are valid */
+/* Whether the current series has valid labels. */
+bool metric_write_has_series(const struct metric_write *w);
 void metric_write_add_sample(struct metric_write *w, int64_t time_ms, uint64_t value_bits);
-/* Drops it unless it passes metric_histogram_check(). A stale sum makes it a stale marker. */
+/* Adds a histogram, or drops it if it fails metric_histogram_check(). If its sum is the stale NaN,
+ * it becomes a stale marker. */
 void metric_write_add_histogram(struct metric_write *w, int64_t time_ms,
                                 const struct metric_histogram *h);
 /* Counts one sample of that table as lost. */
 void metric_write_drop(struct metric_write *w, enum metric_table table, enum write_reason reason,
                        const struct err *why);
 uint64_t metric_write_count(const struct metric_write *w, enum write_reason reason);
-/* Ignores a repeat, a description that says nothing, and one that no table could hold. */
+/* Adds a metadata row for a metric. Duplicate, empty and unstorable descriptions are ignored. */
 void metric_write_describe(struct metric_write *w, struct bytes name, enum metric_type type,
                            struct bytes unit, struct bytes help);
 /* Adds a row of a new series, for a table other than those of samples. */

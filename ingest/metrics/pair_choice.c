@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the chosen sender of a pair in the table 'replicas'.
+/* Finds the chosen sender of a high-availability pair in the table 'replicas'.
  *
  * The chosen sender adds a row with its samples, every few seconds. The row says that it has sent
  * without a gap from 'since' to 'reached'. Among the senders whose rows are about as new as the
@@ -26,7 +26,8 @@ static const struct metric_write_rows *samples_of(const struct metric_write *w)
     return &w->tables[has_floats ? METRIC_TABLE_SAMPLES : METRIC_TABLE_HISTOGRAMS];
 }
 
-/* The median of three samples, because a target may give a sample any time. */
+/* Estimates the time of a write as the median of three samples, because a scrape target may set
+ * arbitrary times. */
 static int64_t time_of(const struct metric_write *w)
 {
     const struct metric_write_rows *rows = samples_of(w);
@@ -41,7 +42,8 @@ static int64_t time_of(const struct metric_write *w)
     return middle < high ? middle : high;
 }
 
-/* A table of that name may be the user's own. */
+/* Returns whether the table 'replicas' has the expected schema. A user may have created an
+ * unrelated table of that name. */
 static bool has_layout(const struct scan_batch *b)
 {
     return b->table->precision == 3 && b->tag_count == 2 && b->column_count == COLUMN_COUNT &&
@@ -49,7 +51,8 @@ static bool has_layout(const struct scan_batch *b)
            b->columns[SINCE].type == VALUE_TIMESTAMP && b->columns[REACHED].type == VALUE_TIMESTAMP;
 }
 
-/* ERR_NOT_FOUND, ERR_UNSUPPORTED. */
+/* Checks the table 'replicas'. ERR_NOT_FOUND: it does not exist. ERR_UNSUPPORTED: it has an
+ * unexpected schema. */
 static enum err_code check_table(struct tsdb_view *v, struct bytes database, struct err *e)
 {
     const struct tsdb_query query = {.database = database,

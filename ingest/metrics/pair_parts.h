@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the sources behind metric_pairs.h share. */
+/* Internal declarations for the files that implement metric_pairs.h, the deduplication of
+ * high-availability pairs. */
 #ifndef TIDEMARK_TSDB_METRICS_PAIR_PARTS_H
 #define TIDEMARK_TSDB_METRICS_PAIR_PARTS_H
 
@@ -15,16 +16,18 @@ struct pair_progress {
     int64_t time_ms, since_ms, reached_ms;
 };
 
-/* Where the sender of a write stands. */
+/* Says whether the sender of a write is the chosen sender of its pair, and how far the other
+ * senders have got. */
 struct pair_choice {
     bool is_chosen;
-    struct pair_progress rival; /* the chosen sender, if that is another */
-    int64_t others_ms;          /* the newest row of any other sender; INT64_MIN: there is none */
-    int64_t reached_ms;         /* by the write */
+    struct pair_progress rival; /* progress of the chosen sender, if that is not this sender */
+    int64_t others_ms;  /* time of the newest progress row of any other sender; INT64_MIN: none */
+    int64_t reached_ms; /* the sample time that this write has reached */
     struct pair_progress *of_clusters; /* the chosen sender of each of the write's clusters */
 };
 
-/* The choice needs its deinit in any case. ERR_UNSUPPORTED: the table has another layout. */
+/* Determines the chosen sender. Call pair_choice_deinit() even after an error. ERR_UNSUPPORTED: the
+ * table 'replicas' has an unexpected schema. */
 MUST_CHECK enum err_code pair_choice_init(struct pair_choice *c, struct tsdb_view *v,
                                           struct bytes database, const struct metric_write *w,
                                           struct err *e);
@@ -38,16 +41,16 @@ enum { PAIR_BEFORE_MAX = 3, PAIR_AFTER_MAX = 2 };
 
 /* The times of the stored samples around a new one, the nearest first. */
 struct pair_neighbors {
-    int64_t before_ms[PAIR_BEFORE_MAX]; /* or at the same time */
+    int64_t before_ms[PAIR_BEFORE_MAX]; /* includes a sample at the same time */
     int64_t after_ms[PAIR_AFTER_MAX];
     size_t before_count, after_count;
     bool has_ended; /* the nearest sample before is a stale marker */
-    bool ends_next; /* the nearest sample after is one */
+    bool ends_next; /* the nearest later sample is a stale marker */
 };
 
 struct pair_reader {
     const struct tsdb_view *view;
-    const struct table *table; /* NULL: it does not exist */
+    const struct table *table; /* NULL if the table does not exist */
     size_t tag_places[METRIC_TAG_COUNT];
     uint32_t value_place;
     struct row_merge *merge;
@@ -55,12 +58,13 @@ struct pair_reader {
     struct buf key;
 };
 
-/* False: the table does not keep its series by the four tags. The reader must not move, and needs
- * its deinit in any case. */
+/* Returns false if the table does not identify its series by the four metric tags. The reader must
+ * not move. Call pair_reader_deinit() even after a failure. */
 bool pair_reader_init(struct pair_reader *r, const struct tsdb_view *v, struct bytes database,
                       enum metric_table table);
 void pair_reader_deinit(struct pair_reader *r);
-/* Looks up to 'reach_ms' from the row's time, but not into cold parts. ERR_CORRUPT, ERR_IO. */
+/* Finds the stored samples within 'reach_ms' of the row's time, ignoring cold parts. Fails with
+ * ERR_CORRUPT or ERR_IO. */
 MUST_CHECK enum err_code pair_reader_find(struct pair_reader *r, const struct metric_write_row *row,
                                           int64_t reach_ms, struct pair_neighbors *out,
                                           struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The fast path that encodes float samples directly as write requests for a 'samples' table with
+ * the default schema. */
 #include "ingest/metrics/sample_requests.h"
 
 #include "base/check.h"
@@ -9,8 +11,8 @@
 #include "tsdb/metrics/metric_tables.h"
 
 enum {
-    KEY_SIZE_MAX = 16000, /* so that the size of a series takes two bytes */
-    SERIES_OVERHEAD = 16, /* beyond its key, at most */
+    KEY_SIZE_MAX = 16000, /* so that a series' length fits in a 2-byte varint */
+    SERIES_OVERHEAD = 16, /* most encoded bytes of a series besides its key */
     ROW_SIZE = 20,
     NAMES_SIZE = 1024,
     NULLS_FIELD_SIZE = 3,
@@ -37,7 +39,8 @@ bool sample_requests_fit(const struct table *t, const struct metric_write_rows *
     bool fits = is_usual_table(t) && rows->key_size_max <= KEY_SIZE_MAX;
     for (size_t tag = METRIC_TAG_JOB; fits && tag <= METRIC_TAG_INSTANCE; tag++) {
         for (size_t i = 0; t->tags[tag].not_null && i < rows->count; i++) {
-            fits &= rows->items[i].series->tags[tag].size > 0; /* no other tag can be empty */
+            /* Only job and instance can be empty. */
+            fits &= rows->items[i].series->tags[tag].size > 0;
         }
     }
     *latest_ms = INT64_MIN;

@@ -9,8 +9,8 @@
 #include "ingest/metrics/metric_write.h"
 #include "tsdb/catalog/table.h"
 
-/* Whether the table is as the first write defines it, and can hold all rows. If so, it sets the
- * latest time of the rows. */
+/* Returns whether the table has the default schema and can hold all rows. If so, sets *latest_ms to
+ * the latest time of the rows. */
 bool sample_requests_fit(const struct table *t, const struct metric_write_rows *rows,
                          int64_t *latest_ms);
 /* Appends a request with rows from 'first' on, and returns their number. It has at least one row,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A hash table of fixed size, whose buckets have a few slots each. */
+/* Stores per-series hints in a fixed-size, set-associative hash table that evicts the note with the
+ * oldest time. */
 #include "ingest/metrics/series_notes.h"
 
 #include "base/mem.h"
@@ -17,7 +18,7 @@ static uint32_t fingerprint_of(uint64_t hash)
     return (uint32_t)(hash >> 32) | 1;
 }
 
-/* The slot of the hash, or else the slot that it may take. */
+/* Returns the slot that holds the hash, or else a free slot or the oldest slot of its bucket. */
 static struct series_note_slot *find_slot(struct series_note_slot *slots, uint64_t hash)
 {
     struct series_note_slot *bucket =

@@ -10,7 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { SERIES_NOTES_MAX = 1 << 20 }; /* of 16 bytes each, allocated with the first note */
+/* Each note takes 16 bytes; the table is allocated on first use. */
+enum { SERIES_NOTES_MAX = 1 << 20 };
 
 struct series_note {
     int64_t time_ms;
@@ -19,7 +20,7 @@ struct series_note {
 
 struct series_note_slot;
 
-/* Starts as {0}. */
+/* A zeroed struct is an empty table. */
 struct series_notes {
     _Atomic(struct series_note_slot *) slots;
 };

@@ -118,9 +118,9 @@ struct level {
     struct json_members members;
     const struct field *field;
     bool is_array;
-    size_t mark;      /* of an object's message */
-    size_t start;     /* of its field in the output */
-    bool has_samples; /* a member is a value, or leads to values */
+    size_t mark;      /* wire_begin() mark of an object's message */
+    size_t start;     /* output offset at which this field begins */
+    bool has_samples; /* some member is a sample value, or can contain sample values */
     struct bytes unknown_key;
 };
 
@@ -133,8 +133,9 @@ struct translation {
 
 /* --- scalars --- */
 
-/* The characters of a string, or any other value as it is, until the next call. A string that no text
- * can hold ends with a zero byte, for which the decoder drops only the series with that label. */
+/* Returns the unquoted text of a JSON string, or any other value unchanged. It is valid until the
+ * next call. A string that cannot be unescaped gets a zero byte appended, so that the decoder drops
+ * only the series with that label. */
 static struct bytes text_of(struct translation *t, struct bytes value)
 {
     if (value.data[0] != '"') {
@@ -173,7 +174,7 @@ static bool read_integer(struct bytes text, bool is_signed, uint64_t *out)
     uint64_t max = is_signed ? (uint64_t)INT64_MAX + is_negative : UINT64_MAX;
     struct bytes digits = is_negative ? bytes_of(text.data + 1, text.size - 1) : text;
     if (!digits_read(digits, max, out)) {
-        double real = 0; /* such as 1e3 */
+        double real = 0; /* an integer may be written as a float, such as 1e3 */
         if (!read_double(digits, &real) || real != floor(real) || real < 0 || real >= (double)max) {
             return false;
         }
@@ -219,7 +220,8 @@ static bool read_word(struct bytes text, unsigned type, uint64_t *out)
            read_integer(text, type == SIGNED || type == SIGNED_FIXED, out);
 }
 
-/* Writes a zero too, which can be an item of a list or the choice of a oneof. */
+/* Encodes a scalar field. Zero is written too, because it may be a list item or select the member
+ * of a oneof. */
 static bool put_scalar(struct translation *t, const struct field *f, struct bytes value)
 {
     struct bytes text = text_of(t, value);
@@ -300,7 +302,7 @@ static enum err_code put_value(struct translation *t, const struct field *f, str
     return ERR_OK;
 }
 
-/* Whether a message has no purpose without the values in it. */
+/* Returns whether a message of this type exists only to carry sample values. */
 static bool holds_samples(unsigned type)
 {
     switch (type) {
@@ -319,7 +321,8 @@ static bool holds_samples(unsigned type)
     }
 }
 
-/* 'f' is the field of the level's current member, or NULL. */
+/* Records whether the current member carries samples or has an unknown key. 'f' is its field, or
+ * NULL. */
 static void note_member(struct translation *t, struct level *l, const struct field *f)
 {
     static const char *const values[] = {"dataPoints", "asDouble", "asInt", "flags", NULL};
@@ -334,8 +337,9 @@ static void note_member(struct translation *t, struct level *l, const struct fie
     }
 }
 
-/* OTLP lets a receiver ignore unknown keys. One that stands in place of the values is probably
- * misspelled, and would give no sample or a 0. */
+/* Ends an object. One that has an unknown key but no values is dropped and reported. OTLP allows
+ * ignoring unknown keys, but this key is probably misspelled, and ignoring it would give no sample
+ * or a false 0. */
 static void end_object(struct translation *t, const struct level *l)
 {
     enum { KEY_SIZE_SHOWN = 60 };

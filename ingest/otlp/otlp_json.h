@@ -8,9 +8,9 @@
 
 #include "ingest/metrics/metric_write.h"
 
-enum { OTLP_JSON_DEPTH_MAX = 64 }; /* objects and arrays inside each other */
+enum { OTLP_JSON_DEPTH_MAX = 64 }; /* maximum nesting of objects and arrays */
 
-/* As otlp_metrics_read(). */
+/* Like otlp_metrics_read(), for JSON input. */
 MUST_CHECK enum err_code otlp_json_read(struct bytes text, struct metric_write *w, struct err *e);
 
 #endif

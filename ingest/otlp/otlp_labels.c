@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts the attributes of OTLP resources and data points to Prometheus labels. */
 #include "ingest/otlp/otlp_labels.h"
 
 #include <stdlib.h>
@@ -22,7 +23,8 @@ void otlp_labels_deinit(struct otlp_labels *l)
     buf_deinit(&l->scratch);
 }
 
-/* Empties the scratch. The data of the result is not NULL. */
+/* Moves the contents of the scratch buffer into the arena. The result's data pointer is never
+ * NULL. */
 static struct bytes keep_scratch(struct otlp_labels *l)
 {
     struct bytes text =
@@ -190,7 +192,7 @@ void otlp_labels_begin_series(const struct otlp_labels *l, const struct metric_l
             add_unless_own(&l->inherited->items[i], own, own_count, w);
         }
     }
-    /* Labels that are empty or too many are work too. */
+    /* Charge every label to the size limit, because empty and excess labels also cost time. */
     (void)metric_write_charge(w, l->count + inherited_count);
     metric_write_begin_series(w);
 }

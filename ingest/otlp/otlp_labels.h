@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The labels for the attributes of a data point or a resource.
  *
- * Attributes whose keys give one name (otlp_names.h) share that label. Their values are joined by
- * semicolons, in the order of the keys. */
+ * Attributes whose keys map to the same label name (otlp_names.h) share that label. Their values
+ * are joined by semicolons, in the order of the keys. */
 #ifndef TIDEMARK_TSDB_METRICS_OTLP_LABELS_H
 #define TIDEMARK_TSDB_METRICS_OTLP_LABELS_H
 
@@ -13,15 +13,17 @@ struct otlp_label;
 /* Starts as {0}, and can be used for one message after another. */
 struct otlp_labels {
     /* The caller may set these two. */
-    struct bytes only_keys; /* as metric_options.promoted; empty: all attributes count */
-    const struct otlp_labels
-        *inherited; /* a series also gets those of these labels that it lacks */
+    /* The attributes to keep, in the format of metric_options.promoted; empty: all. */
+    struct bytes only_keys;
+    /* Labels that are also added to each series, unless it has the same name already. */
+    const struct otlp_labels *inherited;
 
-    /* Of a resource, from service.namespace, service.name and service.instance.id. Empty: none. */
+    /* Set for a resource, from service.namespace, service.name and service.instance.id. Empty if
+     * absent. */
     struct bytes job, instance;
     size_t count;
 
-    /* Its own. */
+    /* Private to otlp_labels.c. */
     struct otlp_label *items;
     size_t capacity;
     struct arena arena;
@@ -29,15 +31,15 @@ struct otlp_labels {
 };
 
 void otlp_labels_deinit(struct otlp_labels *l);
-/* Replaces the labels by those of the KeyValues in that field. Those that identify a resource become
- * its job and instance. ERR_CORRUPT, without a text: the message is malformed. ERR_INVALID: the
- * attributes give no labels. */
+/* Replaces the labels with the KeyValue attributes in 'field'. The attributes that identify a
+ * resource become its job and instance. ERR_CORRUPT, without an error text: the message is
+ * malformed. ERR_INVALID: there are too many attributes, or a key cannot become a label name. */
 MUST_CHECK enum err_code otlp_labels_read(struct otlp_labels *l, struct bytes message,
                                           uint32_t field, bool is_resource, struct err *e);
-/* Does not depend on the order of the attributes. */
+/* Returns a hash of the labels that does not depend on the order of the attributes. */
 uint64_t otlp_labels_hash(const struct otlp_labels *l);
-/* Begins a series with the labels. The first 'own_count' of 'own' that have a value take the place
- * of those with their names. */
+/* Begins a series with the labels of 'l' and 'own'. A label in 'own' that has a value overrides the
+ * label of the same name in 'l'. */
 void otlp_labels_begin_series(const struct otlp_labels *l, const struct metric_label *own,
                               size_t own_count, struct metric_write *w);
 

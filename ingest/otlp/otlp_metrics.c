@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes OTLP metrics from protobuf, and converts their data points to Prometheus series and
+ * samples. */
 #include "ingest/otlp/otlp_metrics.h"
 
 #include <math.h>
@@ -12,7 +14,7 @@
 #include "tsdb/codec/packing.h"
 #include "tsdb/metrics/metric_tables.h"
 
-/* Field numbers. */
+/* Protobuf field numbers. */
 enum { REQUEST_RESOURCES = 1, RESOURCE = 1, RESOURCE_SCOPES = 2, RESOURCE_ATTRIBUTES = 1 };
 enum { SCOPE_METRICS = 2 };
 enum { NAME = 1, DESCRIPTION, UNIT, GAUGE = 5, SUM = 7, HISTOGRAM = 9, EXPONENTIAL, SUMMARY };
@@ -26,24 +28,28 @@ enum { SUMMARY_QUANTILES = 6, QUANTILE = 1, QUANTILE_VALUE };
 enum { FIELDS_END = 15 };
 
 enum { CUMULATIVE = 2, FLAG_NO_VALUE = 1, SCALE_MAX = 52, SHOWN_SIZE_MAX = 100 };
-enum { MS_NS = 1000 * 1000, INFO_INTERVAL_MS = 150 * 1000 }; /* half of PromQL's lookback */
+/* The interval of target_info samples is half of PromQL's lookback. */
+enum { MS_NS = 1000 * 1000, INFO_INTERVAL_MS = 150 * 1000 };
 
-/* A message whose fields of interest occur once. That of an absent field is all zeros. */
+/* The non-repeated fields of a message, indexed by field number. An absent field is all zeros. */
 struct fields {
-    struct cursor cursor; /* bad: it is malformed, or a field has been read as another type */
+    /* Marked bad if the message is malformed or a field is read with the wrong type. */
+    struct cursor cursor;
     struct bytes message;
     struct wire_field of[FIELDS_END];
 };
 
-/* The functions that take it return false if the message is malformed or too large. */
+/* The decoder's state. The functions that take it return false if the message is malformed or too
+ * large. */
 struct reading {
     struct metric_write *write;
     struct otlp_labels resource, promoted, point;
-    int64_t time_first_ms, time_last_ms; /* of the resource's points */
+    int64_t time_first_ms, time_last_ms; /* time range of the current resource's points */
     struct buf name, unit, full_name, bound;
-    struct err rejection;     /* of all points of the metric; no code: they are taken */
-    enum write_reason reason; /* of the points that are dropped */
-    int64_t time_ms;          /* of the point */
+    /* Why all points of the current metric are dropped; ERR_OK: they are accepted. */
+    struct err rejection;
+    enum write_reason reason; /* the reason under which dropped points are counted */
+    int64_t time_ms;          /* time of the current point */
     bool is_stale;
     struct metric_histogram histogram;
 };
@@ -97,7 +103,8 @@ static bool next_in(struct cursor *c, uint32_t number, struct bytes *message)
 
 /* --- series --- */
 
-/* 'label' may be NULL. */
+/* Begins a series named after the metric plus 'suffix'. Unless 'label' is NULL, adds that label
+ * with the value 'bound'. */
 static void begin_series(struct reading *r, const struct otlp_labels *labels, const char *suffix,
                          const char *label, double bound)
 {
@@ -215,8 +222,8 @@ static bool read_exponential(struct reading *r, struct fields *p)
 }
 
 static const struct kind {
-    uint32_t field;                        /* of a Metric */
-    uint32_t attributes, flags, exemplars; /* of a point */
+    uint32_t field;                        /* field number in the Metric message */
+    uint32_t attributes, flags, exemplars; /* field numbers in the data point message */
     bool has_temporality;
     enum metric_type type;
     bool (*read)(struct reading *r, struct fields *point);
@@ -256,7 +263,8 @@ static bool read_point(struct reading *r, const struct kind *kind, struct bytes 
 
 /* --- metrics and resources --- */
 
-/* Sets the name, or the rejection. */
+/* Sets the metric's Prometheus name in r->name, or sets r->rejection if its points must be
+ * dropped. */
 static void name_metric(struct reading *r, const struct kind *kind, struct fields *metric,
                         struct fields *data)
 {
@@ -285,7 +293,7 @@ static void name_metric(struct reading *r, const struct kind *kind, struct field
     }
 }
 
-/* 'rejection' is that of the resource. */
+/* Reads one metric. 'rejection' is the resource's error, if any, which drops all its points. */
 static bool read_metric(struct reading *r, struct bytes message, const struct err *rejection)
 {
     struct fields metric;
@@ -311,7 +319,8 @@ static bool read_metric(struct reading *r, struct bytes message, const struct er
     return is_fine && !c.bad;
 }
 
-/* It has a value at all times of the resource's points, unless a clock is far off. */
+/* Adds samples of target_info that cover the time range of the resource's points. A range longer
+ * than a week suggests a wrong clock and is not filled. */
 static void add_target_info(struct reading *r)
 {
     const int64_t span_max_ms = INT64_C(7) * 24 * 3600 * 1000;

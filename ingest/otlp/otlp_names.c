@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Translates OpenTelemetry metric names, units and attribute keys to Prometheus names. */
 #include "ingest/otlp/otlp_names.h"
 
 #include "base/check.h"
@@ -21,7 +22,7 @@ static const struct spelling units[] = {
     {"KiBy", "kibibytes"},
     {"MiBy", "mebibytes"},
     {"GiBy", "gibibytes"},
-    {"TiBy", "tibibytes"}, /* so Prometheus spells it */
+    {"TiBy", "tibibytes"}, /* Prometheus uses this misspelling */
     {"KBy", "kilobytes"},
     {"MBy", "megabytes"},
     {"GBy", "gigabytes"},
@@ -75,7 +76,7 @@ static struct bytes take_word(struct bytes *text)
     return word;
 }
 
-/* Appends the words other than 'omitted', each after an underscore unless it is the first. */
+/* Appends the words of 'text', except 'omitted', separated by underscores. */
 static void put_words(struct buf *out, struct bytes text, const char *omitted)
 {
     for (struct bytes word = take_word(&text); word.size > 0; word = take_word(&text)) {
@@ -95,7 +96,8 @@ static bool has_word(struct bytes text, struct bytes wanted)
     return word.size > 0;
 }
 
-/* A unit in braces is only a comment. */
+/* Translates a unit symbol to its word. A unit in braces is only an annotation, and gives an empty
+ * result. */
 static struct bytes spell(struct bytes symbol, const struct spelling *list)
 {
     symbol = ascii_trim_spaces(symbol);
@@ -118,7 +120,7 @@ static void split_unit(struct bytes unit, struct bytes *main, struct bytes *divi
                              : (struct bytes){0};
 }
 
-/* Returns whether there is one. */
+/* Appends "per" and the unit's divisor. Returns false if there is no divisor. */
 static bool put_divisor(struct buf *out, struct bytes divisor, const char *omitted)
 {
     struct bytes rest = divisor;
@@ -156,7 +158,8 @@ void otlp_names_put_metric(struct buf *out, struct bytes name, struct bytes unit
     if (!has_word(name, main)) {
         put_words(out, main, last);
     }
-    /* Prometheus keeps an underscore for other characters at the end of a unit. */
+    /* Prometheus leaves a trailing underscore if a unit ends in characters that a name cannot
+     * have. */
     bool has_tail = main.size > 0 && out->size > size &&
                     out->data[out->size - 1] != main.data[main.size - 1] &&
                     !has_word(main, bytes_str(last));
@@ -185,7 +188,7 @@ bool otlp_names_put_label(struct buf *out, struct bytes key)
         buf_put_bytes(out, bytes_str(lead_count == 1 ? "key" : "key_"));
     }
     for (size_t i = 0; i < key.size; i++) {
-        if ((key.data[i] & 0xc0) != 0x80) { /* one for each character of UTF-8 */
+        if ((key.data[i] & 0xc0) != 0x80) { /* one output byte for each UTF-8 character */
             buf_put_u8(out, is_alphanumeric(key.data[i]) ? key.data[i] : '_');
         }
     }

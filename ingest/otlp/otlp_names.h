@@ -13,10 +13,11 @@
 
 enum otlp_kind { OTLP_GAUGE, OTLP_MONOTONIC_SUM, OTLP_OTHER };
 
-/* 'out' is empty, and stays so if nothing is left of the name. */
+/* Writes the Prometheus name of a metric. 'out' must be empty, and stays empty if the name has no
+ * usable characters. */
 void otlp_names_put_metric(struct buf *out, struct bytes name, struct bytes unit,
                            enum otlp_kind kind);
-/* 'out' is empty. */
+/* Writes the Prometheus name of a unit. 'out' must be empty. */
 void otlp_names_put_unit(struct buf *out, struct bytes unit);
 /* False: the key has no letter and no digit. */
 bool otlp_names_put_label(struct buf *out, struct bytes key);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps the last two resources of each series in the word of its note:
+/* Detects series that several OTLP resources write. It keeps the last two resources of each series
+ * in series_note.word:
  *
  *   bits 0-14: the last resource | 15-29: the one before, or 0 | 30: the last sample changed it */
 #include "ingest/otlp/otlp_sharing.h"
@@ -10,7 +11,8 @@
 enum { ID_BITS = 15, ID_MASK = (1 << ID_BITS) - 1, JUST_CHANGED = 1 << (2 * ID_BITS) };
 enum { RESTART_MS_MIN = 1000 };
 
-/* Moves the note on to a sample. Returns whether that sample shows a shared series. */
+/* Updates a series' note with a sample from resource 'id'. Returns whether the sample shows that
+ * several resources share the series. */
 static bool advance_note(struct series_note *note, uint32_t id, int64_t time_ms)
 {
     const struct series_note old = *note;
@@ -30,7 +32,7 @@ void otlp_sharing_check(struct metric_write *w, enum metric_table table, size_t 
 {
     const struct metric_write_rows *rows = &w->tables[table];
     uint32_t id = 1 + (uint32_t)(resource_hash % ID_MASK);
-    /* The senders of a pair are meant to share their series. */
+    /* Skip high-availability pairs, whose senders share their series by design. */
     for (size_t i = first; w->notes != NULL && w->replica.size == 0 && i < rows->count; i++) {
         uint64_t hash = hash64(rows->items[i].series->key) + w->database_hash;
         struct series_note note = {.word = id};

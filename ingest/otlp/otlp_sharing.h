@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Notices that different OTLP resources fill one series, within a request or across requests.
+/* Detects different OTLP resources that write to the same series, within a request or across
+ * requests.
  *
  * One change of a series' resource is a restart, which gives a new process.pid, for example. The
  * series is shared if the resources overlap in time, if the former one returns, or if the resource
@@ -9,8 +10,9 @@
 
 #include "ingest/metrics/metric_write.h"
 
-/* The table's rows from position 'first' on are of one resource. Counts those of shared series in
- * the write, unless the write has no notes. */
+/* Counts, in the write, the samples whose series another resource also writes. It checks the
+ * table's rows from position 'first' on, which must come from one resource. Does nothing if
+ * w->notes is NULL. */
 void otlp_sharing_check(struct metric_write *w, enum metric_table table, size_t first,
                         uint64_t resource_hash);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats OTLP attribute values as label text. Nested arrays and maps become JSON, using an
+ * explicit stack. */
 #include "ingest/otlp/otlp_value.h"
 
 #include <inttypes.h>
@@ -17,9 +19,9 @@ enum { PAIR_KEY = 1, PAIR_VALUE };
 enum { LIST_MEMBERS = 1 };
 enum { STEPS_MAX = 65536 }; /* more members would not fit in a tag */
 
-/* What is still to be written, the last step first. */
+/* An entry of the stack of output that remains to be written. */
 struct step {
-    uint8_t closer; /* not 0: only this is written */
+    uint8_t closer; /* if not 0, the step writes only this closing bracket */
     bool has_comma, has_key;
     struct bytes key, value;
 };
@@ -79,7 +81,7 @@ void otlp_value_put_bound(struct buf *out, double bound)
     put_zeros(out, exponent + 1);
 }
 
-/* As JavaScript prints it. */
+/* Formats a double as JavaScript does. */
 static void put_double(struct buf *out, double real)
 {
     if (real == 0 || (fabs(real) >= 1e-6 && fabs(real) < 1e21)) {

@@ -8,9 +8,10 @@
 
 /* Splits a KeyValue into its key and its AnyValue. False: it is malformed. */
 MUST_CHECK bool otlp_value_split(struct bytes message, struct bytes *key, struct bytes *value);
-/* For an AnyValue. False: it is malformed, or has too many members. */
+/* Appends the text of an AnyValue. Returns false if it is malformed or has too many members. */
 MUST_CHECK bool otlp_value_put(struct buf *out, struct bytes message);
-/* The shortest digits without an exponent, or +Inf, -Inf or NaN: the bound of a bucket. */
+/* Appends a bucket bound as its shortest decimal form without an exponent, or as +Inf, -Inf or
+ * NaN. */
 void otlp_value_put_bound(struct buf *out, double bound);
 
 #endif

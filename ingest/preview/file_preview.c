@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds the preview of an uploaded CSV or JSON file: its columns, first rows, rejected records and
+ * notes. */
 #include "ingest/preview/file_preview.h"
 
 #include <inttypes.h>
@@ -21,7 +23,7 @@ struct parts {
     struct buf columns, rows, refusals;
     struct buf notes, statement;
     uint64_t accepted_count, refused_count;
-    bool uses_clock; /* a record of JSON has no time of its own */
+    bool uses_clock; /* a JSON record has no timestamp, and would get the time of arrival */
     bool has_array;
     uint64_t repeat_count; /* records with the time and the tags of an earlier one */
 };
@@ -69,7 +71,8 @@ static void put_value(struct json_writer *j, const struct sql_record_value *v)
     }
 }
 
-/* A row is an object, because records of JSON differ in their fields. */
+/* Adds a preview row. It is a JSON object rather than an array, because JSON records can have
+ * different fields. */
 static void add_row(struct parts *p, const struct sql_record *record, struct bytes time_name)
 {
     if (p->accepted_count++ >= ROWS_MAX) {
@@ -184,7 +187,8 @@ static void add_new_columns(struct parts *p, struct names *seen, const struct sq
     for (size_t i = 0; i < record->value_count && seen->count < COLUMNS_MAX; i++) {
         const struct sql_record_value *v = &record->values[i];
         bool is_new = v->type != SQL_RECORD_NULL;
-        for (size_t k = 0; is_new && k < seen->count; k++) { /* most fields keep their place */
+        /* Start at index i, because most fields keep their position between records. */
+        for (size_t k = 0; is_new && k < seen->count; k++) {
             is_new = !bytes_equal(seen->items[(i + k) % seen->count], v->name);
         }
         if (is_new) {
@@ -199,7 +203,8 @@ static void add_new_columns(struct parts *p, struct names *seen, const struct sq
     }
 }
 
-/* The start of a file ends within a record, and perhaps an array. Neither is a fault. */
+/* With 'is_start', the text is a truncated file, so an unfinished last record or array is not
+ * reported as an error. */
 static void read_records(struct json_records *j, bool is_start, struct parts *p)
 {
     struct names seen = {0};
@@ -282,9 +287,10 @@ static enum err_code read_json(const struct file_preview *f, struct bytes text, 
     return ERR_OK;
 }
 
-/* --- both --- */
+/* --- CSV and JSON --- */
 
-/* Returns whether there is more. A fault shows again when the file is read as CSV. */
+/* Decompresses and decodes the beginning of the file. Returns whether more may follow. Errors are
+ * ignored here, and reported when the file is read as CSV. */
 static bool decode_start(struct bytes file, struct buf *text)
 {
     struct csv_decoder *d = csv_decoder_open(CSV_COMPRESSION_AUTO, CSV_ENCODING_AUTO);

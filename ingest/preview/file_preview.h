@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Shows what would be stored of the start of a CSV or JSON file, as the response of
- * POST /api/v1/preview (docs/reference/http-files.md). It stores nothing. Any thread. */
+/* Previews the rows that the beginning of a CSV or JSON file would produce, for POST
+ * /api/v1/preview (docs/reference/http-files.md). Stores nothing. May be called from any thread. */
 #ifndef TIDEMARK_SQL_RECORDS_FILE_PREVIEW_H
 #define TIDEMARK_SQL_RECORDS_FILE_PREVIEW_H
 
@@ -9,14 +9,16 @@
 #include "proto/ingest/json_request.h"
 
 struct file_preview {
-    const struct csv_request *csv; /* it has the file in either case, and wants a sample */
-    struct json_request *json;     /* without a document; it gets one */
-    const struct table *table;     /* NULL: it does not exist */
+    /* Holds the file, even if it is JSON; 'wants_sample' must be set. */
+    const struct csv_request *csv;
+    /* The JSON options; the preview adds the file as the request's document. */
+    struct json_request *json;
+    const struct table *table; /* NULL if the table does not exist */
     struct io *io;
     int64_t now_ns;
 };
 
-/* Appends the JSON. An error says why the file is refused. */
+/* Appends the preview as JSON. An error says why the file is rejected. */
 MUST_CHECK enum err_code file_preview_put(const struct file_preview *p, struct buf *out,
                                           struct err *e);
 

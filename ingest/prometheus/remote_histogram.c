@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes and encodes the Histogram message of the Prometheus remote protocols. */
 #include "ingest/prometheus/remote_histogram.h"
 
 #include "proto/ingest/wire_list.h"
@@ -20,7 +21,8 @@ enum {
     CUSTOM_VALUES,
 };
 
-enum { DELTAS = 1, COUNTS = 2 }; /* the fields after the spans of a side */
+/* Field numbers, relative to the positive or negative spans field. */
+enum { DELTAS = 1, COUNTS = 2 };
 enum { SPAN_OFFSET = 1, SPAN_LENGTH };
 enum { SCHEMA_REDUCIBLE_MAX = 52 };
 
@@ -145,7 +147,7 @@ static uint64_t whole_of(double count)
     return count >= 0 && count < 0x1p64 ? (uint64_t)count : 0;
 }
 
-/* The member of a oneof is written also if it is zero. */
+/* A member of a protobuf oneof must be written even if it is zero. */
 static void put_count(struct buf *out, uint32_t field_int, bool is_float, double count)
 {
     wire_put_tag(out, field_int + (is_float ? 1 : 0), is_float ? WIRE_FIXED64 : WIRE_VARINT);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes the queries of a Prometheus remote read request, and encodes the labels and samples of
+ * the response. */
 #include "ingest/prometheus/remote_read.h"
 
 #include "base/utf8.h"
@@ -6,7 +8,7 @@
 #include "proto/ingest/wire_list.h"
 #include "tsdb/metrics/metric_tables.h"
 
-/* Field numbers. */
+/* Protobuf field numbers. */
 enum { REQUEST_QUERIES = 1, REQUEST_TYPES };
 enum { QUERY_START = 1, QUERY_END, QUERY_MATCHERS };
 enum { MATCHER_TYPE = 1, MATCHER_NAME, MATCHER_VALUE };

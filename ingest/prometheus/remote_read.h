@@ -20,18 +20,19 @@ struct remote_query {
 };
 
 struct remote_matcher {
-    struct metric_label label; /* UTF-8 without a zero */
+    struct metric_label label; /* UTF-8 without zero bytes */
     const char *symbol;        /* =, !=, =~ or !~ */
 };
 
 /* ERR_INVALID: the request is malformed, or does not accept samples. */
 MUST_CHECK enum err_code remote_read_check(struct bytes request, struct err *e);
-/* For a request that has passed the check. False: there are no more. */
+/* These iterate over a request that has passed remote_read_check(). They return false at the
+ * end. */
 bool remote_read_next_query(struct cursor *request, struct remote_query *out);
 bool remote_read_next_matcher(struct remote_query *q, struct remote_matcher *out);
 
 void remote_read_put_label(struct buf *series, struct metric_label label);
-/* 'h' is NULL for a float. */
+/* Appends a sample. 'h' is its histogram, or NULL for a float sample. */
 void remote_read_put_sample(struct buf *series, int64_t time_ms, double value,
                             const struct metric_histogram *h);
 

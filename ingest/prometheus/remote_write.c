@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes Prometheus remote write requests of versions 1 and 2 into a metric_write, with fast paths
+ * for the common encodings of labels and samples. */
 #include "ingest/prometheus/remote_write.h"
 
 #include "ingest/prometheus/remote_histogram.h"
 #include "proto/ingest/wire_list.h"
 
-/* Field numbers. Those of the two versions differ where a name has a version. */
+/* Protobuf field numbers. A name with 1 or 2 applies only to that protocol version. */
 enum { REQUEST_1_SERIES = 1, REQUEST_1_METADATA = 3, REQUEST_2_SYMBOLS, REQUEST_2_SERIES };
 enum { SERIES_LABELS = 1, SERIES_SAMPLES, SERIES_1_EXEMPLARS, SERIES_1_HISTOGRAMS };
 enum { SERIES_2_HISTOGRAMS = 3, SERIES_2_EXEMPLARS, SERIES_2_METADATA };
@@ -13,7 +15,8 @@ enum { SAMPLE_VALUE = 1, SAMPLE_TIME };
 enum { METADATA_TYPE = 1, METADATA_1_NAME, METADATA_1_HELP = 4, METADATA_1_UNIT };
 enum { METADATA_2_HELP = 3, METADATA_2_UNIT };
 
-/* The functions that take it return false if the message is malformed or too large. */
+/* The decoder's state. The functions that take it return false if the message is malformed or too
+ * large. */
 struct reading {
     struct metric_write *write;
     uint32_t histograms_field, exemplars_field;
@@ -23,7 +26,8 @@ struct reading {
     size_t symbol_capacity;
 };
 
-/* For a value, unless it is zero, and then a time of six bytes, as those from 1971 to 2109 are. */
+/* Fast path for the common Sample encoding: the value (omitted if zero), then a 6-byte varint time,
+ * which covers the years 1971 to 2109. */
 static bool read_usual_sample(struct reading *r, struct bytes message)
 {
     enum { VALUE_SIZE = 9, TIME_SIZE = 7 };
@@ -77,7 +81,7 @@ static bool read_histogram(struct reading *r, struct bytes message)
     return code != ERR_CORRUPT;
 }
 
-/* The labels are complete. */
+/* Reads the samples of a series. All its labels must have been added already. */
 static bool read_samples(struct reading *r, struct bytes series)
 {
     struct cursor c = cursor_of(series);
@@ -135,7 +139,8 @@ static struct bytes skip_short(struct bytes message, size_t value_size)
     return bytes_of(message.data + size, message.size - size);
 }
 
-/* Takes the labels at the front that are a short name and a short value. Returns the rest. */
+/* Fast path that consumes the leading labels with a short name and value. Returns the rest of the
+ * message. */
 static struct bytes take_short_labels(struct reading *r, struct bytes message)
 {
     for (size_t size = wire_short_size(message, SERIES_LABELS); size > 0;
@@ -167,7 +172,7 @@ static bool read_series_1(struct reading *r, struct bytes message)
     }
     struct cursor c = cursor_of(message);
     struct wire_field f;
-    struct bytes rest = message; /* without the labels at its front */
+    struct bytes rest = message; /* the message after its leading labels */
     bool has_others = false;
     while (wire_next(&c, &f)) {
         if (f.number == SERIES_LABELS && !read_label(r, wire_bytes(&c, &f))) {
@@ -210,7 +215,8 @@ enum err_code remote_write_read_1(struct bytes message, struct metric_write *w, 
             is_fine = read_series_1(&r, wire_bytes(&c, &f));
         } else if (f.number == REQUEST_1_METADATA) {
             is_fine = read_metadata_1(&r, wire_bytes(&c, &f));
-        } else if (f.number == REQUEST_2_SERIES) { /* it would be acknowledged and lost */
+        } else if (f.number == REQUEST_2_SERIES) {
+            /* Ignoring version 2 series would acknowledge them without storing them. */
             (void)finish(&r, true, "", e);
             return err_set(e, ERR_INVALID,
                            "the body is of remote write 2, but its Content-Type is not");
@@ -229,7 +235,8 @@ static bool find_symbol(const struct reading *r, uint64_t reference, struct byte
     return reference < r->symbol_count;
 }
 
-/* Each series of a classic histogram or a summary carries the metadata of them all. */
+/* Returns the metric family name, without _bucket, _sum or _count. Each series of a classic
+ * histogram or summary carries the metadata of its whole family. */
 static struct bytes family_of(struct bytes name, enum metric_type type)
 {
     static const char *const suffixes[] = {"_bucket", "_sum", "_count"};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decodes the unpacked body of Prometheus's remote write: prometheus.WriteRequest in version 1, and
- * io.prometheus.write.v2.Request in version 2. Start times of samples are ignored. */
+/* Decodes the decompressed body of Prometheus's remote write: prometheus.WriteRequest in version 1,
+ * and io.prometheus.write.v2.Request in version 2. Start times of samples are ignored. */
 #ifndef TIDEMARK_TSDB_METRICS_REMOTE_WRITE_H
 #define TIDEMARK_TSDB_METRICS_REMOTE_WRITE_H
 

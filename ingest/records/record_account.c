@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Counts the records of SQL's writer for the write account, as ingest/lines/line_account.h does for
- * plain tables. */
+/* Counts lost and suspicious records in the write account when they are stored through SQL, as
+ * ingest/lines/line_account.h does for plain tables. */
 #include "base/mem.h"
 #include "ingest/records/record_parts.h"
 #include "proto/transaction.h"
@@ -41,7 +41,8 @@ void sql_record_account_row(const struct record_rows *rows, const struct record_
         if (k->is_refused) {
             continue;
         }
-        if (row->is_expired && !is_first) { /* storage counts the first */
+        /* The storage engine already counts the first record of an expired row. */
+        if (row->is_expired && !is_first) {
             write_tally_add(rows->attempt, table, WRITE_REASON_EXPIRED, 1, none);
         } else if (k->differs_in_value) {
             write_tally_add(

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Joins points into the rows of a table that replaces duplicates, as ingest/lines/ does for plain
- * tables. A point joins the last row of its series if that row has the same time. As rows of their
- * own, the later one would replace the values of the earlier one with nulls or defaults, and each
+ * tables. A point joins the last row of its series if that row has the same time. As separate rows,
+ * the later point would replace the values of the earlier point with nulls or defaults, and each
  * alone would have to pass the checks.
  *
  * Series and time are compared as they will be stored, because a key may come from tags, fields and
- * defaults, and a value has many spellings. A volatile default gives each point a key of its own. */
+ * defaults, and a value has many spellings. A volatile default gives each point a key of its
+ * own. */
 #include "base/hash.h"
 #include "ingest/records/record_parts.h"
 #include "sql/dml/row_rules.h"
@@ -29,8 +30,8 @@ struct record_joins {
     struct sql_execution *x;
     struct record_table *table;
     struct sql_targets key;
-    struct key_default *defaults;  /* for each target */
-    struct sql_row_writer *writer; /* converts the key, and makes no rows */
+    struct key_default *defaults;  /* one for each column in 'key' */
+    struct sql_row_writer *writer; /* used only to convert key values; writes no rows */
     struct buf series;
     struct index_map ends; /* struct series_end */
 };
@@ -88,7 +89,8 @@ static struct key_default find_default(const struct record_joins *j, size_t plac
     return d;
 }
 
-/* False: the value is not known yet, or there is an error. */
+/* Puts a key column's value or default into the writer. Returns false if the default is volatile,
+ * or after an error. */
 static bool put_key_field(struct record_joins *j, size_t place)
 {
     struct stored_index index = j->key.indexes[place];
@@ -106,7 +108,8 @@ static bool put_key_field(struct record_joins *j, size_t place)
                           : sql_row_writer_put(j->writer, place, d->type, d->datum.value));
 }
 
-/* Sets j->series. False: the point is a row by itself. If it is at fault, writing it will say so. */
+/* Computes the point's stored key into j->series and *time. Returns false if it cannot, and the
+ * point then forms its own row. An invalid point is reported later, when it is written. */
 static bool read_key(struct record_joins *j, struct record_entry *entry, uint64_t *time)
 {
     struct sql_context *c = j->x->context;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps a default from replacing a stored value, in a table that merges the parts of a row.
+/* Keeps a default from replacing a stored value, in a table that merges rows with equal keys.
  *
  * Storage cannot tell a default from a given value. So a row that has got defaults looks up the row
- * that it will be merged into, and takes the values of those columns from there. The transaction then
- * has a snapshot, and runs again if another writer changes that row first. */
+ * that it will be merged into, and takes the values of those columns from there. The transaction
+ * then has a snapshot, and runs again if another writer changes that row first. */
 #include "ingest/records/record_parts.h"
 #include "sql/dml/row_changes.h"
 #include "sql/sql.h"

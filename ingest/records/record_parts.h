@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the sources of this folder share. Functions that return false have set the context's error. */
+/* Internal declarations for storing records through SQL. Functions that return false have set the
+ * context's error. */
 #ifndef TIDEMARK_SQL_RECORDS_RECORD_PARTS_H
 #define TIDEMARK_SQL_RECORDS_RECORD_PARTS_H
 
@@ -7,28 +8,30 @@
 #include "sql/dml/sql_row_writer.h"
 #include "sql/session/sql_statement_kind.h"
 
-/* A record. A row is a list of them, and goes by its first. */
+/* One input record. The records that form one row are linked by 'next', and the first represents
+ * the row. */
 struct record_entry {
     const struct sql_record *record;
     struct record_entry *next;
-    bool is_joined; /* it is not the first of its row */
+    bool is_joined; /* the record was merged into an earlier record's row */
     bool is_refused;
-    bool is_stored;             /* its statement has committed; set only in test builds */
-    const char *bad_column;     /* that could not take its value; NULL: none */
-    uint32_t tag_count;         /* of its values for tags that are no part of the key */
-    uint32_t dropped_tag_count; /* of those that differ from an earlier one of the row */
+    bool is_stored;         /* its statement has committed; set only in test builds */
+    const char *bad_column; /* the column that rejected the record's value, or NULL */
+    uint32_t tag_count;     /* the record's values for non-key tags */
+    /* non-key tag values dropped because an earlier record of the row has other values. */
+    uint32_t dropped_tag_count;
     uint64_t table_id;
-    bool differs_in_value; /* from an earlier record of the row */
-    bool differs_in_tag;   /* that value is a tag outside the key */
+    bool differs_in_value; /* a value differs from that of an earlier record of the row */
+    bool differs_in_tag;   /* a differing value belongs to a non-key tag */
 
-    /* Of the row, once it is written. */
+    /* Set in a row's first record when the row is written: */
     bool is_expired; /* only set for a row of several records */
     bool is_in_1970; /* only set in an ordinary table */
 
-    /* Of the row, while it is sifted. */
+    /* Used in a row's first record while record_sieve.c checks its constraints: */
     struct sql_list keys;
-    struct new_series *series; /* NULL: it adds none */
-    bool is_blamed;            /* it has lost records since it was written */
+    struct new_series *series; /* the new series that the row would create, or NULL */
+    bool is_blamed;            /* a record of the row was rejected after the row was built */
 };
 
 /* The rows of one statement. */
@@ -37,19 +40,20 @@ struct record_rows {
     struct record_entry *items;
     size_t count;
     struct write_tally *attempt; /* the counts of the running statement, until it has committed */
-    bool joins;                  /* the statement first links the entries to rows */
-    bool sifts;                  /* the statement only refuses rows, and stores none */
+    bool joins;                  /* first group the records into rows by their keys */
+    bool sifts;                  /* a dry run that rejects bad rows and stores nothing */
 };
 
 /* --- record_refusals.c --- */
 
-/* Whether the rows have caused the error, so that a repeat cannot help. */
+/* Whether the data caused the error, so that a retry cannot help. */
 bool sql_record_is_at_fault(const struct sql_error *error);
 void sql_record_refuse(struct sql_records *records, struct record_entry *entry,
                        const struct sql_error *error);
 void sql_record_refuse_row(struct sql_records *records, struct record_entry *row,
                            const struct sql_error *error);
-/* Refuses the last record that gives a value to the violated constraint, or else all of the row. */
+/* Rejects the last record of the row that sets a column of the violated constraint, or the whole
+ * row if there is none. */
 void sql_record_blame(struct sql_records *records, const struct catalog *catalog,
                       const char *database, struct record_entry *row,
                       const struct sql_error *error);
@@ -58,7 +62,7 @@ bool sql_record_row_is_refused(const struct record_entry *row);
 /* --- record_account.c --- */
 
 bool sql_record_values_equal(const struct sql_record_value *a, const struct sql_record_value *b);
-/* Counts the lost and doubtful records of a row that is written. */
+/* Counts the lost and suspicious records of a written row in the write account. */
 void sql_record_account_row(const struct record_rows *rows, const struct record_entry *row);
 /* Keeps the writes of the running statement for sql_records_finish(). */
 void sql_record_keep_writes(const struct sql_execution *x, struct sql_records *records);
@@ -75,7 +79,8 @@ struct record_target {
 bool sql_record_put_value(const struct record_target *to, const struct sql_record_value *v);
 bool sql_record_put_time(const struct record_target *to, int64_t time, int64_t unit_ns);
 bool sql_record_put_clock(const struct record_target *to, int64_t now_ns);
-/* The column that the time of a point fills. False: there is none. It sets no error. */
+/* Finds the column that receives a point's time. Returns false, without setting an error, if there
+ * is none. */
 bool sql_record_find_time(const struct table *t, struct stored_index *out);
 
 /* --- record_tables.c --- */
@@ -84,24 +89,27 @@ struct record_joins;
 struct record_sieve;
 struct record_table;
 
-/* The rows of the running statement for one table. 'sieve' is NULL unless it sifts. */
+/* Opens a writer for the running statement's rows of one table. 'sieve' is NULL except in a dry run
+ * that looks for bad rows. */
 struct record_table *sql_record_table_open(struct sql_execution *x, struct sql_records *records,
                                            const struct table *table, struct record_sieve *sieve);
-/* Writes the row, without those of its records that it refuses. */
+/* Writes the row. Invalid records are rejected and left out of it. */
 bool sql_record_table_write(struct record_table *t, struct record_entry *row);
-void sql_record_table_close(struct record_table *t); /* hands over the remaining rows */
+void sql_record_table_close(struct record_table *t); /* flushes the remaining rows */
 
-/* Takes a row that is not going to be written. The next two look at it. */
+/* Assigns a row's values to columns without writing it. The next two functions read that
+ * assignment. */
 bool sql_record_table_lay_out(struct record_table *t, struct record_entry *row);
 bool sql_record_table_has_value(const struct record_table *t, struct stored_index index);
 bool sql_record_table_put(const struct record_table *t, const struct record_target *to);
 
 /* --- record_joins.c --- */
 
-/* It lives in the execution's arena. */
+/* The result lives in the execution's arena. */
 struct record_joins *sql_record_joins_open(struct sql_execution *x, const struct table *table,
                                            struct record_table *rows);
-/* Links an entry without a successor to the row that it belongs to, if there is one. */
+/* Appends 'entry', whose 'next' must be NULL, to the earlier row with the same key, if there is
+ * one. */
 void sql_record_joins_add(struct record_joins *j, struct record_entry *entry);
 void sql_record_joins_close(struct record_joins *j); /* NULL is fine */
 
@@ -109,13 +117,14 @@ void sql_record_joins_close(struct record_joins *j); /* NULL is fine */
 
 struct record_merge {
     const struct table *table;
-    const bool *is_default; /* by stored index: the rows have the column's default */
-    struct sql_list rows;   /* empty, or an item for each row; put in the order of 'merged' */
-    struct buf merged;      /* the caller's */
+    const bool *is_default; /* by stored column index: the rows got this column from its default */
+    struct sql_list rows;   /* empty, or one item per row; reordered to match 'merged' */
+    struct buf merged;      /* the resulting write request; the caller frees it */
 };
 
 bool sql_record_table_may_merge(const struct sql_execution *x, const struct table *table);
-/* Makes a request of the same rows, which have stored values in place of defaults. */
+/* Rewrites 'request' into m->merged, replacing defaults by the values already stored in those
+ * rows. */
 bool sql_record_merge(struct sql_execution *x, struct bytes request, struct record_merge *m);
 
 /* --- record_series.c --- */
@@ -125,7 +134,7 @@ struct record_series;
 /* Whether a limit would be exceeded if each record added a series. */
 bool sql_record_series_may_reach_limit(const struct sql_records *records,
                                        const struct catalog *catalog);
-/* It lives in the execution's arena. 'limits' may be NULL. */
+/* The result lives in the execution's arena. 'limits' may be NULL. */
 struct record_series *sql_record_series_open(struct sql_execution *x,
                                              const struct series_limits *limits);
 /* Notes which rows would add a series. The arguments are those of sql_record_sieve_take(). */
@@ -137,15 +146,17 @@ void sql_record_series_close(struct record_series *s);
 
 /* --- record_sieve.c --- */
 
-/* It lives in the execution's arena. */
+/* The result lives in the execution's arena. */
 struct record_sieve *sql_record_sieve_open(struct sql_execution *x, struct sql_records *records);
-/* 'request' is a WriteRequest of these rows, which are struct record_entry. */
+/* Checks a batch of rows. 'request' is their encoded WriteRequest, and 'rows' holds a struct
+ * record_entry for each. */
 bool sql_record_sieve_take(struct record_sieve *s, const struct table *table, struct bytes request,
                            struct sql_list rows);
 void sql_record_sieve_finish(struct record_sieve *s, const struct record_rows *rows);
 
 /* --- record_statement.c --- */
 
-extern const struct sql_statement_kind sql_records_kind; /* its tree is a struct record_rows */
+/* The statement's 'tree' is a struct record_rows. */
+extern const struct sql_statement_kind sql_records_kind;
 
 #endif

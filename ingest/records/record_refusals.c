@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Turns errors of SQL into refusals of records. */
+/* Attributes SQL errors to the records that caused them, and rejects those records. */
 #include <stdio.h>
 
 #include "ingest/records/record_parts.h"

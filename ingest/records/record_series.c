@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Counts the new series of sifted rows against the limits of series, so that the first rows get the
- * series that are left. Storage checks the limits again when the rows are written. */
+/* Counts the series that rows would create against the series limits during a dry run
+ * (record_sieve.c), so that the earliest rows get the remaining capacity. Storage checks the limits
+ * again when the rows are written. */
 #include "ingest/records/record_parts.h"
 #include "sql/core/sql_check.h"
 #include "tsdb/series/series_limits.h"
@@ -14,7 +15,7 @@ struct growing_table {
 struct new_series {
     struct growing_table *of;
     struct bytes key;
-    size_t size; /* as in struct series_usage */
+    size_t size; /* bytes, as counted in struct series_usage */
     bool is_admitted;
 };
 

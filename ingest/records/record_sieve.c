@@ -3,11 +3,12 @@
  *
  * The rules of a table (row_rules.h) report each row that fails a check, and the keys of each row.
  * The rows are then judged in order. A unique key must be neither in the snapshot nor in an earlier
- * row that has passed. The key of a parent must be in the snapshot.
+ * row that has passed. The parent row of a foreign key must be in the snapshot.
  *
- * The sieve only saves statements. The rows that pass are written with all checks afterwards, so it
- * may let a bad row pass, but must never refuse a good one. A row whose parent may come with the same
- * records is therefore left undecided, and its keys do not count against later rows. */
+ * This dry run, called the sieve, only reduces the number of retries. The rows that pass are
+ * written with all checks afterwards, so it may let a bad row pass, but must never refuse a good
+ * one. A row whose parent may come with the same records is therefore left undecided, and its keys
+ * do not count against later rows. */
 #include "base/hash.h"
 #include "ingest/records/record_parts.h"
 #include "sql/constraints/key_checks.h"
@@ -23,17 +24,18 @@ struct stored_keys {
 };
 
 struct record_sieve {
-    struct sql_violations violations; /* first */
+    struct sql_violations violations; /* must be the first member */
     struct sql_execution *x;
     struct sql_records *records;
     struct record_series *series;
-    struct sql_list rows;    /* of the request that is being taken */
-    struct sql_list tables;  /* that get rows */
+    struct sql_list rows;    /* the rows of the write request being checked */
+    struct sql_list tables;  /* the tables that this batch writes to */
     struct sql_list lookups; /* struct stored_keys */
     struct index_map added; /* struct sql_key_check: the unique keys of the rows that have passed */
 };
 
-/* The rest of the row is another row, which this pass has not seen. */
+/* Rejects the record that caused the context's error, at most once per row. The remaining records
+ * form a different row, which this pass has not checked. */
 static void refuse(struct record_sieve *s, struct record_entry *row)
 {
     struct sql_context *c = s->x->context;
@@ -148,7 +150,8 @@ static enum verdict judge_key(struct record_sieve *s, const struct sql_key_check
     return gets_rows(s, parent) ? UNDECIDED : VIOLATES;
 }
 
-/* All records of a row have the same series. */
+/* Checks the series limits. A violation rejects the whole row, because all its records have the
+ * same series. */
 static bool judge_series(struct record_sieve *s, struct record_entry *row)
 {
     struct sql_context *c = s->x->context;
@@ -193,7 +196,7 @@ void sql_record_sieve_finish(struct record_sieve *s, const struct record_rows *r
             judge_row(s, row);
         }
         if (row->is_blamed) {
-            (void)judge_series(s, row); /* for its remaining records */
+            (void)judge_series(s, row); /* the row's remaining records still need its series */
         }
     }
     sql_record_series_close(s->series);

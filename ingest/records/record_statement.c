@@ -13,7 +13,7 @@ enum { ROWS_BETWEEN_INTERRUPTIONS = 256 };
 struct named_table {
     struct bytes name;
     struct record_table *rows;
-    struct record_joins *joins; /* NULL: each record is a row */
+    struct record_joins *joins; /* NULL: records are not merged, so each is its own row */
 };
 
 struct inserting {
@@ -21,7 +21,7 @@ struct inserting {
     struct sql_records *records;
     struct record_sieve *sieve;
     struct index_map by_name; /* struct named_table */
-    struct sql_list tables;   /* the same */
+    struct sql_list tables;   /* struct named_table */
     bool joins;
 };
 
@@ -30,7 +30,8 @@ static bool is_named(const void *item, const void *key)
     return bytes_equal(((const struct named_table *)item)->name, *(const struct bytes *)key);
 }
 
-/* The right comes first, so that a refusal does not show which tables exist. */
+/* Looks up the target table. Rights are checked first, so that the error does not reveal which
+ * tables exist. */
 static const struct table *find_table(struct sql_execution *x, struct bytes name)
 {
     struct sql_context *c = x->context;
@@ -73,7 +74,8 @@ static struct named_table *open_table(struct inserting *in, struct bytes name)
     return named;
 }
 
-/* insert_row() refuses the records that have no table. */
+/* Groups records with equal keys into rows. A record whose table is missing is skipped here, and
+ * rejected by insert_row(). */
 static void join_rows(struct inserting *in, const struct record_rows *rows)
 {
     struct sql_context *c = in->x->context;
@@ -110,7 +112,8 @@ static void bind_records(struct sql_binding *b)
 
 static void count_rows(const struct inserting *in, const struct record_rows *rows)
 {
-    write_tally_deinit(rows->attempt); /* the statement may run again after a conflict */
+    /* Discard the counts of an earlier attempt that ended in a conflict. */
+    write_tally_deinit(rows->attempt);
     for (const struct record_entry *row = rows->items; row < rows->items + rows->count; row++) {
         if (!row->is_joined && !sql_record_row_is_refused(row)) {
             in->x->row_count++;

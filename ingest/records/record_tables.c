@@ -14,8 +14,8 @@
 #include "tsdb/catalog/declared_default.h"
 
 struct cell {
-    struct record_entry *entry;           /* that fills it; NULL: none */
-    const struct sql_record_value *value; /* NULL: the entry's time fills it */
+    struct record_entry *entry;           /* the record that supplies this column, or NULL */
+    const struct sql_record_value *value; /* NULL: the column gets the record's time */
     bool has_default;
     bool is_required; /* not null, and without a default */
     bool is_target;
@@ -27,17 +27,18 @@ struct record_table {
     struct sql_records *records;
     const struct table *table;
     struct record_sieve *sieve;
-    int64_t floor;      /* earlier rows have expired */
+    int64_t floor;      /* the retention cutoff: rows before this time have expired */
     struct cell *cells; /* by stored index */
-    struct cell *time;  /* that the time of a point fills; may be NULL */
-    size_t *filled;     /* the places of the cells that have an entry */
+    struct cell *time;  /* the cell that receives a point's time; may be NULL */
+    size_t *filled;     /* indexes of the cells that have an entry */
     size_t filled_count;
 
-    struct sql_arena arena; /* of the writer's targets */
+    struct sql_arena arena; /* holds 'targets' */
     struct sql_targets targets;
-    struct sql_row_writer *writer; /* NULL: there is none yet */
-    struct sql_list rows;          /* for the sieve: those of the writer's request */
-    const bool *is_default;        /* of struct record_merge; NULL: its rows need no merge */
+    struct sql_row_writer *writer; /* NULL until the first row */
+    struct sql_list rows;          /* in a dry run: the rows in the writer's current request */
+    /* See struct record_merge; NULL: the rows need no merge with stored values. */
+    const bool *is_default;
 };
 
 struct record_table *sql_record_table_open(struct sql_execution *x, struct sql_records *records,
@@ -151,13 +152,14 @@ static bool place_value(struct record_table *t, struct record_entry *entry,
         entry->dropped_tag_count += cell->is_of_series ? 1 : 0;
     }
     if (is_filled && cell->is_of_series) {
-        return true; /* a series keeps its first tags */
+        return true; /* a non-key tag keeps its first value */
     }
     fill(t, cell, entry, v);
     return !cell->has_default || sql_may_assign(c, t->table, index);
 }
 
-/* Only a table that is stored by time must have the point's own time. */
+/* Assigns the point's time to the time column. If a field of the same record also sets that column,
+ * the field wins in an ordinary table, and is an error in a time-series table. */
 static bool place_time(struct record_table *t, struct record_entry *entry)
 {
     bool has_time = entry->record->has_time;
@@ -175,7 +177,7 @@ static bool place_time(struct record_table *t, struct record_entry *entry)
     return true;
 }
 
-/* Returns the entry that has failed, or NULL. */
+/* Assigns the values of a row's records to cells. Returns the record that failed, or NULL. */
 static struct record_entry *lay_out(struct record_table *t, struct record_entry *row)
 {
     while (t->filled_count > 0) {
@@ -299,7 +301,8 @@ bool sql_record_table_put(const struct record_table *t, const struct record_targ
                : sql_record_put_clock(to, records->now_ns - (records->now_ns % records->unit_ns));
 }
 
-/* The commit would refuse the row too, but only together with all others. */
+/* Rejects a row too far in the future. The commit would do so too, but would fail the whole
+ * batch. */
 static bool check_future(const struct record_table *t)
 {
     struct err e;
@@ -309,7 +312,7 @@ static bool check_future(const struct record_table *t)
            sql_fail_with(t->x->context, &e);
 }
 
-/* Returns the cell that has failed, or NULL. */
+/* Puts the row's cells into the writer. Returns the cell that failed, or NULL. */
 static const struct cell *put_cells(const struct record_table *t)
 {
     for (size_t i = 0; i < t->targets.count; i++) {
@@ -347,8 +350,9 @@ static void refuse_cell(const struct record_table *t, struct record_entry *row,
     sql_record_refuse(t->records, cell->entry, &error);
 }
 
-/* Storage judges the time of each row of a time-series table. It knows neither how many records a
- * row has, nor which column of an ordinary table is the time. */
+/* Flags expired and 1970 times that the storage engine cannot count. It checks each time-series
+ * row, but knows neither how many records formed the row, nor which column of an ordinary table is
+ * the time. */
 static void judge_time(const struct record_table *t, struct record_entry *row)
 {
     row->is_expired = row->next != NULL && t->cells[0].entry != NULL &&
@@ -368,7 +372,7 @@ static bool end_row(struct record_table *t, struct record_entry *row)
     return sql_row_writer_end_row(t->writer);
 }
 
-/* Each round but the last refuses a record of the row. */
+/* Each iteration either writes the row or rejects one of its records and retries. */
 bool sql_record_table_write(struct record_table *t, struct record_entry *row)
 {
     struct sql_context *c = t->x->context;

@@ -44,7 +44,8 @@ static bool is_json(enum sql_type type)
     return type == SQL_JSON || type == SQL_JSONB;
 }
 
-/* SQL shows an unsigned column as numeric. */
+/* Whether the target is an integer column. That includes unsigned columns, whose SQL type is
+ * numeric. */
 static bool holds_integers(const struct record_target *to)
 {
     return sql_type_is_integer(type_of(to)) || value_is_unsigned(stored_type_of(to));
@@ -70,7 +71,7 @@ static bool put_text(const struct record_target *to, struct bytes text)
     return sql_row_writer_put_text(to->writer, to->place, text);
 }
 
-/* The nanoseconds that a timestamp is rounded to. */
+/* Returns the precision of the target timestamp column, in nanoseconds. */
 static int64_t timestamp_unit_of(const struct record_target *to)
 {
     int64_t unit = 1;
@@ -82,7 +83,8 @@ static int64_t timestamp_unit_of(const struct record_target *to)
     return unit > stored ? unit : stored;
 }
 
-/* A rounded key could make one row replace another. */
+/* Whether the target is a key of a replacing table, where rounding could make one row replace
+ * another. */
 static bool must_be_exact(const struct record_target *to)
 {
     const struct table *t = to->targets->table;
@@ -97,7 +99,7 @@ static bool check_digits(const struct record_target *to, sql_wide nanos)
                     "it has more digits than the column's precision");
 }
 
-/* As put_text(), for the text form of a key. */
+/* Like put_text(), but fails if a key timestamp would be rounded. */
 static bool put_exact_text(const struct record_target *to, struct bytes text)
 {
     union sql_value time;
@@ -239,7 +241,7 @@ bool sql_record_find_time(const struct table *t, struct stored_index *out)
     return false;
 }
 
-/* What the target counts. 0: it is an integer without a unit. */
+/* Returns the nanoseconds per unit of the target column, or 0 for an integer without a unit. */
 static int64_t unit_of(const struct record_target *to)
 {
     const struct table *t = to->targets->table;
@@ -252,7 +254,8 @@ static int64_t unit_of(const struct record_target *to)
     return table_traits(t)->is_stored_by_time ? table_time_unit_ns(t) : 0;
 }
 
-/* A timestamp is rounded as by INSERT. A date or an integer gets the unit that the time is in. */
+/* Stores a time. A timestamp is rounded as by INSERT. A date or an integer is rounded down to its
+ * unit. */
 static bool put_instant(const struct record_target *to, sql_wide nanos)
 {
     if (is_timestamp(type_of(to))) {

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the bad rows among the good ones.
+/* Stores a batch of records, isolating and rejecting the bad rows.
  *
- * The first statement tries all rows, and usually commits. It refuses bad names and values as it goes.
- * A constraint, however, fails the whole statement. The sieve (record_sieve.c) then refuses the rows
- * that violate one, and the others are tried again. If that fails too, for example because of a
- * concurrent writer, each half of the rows is tried by itself, down to single rows.
+ * The first statement tries all rows, and usually commits. It refuses bad names and values as it
+ * goes. A constraint, however, fails the whole statement. A dry run, the sieve (record_sieve.c),
+ * then refuses the rows that violate one, and the others are tried again. If that fails too, for
+ * example because of a concurrent writer, each half of the rows is tried by itself, down to single
+ * rows.
  *
- * The sieve also refuses the rows whose series would exceed a limit. Near such a limit it comes first,
- * because a write that storage refuses as full is repeated for a while.
+ * The sieve also refuses the rows whose series would exceed a limit. Near such a limit it comes
+ * first, because a write that storage refuses as full is repeated for a while.
  *
  * A row of several records loses only the record that is to blame, and is tried again. */
 #include "ingest/records/sql_records.h"
@@ -18,7 +19,9 @@
 #include "sql/session/sql_single_statement.h"
 #include "tsdb/catalog/catalog.h"
 
-enum { BLAMED_RECORDS_MAX = 8 }; /* of one row. Each costs a statement, so the rest go together. */
+/* Records rejected one by one per row. Each costs a statement, so the rest are then rejected
+ * together. */
+enum { BLAMED_RECORDS_MAX = 8 };
 enum { KEPT_WRITES_SIZE_MAX = 16 * LIMIT_MIB };
 
 #ifdef TIDEMARK_VERIFY
@@ -56,7 +59,8 @@ static bool run(struct sql_session *s, const struct record_rows *rows, struct sq
     return ok;
 }
 
-/* After the row has failed. These three return false if an error is no fault of the rows. */
+/* Retries a failed row, rejecting one record at a time. This function, store_by_halves() and
+ * store() return false for an error that the data did not cause. */
 static bool store_rest_of_row(struct sql_session *s, struct record_rows row,
                               struct sql_error *error)
 {
@@ -109,7 +113,7 @@ static bool store(struct sql_session *s, struct record_rows rows, struct sql_err
         if (run(s, &rows, error)) {
             return true;
         }
-        /* That is also the state of a limit of series. */
+        /* An exceeded series limit is also reported as SQLSTATE_OUT_OF_MEMORY. */
         if (!sql_record_is_at_fault(error) && !sqlstate_is(error->state, SQLSTATE_OUT_OF_MEMORY)) {
             return false;
         }
@@ -146,7 +150,8 @@ enum err_code sql_records_code_of(const char *state)
     return ERR_UNAVAILABLE;
 }
 
-/* Storage also counts the defaults of tags, which are no values that the writer has lost. */
+/* Corrects the count of lost tag values. The storage engine also counts tag defaults, which the
+ * client never sent. */
 static void correct_tag_losses(const struct record_rows *rows, uint64_t count_before)
 {
     struct write_loss *loss = &rows->records->losses.of[WRITE_LOSS_TAG_VALUES];

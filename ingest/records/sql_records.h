@@ -3,8 +3,8 @@
  * into them (node/ingest/README.md).
  *
  * Records pass the writer of INSERT, with its rights, defaults, checks and keys. Unlike INSERT, a
- * record that cannot be stored is refused alone, and the others are stored. A record creates no table
- * and no column. The session's thread. */
+ * record that cannot be stored is refused alone, and the others are stored. A record creates no
+ * table and no column. Call these functions on the session's thread. */
 #ifndef TIDEMARK_SQL_RECORDS_SQL_RECORDS_H
 #define TIDEMARK_SQL_RECORDS_SQL_RECORDS_H
 
@@ -44,13 +44,14 @@ static inline bool sql_record_is_tag_or_field(enum sql_record_type type)
 struct sql_record_value {
     struct bytes name;
     enum sql_record_type type;
-    uint64_t word;     /* the bits of an int64, uint64 or double; 0 or 1 */
-    struct bytes text; /* of a text, tag or string; any bytes */
+    uint64_t word;     /* the bits of an int64, uint64 or double; 0 or 1 for a boolean */
+    struct bytes text; /* the value of a text, tag or string; may hold any bytes */
 };
 
-/* A column that it does not name gets its default, unless it is merged into a row with a value. */
+/* One row to insert. An omitted column gets its default, unless the record is merged into a row
+ * that has a value for it. */
 struct sql_record {
-    uint64_t position;  /* for the caller */
+    uint64_t position;  /* identifies the record to the caller */
     struct bytes table; /* in the session's database */
     const struct sql_record_value *values;
     size_t value_count;
@@ -59,21 +60,25 @@ struct sql_record {
     struct write_doubts doubts;
 };
 
-/* A batch that is small enough for one transaction, as a rule. */
+/* A batch of records, normally small enough for one transaction. */
 struct sql_records {
     const struct sql_record *items;
     size_t count;
-    /* Not 0: the records are points, as lines are. Their time fills the table's time column. Points
-     * with the same key become one row of a table that replaces duplicates. */
+    /* Nanoseconds per unit of sql_record.time. If it is not 0, the records are points as in line
+     * protocol, and their time fills the table's time column. Points with the same key become one
+     * row of a replacing table. */
     int64_t unit_ns;
-    int64_t now_ns; /* for a point without a time, if that column needs a value */
-    /* Records whose series would exceed them are refused. NULL: they fail the batch instead. */
+    int64_t now_ns; /* the time for a point that has none, if the time column requires a value */
+    /* A record whose series would exceed these limits is rejected. If NULL, such a record fails the
+     * whole batch. */
     const struct series_limits *series_limits;
     struct future_rule future;
     struct overlap_rule overlap;
-    uint32_t doubts; /* of write_reason_bit(): every stored record is counted under these */
-    struct write_tally *tally; /* gets the lost and doubtful records; may be NULL */
-    /* Called at most once for a record, in no order. 'column' is empty unless one value is at fault. */
+    /* write_reason_bit() flags under which every stored record is counted as suspicious. */
+    uint32_t doubts;
+    struct write_tally *tally; /* receives the counts of lost and suspicious records; may be NULL */
+    /* Reports a rejected record, at most once and in any order. 'column' is empty unless a single
+     * value is at fault. */
     void (*refuse)(void *self, const struct sql_record *record, const char *reason,
                    bool is_type_conflict, struct bytes column);
     void *self;
@@ -82,19 +87,21 @@ struct sql_records {
     struct write_losses losses;
     bool may_have_stored;
 
-    /* Its own: steps with the writes to replacing tables, which are compared for the tally. */
+    /* Private: the encoded writes to replacing tables, which are compared later to count replaced
+     * rows. */
     struct buf writes;
-    size_t committed_size; /* of them */
+    size_t committed_size; /* bytes of 'writes' that have been committed */
 };
 
-/* The session is outside a transaction. On success, each record is committed or refused. An error is
- * no fault of a single record, and some records may be stored then. */
+/* Stores a batch. The session must be outside a transaction. On success, each record is either
+ * committed or rejected. An error is not caused by a single record, and some records may have been
+ * stored. */
 MUST_CHECK enum err_code sql_records_store(struct sql_session *s, struct sql_records *records,
                                            struct err *e);
-/* After the last batch, if there is a tally. Counts the rows that have replaced a row of another
- * write or batch, and frees what the struct holds. */
+/* Call it after the last batch if 'tally' is set. Counts the rows that replaced a row of another
+ * write or batch, and frees the memory that 'records' holds. */
 void sql_records_finish(struct sql_session *s, struct sql_records *records);
-/* The code for an SQLSTATE that fails a request. */
+/* Maps the SQLSTATE of a failed request to an error code. */
 enum err_code sql_records_code_of(const char *state);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A byte FIFO in one contiguous buffer, which is compacted when at least half of it is consumed. */
 #include "rpc/byte_queue.h"
 
 #include "base/check.h"
@@ -17,7 +18,8 @@ void byte_queue_push(struct byte_queue *q, struct bytes b)
         buf_reset(&q->buf);
         q->head = 0;
     } else if (q->head >= left) {
-        /* Moves at most as many bytes as were dropped: linear in total. */
+        /* Compact the buffer. This moves no more bytes than were dropped, so the total cost is
+         * linear. */
         memcpy(q->buf.data, q->buf.data + q->head, left);
         q->buf.size = left;
         q->head = 0;

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Bytes from a connection, in order, until a whole message is there: pushed at
- * the end, viewed and dropped at the front. Memory grows with what has come,
- * never with what a length field says.
+/* A FIFO buffer that collects a connection's bytes until a message is complete. Its memory grows
+ * with the bytes received, never with what a length field claims.
  *
- * An embedded value; zero is an empty queue. */
+ * It is embedded in its owner. A zeroed struct is an empty queue. */
 #ifndef TIDEMARK_RPC_BYTE_QUEUE_H
 #define TIDEMARK_RPC_BYTE_QUEUE_H
 
@@ -11,18 +10,19 @@
 
 struct byte_queue {
     struct buf buf;
-    size_t head; /* bytes of 'buf' that are dropped */
+    size_t head; /* bytes already consumed at the front of 'buf' */
 };
 
 void byte_queue_deinit(struct byte_queue *q);
-/* Invalidates every view. */
+/* Appends bytes, which invalidates the results of byte_queue_view(). */
 void byte_queue_push(struct byte_queue *q, struct bytes b);
-/* All that is there; valid until the next push. */
+/* Returns all queued bytes, valid until the next push. */
 struct bytes byte_queue_view(const struct byte_queue *q);
 size_t byte_queue_size(const struct byte_queue *q);
-/* Views stay valid. */
+/* Removes 'size' bytes from the front. Earlier results of byte_queue_view() stay valid. */
 void byte_queue_drop(struct byte_queue *q, size_t size);
-/* When it is empty: gives memory beyond 'capacity_max' back. Invalidates views. */
+/* Releases the memory of an empty queue whose capacity exceeds 'capacity_max'. This invalidates the
+ * results of byte_queue_view(). */
 void byte_queue_trim(struct byte_queue *q, size_t capacity_max);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The indexed binary heap that orders the deadlines of gRPC calls. */
 #include "rpc/due_heap.h"
 
 #include "base/check.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements blocking gRPC calls by running a private libuv loop until the call ends. */
 #include "rpc/grpc_blocking.h"
 
 #include <stdio.h>
@@ -11,7 +12,7 @@ enum { STEP_MS = 1000 };
 
 struct grpc_blocking {
     uv_loop_t loop;
-    uv_timer_t timer; /* ends a step */
+    uv_timer_t timer; /* the timeout of grpc_blocking_step() */
 };
 
 enum err_code grpc_blocking_open(struct grpc_blocking **out, struct err *e)
@@ -33,7 +34,7 @@ void grpc_blocking_close(struct grpc_blocking *b)
         return;
     }
     uv_close((uv_handle_t *)&b->timer, NULL);
-    /* Channels are closed: what is left are their handles' last callbacks. */
+    /* The channels are already closed. Run the loop for the close callbacks of their handles. */
     (void)uv_run(&b->loop, UV_RUN_DEFAULT);
     CHECK(uv_loop_close(&b->loop) == 0);
     mem_free(b);
@@ -50,8 +51,8 @@ uint64_t grpc_blocking_now_ms(struct grpc_blocking *b)
     return uv_now(&b->loop);
 }
 
-/* A timer that is due before the loop polls would not keep it from waiting for the
- * next one. */
+/* Stops the loop explicitly. If the timer fires before the poll phase, libuv would otherwise still
+ * block there. */
 static void on_timer(uv_timer_t *timer)
 {
     uv_stop(timer->loop);
@@ -81,7 +82,7 @@ static void on_work(uv_work_t *uv)
 static void after_work(uv_work_t *uv, int status)
 {
     struct task t = *(struct task *)uv->data;
-    CHECK(status == 0); /* nobody cancels it */
+    CHECK(status == 0); /* the work is never cancelled */
     mem_free(uv->data);
     t.done(t.context);
 }
@@ -96,7 +97,7 @@ void grpc_blocking_submit(struct grpc_blocking *b, void (*work)(void *context),
 
 struct waiter {
     bool done;
-    bool stopped; /* by the caller's message() */
+    bool stopped; /* the caller's message() returned false */
     struct grpc_client_call *call;
     bool (*message)(void *context, struct bytes message);
     void *context;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The client for programs that wait: a loop of its own, calls that block, and a
- * step function for programs that keep many calls in flight.
+/* A blocking interface to the gRPC client, with a private event loop. Programs that keep many calls
+ * in flight can step the loop themselves.
  *
- * One thread. Channels opened on grpc_blocking_loop() are closed before it. */
+ * For use by one thread. Close all channels on grpc_blocking_loop() before
+ * grpc_blocking_close(). */
 #ifndef TIDEMARK_RPC_GRPC_BLOCKING_H
 #define TIDEMARK_RPC_GRPC_BLOCKING_H
 
@@ -21,36 +22,38 @@ struct grpc_outcome {
     bool unprocessed;
     bool no_effect;
     char message[ERR_TEXT_SIZE];
-    char leader[256]; /* "" if none was named */
+    char leader[256]; /* the leader that the response named, or "" */
 };
 
 MUST_CHECK enum err_code grpc_blocking_open(struct grpc_blocking **out, struct err *e);
-void grpc_blocking_close(struct grpc_blocking *b); /* NULL is fine */
+void grpc_blocking_close(struct grpc_blocking *b); /* accepts NULL */
 
 struct uv_loop_s *grpc_blocking_loop(struct grpc_blocking *b);
-uint64_t grpc_blocking_now_ms(struct grpc_blocking *b); /* for deadlines */
+/* Returns the loop's clock, on which deadlines are measured. */
+uint64_t grpc_blocking_now_ms(struct grpc_blocking *b);
 
 /* One turn of the loop: waits for events, at most timeout_ms, and runs their callbacks. */
 void grpc_blocking_step(struct grpc_blocking *b, unsigned timeout_ms);
 
-/* Calls 'work' in another thread while the loop turns, then 'done' on the loop. */
+/* Runs 'work' on another thread without blocking the event loop, and then 'done' on the loop's
+ * thread. */
 void grpc_blocking_submit(struct grpc_blocking *b, void (*work)(void *context),
                           void (*done)(void *context), void *context);
 
-/* One unary call; request->deadline_ms bounds the wait. *reply is appended to. Returns the outcome
- * as an error code, with its story in 'e'; *outcome may be NULL. */
+/* Makes a unary call and waits until request->deadline_ms at most. Appends the response to *reply.
+ * Returns the status as an error code, with its message in 'e'. 'outcome' may be NULL. */
 MUST_CHECK enum err_code grpc_client_call_sync(struct grpc_blocking *b, struct grpc_channel *c,
                                                const struct grpc_call_request *request,
                                                struct buf *reply, struct grpc_outcome *outcome,
                                                struct err *e);
 
 struct grpc_reader {
-    /* False: the call is cancelled and ends with ERR_CANCELLED. */
+    /* Called for each message. Returning false cancels the call with ERR_CANCELLED. */
     bool (*message)(void *context, struct bytes message);
     void *context;
 };
 
-/* The same for a stream: the reader is called for each message. */
+/* Like grpc_client_call_sync(), for a server stream: the reader is called for each message. */
 MUST_CHECK enum err_code grpc_client_stream_sync(struct grpc_blocking *b, struct grpc_channel *c,
                                                  const struct grpc_call_request *request,
                                                  const struct grpc_reader *reader,

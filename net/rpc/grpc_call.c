@@ -20,7 +20,7 @@ void call_set_state(struct grpc_call *call, enum call_state next)
     call_set_held(call, false);
 }
 
-/* --- life --- */
+/* --- lifetime --- */
 
 struct grpc_call *call_open(struct server_conn *c, int32_t stream_id)
 {
@@ -72,7 +72,7 @@ static void free_message(struct out_message *m)
     mem_free(m);
 }
 
-/* Drops what is queued, but not a message that has begun to leave unless 'all'. */
+/* Drops the queued response messages. A partly sent message is kept unless 'all' is set. */
 static void drop_output(struct grpc_call *call, bool all)
 {
     size_t before = call->out_size;
@@ -137,7 +137,7 @@ static void free_call(struct grpc_call *call)
     mem_free(call);
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
 static size_t take_message(struct grpc_call *call, struct out_message *m, uint8_t *dst, size_t size)
 {
@@ -167,7 +167,7 @@ static size_t take_message(struct grpc_call *call, struct out_message *m, uint8_
     return done;
 }
 
-/* grpc-status, grpc-message and the handler's own trailers. */
+/* Fills in grpc-status, grpc-message and the handler's trailers. Returns the number of fields. */
 static size_t status_fields(const struct grpc_call *call, nghttp2_nv *fields)
 {
     static const char *const numbers[GRPC_STATUS_COUNT] = {
@@ -193,7 +193,7 @@ static void submit_trailers(struct grpc_call *call, nghttp2_session *session)
     CHECK(nghttp2_submit_trailer(session, call->stream_id, fields, n) == 0);
 }
 
-/* nghttp2 asks for the next piece of the answer's body. */
+/* nghttp2 asks for the next piece of the response body. */
 /* NOLINTNEXTLINE(readability-function-size): nghttp2's signature */
 static ssize_t on_take(nghttp2_session *session, int32_t stream_id, uint8_t *dst, size_t size,
                        uint32_t *flags, nghttp2_data_source *source, void *user)
@@ -220,7 +220,7 @@ static ssize_t on_take(nghttp2_session *session, int32_t stream_id, uint8_t *dst
     return done == 0 ? NGHTTP2_ERR_DEFERRED : (ssize_t)done;
 }
 
-/* Something is queued, or the status is chosen: tells nghttp2. */
+/* Tells nghttp2 that the call has new output or its final status. */
 static void push_answer(struct grpc_call *call)
 {
     if (call->conn == NULL) {
@@ -229,7 +229,8 @@ static void push_answer(struct grpc_call *call)
     nghttp2_session *session = call->conn->session;
     net_conn_mark(&call->conn->net.conn);
     if (call->responded) {
-        /* Fails when the stream is not waiting for us: then it asks by itself. */
+        /* This fails harmlessly if the stream is not deferred, because nghttp2 then asks for data
+         * anyway. */
         (void)nghttp2_session_resume_data(session, call->stream_id);
         return;
     }
@@ -279,7 +280,8 @@ static void end_with(struct grpc_call *call, enum grpc_status status, const char
     push_answer(call);
 }
 
-/* Last in its caller: the handler may finish the call, which may free it. */
+/* Notifies the handler of a cancellation. Do not use 'call' afterwards: the handler may finish it,
+ * which may free it. */
 static void tell_cancelled(struct grpc_call *call)
 {
     if (!call->owed || call->told) {
@@ -327,7 +329,7 @@ void call_cancel(struct grpc_call *call, enum grpc_status status, const char *me
     tell_cancelled(call);
 }
 
-/* The call goes with it. */
+/* Resets the HTTP/2 stream. The call is released when the stream closes. */
 static void end_stream(struct grpc_call *call)
 {
     (void)nghttp2_submit_rst_stream(call->conn->session, NGHTTP2_FLAG_NONE, call->stream_id,
@@ -335,7 +337,8 @@ static void end_stream(struct grpc_call *call)
     net_conn_mark(&call->conn->net.conn);
 }
 
-/* The handler has done its part, and the client leaves the answer where it is. */
+/* Resets a finished call whose client has read nothing for answer_ms. Otherwise schedules the next
+ * check. */
 static void give_up_answer(struct grpc_call *call)
 {
     struct grpc_server *s = call->server;
@@ -401,7 +404,7 @@ void call_orphan(struct grpc_call *call)
     tell_cancelled(call);
 }
 
-/* --- what handlers use --- */
+/* --- the interface for handlers --- */
 
 void grpc_call_watch(struct grpc_call *call, const struct grpc_call_events *events, void *user)
 {
@@ -455,7 +458,7 @@ struct bytes grpc_call_keep(struct grpc_call *call, struct buf *owner)
     return grpc_inbox_keep(&call->inbox, owner);
 }
 
-/* Takes 'body'. */
+/* Queues a response message, and takes ownership of 'body'. */
 static void queue_message(struct grpc_call *call, struct buf *body)
 {
     CHECK(call->owed);
@@ -562,7 +565,8 @@ void grpc_call_finish(struct grpc_call *call, enum grpc_status status, const cha
         free_call(call);
         return;
     }
-    /* Also when all messages were taken: a closed window holds up the trailers, too. */
+    /* Start the response timeout even if no message is queued, because a closed flow control window
+     * also blocks the trailers. */
     struct grpc_server *s = call->server;
     if (call->out_size == 0) {
         call->taken_ms = net_loop_now_ms(&s->loop);

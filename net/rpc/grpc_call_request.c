@@ -37,7 +37,7 @@ static void known_header(struct grpc_call *call, struct bytes name, struct bytes
 
 void call_header(struct grpc_call *call, struct bytes name, struct bytes value)
 {
-    enum { FIELD_OVERHEAD = 32 }; /* as RFC 9113, section 6.5.2, counts */
+    enum { FIELD_OVERHEAD = 32 }; /* bytes counted per header field (RFC 9113, section 6.5.2) */
     if (call->state != CALL_HEADERS) {
         return;
     }
@@ -49,8 +49,8 @@ void call_header(struct grpc_call *call, struct bytes name, struct bytes value)
     known_header(call, name, value);
 }
 
-/* Whether the client has to do something first: send the rest of a message, or read (BIDI).
- * It has request_ms for that; else only the deadline that it gave counts. */
+/* Sets whether the call waits for the client to send the rest of a message, or to read (BIDI). Such
+ * a wait is limited to request_ms. Otherwise only the client's deadline applies. */
 static void set_awaited(struct grpc_call *call, bool awaited)
 {
     struct grpc_server *s = call->server;
@@ -69,7 +69,7 @@ static void set_awaited(struct grpc_call *call, bool awaited)
     }
 }
 
-/* --- the guard --- */
+/* --- authentication and authorization --- */
 
 void call_set_held(struct grpc_call *call, bool held)
 {
@@ -107,7 +107,8 @@ static void limit_probe(struct grpc_call *call)
     }
 }
 
-/* Leaves the call admitted, held or refused. */
+/* Asks the access guard about a call, which is then admitted, held until its login is checked, or
+ * rejected. */
 static void ask_guard(struct grpc_call *call)
 {
     const struct request_guard *guard = call->server->options.guard;
@@ -134,7 +135,8 @@ static void ask_guard(struct grpc_call *call)
     }
 }
 
-/* False: the call has been ended. */
+/* Asks the access guard to authorize a message. If it is denied, ends the call and returns
+ * false. */
 static bool is_permitted(struct grpc_call *call, struct bytes message)
 {
     const struct request_guard *guard = call->server->options.guard;
@@ -201,7 +203,7 @@ static void refuse_size(struct grpc_call *call)
     call_cancel(call, GRPC_RESOURCE_EXHAUSTED, text);
 }
 
-/* True: 'result' is an error, and the call has been ended for it. */
+/* If 'result' is a framing error, ends the call and returns true. */
 static bool refuse_framing(struct grpc_call *call, enum grpc_inbox_result result)
 {
     switch (result) {
@@ -227,14 +229,15 @@ static bool refuse_framing(struct grpc_call *call, enum grpc_inbox_result result
     return false;
 }
 
-/* BIDI: gives the handler what is there, as long as it can answer. */
+/* Delivers the buffered messages of a bidirectional call to its handler, until the output queue is
+ * full. */
 static void pump(struct grpc_call *call)
 {
     while (call->state == CALL_OPEN || (call->state == CALL_REQUEST && !call->held)) {
         if (call->out_size > CALL_OUT_HIGH_SIZE) {
             call->stalled = true;
             set_awaited(call, true);
-            break; /* the window stays closed until drained */
+            break; /* keep the flow control window closed until the output drains */
         }
         struct bytes message = {0};
         enum grpc_inbox_result result = grpc_inbox_next(&call->inbox, &message);
@@ -280,8 +283,8 @@ static void input_of_unary(struct grpc_call *call)
     }
 }
 
-/* What 'call' has got is too much: the newest requests that still come in go, so that however many
- * there are, the oldest end. */
+/* Enforces input_size_max by cancelling the newest incomplete requests, possibly including 'call'.
+ * The oldest requests can thus always complete. */
 static void make_room(struct grpc_call *call)
 {
     const struct grpc_server *s = call->server;
@@ -335,7 +338,7 @@ void call_request_ended(struct grpc_call *call)
         call_refuse(call, GRPC_INTERNAL, "the request ends before its message");
         return;
     }
-    call_count_input(call); /* decompression has made it larger */
+    call_count_input(call); /* decompression may have enlarged the request */
     make_room(call);
     if (call->state == CALL_ENDED || !is_permitted(call, message)) {
         return;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The gRPC client's channel: connects on demand, backs off after failures, and runs the timers for
+ * deadlines and keepalives. */
 #include "rpc/grpc_client.h"
 
 #include <stdio.h>
@@ -56,10 +58,10 @@ static void arm(struct grpc_channel *c, uint64_t after_ms_min)
 static void on_due(void *owner)
 {
     struct grpc_channel *c = owner;
-    c->due_armed_ms = 0; /* nobody arms it meanwhile */
+    c->due_armed_ms = 0; /* keeps arm() from starting the timer during this callback */
     uint64_t now = net_loop_now_ms(&c->loop);
-    /* A done() may start calls that fail at once: those wait for a later turn, and
-     * not with a timer of 0 ms, which uv would fire in this one. */
+    /* Bound the loop, because done() may start calls that fail at once. They wait for a later
+     * iteration, with a nonzero timeout, since libuv would fire a 0 ms timer in this one. */
     for (size_t left = c->due.count; left > 0; left--) {
         struct due_item *first = due_heap_first(&c->due);
         if (first == NULL || first->due_ms > now) {

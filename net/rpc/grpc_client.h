@@ -34,29 +34,29 @@ struct log;
 struct tls_context;
 struct uv_loop_s;
 
-/* Where a field says "0: n", 0 stands for n. */
+/* In the comments below, "0: n" means that 0 selects the default n. */
 struct grpc_channel_options {
     struct uv_loop_s *loop;
-    const struct log *log;         /* NULL: silent */
+    const struct log *log;         /* NULL: no logging */
     const char *address;           /* "host:port", copied; names are resolved at each connect */
     const char *authorization;     /* borrowed; sent with every call. NULL or "": none */
-    size_t message_size_max;       /* of one answer. 0: LIMIT_ANSWERS_SIZE */
+    size_t message_size_max;       /* limit for one response message. 0: LIMIT_ANSWERS_SIZE */
     struct tls_context *tls;       /* borrowed; NULL: no TLS */
-    size_t calls_max;              /* open at once; one more is refused. 0: LIMIT_CLIENT_CALLS */
-    unsigned connect_ms;           /* until a connection stands. 0: 5,000 */
-    unsigned backoff_min_ms;       /* after a failed attempt, doubling. 0: 20 */
-    unsigned backoff_max_ms;       /* 0: 1,000 */
-    unsigned keepalive_ms;         /* ping when calls are open and nothing came. 0: 30,000 */
-    unsigned keepalive_timeout_ms; /* quiet time after that. 0: 20,000 */
+    size_t calls_max;              /* limit of concurrent calls. 0: LIMIT_CLIENT_CALLS */
+    unsigned connect_ms;           /* connection timeout. 0: 5,000 */
+    unsigned backoff_min_ms;       /* first reconnection delay, which then doubles. 0: 20 */
+    unsigned backoff_max_ms;       /* longest reconnection delay. 0: 1,000 */
+    unsigned keepalive_ms;         /* silence during open calls before a ping is sent. 0: 30,000 */
+    unsigned keepalive_timeout_ms; /* wait for a response to the ping. 0: 20,000 */
 };
 
-/* How a call ended. Everything in it is borrowed for done(). */
+/* The outcome of a call. Its pointers are valid only during done(). */
 struct grpc_result {
     enum grpc_status status;
     const char *message; /* never NULL */
     const char *leader;  /* "host:port" of the trailer tidemark-leader, or NULL */
-    /* The server certainly never gave the request to a handler: safe to retry
-     * elsewhere whatever it was. */
+    /* The request certainly never reached a handler, so it is safe to retry even if it is not
+     * idempotent. */
     bool unprocessed;
     bool no_effect; /* unprocessed, or the server says (grpc_status.h) that nothing happened */
     const struct grpc_client_call *call; /* for grpc_result_trailer() */
@@ -64,7 +64,7 @@ struct grpc_result {
 
 /* First value of a trailer (or of a trailers-only answer's header), or NULL. */
 const char *grpc_result_trailer(const struct grpc_result *r, const char *name);
-/* The result as an error: OK, or the code and "STATUS: message". */
+/* Converts the result to ERR_OK, or to an error with the text "STATUS: message". */
 enum err_code grpc_result_err(const struct grpc_result *r, struct err *e);
 
 struct grpc_metadata {
@@ -73,16 +73,17 @@ struct grpc_metadata {
 };
 
 struct grpc_call_request {
-    const char *path;     /* "/tidemark.v1.Data/Scan" */
-    struct bytes message; /* copied */
-    bool streams;         /* the answer may be any number of messages, not just one */
-    uint64_t deadline_ms; /* on the loop's clock; 0: none */
+    const char *path;                     /* "/tidemark.v1.Data/Scan" */
+    struct bytes message;                 /* copied */
+    bool streams;                         /* the response is a stream of messages */
+    uint64_t deadline_ms;                 /* on the loop's clock; 0: none */
     const struct grpc_metadata *metadata; /* copied; may be NULL */
     size_t metadata_count;
 };
 
 struct grpc_client_events {
-    /* An answer's message, borrowed. Unary: once, before done(), or not at all. */
+    /* Receives a response message, valid during the callback. For a unary call it runs at most
+     * once, before done(). */
     void (*message)(void *context, struct bytes message);
     void (*done)(void *context, const struct grpc_result *result);
 };
@@ -91,8 +92,8 @@ struct grpc_client_events {
  * owns *out, to be given to grpc_channel_close(). */
 MUST_CHECK enum err_code grpc_channel_open(const struct grpc_channel_options *options,
                                            struct grpc_channel **out, struct err *e);
-/* Calls still open end without done(). Memory goes as the loop runs on. NULL is
- * fine. */
+/* Closes the channel. Open calls end without done(). The memory is freed in later iterations of the
+ * loop. Accepts NULL. */
 void grpc_channel_close(struct grpc_channel *c);
 
 /* Whether the server has refused a connection because it had no TLS. */
@@ -102,16 +103,16 @@ bool grpc_channel_tls_has_failed(const struct grpc_channel *c);
 /* Whether a call has ever ended with GRPC_UNAUTHENTICATED. */
 bool grpc_channel_login_has_failed(const struct grpc_channel *c);
 
-/* Borrows 'events' until the call has ended. NULL: calls_max are open (RESOURCE_EXHAUSTED
- * would be the answer). The pointer is valid until done() returns. */
+/* Starts a call, and borrows 'events' until it ends. Returns NULL if calls_max calls are open,
+ * which corresponds to RESOURCE_EXHAUSTED. The result is valid until done() returns. */
 struct grpc_client_call *grpc_channel_call(struct grpc_channel *c,
                                            const struct grpc_call_request *request,
                                            const struct grpc_client_events *events, void *context);
-/* Stops a stream's messages, and by flow control the server, until resumed. done()
- * waits too if messages are held. */
+/* Pauses the delivery of a stream's messages. Flow control then stops the server. done() is also
+ * delayed while messages are buffered. */
 void grpc_client_call_pause(struct grpc_client_call *call);
 void grpc_client_call_resume(struct grpc_client_call *call);
-/* The server is told; nothing is called any more; the pointer is invalid. */
+/* Cancels the call and notifies the server. No callback follows, and 'call' becomes invalid. */
 void grpc_client_call_cancel(struct grpc_client_call *call);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One call of the gRPC client: its answer as it comes in, and how it ends. */
+/* One call of the gRPC client: receives its response, and reports its outcome. */
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -45,7 +45,7 @@ void client_call_free(struct grpc_client_call *call)
     mem_free(call);
 }
 
-/* Leaves the outcome that is known as it is. */
+/* Sets the call's status, unless it already has one. */
 static void set_outcome(struct grpc_client_call *call, enum grpc_status status, const char *message)
 {
     if (!call->has_status) {
@@ -55,7 +55,7 @@ static void set_outcome(struct grpc_client_call *call, enum grpc_status status, 
     }
 }
 
-/* The outcome replaces whatever was known. */
+/* Overrides the call's status, and discards its buffered messages. */
 static void force_outcome(struct grpc_client_call *call, enum grpc_status status,
                           const char *message)
 {
@@ -78,7 +78,7 @@ void client_call_end(struct grpc_client_call *call, enum grpc_status status, con
     channel_set_due(call->channel, call, net_loop_now_ms(&call->channel->loop));
 }
 
-/* --- the end --- */
+/* --- completion --- */
 
 static void complete(struct grpc_client_call *call)
 {
@@ -94,7 +94,7 @@ static void complete(struct grpc_client_call *call)
         .call = call,
     };
     call->channel->login_has_failed |= call->status == GRPC_UNAUTHENTICATED;
-    call->in_callback = true; /* a cancel from inside done() comes too late */
+    call->in_callback = true; /* a cancel from inside done() must not free the call */
     call->events->done(call->context, &result);
     client_call_free(call);
 }
@@ -113,7 +113,7 @@ enum err_code grpc_result_err(const struct grpc_result *r, struct err *e)
     return err_set(e, code, "%s: %s", grpc_status_name(r->status), r->message);
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
 static bool framing_is_bad(struct grpc_client_call *call, enum grpc_inbox_result result)
 {
@@ -135,7 +135,8 @@ static bool framing_is_bad(struct grpc_client_call *call, enum grpc_inbox_result
     return false;
 }
 
-/* False: the call was cancelled from inside, and is gone. */
+/* Passes a message to the owner. Returns false if the callback cancelled the call, which is then
+ * freed. */
 static bool call_back(struct grpc_client_call *call, struct bytes message)
 {
     call->in_callback = true;
@@ -157,8 +158,8 @@ static void consume(struct grpc_client_call *call)
     }
 }
 
-/* Gives out the messages of a stream; as long as it is not paused, the window is
- * opened again. False: the call is gone. */
+/* Delivers a stream's buffered messages, and reopens the flow control window unless the call is
+ * paused. Returns false if the call was freed. */
 static bool deliver(struct grpc_client_call *call)
 {
     while (!call->paused) {
@@ -182,7 +183,8 @@ static bool deliver(struct grpc_client_call *call)
     return true;
 }
 
-/* A unary answer is exactly one message, given out only with OK. False: the call is gone. */
+/* Delivers the single message of a unary response if the status is OK. Returns false if the call
+ * was freed. */
 static bool deliver_single(struct grpc_client_call *call)
 {
     if (call->status != GRPC_OK) {
@@ -200,7 +202,8 @@ static bool deliver_single(struct grpc_client_call *call)
     return call_back(call, message);
 }
 
-/* The outcome is known: messages first, then done(), unless paused. May free it. */
+/* Delivers the remaining messages of an ended call and then done(), unless it is paused. May free
+ * the call. */
 static void finish(struct grpc_client_call *call)
 {
     CHECK(call->state == CLIENT_CALL_ENDED);
@@ -241,7 +244,7 @@ void client_call_input(struct grpc_client_call *call, struct bytes b)
 {
     call->unconsumed += b.size;
     if (!call->is_grpc) {
-        consume(call); /* somebody's error page */
+        consume(call); /* discard a body that is not gRPC, such as an error page */
         return;
     }
     grpc_inbox_push(&call->inbox, b);
@@ -295,7 +298,8 @@ void client_call_due(struct grpc_client_call *call)
         finish(call);
         return;
     }
-    /* Resumed: the deadline lost its place to that. */
+    /* The call was resumed. That replaced its deadline in the timer heap, so the deadline is set
+     * again below. */
     if (call->streams && !deliver(call)) {
         return;
     }
@@ -304,7 +308,7 @@ void client_call_due(struct grpc_client_call *call)
     }
 }
 
-/* --- what owners use --- */
+/* --- the interface for callers --- */
 
 void grpc_client_call_pause(struct grpc_client_call *call)
 {
@@ -316,7 +320,7 @@ void grpc_client_call_resume(struct grpc_client_call *call)
 {
     if (call->paused) {
         call->paused = false;
-        /* From the due timer: never from inside its own callback. */
+        /* Deliver from the timer, so that the call's callback is never re-entered. */
         channel_set_due(call->channel, call, net_loop_now_ms(&call->channel->loop));
     }
 }

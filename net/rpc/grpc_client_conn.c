@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One connection of the gRPC client: feeds bytes to the HTTP/2 session and takes
- * them from it. No nghttp2_session_mem_* from inside a callback of the session. */
+/* One connection of the gRPC client: feeds bytes to the HTTP/2 session and takes them from it. The
+ * nghttp2_session_mem_* functions must not be called from inside a callback of the session. */
 #include <string.h>
 
 #include "base/check.h"
@@ -14,7 +14,7 @@ static struct grpc_client_call *call_of(nghttp2_session *session, int32_t stream
     return nghttp2_session_get_stream_user_data(session, stream_id);
 }
 
-/* --- what the session calls --- */
+/* --- nghttp2 callbacks --- */
 
 /* NOLINTNEXTLINE(readability-function-size): nghttp2's signature */
 static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name,
@@ -62,14 +62,14 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *
     } else if ((frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) &&
                (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0 &&
                nghttp2_session_get_stream_local_close(session, frame->hd.stream_id) == 0) {
-        /* Answered before all of the request was sent: the rest is not wanted. */
+        /* The response ended before the whole request was sent, so stop sending it. */
         (void)nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id,
                                         NGHTTP2_NO_ERROR);
     }
     return 0;
 }
 
-/* From here on the session knows nothing of the call. */
+/* Removes the call from its connection. The HTTP/2 session no longer refers to it. */
 static void detach(struct grpc_client_call *call)
 {
     CHECK(call->conn != NULL);
@@ -77,7 +77,8 @@ static void detach(struct grpc_client_call *call)
     call->conn = NULL;
 }
 
-/* Also for a request that a GOAWAY keeps from leaving: REFUSED_STREAM. */
+/* nghttp2 also calls this, with REFUSED_STREAM, for a request that was not sent because of a
+ * GOAWAY. */
 static int on_stream_close(nghttp2_session *session, int32_t stream_id, uint32_t error_code,
                            void *user)
 {
@@ -103,14 +104,14 @@ void client_conn_callbacks(nghttp2_session_callbacks *callbacks)
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_close);
 }
 
-/* --- what the connection calls --- */
+/* --- net_conn callbacks --- */
 
 static struct client_conn *conn_of(struct net_conn *net)
 {
     return (struct client_conn *)net;
 }
 
-/* Ends the calls that are under way on it, then closes it. */
+/* Fails all calls on the connection with UNAVAILABLE, and closes it. */
 static void lose(struct client_conn *c, const char *reason)
 {
     struct grpc_channel *channel = c->channel;
@@ -215,12 +216,12 @@ void client_conn_close(struct client_conn *c)
 {
     CHECK(LIST_EMPTY(&c->calls));
     LIST_REMOVE(c, entry);
-    net_conn_close(&c->net); /* no event of it from here on */
+    net_conn_close(&c->net); /* only the closed() callback follows */
     nghttp2_session_del(c->session);
     c->session = NULL;
 }
 
-/* --- what the channel asks for --- */
+/* --- the interface for the channel --- */
 
 /* NOLINTNEXTLINE(readability-function-size): nghttp2's signature */
 static ssize_t on_take(nghttp2_session *session, int32_t stream_id, uint8_t *dst, size_t size,

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements the standard gRPC health service: keeps each service's status, and streams changes to
+ * watchers. */
 #include "rpc/grpc_health.h"
 
 #include <stdio.h>
@@ -26,7 +28,7 @@ struct watcher {
     struct grpc_health *health;
     struct grpc_call *call;
     char service[LIMIT_NAME_SIZE_MAX + 1];
-    enum serving sent; /* 0: nothing yet */
+    enum serving sent; /* the last status sent; 0: none yet */
     LIST_ENTRY(watcher) entry;
 };
 
@@ -56,7 +58,7 @@ static void send_state(struct grpc_call *call, enum serving serving)
     grpc_call_send_take(call, &b);
 }
 
-/* The service that a request asks for. False: the call was answered. */
+/* Reads the service name of a request. If it is malformed, finishes the call and returns false. */
 static bool take_request(struct grpc_call *call, struct bytes message, char *dst, size_t dst_size)
 {
     dst[0] = '\0';
@@ -84,7 +86,7 @@ static void on_check(struct grpc_call *call, struct bytes message, void *context
     grpc_call_finish(call, GRPC_OK, NULL);
 }
 
-/* Tells the watcher, unless it knows or can't take more now. */
+/* Sends the current status to a watcher if it has changed and the call is writable. */
 static void tell(struct watcher *w)
 {
     enum serving serving = state_of(w->health, w->service);
@@ -163,7 +165,7 @@ void grpc_health_close(struct grpc_health *h)
     if (h == NULL) {
         return;
     }
-    CHECK(LIST_EMPTY(&h->watchers)); /* the server's close has cancelled them */
+    CHECK(LIST_EMPTY(&h->watchers)); /* closing the server has cancelled all watches */
     mem_free(h);
 }
 

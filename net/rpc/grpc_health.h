@@ -11,15 +11,17 @@
 struct grpc_health;
 struct grpc_server;
 
-/* Adds the methods to 's', which is closed first. "" starts as not serving. */
+/* Registers the methods with 's', which must be closed before the result. The service "" starts as
+ * not serving. */
 struct grpc_health *grpc_health_open(struct grpc_server *s);
-/* After grpc_server_close(). Ends the watches. NULL is fine. */
+/* Frees the service. Call it after grpc_server_close(), which ends the watches. Accepts NULL. */
 void grpc_health_close(struct grpc_health *h);
 
-/* Names at most GRPC_HEALTH_SERVICES_MAX services, of at most LIMIT_NAME_SIZE_MAX bytes. */
+/* grpc_health_set() accepts this many services, with names of at most LIMIT_NAME_SIZE_MAX bytes. */
 enum { GRPC_HEALTH_SERVICES_MAX = 16 };
 void grpc_health_set(struct grpc_health *h, const char *service, bool serving);
-/* The server is to end: nothing serves from now on, and no watch keeps it from ending. */
+/* Marks all services as not serving, and ends the watches so that they do not delay the server's
+ * shutdown. */
 void grpc_health_shut_down(struct grpc_health *h);
 
 #endif

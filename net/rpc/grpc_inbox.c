@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reassembles length-prefixed gRPC messages from a byte stream, and decompresses them. */
 #include "rpc/grpc_inbox.h"
 
 #include "base/check.h"

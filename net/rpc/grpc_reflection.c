@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Indexes the files and symbols of a FileDescriptorSet, and answers gRPC reflection requests from
+ * that index. */
 #include "rpc/grpc_reflection.h"
 
 #include <stdio.h>
@@ -10,12 +12,12 @@
 #include "proto/wire.h"
 #include "rpc/grpc_server.h"
 
-/* Bounds against a descriptor set that is not ours. */
+/* Limits that guard against an unexpected descriptor set. */
 enum { FILES_MAX = 256, DEPENDENCIES_MAX = 64, SYMBOLS_MAX = 65536, NAME_SIZE_MAX = 512 };
 
 static const char stopping[] = "the server is shutting down";
 
-/* What a descriptor describes. The order of child_kinds. */
+/* The kind of object that a descriptor describes. */
 enum kind { FILE_KIND, MESSAGE, ENUM, SERVICE, LEAF };
 
 /* Which fields of a descriptor of google/protobuf/descriptor.proto hold
@@ -36,10 +38,11 @@ static const struct {
     {MESSAGE, 8, LEAF},      /* oneof_decl */
     {SERVICE, 2, LEAF},      /* method */
 };
-/* Values of an enum are named beside it, not inside: ENUM has no line here. */
+/* A named descriptor. Enum values are not indexed: protobuf scopes them beside their enum, so
+ * 'children' has no row for ENUM. */
 
 struct symbol {
-    char *name; /* full, owned */
+    char *name; /* fully qualified; owned */
     size_t file;
     enum kind kind;
     struct bytes descriptor;
@@ -52,7 +55,7 @@ struct file {
     size_t dependency_count;
 };
 
-/* An open stream: its client has asked, and may ask more. */
+/* An open reflection stream, on which the client may send more requests. */
 struct asker {
     struct grpc_call *call;
     LIST_ENTRY(asker) entry;
@@ -62,7 +65,7 @@ struct grpc_reflection {
     struct grpc_method methods[2]; /* v1, v1alpha */
     struct file *files;
     size_t file_count, file_capacity;
-    struct symbol *symbols; /* sorted by name after the open */
+    struct symbol *symbols; /* sorted by name once all files are read */
     size_t symbol_count, symbol_capacity;
     LIST_HEAD(, asker) askers;
     bool shut_down;
@@ -90,7 +93,7 @@ static bool add_symbol(struct grpc_reflection *r, const char *scope, struct symb
     return true;
 }
 
-/* The named descriptors directly inside one. */
+/* Adds a symbol for each named descriptor directly inside 'descriptor'. */
 static bool add_children(struct grpc_reflection *r, size_t file, enum kind kind, const char *scope,
                          struct bytes descriptor)
 {
@@ -144,7 +147,7 @@ static bool add_file(struct grpc_reflection *r, struct bytes descriptor)
         !add_children(r, index, FILE_KIND, package, descriptor)) {
         return false;
     }
-    /* What was found may hold more: the list is its own queue. */
+    /* Find nested symbols breadth-first, with the growing array as the queue. */
     for (; next < r->symbol_count; next++) {
         struct symbol s = r->symbols[next];
         if (!add_children(r, index, s.kind, s.name, s.descriptor)) {
@@ -198,7 +201,7 @@ static size_t find_file(const struct grpc_reflection *r, struct bytes name)
     return r->file_count;
 }
 
-/* FileDescriptorResponse: the file, then all that it imports, each once. */
+/* Appends a FileDescriptorResponse: the file and its transitive imports, each once. */
 static void put_files(const struct grpc_reflection *r, struct buf *out, size_t first)
 {
     bool seen[FILES_MAX] = {false};
@@ -246,7 +249,8 @@ static void put_services(const struct grpc_reflection *r, struct buf *out)
     wire_end(out, list);
 }
 
-/* There are no extensions: an empty list for a type that exists. */
+/* Appends a type's extension numbers. The list is always empty, because the schema has no
+ * extensions. */
 static void put_extensions(const struct grpc_reflection *r, struct buf *out, struct bytes type)
 {
     const struct symbol *symbol = find_symbol(r, type);
@@ -259,7 +263,7 @@ static void put_extensions(const struct grpc_reflection *r, struct buf *out, str
     wire_end(out, mark);
 }
 
-/* The question that a request holds: a field number of its oneof, 0: none. */
+/* A decoded reflection request. 'number' is the field that is set in its oneof, or 0. */
 struct question {
     uint32_t number;
     struct bytes text;
@@ -398,7 +402,7 @@ void grpc_reflection_close(struct grpc_reflection *r)
     if (r == NULL) {
         return;
     }
-    CHECK(LIST_EMPTY(&r->askers)); /* the server's close has cancelled them */
+    CHECK(LIST_EMPTY(&r->askers)); /* closing the server has cancelled all streams */
     for (size_t i = 0; i < r->symbol_count; i++) {
         mem_free(r->symbols[i].name);
     }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The gRPC server object: its options, method table, listener, call timers and graceful
+ * shutdown. */
 #include "rpc/grpc_server.h"
 
 #include "base/check.h"
@@ -9,9 +11,9 @@
 #include "rpc/option.h"
 
 enum {
-    NOTICE_MS_MAX = 1000, /* for the answer to the ping after the first GOAWAY */
+    NOTICE_MS_MAX = 1000, /* longest wait for the reply to the ping after the first GOAWAY */
     SETTINGS_FRAME_MAX = 32,
-    RESETS_MAX = 1 << 30, /* for the library: we count them ourselves */
+    RESETS_MAX = 1 << 30, /* disables nghttp2's reset limit: the server has its own */
 };
 
 static const unsigned allowed[] = {
@@ -58,7 +60,7 @@ static void arm(struct grpc_server *s)
 {
     const struct due_item *first = due_heap_first(&s->due);
     if (first == NULL) {
-        return; /* if it is armed, it fires for nothing once */
+        return; /* a timer that is still armed fires once, harmlessly */
     }
     if (first->due_ms >= s->due_armed_ms) {
         return;
@@ -113,7 +115,7 @@ static void drain_step(struct grpc_server *s, uint64_t now)
             call_cancel(call, GRPC_UNAVAILABLE, "the server is shutting down");
         }
     }
-    /* One more sweep for the answers to leave, then no more patience. */
+    /* Allow one more sweep interval for responses to be sent, then close all connections. */
     if (now >= s->drain_end_ms + NET_SWEEP_MS_MAX) {
         end_connections(s);
     }
@@ -123,7 +125,8 @@ static void drain_step(struct grpc_server *s, uint64_t now)
     }
 }
 
-/* Else who reads nothing leaves no room for the answers of others. */
+/* When output memory is scarce, ends calls whose clients have stopped reading, so that other
+ * responses still fit. */
 static void make_room(struct grpc_server *s, uint64_t now)
 {
     struct grpc_call *next = NULL;
@@ -239,7 +242,8 @@ const struct grpc_method *grpc_server_method(const struct grpc_server *s, size_t
 
 void grpc_server_recheck(struct grpc_server *s)
 {
-    /* A call that goes on may end others, so the list is rotated instead of walked. */
+    /* Resuming a call may remove other calls from the list, so rotate the list instead of iterating
+     * over it. */
     for (size_t left = s->held_count; left > 0 && !TAILQ_EMPTY(&s->held); left--) {
         struct grpc_call *call = TAILQ_FIRST(&s->held);
         TAILQ_REMOVE(&s->held, call, held_entry);
@@ -252,7 +256,8 @@ void grpc_server_review(struct grpc_server *s)
 {
     const struct request_guard *guard = s->options.guard;
     struct grpc_call *call;
-    /* An open call has its stream, so it stays in the list when its handler finishes it. */
+    /* Iterating is safe: an open call still has its stream, so it stays in the list even if its
+     * handler finishes it. */
     LIST_FOREACH(call, &s->calls, server_entry)
     {
         struct err why;

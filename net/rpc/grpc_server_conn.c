@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One connection of the gRPC server: feeds bytes to the HTTP/2 session and takes
- * them from it. No nghttp2_session_mem_* from inside a callback of the session. */
+/* One connection of the gRPC server: feeds bytes to the HTTP/2 session and takes them from it. The
+ * nghttp2_session_mem_* functions must not be called from inside a callback of the session. */
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -56,7 +56,8 @@ static int on_chunk(nghttp2_session *session, uint8_t flags, int32_t stream_id, 
     return 0;
 }
 
-/* Too many of something that costs us more than the client. */
+/* Sends GOAWAY with ENHANCE_YOUR_CALM to a client that has exceeded the rate limit for resets or
+ * pings. */
 static void abused(struct server_conn *c, const char *what)
 {
     if (c->abusive) {
@@ -83,9 +84,9 @@ static void on_ping(struct server_conn *c, const nghttp2_ping *ping)
     }
 }
 
-/* Calls that are opened and given up at once cost us more than their client, and so do answers that
- * it does not let us send. It may give up what takes long, as when a deadline is over, and what was
- * answered meanwhile, as often as it likes. */
+/* Defends against rapid-reset floods. A reset counts toward the rate limit only if the call has
+ * just begun or its response headers are unsent. Clients may freely cancel slow or already answered
+ * calls. */
 static void on_reset(struct server_conn *c, const struct grpc_call *call)
 {
     enum { YOUNG_MS = 100 };
@@ -149,9 +150,10 @@ static int on_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, v
         c->server->stats.connections_bad++;
     }
     if (frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) {
-        c->pings.used_milli = 0; /* clients measure the way by a ping for each answer */
+        /* Reset the ping limit, because clients probe the link with a ping after each response. */
+        c->pings.used_milli = 0;
     }
-    /* Resets that the client provokes by errors cost us as much as its own. */
+    /* Resets that the client provokes with protocol errors also count toward its rate limit. */
     if (frame->hd.type == NGHTTP2_RST_STREAM && frame->rst_stream.error_code != NGHTTP2_NO_ERROR &&
         !h2_allowance_use(&c->resets, c->heard_ms)) {
         abused(c, "too_many_resets");
@@ -161,7 +163,7 @@ static int on_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, v
         return 0;
     }
     call->headed = true;
-    /* The answer is complete and the client still sends: it may stop. */
+    /* The response is complete but the client is still sending. Tell it to stop. */
     if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0 && !call->request_ended) {
         (void)nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id,
                                         NGHTTP2_NO_ERROR);
@@ -203,7 +205,8 @@ static bool asks_for_sql(const struct server_conn *c, struct bytes input)
            pg_switch_is_request(input);
 }
 
-/* The SQL server demands TLS itself. Other clients get SETTINGS and GOAWAY. */
+/* Handles a plaintext client on a port that requires TLS. A SQL client is passed on, because the
+ * SQL server enforces TLS itself. Others get SETTINGS and GOAWAY. */
 static void on_lacks_tls(struct net_conn *net, struct bytes input, struct buf *out)
 {
     static const char text[] = "this port requires TLS";
@@ -246,7 +249,7 @@ static void on_read(struct net_conn *net, struct bytes input)
 
 static void tell_drained(struct server_conn *c)
 {
-    /* Only those that are in the list now: a handler may stall again at once. */
+    /* Visit only the calls that are in the list now, because a handler may stall again at once. */
     struct grpc_call *last = TAILQ_LAST(&c->drained, drained_list);
     struct grpc_call *call = NULL;
     while (call != last) {
@@ -340,7 +343,7 @@ static void on_accepted(void *owner, struct net_client *client)
 
 void server_conn_end(struct server_conn *c)
 {
-    net_server_remove(&c->server->net, &c->net); /* no event of it from here on */
+    net_server_remove(&c->server->net, &c->net); /* only the closed() callback follows */
     while (!LIST_EMPTY(&c->calls)) {
         call_detach(LIST_FIRST(&c->calls));
     }
@@ -357,7 +360,7 @@ static uint64_t idle_since_ms(const struct net_client *client)
     return LIST_EMPTY(&c->calls) ? c->idle_ms : NET_SERVER_BUSY;
 }
 
-/* GOAWAY tells the client that it may connect again. */
+/* Closes an idle connection. The GOAWAY tells the client that it may reconnect. */
 static void evict(struct net_client *client)
 {
     struct server_conn *c = (struct server_conn *)client;
@@ -365,7 +368,7 @@ static void evict(struct net_client *client)
         server_conn_goaway(c);
         net_conn_flush(&c->net.conn);
     }
-    if (c->session != NULL) { /* it has not ended by that */
+    if (c->session != NULL) { /* the flush may already have ended the connection */
         server_conn_end(c);
     }
 }

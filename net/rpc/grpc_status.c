@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The tables that name gRPC status codes, and map them to error codes and from HTTP failures. */
 #include "rpc/grpc_status.h"
 
 #include "base/check.h"
 
 static const struct {
     const char *name;
-    enum err_code code; /* what the status means to our clients */
+    enum err_code code; /* the error code that clients report for the status */
 } statuses[GRPC_STATUS_COUNT] = {
     [GRPC_OK] = {"OK", ERR_OK},
     [GRPC_CANCELLED] = {"CANCELLED", ERR_CANCELLED},
@@ -86,7 +87,7 @@ enum grpc_status grpc_status_of_http(unsigned http_status)
     }
 }
 
-/* RFC 9113, section 7, has the numbers; their meaning is gRPC's. */
+/* Maps an HTTP/2 error code (RFC 9113, section 7) to a status, as gRPC specifies. */
 enum grpc_status grpc_status_of_http2_error(unsigned error_code)
 {
     switch (error_code) {

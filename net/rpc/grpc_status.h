@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The outcome of a call, as gRPC numbers it, and the one table between it and
- * our error codes. Numbers are on the wire. */
+/* The gRPC status codes, with their numbers on the wire, and their mapping to and from enum
+ * err_code. */
 #ifndef TIDEMARK_RPC_GRPC_STATUS_H
 #define TIDEMARK_RPC_GRPC_STATUS_H
 
@@ -9,8 +9,8 @@
 /* The trailer that names the leader, "host:port" of its gRPC service. */
 #define GRPC_TRAILER_LEADER "tidemark-leader"
 
-/* With this trailer and value, the refused attempt had no effect: the cluster does not
- * know its session. Whether earlier attempts had one can't be said. */
+/* With this trailer and value, the refused attempt had no effect: the cluster does not know its
+ * session. Whether earlier attempts took effect is unknown. */
 #define GRPC_TRAILER_SESSION "tidemark-session"
 #define GRPC_SESSION_UNKNOWN "unknown"
 
@@ -39,18 +39,18 @@ enum grpc_status {
     GRPC_STATUS_COUNT
 };
 
-/* "UNAVAILABLE". */
+/* Returns a name such as "UNAVAILABLE". */
 const char *grpc_status_name(enum grpc_status status);
 
 /* ERR_NOT_LEADER and ERR_UNAVAILABLE give UNAVAILABLE, ERR_UNKNOWN_OUTCOME gives
  * ABORTED: the client retries both, the second only with the same request id. */
 enum grpc_status grpc_status_of_err(enum err_code code);
 
-/* The way back, for clients: grpc_status_of_err() of the answer is 'status'
- * wherever an err_code stands for it. */
+/* The inverse of grpc_status_of_err(), for clients. It round-trips for every status that has an
+ * err_code of its own. */
 enum err_code grpc_status_to_err(enum grpc_status status);
 
-/* What an answer without a grpc-status means. */
+/* These derive the status of a response that has no grpc-status. */
 enum grpc_status grpc_status_of_http(unsigned http_status);
 enum grpc_status grpc_status_of_http2_error(unsigned error_code);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses and formats the values of the headers grpc-timeout, grpc-status and grpc-message. */
 #include "rpc/grpc_text.h"
 
 #include <inttypes.h>

@@ -11,19 +11,21 @@
 #include "base/bytes.h"
 #include "rpc/grpc_status.h"
 
-/* In milliseconds, rounded up. False: it is not a timeout. */
+/* Parses grpc-timeout into milliseconds, rounded up. Returns false if it is malformed. */
 bool grpc_timeout_parse(struct bytes text, uint64_t *ms);
 enum { GRPC_TIMEOUT_TEXT_SIZE = 12 };
-/* The finest unit that fits; a time too long for the text is the longest one. */
+/* Formats grpc-timeout in the finest unit that fits. A longer time is clamped to the maximum. */
 void grpc_timeout_format(char dst[GRPC_TIMEOUT_TEXT_SIZE], uint64_t ms);
 
-/* False: not a number; a number that no status has gives GRPC_UNKNOWN. */
+/* Parses grpc-status. Returns false if it is not a number. An undefined number gives
+ * GRPC_UNKNOWN. */
 bool grpc_status_parse(struct bytes text, enum grpc_status *status);
 
-/* Appends, without a terminating zero. At most 'size_max' bytes are put, never
- * part of a character. A byte that is not valid UTF-8 becomes '?'. */
+/* Appends the percent-encoded message, without a terminating NUL. At most 'size_max' bytes are put,
+ * never part of a character. A byte that is not valid UTF-8 becomes '?'. */
 void grpc_message_encode(struct buf *out, const char *message, size_t size_max);
-/* Always terminated; cut when too long. A bad escape stands for itself. */
+/* Decodes grpc-message into a NUL-terminated string, truncated if necessary. An invalid escape is
+ * copied literally. */
 void grpc_message_decode(struct bytes text, char *dst, size_t dst_size);
 
 #endif

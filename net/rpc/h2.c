@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Shared HTTP/2 helpers: nghttp2's allocator, header fields, lists of name-value pairs, and a rate
+ * limiter. */
 #include "rpc/h2.h"
 
 #include "base/check.h"

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The incremental state machine for HTTP/1.1 bodies with a Content-Length or chunked encoding. */
 #include "rpc/http_body.h"
 
 #include "base/check.h"
@@ -19,7 +20,7 @@ struct http_body http_body_begin(const struct http_head *head)
     return (struct http_body){.state = HTTP_BODY_SIZE};
 }
 
-/* One byte between a chunk's size and its extension. */
+/* Returns the next state for a byte between a chunk's size and its extension. */
 static enum http_body_state before_extension(struct http_body *b, uint8_t c)
 {
     if (c == ' ' || c == '\t') {
@@ -43,7 +44,8 @@ static enum http_body_state after_size(struct http_body *b, uint8_t c)
     return c == '\r' ? HTTP_BODY_SIZE_END : before_extension(b, c);
 }
 
-/* One byte of a text that is dropped: 'same' until its CR. */
+/* Discards one byte of an extension or trailer. The state stays 'same' until a CR, and then becomes
+ * 'next'. */
 static enum http_body_state after_extra(struct http_body *b, uint8_t c, enum http_body_state same,
                                         enum http_body_state next)
 {
@@ -59,7 +61,7 @@ static enum http_body_state expect(uint8_t c, char wanted, enum http_body_state 
     return c == (uint8_t)wanted ? next : HTTP_BODY_BAD;
 }
 
-/* What one byte outside the data leads to. */
+/* Returns the next state for a byte of the chunk framing. */
 static enum http_body_state after(struct http_body *b, uint8_t c)
 {
     switch (b->state) {

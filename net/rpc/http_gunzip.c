@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Streaming gzip decompression with zlib, with a limit on the output size. */
 #include "rpc/http_gunzip.h"
 
-#define ZLIB_CONST /* input is const */
+#define ZLIB_CONST /* makes zlib's input pointer const */
 #include <zlib.h>
 
 #include "base/check.h"
 #include "base/mem.h"
 
 enum {
-    ONLY_GZIP = 16, /* added to the window's bits: no other header is taken */
+    ONLY_GZIP = 16, /* added to zlib's windowBits to accept only a gzip header */
     STEP_SIZE = 16 * 1024,
 };
 
 struct http_gunzip {
     z_stream stream;
-    bool is_whole; /* a member has ended, and nothing of another has come */
+    bool is_whole; /* the input so far ends exactly at the end of a gzip member */
 };
 
 static void *take_memory(void *context, unsigned count, unsigned size)
@@ -39,8 +40,8 @@ struct http_gunzip *http_gunzip_open(void)
     return z;
 }
 
-/* One call of the library into the room that there is, at most up to the limit and
- * one byte, which tells that there is more. */
+/* Calls inflate() once. It may write one byte beyond size_max, which reveals that the limit is
+ * exceeded. */
 static enum err_code step(struct http_gunzip *z, size_t size_max, struct buf *out)
 {
     size_t room = size_max + 1 - out->size;
@@ -58,7 +59,7 @@ static enum err_code step(struct http_gunzip *z, size_t size_max, struct buf *ou
         z->is_whole = true;
         status = inflateReset(&z->stream);
     }
-    /* No progress: it wants input, and there is none. */
+    /* Z_BUF_ERROR with no input left only means that zlib needs more input. */
     return status == Z_OK || (status == Z_BUF_ERROR && z->stream.avail_in == 0) ? ERR_OK
                                                                                 : ERR_CORRUPT;
 }
@@ -74,7 +75,8 @@ enum err_code http_gunzip_take(struct http_gunzip *z, struct bytes input, size_t
     bool more = input.size > 0;
     while (more && code == ERR_OK) {
         code = step(z, size_max, out);
-        /* A full output may hide more of it, also when all input is read. */
+        /* If the output buffer filled up, zlib may have more output even though all input is
+         * consumed. */
         more = z->stream.avail_in > 0 || (z->stream.avail_out == 0 && !z->is_whole);
     }
     return code;

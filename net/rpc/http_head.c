@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A strict parser for the request line and headers of HTTP/1.x. It rejects ambiguities that would
+ * allow request smuggling. */
 #include "rpc/http_head.h"
 
 #include <string.h>
@@ -79,7 +81,7 @@ static bool is_token(struct bytes text)
     return text.size > 0;
 }
 
-/* What a target may hold: visible ASCII. */
+/* Whether the text is non-empty visible ASCII, as a request target must be. */
 static bool is_visible(struct bytes text)
 {
     for (size_t i = 0; i < text.size; i++) {
@@ -101,14 +103,14 @@ static bool is_value(struct bytes text)
     return true;
 }
 
-/* --- reading: what is left of the input, and where the next text goes --- */
+/* The parser's position: the unread input, and where the next parsed string is stored. */
 
 struct reader {
     struct bytes left;
     char *out;
 };
 
-/* Up to 'end', which is dropped; false: it does not come. */
+/* Sets *out to the text before 'end', and consumes both. Returns false if 'end' is not found. */
 static bool take_until(struct bytes *left, char end, struct bytes *out)
 {
     const uint8_t *at = left->size == 0 ? NULL : memchr(left->data, end, left->size);
@@ -120,7 +122,7 @@ static bool take_until(struct bytes *left, char end, struct bytes *out)
     return true;
 }
 
-/* Without its end, which http_head_find() saw. */
+/* Returns the next line without its CRLF, which http_head_find() has verified. */
 static struct bytes take_line(struct reader *r)
 {
     struct bytes line = {0};
@@ -144,7 +146,7 @@ static const char *put(struct reader *r, struct bytes text, bool lower)
 
 /* --- the first line --- */
 
-/* "http://host/path", which a client of a proxy sends, is "/path" here. */
+/* Reduces an absolute target, "http://host/path" as sent to a proxy, to "/path". */
 static struct bytes without_origin(struct bytes target)
 {
     static const char scheme[] = "http://";
@@ -252,7 +254,8 @@ static bool parse_size(const char *text, uint64_t *out)
     return strlen(text) <= BODY_DIGITS_MAX && digits_read(bytes_str(text), UINT64_MAX, out);
 }
 
-/* Two answers to "where does the body end" are how requests are smuggled. */
+/* Determines the body's framing. More than one length header is rejected, to prevent request
+ * smuggling. */
 static struct http_refusal judge_framing(struct http_head *h, bool is_old)
 {
     const char *encoding = NULL;

@@ -5,10 +5,9 @@
  *   Content-Length: 31 CR LF
  *   CR LF
  *
- * Strict wherever a proxy in front of us might read the same bytes as another
- * request: lines end in CR LF, none is folded, a name has no blank before its
- * colon, a body has one length. What is refused, and why, is what the client is
- * told. */
+ * Strict wherever a proxy in front of us might read the same bytes as another request: lines end in
+ * CR LF, none is folded, a name has no blank before its colon, a body has one length. A rejection
+ * carries the status and reason for the client. */
 #ifndef TIDEMARK_RPC_HTTP_HEAD_H
 #define TIDEMARK_RPC_HTTP_HEAD_H
 
@@ -22,33 +21,34 @@
 
 /* The headers after the first line are LIMIT_HEADERS_SIZE_MAX at most. */
 enum {
-    HTTP_LINE_SIZE_MAX = 1024 * 1024, /* the first line; a dashboard's URL may list all hosts */
-    /* Of all heads above LIMIT_HEADERS_SIZE_MAX that one server holds. */
+    /* Limit for the request line; a dashboard's URL may list all hosts. */
+    HTTP_LINE_SIZE_MAX = 1024 * 1024,
+    /* A server's total memory for request heads that exceed LIMIT_HEADERS_SIZE_MAX. */
     HTTP_LONG_HEADS_SIZE_MAX = 16 * HTTP_LINE_SIZE_MAX,
 };
 
 enum http_framing { HTTP_NO_BODY, HTTP_SIZED, HTTP_CHUNKED };
 
 struct http_head {
-    char *text;                   /* owned: what the pointers below point to */
+    char *text;                   /* owned storage for the strings below */
     const char *method;           /* "GET" */
-    const char *path;             /* "/write"; as sent, no escapes undone */
-    struct http_pairs parameters; /* of the query; escapes undone, "" where there is no '=' */
+    const char *path;             /* as sent, not percent-decoded: "/write" */
+    struct http_pairs parameters; /* decoded query parameters; the value is "" without '=' */
     struct http_pairs headers;    /* names in lower case */
     enum http_framing framing;
-    uint64_t body_size; /* SIZED */
+    uint64_t body_size; /* the Content-Length, for HTTP_SIZED */
     bool keep_alive;    /* the connection may serve another request */
-    bool wants_go;      /* sends its body when told "100 Continue" */
+    bool wants_go;      /* the client waits for "100 Continue" before it sends the body */
 };
 
-/* Looks for the end of a head at the front of 'input': *size bytes, the empty line
- * included, or 0 when more must come. *line is where the line begins that is not
- * whole yet: 0 at first, then as left by the last call. */
+/* Searches 'input' for the end of a request head. *size gets the head's length including the empty
+ * line, or 0 if more input is needed. *line keeps the offset of the incomplete line between calls,
+ * and starts at 0. */
 struct http_refusal http_head_find(struct bytes input, size_t *line, size_t *size);
 
-/* 'input' is what http_head_find() found. Unless refused, the caller owns *out, to be
- * given to http_head_deinit(). */
+/* Parses the head that http_head_find() found. On success, the caller frees *out with
+ * http_head_deinit(). */
 struct http_refusal http_head_parse(struct bytes input, struct http_head *out);
-void http_head_deinit(struct http_head *h); /* zero is fine */
+void http_head_deinit(struct http_head *h); /* accepts a zeroed struct */
 
 #endif

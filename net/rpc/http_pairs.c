@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes URL-encoded names and values, and looks them up. */
 #include "rpc/http_pairs.h"
 
 #include <string.h>
@@ -29,7 +30,7 @@ const char *http_pairs_find(const struct http_pairs *pairs, const char *name)
     return value;
 }
 
-/* Appends 'text' and a zero at *dst. */
+/* Percent-decodes 'text' to *dst and adds a NUL. A '+' becomes 'plus'. */
 static bool decode(struct bytes text, uint8_t plus, char **dst)
 {
     char *out = *dst;
@@ -53,7 +54,7 @@ static bool decode(struct bytes text, uint8_t plus, char **dst)
     return true;
 }
 
-/* Cuts 'text' at the first 'separator', which is dropped; returns what stood before. */
+/* Returns the text before the first 'separator', and advances *text past the separator. */
 static struct bytes cut(struct bytes *text, char separator)
 {
     const uint8_t *at = text->size == 0 ? NULL : memchr(text->data, separator, text->size);

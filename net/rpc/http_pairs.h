@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Names and values of a request: its headers, the parameters of its query, the
- * fields of a form. Texts by turns, each with a zero behind it, in memory that
- * belongs to somebody else. */
+/* The name-value pairs of a request: headers, query parameters or form fields. They are stored as
+ * alternating NUL-terminated names and values in borrowed memory. */
 #ifndef TIDEMARK_RPC_HTTP_PAIRS_H
 #define TIDEMARK_RPC_HTTP_PAIRS_H
 
@@ -12,7 +11,7 @@
 
 struct http_request;
 
-/* Zero is none. */
+/* A zeroed struct is an empty list. */
 struct http_pairs {
     const char *first;
     size_t count;
@@ -23,21 +22,20 @@ const struct http_pairs *http_request_parameters(const struct http_request *r);
 
 /* The first value of that name; NULL: there is none. */
 const char *http_pairs_find(const struct http_pairs *pairs, const char *name);
-/* Also how many have that name; *value is the first one's. */
+/* Returns the number of pairs with that name, and sets *value to the first value. */
 size_t http_pairs_count(const struct http_pairs *pairs, const char *name, const char **value);
 
-/* Room for what http_pairs_decode() writes. */
+/* Returns the buffer size that http_pairs_decode() needs. */
 static inline size_t http_pairs_room(size_t text_size)
 {
     return 2 * text_size + 2;
 }
 
-/* "db=plant&q=a%20b+c", as a query or a form has it: escapes are undone, a name
- * without '=' has the value "". Writes to 'dst' and returns the bytes written. False:
- * a broken escape, or one for a zero. */
+/* Decodes a query string or form, such as "db=plant&q=a%20b+c", into 'dst'. A name without '=' has
+ * the value "". *written gets the bytes used. Returns false for an invalid escape or %00. */
 bool http_pairs_decode(struct bytes text, char *dst, struct http_pairs *out, size_t *written);
-/* The same for a segment of a path, where a plus is a plus. The caller frees it. NULL in place of
- * false. */
+/* Percent-decodes a path segment, in which '+' stays literal. The caller frees the result. Returns
+ * NULL for an invalid escape or %00. */
 char *http_pairs_unescape(struct bytes text);
 
 #endif

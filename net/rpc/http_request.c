@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* One request of the HTTP server: validates its headers, collects its body, and gives handlers the
+ * functions to inspect and answer it. */
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -13,7 +15,7 @@ static const struct http_refusal fine = {0};
 
 static const char json_type[] = "application/json";
 
-/* --- from its head to its handler --- */
+/* --- receiving a request --- */
 
 struct http_request *http_request_open(struct http_conn *c, struct http_head *head)
 {
@@ -64,8 +66,8 @@ void http_request_free(struct http_request *r)
     mem_free(r);
 }
 
-/* A page of another site can make a browser send changes to any address that the
- * browser reaches, this machine's own among them, but not hide where it comes from. */
+/* Detects cross-site request forgery. Another site's page can make a browser send a write to any
+ * address, including localhost, but it cannot forge the Origin header. */
 static bool is_from_elsewhere(const struct http_request *r)
 {
     const char *origin = http_request_header(r, "origin");
@@ -77,7 +79,8 @@ static bool is_from_elsewhere(const struct http_request *r)
     return named == NULL || host == NULL || strcasecmp(named + strlen("://"), host) != 0;
 }
 
-/* A body that is larger than all that may be held would never have room, however often it came. */
+/* Returns the route's body limit, capped at the server's total input limit. A larger body could
+ * never succeed, even on a retry. */
 static size_t body_size_max(const struct http_request *r)
 {
     size_t held_max = r->server->options.input_size_max;
@@ -101,7 +104,8 @@ struct http_refusal http_request_judge(struct http_request *r)
     if (r->head.framing == HTTP_NO_BODY) {
         return fine;
     }
-    if (r->head.body_size > body_size_max(r)) { /* one in chunks may be empty */
+    /* body_size is 0 for a chunked body, which may be empty. */
+    if (r->head.body_size > body_size_max(r)) {
         return refuse_size(r);
     }
     if (coding == NULL || strcasecmp(coding, "identity") == 0) {
@@ -129,7 +133,7 @@ struct http_refusal http_request_add(struct http_request *r, struct bytes piece)
     } else if (piece.size > size_max - r->body.size) {
         code = ERR_FULL;
     } else if (r->body.data != NULL && piece.data == r->body.data + r->body.size) {
-        r->body.size += piece.size; /* it was read into its place */
+        r->body.size += piece.size; /* the data was read directly into r->body */
     } else {
         buf_put_bytes(&r->body, piece);
     }
@@ -174,7 +178,7 @@ void http_request_lose(struct http_request *r)
     }
 }
 
-/* --- what a handler asks --- */
+/* --- accessors for handlers --- */
 
 const char *http_request_method(const struct http_request *r)
 {
@@ -220,7 +224,8 @@ const struct http_pairs *http_request_parameters(const struct http_request *r)
     return &r->head.parameters;
 }
 
-/* The scripting clients of Windows begin their User-Agent as browsers do. */
+/* Whether a User-Agent is a browser's. Windows scripting clients also begin theirs with "Mozilla/",
+ * and are excluded. */
 static bool names_browser(const char *agent)
 {
     static const char mozilla[] = "Mozilla/";
@@ -266,7 +271,7 @@ const struct tls_session *http_request_tls(const struct http_request *r)
     return r->conn->net.conn.tls.session;
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
 void http_request_put_header(struct http_request *r, const char *name, const char *value)
 {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The HTTP server object: its options, listener, route table and statistics. */
 #include "rpc/http_server.h"
 
 #include "base/check.h"
@@ -179,7 +180,8 @@ void http_server_stats(const struct http_server *s, struct http_server_stats *ou
     {
         const struct http_conn *c = (const struct http_conn *)client;
         bool is_on_its_way = c->state == HTTP_CONN_ANSWER || c->state == HTTP_CONN_LINGER;
-        out->answers_open += is_on_its_way && !c->streams ? 1 : 0; /* a stream may have stalled */
+        /* Streams are not counted, because they may have stalled. */
+        out->answers_open += is_on_its_way && !c->streams ? 1 : 0;
         out->output_size += c->out.size;
     }
 }
@@ -195,7 +197,7 @@ void http_server_close(struct http_server *s)
     for (struct net_client *c = LIST_FIRST(&s->net.clients); c != NULL; c = next) {
         next = LIST_NEXT(c, entry);
         if (((struct http_conn *)c)->state == HTTP_CONN_ANSWER) {
-            net_conn_flush(&c->conn); /* may end it */
+            net_conn_flush(&c->conn); /* may close the connection */
         }
     }
     while (!LIST_EMPTY(&s->net.clients)) {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The state machine of one HTTP/1.1 connection. It reads one request at a time, checks access,
+ * passes the request to its handler, and writes the response. */
 #include <inttypes.h>
 
 #include "base/check.h"
@@ -21,7 +23,7 @@ static const unsigned allowed[] = {
     [HTTP_CONN_LINGER] = 0,
 };
 
-/* 'patience_ms' from now on, 0: without end. */
+/* Enters a state that times out after 'patience_ms'. 0 means no timeout. */
 static void set_state(struct http_conn *c, enum http_conn_state next, unsigned patience_ms)
 {
     CHECK((allowed[c->state] & 1U << next) != 0);
@@ -34,8 +36,8 @@ static struct http_conn *conn_of(struct net_conn *net)
     return (struct http_conn *)net;
 }
 
-/* Counts a long head from its arrival until its answer, so that not every connection can hold one.
- * False: the server has no capacity for it. */
+/* Charges an oversized request head to the server's budget until it is answered, so that not every
+ * connection can hold one. Returns false if the budget is exhausted. */
 static bool hold_head(struct http_conn *c, size_t size)
 {
     struct http_server *s = c->server;
@@ -48,7 +50,7 @@ static bool hold_head(struct http_conn *c, size_t size)
     return fits;
 }
 
-/* --- answers --- */
+/* --- responses --- */
 
 /* RFC 9110, section 5.6.7: "Date: Thu, 01 Jan 1970 00:00:00 GMT". */
 static void put_date(struct buf *out, int64_t wall_us)
@@ -127,7 +129,8 @@ void http_conn_answer(struct http_conn *c, const struct http_answer *a)
     net_conn_mark(&c->net.conn);
 }
 
-/* 'whole': all of the request has come, so that another may follow it. */
+/* Sends an error response. 'whole' means that the entire request has arrived, so the connection can
+ * be reused. */
 static void refuse(struct http_conn *c, struct http_refusal refusal, bool whole)
 {
     struct http_request *r = c->request;
@@ -138,7 +141,7 @@ static void refuse(struct http_conn *c, struct http_refusal refusal, bool whole)
     if (!whole) {
         c->unread = true;
         c->keep_alive = false;
-        byte_queue_deinit(&c->in); /* and what is still to come is read and dropped */
+        byte_queue_deinit(&c->in); /* later input is also discarded */
     }
     if (r != NULL) {
         http_request_put_advice(r, refusal.status);
@@ -203,7 +206,7 @@ static void admit_request(struct http_conn *c)
     }
 }
 
-/* Takes 'head'. */
+/* Routes and validates a new request. Takes ownership of 'head'. */
 static void begin_request(struct http_conn *c, struct http_head *head)
 {
     bool whole = head->framing == HTTP_NO_BODY;
@@ -231,7 +234,8 @@ static bool take_head(struct http_conn *c)
         return false;
     }
     if (c->line == 0 && input.size >= 2 && memcmp(input.data, "\r\n", 2) == 0) {
-        byte_queue_drop(&c->in, 2); /* some clients end a body with it (RFC 9112, section 2.2) */
+        /* Some clients send an extra CRLF after a body (RFC 9112, section 2.2). */
+        byte_queue_drop(&c->in, 2);
         if (c->begun) {
             c->begun = false;
             c->due_ms = net_loop_now_ms(&c->server->loop) + c->server->options.idle_ms;
@@ -259,8 +263,7 @@ static bool take_head(struct http_conn *c)
         return true;
     }
     byte_queue_drop(&c->in, size);
-    if (c->long_head_size >
-        0) { /* the queue must not keep that capacity for the bytes that follow */
+    if (c->long_head_size > 0) { /* release the large buffer that the oversized head needed */
         struct byte_queue rest = {0};
         byte_queue_push(&rest, byte_queue_view(&c->in));
         byte_queue_deinit(&c->in);
@@ -272,8 +275,8 @@ static bool take_head(struct http_conn *c)
     return true;
 }
 
-/* What this request has got is too much: the newest ones that still come in go, so that however
- * many there are, the oldest end. */
+/* Enforces input_size_max by rejecting the newest incomplete requests, possibly including this
+ * connection's. The oldest requests can thus always complete. */
 static struct http_refusal make_room(const struct http_conn *c)
 {
     static const struct http_refusal no_room = {HTTP_UNAVAILABLE,
@@ -352,8 +355,8 @@ static bool take_body(struct http_conn *c)
     return true;
 }
 
-/* While a request is open or its answer on the way, what comes behind it waits here,
- * up to a limit; then with the client. */
+/* Applies backpressure. While a request is being handled or answered, later input is buffered up to
+ * HTTP_AHEAD_SIZE_MAX, and then reading pauses. */
 static void pause_or_go_on(struct http_conn *c)
 {
     bool busy =
@@ -367,18 +370,18 @@ static void pause_or_go_on(struct http_conn *c)
     net_conn_expect(&c->net.conn, c->state == HTTP_CONN_BODY && in_data ? c->body.left : 0);
 }
 
-/* Nothing more is asked; what was answered still leaves. */
+/* Stops reading requests, and closes the connection after the pending output is sent. */
 static void finish(struct http_conn *c)
 {
     if (c->request != NULL) {
-        http_request_free(c->request); /* the rest of it never comes */
+        http_request_free(c->request); /* an incomplete request */
         c->request = NULL;
     }
     set_state(c, HTTP_CONN_LINGER, c->server->options.transfer_ms);
     net_conn_finish(&c->net.conn);
 }
 
-/* Goes on with what has come, as far as it goes. */
+/* Processes the buffered input as far as possible. */
 static void advance(struct http_conn *c)
 {
     bool more = true;
@@ -390,9 +393,9 @@ static void advance(struct http_conn *c)
         case HTTP_CONN_BODY:
             more = take_body(c);
             break;
-        case HTTP_CONN_HELD: /* http_conn_recheck() goes on */
+        case HTTP_CONN_HELD: /* resumed by http_conn_recheck() */
         case HTTP_CONN_OPEN:
-        case HTTP_CONN_ANSWER: /* on_fill() goes on */
+        case HTTP_CONN_ANSWER: /* resumed by on_fill() */
         case HTTP_CONN_LINGER:
             more = false;
             break;
@@ -420,7 +423,7 @@ void http_conn_review(struct http_conn *c)
     enum guard_verdict verdict =
         c->state == HTTP_CONN_OPEN ? guard->review(guard->context, &r->pass, &why) : GUARD_ADMIT;
     if (verdict != GUARD_ADMIT) {
-        c->request = NULL; /* it is the handler's */
+        c->request = NULL; /* the handler owns the request */
         refuse(c, (struct http_refusal){guard_http_status(verdict), why.text}, false);
         pause_or_go_on(c);
         http_request_lose(r);
@@ -429,7 +432,8 @@ void http_conn_review(struct http_conn *c)
 
 /* --- the network --- */
 
-/* So many of the next bytes belong to a body, and need not pass through the queue. */
+/* Returns how many of the next bytes can be read directly into the request body, bypassing the
+ * input queue. */
 static uint64_t direct_size(const struct http_conn *c)
 {
     bool direct = c->state == HTTP_CONN_BODY && c->body.state == HTTP_BODY_SIZED && !c->unread &&
@@ -491,7 +495,7 @@ static void on_input_ended(struct net_conn *net)
     advance(c);
 }
 
-/* The network has all of an answer. */
+/* Called when a response is fully written. Starts the next request or closes the connection. */
 static void end_answer(struct http_conn *c)
 {
     if (!c->keep_alive || c->server->closed) {
@@ -562,7 +566,7 @@ static void on_accepted(void *owner, struct net_client *client)
 
 void http_conn_end(struct http_conn *c)
 {
-    net_server_remove(&c->server->net, &c->net); /* no event of it from here on */
+    net_server_remove(&c->server->net, &c->net); /* only the closed() callback follows */
     (void)hold_head(c, 0);
     byte_queue_deinit(&c->in);
     buf_deinit(&c->out);
@@ -592,7 +596,7 @@ static void sweep(struct net_client *client, uint64_t now_ms)
 {
     struct http_conn *c = (struct http_conn *)client;
     const struct http_server_options *o = &c->server->options;
-    /* A login that is under way gets twice the time. */
+    /* Double the login timeout while a request is in progress. */
     uint64_t login_ms = c->state == HTTP_CONN_HEAD ? o->login_ms : 2 * (uint64_t)o->login_ms;
     if (!guard_is_stranger(o->guard, c->login)) {
         c->known_ms = now_ms;

@@ -24,22 +24,22 @@ struct http_conn;
 struct http_stream;
 
 struct http_request {
-    struct http_server *server; /* NULL: closed */
-    struct http_conn *conn;     /* NULL: cancelled */
+    struct http_server *server; /* NULL once the server is closed */
+    struct http_conn *conn;     /* NULL once the request is cancelled */
     const struct http_route *route;
     struct http_head head;
     struct guard_pass pass;
-    struct http_gunzip *gunzip; /* owned, while a packed body comes */
+    struct http_gunzip *gunzip; /* owned; set while a gzip body is arriving */
     struct http_stream *stream; /* owned; may be NULL */
     struct buf body;
-    size_t counted; /* bytes of it in the server's input_size */
-    bool open;      /* a handler has it */
+    size_t counted; /* bytes of 'body' counted in the server's input_size */
+    bool open;      /* a handler owns the request */
     bool ends_with_input;
-    char reason[80]; /* of a refusal that names a limit */
+    char reason[80]; /* storage for an error text that includes a limit */
     void (*cancelled)(struct http_request *r, void *user);
     void *user;
-    struct buf headers;             /* of the answer, as they are sent */
-    LIST_ENTRY(http_request) entry; /* while server != NULL */
+    struct buf headers;             /* the response headers, in wire format */
+    LIST_ENTRY(http_request) entry; /* in server->requests while server != NULL */
 };
 LIST_HEAD(http_request_list, http_request);
 
@@ -47,34 +47,34 @@ LIST_HEAD(http_request_list, http_request);
  *     ├───────┴───────┼─ refused ────┘
  *     └───────────────┴─ the client sends no more ─► LINGER */
 enum http_conn_state {
-    HTTP_CONN_HEAD,   /* waits for a head, or for the rest of one */
-    HTTP_CONN_HELD,   /* for the guard */
-    HTTP_CONN_BODY,   /* for the rest of a body */
-    HTTP_CONN_OPEN,   /* for the handler */
-    HTTP_CONN_ANSWER, /* for the network to take the answer */
-    HTTP_CONN_LINGER, /* for the client to read it and close; what it sends is dropped */
+    HTTP_CONN_HEAD,   /* waiting for a complete request head */
+    HTTP_CONN_HELD,   /* waiting for the guard's login check */
+    HTTP_CONN_BODY,   /* waiting for the rest of the body */
+    HTTP_CONN_OPEN,   /* waiting for the handler */
+    HTTP_CONN_ANSWER, /* sending the response */
+    HTTP_CONN_LINGER, /* waiting for the client to close; its input is discarded */
 };
 
 struct http_conn {
-    struct net_client net; /* first */
+    struct net_client net; /* must be the first member */
     struct http_server *server;
     enum http_conn_state state;
     struct byte_queue in;
-    size_t line;                  /* see http_head_find() */
-    size_t long_head_size;        /* its part of the server's long_heads_size */
-    bool begun;                   /* a part of the next head is there */
-    struct http_request *request; /* from HELD until it is answered */
+    size_t line;                  /* the resume offset of http_head_find() */
+    size_t long_head_size;        /* this connection's share of the server's long_heads_size */
+    bool begun;                   /* part of the next request head has arrived */
+    struct http_request *request; /* the current request, from HELD until it is answered */
     struct http_body body;
     bool keep_alive;  /* another request may follow */
-    bool unread;      /* refused before all of the request had come */
+    bool unread;      /* a request was rejected before it had fully arrived */
     bool paused;      /* not reading */
-    bool input_ended; /* the client sends no more */
-    bool streams;     /* the head of the last answer is sent, without a length */
+    bool input_ended; /* the client has half-closed the connection */
+    bool streams;     /* a streamed response has begun, with no Content-Length */
     struct buf out;
-    size_t out_taken;  /* bytes of it given to the network */
-    uint64_t due_ms;   /* when patience ends; UINT64_MAX: never */
-    uint64_t login;    /* the guard's */
-    uint64_t known_ms; /* when it last owed no login */
+    size_t out_taken;  /* bytes of 'out' already passed to the socket */
+    uint64_t due_ms;   /* when the current state times out; UINT64_MAX: never */
+    uint64_t login;    /* login state, managed by the access guard */
+    uint64_t known_ms; /* start of the login timeout: when no login was last outstanding */
 };
 
 enum { HTTP_SPARES_MAX = 4, HTTP_SPARE_SIZE_MAX = 4 * LIMIT_MIB };
@@ -88,57 +88,60 @@ struct http_server {
     size_t route_count, route_capacity;
     struct http_request_list requests;
     struct http_server_stats stats;
-    size_t long_heads_size; /* at most HTTP_LONG_HEADS_SIZE_MAX */
-    /* Memory of bodies that are gone, for those to come: a body that has to grow costs
-     * several times what it costs to read it. */
+    size_t long_heads_size; /* bytes of oversized heads; at most HTTP_LONG_HEADS_SIZE_MAX */
+    /* Body buffers kept for reuse. Growing a new buffer costs several times as much as reading the
+     * body. */
     struct buf spares[HTTP_SPARES_MAX];
     size_t spare_count;
 };
 
 struct http_answer {
     enum http_status status;
-    const char *type;     /* of the body; NULL: none */
-    struct bytes headers; /* further ones, each with its line end */
+    const char *type;     /* the content type; NULL: none */
+    struct bytes headers; /* extra headers, each ending in CRLF */
     struct bytes body;
-    bool without_body; /* to HEAD: says how large it would be */
+    bool without_body; /* for HEAD: send the body's length but not the body */
 };
 
 /* --- http_server.c --- */
 
-/* Sets r->route, or adds the header that belongs to the refusal. */
+/* Sets r->route. If no route matches, returns the error and adds any header that it needs. */
 struct http_refusal http_server_route(const struct http_server *s, struct http_request *r);
 
 /* --- http_server_conn.c --- */
 
 extern const struct net_server_protocol http_conn_protocol;
 void http_conn_answer(struct http_conn *c, const struct http_answer *a);
-/* Sends a part of the body while the request stays open, and before the first one the head. */
+/* Sends a piece of a streamed body while the request stays open. The first call also sends the
+ * headers. */
 void http_conn_send_piece(struct http_conn *c, const struct http_answer *a);
-/* Asks the guard again, if its request waits for it. */
+/* Asks the access guard again if the connection's request waits for a login check. */
 void http_conn_recheck(struct http_conn *c);
-/* Refuses its open request, if the guard no longer allows it. */
+/* Rejects the connection's open request if the access guard no longer allows it. */
 void http_conn_review(struct http_conn *c);
-/* Cancels its request, then closes. Not from inside a handler. */
+/* Cancels the connection's request and closes the connection. Must not be called from a handler. */
 void http_conn_end(struct http_conn *c);
 
 /* --- http_stream.c --- */
 
-/* Gives the connection what has been written: now, or soon if it has sent all before. */
+/* These pass the stream's pending data to the connection. Flush does so now. Wake schedules it for
+ * when the earlier output is sent. */
 void http_stream_flush(struct http_stream *s);
 void http_stream_wake(struct http_stream *s);
 void http_stream_close(struct http_stream *s);
 
 /* --- http_request.c --- */
 
-/* Takes 'head'. */
+/* Creates a request, and takes ownership of 'head'. */
 struct http_request *http_request_open(struct http_conn *c, struct http_head *head);
-/* Whether its headers allow what the route is for. */
+/* Checks the request's headers against its route, such as the body's size and encoding. */
 struct http_refusal http_request_judge(struct http_request *r);
 struct http_refusal http_request_add(struct http_request *r, struct bytes piece);
 struct http_refusal http_request_whole(struct http_request *r);
-/* Gives it to its handler: it may be gone afterwards. */
+/* Calls the request's handler, which may free the request. */
 void http_request_hand_over(struct http_request *r);
-/* Its connection is gone: tells the handler, or frees it if none has it. */
+/* Cancels a request whose connection is gone. Notifies its handler, or frees the request if it has
+ * none. */
 void http_request_lose(struct http_request *r);
 void http_request_free(struct http_request *r);
 void http_error_put(struct buf *out, enum http_status status, const char *text);

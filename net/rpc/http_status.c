@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maps HTTP status codes to reason phrases and InfluxDB error codes, and error codes to
+ * statuses. */
 #include "rpc/http_status.h"
 
 #include <stddef.h>
@@ -57,7 +59,7 @@ const char *http_status_error_code(enum http_status status)
         {HTTP_NOT_FOUND, "not found"},
         {HTTP_METHOD_NOT_ALLOWED, "method not allowed"},
         {HTTP_CONFLICT, "conflict"},
-        {HTTP_UNPROCESSABLE, "conflict"}, /* sent only for a bucket that exists */
+        {HTTP_UNPROCESSABLE, "conflict"}, /* sent only if an InfluxDB bucket already exists */
         {HTTP_CONTENT_TOO_LARGE, "request too large"},
         {HTTP_UNSUPPORTED_MEDIA_TYPE, "unsupported media type"},
         {HTTP_NOT_IMPLEMENTED, "not implemented"},

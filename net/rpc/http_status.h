@@ -36,18 +36,18 @@ enum http_status {
 
 /* Why a request can't be served, as its client is told. */
 struct http_refusal {
-    enum http_status status; /* HTTP_NOT_REFUSED, which is 0: it can */
+    enum http_status status; /* HTTP_NOT_REFUSED (0): no error */
     const char *reason;      /* borrowed; most are static */
 };
 
-/* "Not Found". */
+/* Returns the reason phrase, such as "Not Found". */
 const char *http_status_text(enum http_status status);
 
 /* The "code" of an error body in the API of InfluxDB 2: "not found". */
 const char *http_status_error_code(enum http_status status);
 
-/* 5xx only where the same request may succeed later: clients repeat those, and
- * give up at 4xx. */
+/* Maps an error code to a status. It is 5xx only if the same request may succeed later, because
+ * clients retry 5xx and give up on 4xx. */
 enum http_status http_status_of_err(enum err_code code);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Passes the pieces of a streamed HTTP response from a producer thread to the event loop, with
+ * backpressure. */
 #include "rpc/http_stream.h"
 
 #include "base/check.h"
@@ -11,7 +13,7 @@ struct http_stream {
     uv_async_t async;
     struct http_request *request;
     const char *type;
-    uv_mutex_t mutex; /* guards the rest */
+    uv_mutex_t mutex; /* guards the fields below */
     uv_cond_t changed;
     struct buf pending;
     bool is_lost;

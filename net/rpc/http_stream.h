@@ -15,10 +15,11 @@
 
 struct http_stream;
 
-/* On the loop. The request must not be cancelled. 'type' is the static content type. */
+/* Call it on the loop's thread. The request must not be cancelled. 'type' is the static content
+ * type. */
 struct http_stream *http_stream_open(struct http_request *r, const char *type);
 
-/* --- any one thread --- */
+/* --- for the producer thread --- */
 
 enum http_stream_state {
     HTTP_STREAM_READY, /* the connection has taken all pieces */
@@ -28,7 +29,8 @@ enum http_stream_state {
 
 /* Copies the piece. A writer that waits for READY before each piece keeps at most two in memory. */
 void http_stream_write(struct http_stream *s, struct bytes piece);
-/* May return BUSY before the timeout. */
+/* Waits until the connection has taken all pieces. May return HTTP_STREAM_BUSY before the
+ * timeout. */
 enum http_stream_state http_stream_wait(struct http_stream *s, uint64_t timeout_ms);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses "host:port" texts, and converts between them and socket addresses. */
 #include "rpc/net_address.h"
 
 #include <arpa/inet.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Addresses as people write them: "host:port", "127.0.0.1:7070", "[::1]:7070". */
+/* Network addresses in text form: "host:port", "127.0.0.1:7070", "[::1]:7070". */
 #ifndef TIDEMARK_RPC_NET_ADDRESS_H
 #define TIDEMARK_RPC_NET_ADDRESS_H
 
@@ -13,16 +13,17 @@
 enum { NET_ADDRESS_TEXT_SIZE = 64 };
 
 struct net_address {
-    char host[LIMIT_ADDRESS_SIZE_MAX + 1]; /* without brackets */
+    char host[LIMIT_ADDRESS_SIZE_MAX + 1]; /* an IPv6 address is stored without brackets */
     uint16_t port;
 };
 
-/* ERR_INVALID names the text and what is wrong. */
+/* Parses "host:port". ERR_INVALID quotes the text and says what is wrong. */
 MUST_CHECK enum err_code net_address_parse(const char *text, struct net_address *out,
                                            struct err *e);
-/* False: the host is a name, not a number. */
+/* Converts an IP address to a sockaddr. Returns false if the host is a name that needs
+ * resolving. */
 bool net_address_numeric(const struct net_address *a, struct sockaddr_storage *out);
-/* "?" when it is neither IPv4 nor IPv6. */
+/* Formats an IP address and port, or "?" for another address family. */
 void net_address_format(const struct sockaddr *sa, char dst[NET_ADDRESS_TEXT_SIZE]);
 
 #endif

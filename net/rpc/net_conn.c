@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A TCP connection on libuv: reading, batched writing, optional TLS, and the lingering close. */
 #include "rpc/net_conn.h"
 
 #include "base/check.h"
@@ -10,7 +11,8 @@ enum {
     KEEP_LARGE_CAPACITY_MAX = 8 * 1024 * 1024,
     KEEP_LARGE_MS = 1000,
     BULK_SIZE = 256 * 1024,
-    PIECE_SIZE = 7 * TLS_RECORD_SIZE_MAX /* its ciphertext fits in a buffer that empty() keeps */
+    /* Plaintext encrypted at once; the result fits a buffer that empty() keeps. */
+    PIECE_SIZE = 7 * TLS_RECORD_SIZE_MAX
 };
 
 static const unsigned allowed[] = {
@@ -98,7 +100,7 @@ static void end_input(struct net_conn *c)
     }
 }
 
-/* Gives the owner all that the session has been fed, in one piece. */
+/* Decrypts all buffered TLS input, and passes it to the owner in one read() call. */
 static void decrypt(struct net_conn *c)
 {
     struct buf *plain = &c->loop->plain;
@@ -122,7 +124,7 @@ static void decrypt(struct net_conn *c)
     }
 }
 
-/* The connection lingers, so that the other side can read why. */
+/* Rejects the connection with a lingering close, so that the peer can read the reason. */
 static void refuse(struct net_conn *c, const char *why)
 {
     c->tls.phase = NET_REFUSED;
@@ -147,7 +149,8 @@ static void begin_plain(struct net_conn *c)
     buf_deinit(&first);
 }
 
-/* net_conn_flush() does the steps of a handshake, so that the loop can limit their number. */
+/* Buffers input that arrives before TLS is ready. The handshake runs in net_conn_flush(), so that
+ * the loop can limit its steps per iteration. */
 static void hold(struct net_conn *c, struct bytes input)
 {
     buf_put_bytes(&c->tls.held, input);
@@ -261,7 +264,8 @@ void net_conn_accept_tls(struct net_conn *c, struct tls_context *context,
     }
 }
 
-/* Where TLS is optional, a silent connection may be an idle plain one. */
+/* If TLS is optional, a silent client may be an idle plaintext client, so it does not time out
+ * here. */
 bool net_conn_handshake_is_late(const struct net_conn *c)
 {
     bool waits = c->tls.phase == NET_DETECTING ? tls_context_is_required(c->tls.context)
@@ -284,7 +288,7 @@ size_t net_conn_queued(const struct net_conn *c)
 }
 
 /* Empties an output buffer. A stream of large messages would take fresh pages from the system for
- * each of them, so a large buffer is kept until only small ones have left for a while. */
+ * each of them, so a large buffer is kept until only small messages have been sent for a while. */
 static void empty(struct net_conn *c, struct buf *out, size_t capacity_max)
 {
     uint64_t now_ms = net_loop_now_ms(c->loop);
@@ -313,7 +317,7 @@ static void on_written(uv_write_t *write, int status)
     net_conn_mark(c);
 }
 
-/* What the kernel did not take waits in 'flight'. */
+/* Moves the bytes that the kernel did not accept to 'flight', and writes them asynchronously. */
 static void write_rest(struct net_conn *c, struct buf *out, size_t taken)
 {
     CHECK(!c->writing);
@@ -338,7 +342,7 @@ static void write_rest(struct net_conn *c, struct buf *out, size_t taken)
     }
 }
 
-/* One write of what is there. True: the kernel took all of it. */
+/* Writes 'out' with one system call. Returns true if the kernel accepted all of it. */
 static bool write_out(struct net_conn *c, struct buf *out)
 {
     uv_buf_t piece = uv_buf_init((char *)out->data, (unsigned)out->size);
@@ -360,7 +364,7 @@ static bool write_out(struct net_conn *c, struct buf *out)
     return true;
 }
 
-/* As write_out(), for what the session has to send and then 'plain'. */
+/* Like write_out(), for the TLS session's pending output followed by 'plain', encrypted. */
 static bool write_sealed(struct net_conn *c, struct bytes plain)
 {
     struct buf *sealed = &c->loop->sealed;
@@ -385,8 +389,8 @@ static bool write_next_piece(struct net_conn *c)
     return taken;
 }
 
-/* As write_out(). A large output is encrypted in pieces as the kernel takes them, so that the
- * ciphertext stays in the cache and needs no memory of its own. */
+/* Like write_out(), with TLS. A large output is encrypted in pieces as the kernel takes them, so
+ * that the ciphertext stays in the cache and needs no memory of its own. */
 static bool write_tls(struct net_conn *c, struct buf *out)
 {
     if (out->size > PIECE_SIZE) {
@@ -403,10 +407,10 @@ static bool write_tls(struct net_conn *c, struct buf *out)
 static void on_shutdown(uv_shutdown_t *shutdown, int status)
 {
     (void)shutdown;
-    (void)status; /* on_read() hears of an error, too */
+    (void)status; /* on_read() sees any error as well */
 }
 
-/* All is written: says so, and waits for the other side to have read it. */
+/* Half-closes the connection after its last output, and waits for the peer to close. */
 static void linger(struct net_conn *c)
 {
     uv_stream_t *stream = (uv_stream_t *)&c->tcp;
@@ -424,7 +428,7 @@ static void linger(struct net_conn *c)
         end(c, status);
         return;
     }
-    (void)uv_read_stop(stream); /* it may be paused, or not */
+    (void)uv_read_stop(stream); /* restart reading, whether or not it was paused */
     CHECK(uv_read_start(stream, on_alloc, on_read) == 0);
 }
 
@@ -458,7 +462,8 @@ static void step_handshake(struct net_conn *c)
     if (c->state != NET_CONN_OPEN) {
         return;
     }
-    (void)uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read); /* it may read already */
+    /* Fails harmlessly if already reading. */
+    (void)uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
     if (result == TLS_DONE) {
         complete_handshake(c);
     } else if (result == TLS_FAILED && c->dial != NULL) {
@@ -488,7 +493,7 @@ static void flush_before_ready(struct net_conn *c)
     }
 }
 
-/* One write. Returns about its size, or 0 if no other should follow now. */
+/* Does one write. Returns its approximate size, or 0 if writing should stop for now. */
 static size_t write_more(struct net_conn *c)
 {
     if (c->tls.unsealed.size > 0) {
@@ -544,8 +549,9 @@ void net_conn_pause(struct net_conn *c, bool pause)
     CHECK(status == 0);
 }
 
-/* A TLS client sends 16 KiB at a time, and waking the loop for each record costs both sides more
- * than its cipher. The session may hold a part of a record already. */
+/* Raises SO_RCVLOWAT for bulk input. A TLS client sends 16 KiB records, and a wakeup for each costs
+ * both sides more than the cipher. The margin allows for a partial record that TLS has already
+ * buffered. */
 void net_conn_expect(struct net_conn *c, uint64_t size)
 {
     bool is_bulk = size >= BULK_SIZE + 2 * TLS_RECORD_SIZE_MAX;
@@ -577,7 +583,7 @@ void net_conn_closed(uv_handle_t *handle)
     buf_deinit(&c->tls.held);
     buf_deinit(&c->tls.large);
     tls_session_close(c->tls.session);
-    c->ops->closed(c); /* 'c' may be gone */
+    c->ops->closed(c); /* may free 'c' */
     net_loop_release(l);
 }
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Makes an outgoing TCP connection: resolves the host asynchronously, and tries its addresses in
+ * turn within a timeout. */
 #include "rpc/net_dial.h"
 
 #include <arpa/inet.h>
@@ -11,20 +13,24 @@
 
 enum {
     ADDRESSES_MAX = 4,
-    SHARE_MIN_MS = 1000, /* of an address, unless the dial has less: a handshake over a slow link */
+    /* Minimum time per address, enough for a handshake over a slow link. A shorter total timeout
+     * overrides it. */
+    SHARE_MIN_MS = 1000,
 };
 
 struct net_dial {
     struct net_loop *loop;
-    struct net_conn *conn; /* NULL: nobody waits any more */
+    struct net_conn *conn; /* NULL once the dial is abandoned */
     uint16_t port;
-    unsigned references; /* conn, timer, request */
+    unsigned references; /* held by the connection, the timer and the resolver request */
     struct net_timer timer;
-    uint64_t end_ms;       /* of the whole dial, if that leaves each address its least share */
-    uint64_t share_min_ms; /* that */
+    uint64_t end_ms;       /* overall deadline, exceeded only to give each address share_min_ms */
+    uint64_t share_min_ms; /* minimum time per address */
     uv_getaddrinfo_t resolve;
-    int failure; /* reported when the timer fires; 0: time is over, for an address or for all */
-    int first;   /* why the first address failed: that of others may be that there is no IPv6 */
+    int failure; /* error to report when the timer fires; 0: the timer means a timeout */
+    /* The first address's error, which is reported. Later errors may only mean that IPv6 is
+     * unavailable. */
+    int first;
     struct sockaddr_storage addresses[ADDRESSES_MAX];
     size_t count;
     size_t next;
@@ -39,7 +45,7 @@ static void release(struct net_dial *d)
     }
 }
 
-/* Later, so that nobody is called from inside his own call. */
+/* Reports a failure from the timer, so that the owner is not called back during its own call. */
 static void fail(struct net_dial *d, int status)
 {
     CHECK(status < 0);
@@ -60,7 +66,7 @@ static void on_tcp_closed(uv_handle_t *handle)
     c->tcp.data = c;
     if (c->dial != NULL) {
         connect_next(c->dial);
-    } /* else the time was over meanwhile, and the owner has yet to close */
+    } /* otherwise the dial has timed out, and the owner will close */
 }
 
 static void leave_address(struct net_dial *d, int status)
@@ -72,7 +78,7 @@ static void leave_address(struct net_dial *d, int status)
         fail(d, d->first);
         return;
     }
-    net_timer_stop(&d->timer); /* until the socket is closed: connect_next() starts it again */
+    net_timer_stop(&d->timer); /* connect_next() restarts it once the socket is closed */
     /* A socket that failed to connect can't be used for the next address. */
     uv_close((uv_handle_t *)&d->conn->tcp, on_tcp_closed);
 }
@@ -103,8 +109,8 @@ static void on_connected(uv_connect_t *request, int status)
     leave_address(c->dial, status);
 }
 
-/* Each address has its share of the time that is left: one that drops what comes would
- * else keep the dial, and the next one too, from those behind it. */
+/* Connects to the next address, with an equal share of the remaining time. An address that drops
+ * packets would otherwise keep every dial from reaching the later addresses. */
 static void connect_next(struct net_dial *d)
 {
     CHECK(d->next < d->count);

@@ -9,12 +9,13 @@
 struct net_conn;
 struct net_dial;
 
-/* Initialises c->tcp and c->dial. Ends in net_conn_opened() or net_conn_dial_failed(), never
- * from inside. */
+/* Initializes c->tcp and c->dial, and starts connecting. net_conn_opened() or
+ * net_conn_dial_failed() follows, but never during this call. */
 void net_dial_start(struct net_conn *c, const struct net_address *address, unsigned timeout_ms);
-/* The socket is connected. Gives the TLS handshake its time, and tries no further address. */
+/* Call it once the socket is connected. It starts the TLS handshake timeout, and no further address
+ * is tried. */
 void net_dial_await_handshake(struct net_dial *d);
-/* Stops it at any moment; its memory goes when its requests have ended. */
+/* Cancels the dial at any stage. Its memory is freed when its pending libuv requests have ended. */
 void net_dial_free(struct net_dial *d);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Binds a listening TCP socket, and accepts its connections through libuv. */
 #include "rpc/net_listener.h"
 
 #include <errno.h>

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Flushes dirty connections once per libuv iteration, times out lingering connections, and counts
+ * open handles. */
 #include "rpc/net_loop.h"
 
 #include <signal.h>
@@ -9,7 +11,7 @@
 
 static void on_idle(uv_idle_t *idle)
 {
-    (void)idle; /* its being active keeps the loop from waiting */
+    (void)idle; /* an active idle handle keeps libuv from blocking */
 }
 
 static void on_prepare(uv_prepare_t *prepare)
@@ -64,8 +66,8 @@ void net_loop_linger(struct net_loop *l, struct net_conn *c)
     arm_linger(l);
 }
 
-/* libuv writes without MSG_NOSIGNAL: writing to a connection that the other side
- * has closed would end the process. A handler of the program's own stays. */
+/* libuv writes without MSG_NOSIGNAL: writing to a connection that the other side has closed would
+ * end the process. An existing signal handler is kept. */
 static void ignore_sigpipe(void)
 {
     struct sigaction action;

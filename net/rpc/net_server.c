@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Accepts TCP connections for a protocol, evicts idle connections at the limit, and checks timeouts
+ * periodically. */
 #include "rpc/net_server.h"
 
 #include "base/check.h"
@@ -40,7 +42,7 @@ static void accept_client(struct net_server *s)
     struct net_client *c = mem_zalloc(protocol->client_size);
     uv_stream_t *stream = net_listener_stream(&s->listener);
     if (net_conn_take(&c->conn, s->listener.loop, protocol->conn_ops, stream) < 0) {
-        c->conn.ops = &failed_ops; /* the protocol never sees it */
+        c->conn.ops = &failed_ops; /* free the connection without involving the protocol */
         return;
     }
     net_conn_accept_tls(&c->conn, s->options.tls, protocol->tls_protocol);

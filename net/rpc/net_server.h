@@ -19,34 +19,35 @@
 
 /* An accepted connection. */
 struct net_client {
-    struct net_conn conn; /* first */
+    struct net_conn conn; /* must be the first member */
     LIST_ENTRY(net_client) entry;
 };
 
 struct net_server_protocol {
-    size_t client_size; /* of the protocol's connection struct */
+    size_t client_size; /* size of the protocol's connection struct */
     enum tls_protocol tls_protocol;
-    /* Its closed() frees the connection with mem_free(). */
+    /* The connections' callbacks. closed() must free the connection with mem_free(). */
     const struct net_conn_ops *conn_ops;
     /* A new connection is open and listed. The rest of its struct is zero. */
     void (*accepted)(void *owner, struct net_client *c);
-    /* The lowest value is evicted first, and NET_SERVER_BUSY never. */
+    /* Returns when the connection became idle. The lowest value is evicted first. NET_SERVER_BUSY
+     * is never evicted. */
     uint64_t (*idle_since_ms)(const struct net_client *c);
     /* Must end the connection with net_server_remove(). */
     void (*evict)(struct net_client *c);
     /* Checks the timeouts of a connection, and may remove it. */
     void (*sweep)(struct net_client *c, uint64_t now_ms);
-    /* Follows each sweep of all connections. May be NULL. */
+    /* Called after each sweep of all connections. May be NULL. */
     void (*swept)(void *owner, uint64_t now_ms);
 };
 
 struct net_server_options {
     const struct net_server_protocol *protocol; /* borrowed */
     void *owner;
-    const struct log *log;   /* NULL: silent */
+    const struct log *log;   /* NULL: no logging */
     struct tls_context *tls; /* borrowed; NULL: no TLS */
     size_t connections_max;
-    unsigned timeout_ms_min; /* the protocol's shortest timeout; sets the pace of sweeps */
+    unsigned timeout_ms_min; /* the protocol's shortest timeout, which sets the sweep interval */
 };
 
 struct net_server {
@@ -56,12 +57,12 @@ struct net_server {
     LIST_HEAD(, net_client) clients; /* newest first */
     size_t client_count;
     uint64_t accepted_count; /* since the start */
-    struct log_news news;    /* of TLS failures */
+    struct log_news news;    /* limits repeated log messages about TLS failures */
 };
 
 enum { NET_SWEEP_MS_MIN = 5, NET_SWEEP_MS_MAX = 1000 };
 
-/* Takes 'fd', a socket from net_listener_bind(). */
+/* Starts serving, and takes ownership of 'fd', a socket from net_listener_bind(). */
 void net_server_open(struct net_server *s, struct net_loop *loop, int fd, uint16_t port,
                      const struct net_server_options *options);
 /* Takes the connection off the list and closes it. Only closed() follows. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Cross-thread wakeups, built on libuv's async handle and condition variable. */
 #include "rpc/net_wake.h"
 
 #include "base/check.h"

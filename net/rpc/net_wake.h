@@ -6,7 +6,7 @@
 
 #include "rpc/net_loop.h"
 
-/* Counts as a handle of the loop. */
+/* Lets another thread wake the event loop. It counts as a handle of the loop. */
 struct net_wake {
     uv_async_t async;
     struct net_loop *loop;
@@ -15,7 +15,8 @@ struct net_wake {
 };
 
 void net_wake_init(struct net_wake *w, struct net_loop *l, void (*woken)(void *owner), void *owner);
-/* Any thread, until the close. woken() follows on the loop, maybe once for several calls. */
+/* May be called from any thread until net_wake_close(). woken() then runs on the loop, possibly
+ * once for several calls. */
 void net_wake_send(struct net_wake *w);
 void net_wake_close(struct net_wake *w);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Options of servers and clients: one that is 0 has its default. */
+/* Helpers that replace a server or client option of 0 with its default. */
 #ifndef TIDEMARK_RPC_OPTION_H
 #define TIDEMARK_RPC_OPTION_H
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes and reassembles the length-prefixed, checksummed frames of peer connections. */
 #include "rpc/peer_frame.h"
 
 #include "base/check.h"

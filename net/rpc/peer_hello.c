@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the Hello and Welcome messages of the peer handshake. */
 #include "rpc/peer_hello.h"
 
 #include <string.h>
@@ -42,7 +43,7 @@ enum err_code peer_hello_decode(struct bytes b, struct peer_hello *out, struct e
         wire_to_uint32(12, &out->cluster_version_min),
         wire_to_uint32(13, &out->cluster_version_max),
     };
-    /* Any other field is of a later version. */
+    /* Unknown fields, which later versions may add, are ignored. */
     if (!WIRE_READ(b, fields)) {
         return err_set(e, ERR_CORRUPT, "not a Hello");
     }
@@ -73,7 +74,7 @@ void peer_welcome_encode(const struct peer_welcome *w, struct buf *out)
     wire_put_uint(out, 13, w->refusal.unproven ? 1 : 0);
 }
 
-/* For people: cut when too long, never a reason to refuse the message. */
+/* Copies the reason text. A long text is truncated, and never makes the message invalid. */
 static void read_reason(struct bytes text, struct peer_refusal *r)
 {
     size_t size = text.size < sizeof r->reason - 1 ? text.size : sizeof r->reason - 1;
@@ -127,7 +128,7 @@ static enum err_code read_welcome_field(struct cursor *c, const struct wire_fiel
         w->refusal.unproven = wire_bool(c, f);
         break;
     default:
-        break; /* of a later version */
+        break; /* ignore fields of later versions */
     }
     return ERR_OK;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who a node is (Hello), and what the hearer thinks of it (Welcome): the
- * messages of proto/tidemark/peer/v1/peer.proto as bounded structs.
+/* The handshake messages of proto/tidemark/peer/v1/peer.proto, as fixed-size structs. A Hello
+ * identifies a node, and a Welcome accepts or rejects it.
  *
- * Decoders take bytes from outside: ERR_CORRUPT, never a crash. */
+ * The decoders accept untrusted bytes, and return ERR_CORRUPT if they are malformed. */
 #ifndef TIDEMARK_RPC_PEER_HELLO_H
 #define TIDEMARK_RPC_PEER_HELLO_H
 
@@ -17,16 +17,16 @@ enum { PEER_PROTOCOL = 1, PEER_VERSION_SIZE_MAX = 63 };
 
 struct peer_hello {
     uint32_t protocol;      /* PEER_PROTOCOL; set by peer_net */
-    uint64_t cluster_id;    /* 0: has none yet */
+    uint64_t cluster_id;    /* 0: the node has no cluster yet */
     uint64_t directory_id;  /* the node's Raft id; never 0 */
-    uint64_t start_counter; /* raised durably at each start */
-    uint64_t nonce;         /* drawn at each start */
-    uint64_t known_counter; /* the earlier start that the hearer asked for, 0: not asked */
-    uint64_t known_nonce;   /* of that start, 0: not asked, or no longer known here */
+    uint64_t start_counter; /* incremented durably each time the node starts */
+    uint64_t nonce;         /* random; chosen each time the node starts */
+    uint64_t known_counter; /* the earlier start whose nonce the receiver asked for; 0: not asked */
+    uint64_t known_nonce;   /* the nonce of start known_counter; 0: not asked, or forgotten */
     char name[LIMIT_NAME_SIZE_MAX + 1];
-    char peer_address[LIMIT_ADDRESS_SIZE_MAX + 1];   /* where it listens for peers */
-    char client_address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* where it serves gRPC */
-    char version[PEER_VERSION_SIZE_MAX + 1];         /* of the program */
+    char peer_address[LIMIT_ADDRESS_SIZE_MAX + 1];   /* where the node listens for peers */
+    char client_address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* where the node serves gRPC */
+    char version[PEER_VERSION_SIZE_MAX + 1];         /* the program's release */
     /* The cluster versions that the program supports. 0: not sent, as by release 0.1.0. */
     uint32_t cluster_version_min;
     uint32_t cluster_version_max;
@@ -34,13 +34,14 @@ struct peer_hello {
 
 /* Why a hello was not accepted. */
 struct peer_refusal {
-    char reason[256];      /* for people */
-    bool removed;          /* the hearer knows that this directory left the cluster */
-    bool unproven;         /* the nonce that the hearer asked for is no longer kept */
-    bool rolled_back;      /* a voter saw a later start of this directory: */
-    uint64_t seen_counter; /*   which one */
+    char reason[256];      /* human-readable text */
+    bool removed;          /* the rejected node was removed from the cluster */
+    bool unproven;         /* the rejected node no longer has the nonce that was requested */
+    bool rolled_back;      /* a voter has seen a later start of the rejected node */
+    uint64_t seen_counter; /* with rolled_back: the counter of that later start */
     uint64_t seen_nonce;
-    /* The start that is refused: a late refusal must not condemn a newer one. */
+    /* Identifies the rejected run of the node, so that a delayed rejection cannot affect a later
+     * run. */
     uint64_t directory_id;
     uint64_t start_counter;
     uint64_t nonce;
@@ -48,11 +49,12 @@ struct peer_refusal {
 
 struct peer_welcome {
     bool accepted;
-    bool duplicate;        /* not accepted: it would be a second link of this pair */
-    uint64_t ask_nonce_of; /* not accepted yet: prove the nonce of this start. 0: not asked */
+    bool duplicate; /* not accepted, because the two nodes already have a link */
+    /* Not accepted until the nonce of this earlier start is sent; 0: not asked. */
+    uint64_t ask_nonce_of;
     struct peer_refusal refusal;
     bool has_hello;
-    struct peer_hello hello; /* of the answering side */
+    struct peer_hello hello; /* the responding node's identity */
 };
 
 void peer_hello_encode(const struct peer_hello *h, struct buf *out);

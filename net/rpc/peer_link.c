@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One connection between two nodes: the hand-shake, frames, silence. What comes
- * from the other side is decoded, refused and counted, never CHECKed. */
+/* One connection between two nodes: its handshake, frames and keepalive timeout. Invalid input from
+ * the peer is rejected and counted, and never fails a CHECK. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -31,9 +31,9 @@ static void set_state(struct peer_link *link, enum link_state next)
     link->due_ms = now_ms(link) + link->net->options.hello_ms;
 }
 
-/* --- ends --- */
+/* --- closing --- */
 
-/* Until then it counts, whatever its state: it holds a socket. */
+/* Closes the socket. Until then the link counts in link_count, whatever its state. */
 static void close_conn(struct peer_link *link)
 {
     struct peer_net *n = link->net;
@@ -42,7 +42,7 @@ static void close_conn(struct peer_link *link)
     n->link_count--;
 }
 
-/* Takes it out of everything; the connection itself is left to the caller. */
+/* Marks the link as ended and unregisters it. The caller closes the connection. */
 static void leave(struct peer_link *link, const char *reason, bool dial_refused)
 {
     bool was_up = link->state == LINK_UP;
@@ -68,7 +68,7 @@ void peer_link_end(struct peer_link *link, const char *reason)
     leave(link, reason, false);
 }
 
-/* Ends it when what was said last has left. */
+/* Ends the link, and closes it after its pending output is sent. */
 static void finish(struct peer_link *link, const char *reason)
 {
     net_conn_finish(&link->conn);
@@ -85,7 +85,7 @@ void peer_link_drop(struct peer_link *link)
     close_conn(link);
 }
 
-/* The other side broke the protocol. */
+/* Ends the link after a protocol violation by the peer. */
 static void end_bad(struct peer_link *link, const char *what)
 {
     log_warn(link->net->options.log, "rpc", "peer-bad", "address=%s reason=\"%s\"", link->conn.peer,
@@ -97,7 +97,7 @@ static void end_bad(struct peer_link *link, const char *what)
     peer_link_end(link, what);
 }
 
-/* --- what we say --- */
+/* --- sending --- */
 
 static void put_frame(struct peer_link *link, struct buf *message)
 {
@@ -122,7 +122,8 @@ static void say_welcome(struct peer_link *link, struct peer_welcome *w)
     put_frame(link, &b);
 }
 
-/* Accepted; the dialer is told who we are with it. */
+/* Sends a Welcome that accepts the peer. On an incoming connection it includes this node's
+ * Hello. */
 static void say_accepted(struct peer_link *link, const struct peer_hello *hello)
 {
     struct peer_welcome w = {.accepted = true};
@@ -133,7 +134,8 @@ static void say_accepted(struct peer_link *link, const struct peer_hello *hello)
     say_welcome(link, &w);
 }
 
-/* So that the dialer knows whom it has reached, and does not try again. */
+/* Rejects a duplicate link. The Welcome includes this node's Hello, so that the dialer knows which
+ * node it reached and does not retry. */
 static void refuse_duplicate(struct peer_link *link)
 {
     struct peer_welcome w = {.duplicate = true, .has_hello = true, .hello = link->net->hello};
@@ -150,7 +152,8 @@ static bool is_self(const struct peer_net *n, const struct peer_hello *h)
            h->start_counter == n->hello.start_counter;
 }
 
-/* The other side has said who it is: asks the owner, unless the answer is clear. */
+/* Handles the peer's Hello. Rejects clear cases, such as a duplicate link, and otherwise asks the
+ * owner to decide. */
 static void judge(struct peer_link *link, const struct peer_hello *hello)
 {
     struct peer_net *n = link->net;
@@ -223,7 +226,7 @@ void peer_link_ask(struct peer_link *link, uint64_t start_counter)
     set_state(link, link->dialed ? LINK_AWAIT_WELCOME : LINK_AWAIT_HELLO);
 }
 
-/* --- what the other side says --- */
+/* --- receiving --- */
 
 static void on_hello(struct peer_link *link, struct bytes message)
 {
@@ -236,7 +239,7 @@ static void on_hello(struct peer_link *link, struct bytes message)
     judge(link, &hello);
 }
 
-/* We are asked to prove an earlier start of ours. */
+/* Answers the peer's request for the nonce of an earlier start of this node. */
 static void on_ask(struct peer_link *link, uint64_t start_counter)
 {
     struct peer_net *n = link->net;
@@ -247,7 +250,7 @@ static void on_ask(struct peer_link *link, uint64_t start_counter)
     link->asks++;
     struct peer_hello hello = n->hello;
     hello.known_counter = start_counter;
-    /* 0: no longer known here. What that means, the other side decides. */
+    /* A nonce of 0 means that it is forgotten. The peer decides what follows from that. */
     hello.known_nonce = n->options.events->nonce_of(n->options.context, start_counter);
     if (link->dialed) {
         say_hello(link, &hello);
@@ -264,7 +267,8 @@ static void on_refused(struct peer_link *link, const struct peer_welcome *w)
         w->has_hello ? w->hello.directory_id : (link->has_hello ? link->hello.directory_id : 0);
     struct peer_target *target = link->target;
     if (target != NULL) {
-        /* Ourselves: its name may lead elsewhere by the next attempt. */
+        /* If the node has dialed itself, retry slowly: the name may resolve to another node
+         * later. */
         bool self = w->has_hello && is_self(n, &w->hello);
         if (id != 0) {
             target->id = id;
@@ -321,7 +325,7 @@ static void on_message(struct peer_link *link, struct bytes message)
 static void on_frame(struct peer_link *link, struct bytes message)
 {
     if (message.size == 0) {
-        return; /* "I am here" */
+        return; /* an empty frame is a keepalive */
     }
     switch (link->state) {
     case LINK_AWAIT_HELLO:

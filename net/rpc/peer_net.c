@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The table of a node's peers. It chooses between duplicate connections, runs the links' timeouts,
+ * and implements the functions of peer_net.h. */
 #include "rpc/peer_net.h"
 
 #include <inttypes.h>
@@ -12,7 +14,7 @@
 
 enum { SWEEP_MS_MAX = 250, SWEEP_MS_MIN = 5, SWEEPS_PER_TIME = 4, LATE_SWEEPS = 4 };
 
-/* --- who is known --- */
+/* --- the peer table --- */
 
 struct peer *peer_find(struct peer_net *n, uint64_t id)
 {
@@ -31,7 +33,7 @@ struct peer *peer_find_or_add(struct peer_net *n, uint64_t id)
     struct peer *unused = NULL;
     for (size_t i = 0; i < PEERS_MAX && p == NULL; i++) {
         if (n->peers[i].link == NULL && (unused == NULL || n->peers[i].id == 0)) {
-            unused = &n->peers[i]; /* a free slot, or somebody without a link */
+            unused = &n->peers[i]; /* prefer a free slot, else evict a peer without a link */
         }
     }
     if (p == NULL && unused != NULL) {
@@ -41,10 +43,10 @@ struct peer *peer_find_or_add(struct peer_net *n, uint64_t id)
     return p;
 }
 
-/* --- one link to each --- */
+/* --- one link per peer --- */
 
-/* Whether 'later' may take the place of 'standing', a connection with the same
- * directory. See peer_net.h; both sides must come to the same answer. */
+/* Whether 'later' may replace 'standing', an existing connection to the same node. Both sides must
+ * reach the same decision. peer_net.h has the rules. */
 static bool may_replace(const struct peer_net *n, const struct peer_link *later,
                         const struct peer_link *standing)
 {
@@ -87,12 +89,12 @@ void peer_link_is_up(struct peer_net *n, struct peer_link *link)
     }
     struct peer_link *old = p->link;
     if (old != NULL && !may_replace(n, link, old)) {
-        /* It is not the peer's link: ends without down(). */
+        /* This connection never became the peer's link, so down() is not called. */
         peer_link_end(link, "a connection exists already");
         return;
     }
     if (old != NULL) {
-        peer_link_end(old, "replaced by a new connection"); /* with down() */
+        peer_link_end(old, "replaced by a new connection"); /* calls down() */
     }
     p->link = link;
     p->dead_until_ms = 0;
@@ -154,7 +156,7 @@ void peer_link_is_down(struct peer_net *n, struct peer_link *link, const char *r
     uint64_t id = link->hello.directory_id;
     struct peer *p = peer_find(n, id);
     if (n->closed || p == NULL || p->link != link) {
-        return; /* it never became the peer's link */
+        return; /* this connection never became the peer's link */
     }
     p->link = NULL;
     if (!another_is_up(n, id)) {
@@ -175,9 +177,10 @@ void peer_refused_dial(struct peer_net *n, uint64_t id)
     n->options.events->dead(n->options.context, id);
 }
 
-/* --- time --- */
+/* --- timeouts --- */
 
-/* Ends and down() may remove any link from the list: begins anew after each. */
+/* Returns the next link that this sweep has not visited. It searches from the start, because ending
+ * a link and down() may remove any other link. */
 static struct peer_link *next_to_sweep(struct peer_net *n)
 {
     struct peer_link *link;
@@ -215,7 +218,8 @@ static void on_sweep(void *owner)
     struct peer_net *n = owner;
     uint64_t now = net_loop_now_ms(&n->loop);
     if (now - n->sweep_last_ms > LATE_SWEEPS * n->sweep_every_ms) {
-        /* We were stopped ourselves; what they said meanwhile is still to be read. */
+        /* This process was stalled, so the peers' messages may still be unread. Do not time them
+         * out. */
         forgive_silence(n, now);
     }
     n->sweep_last_ms = now;
@@ -244,7 +248,7 @@ static void start_sweep(struct peer_net *n)
     net_timer_start(&n->sweep_timer, every, every);
 }
 
-/* --- life --- */
+/* --- opening and closing --- */
 
 static void fill_in(struct peer_net_options *o)
 {
@@ -286,7 +290,7 @@ static void on_loop_closed(void *owner)
     mem_free(n);
 }
 
-/* Where we listen, as others may dial it, if the owner does not say it better. */
+/* Derives the default advertised address from the listen host and the bound port. */
 static void fill_in_address(struct peer_net *n, const char *listen, uint16_t port)
 {
     const char *colon = strrchr(listen, ':');

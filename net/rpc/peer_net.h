@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A node's links to its peers: listens, dials, shakes hands, keeps one link to
- * each directory, moves messages in order, says when a link comes and goes.
+/* A node's links to its peers: listens, dials, does the handshake, keeps one link to each node id,
+ * delivers messages in order, and reports when a link goes up or down.
  *
  * Frames:  size u32 | crc32c u32 | message[size]     little-endian, crc over message
  * Size 0 is a keepalive. The order of messages on a new connection:
@@ -11,26 +11,24 @@
  *   Welcome ─────────────────────►           up() on both sides
  *   PeerMessage ◄────────────────► PeerMessage
  *
- * A Welcome that asks for a nonce is answered by the Hello (dialer) or Welcome
- * (acceptor) once more, with known_counter and known_nonce; one that refuses ends
- * the connection.
+ * A Welcome that asks for a nonce is answered by the Hello (dialer) or Welcome (acceptor) once
+ * more, with known_counter and known_nonce; one that refuses ends the connection.
  *
  * With TLS, all of that follows a handshake in which both sides show a node's certificate. Where
  * TLS is optional, the attempt after a failed handshake is plain.
  *
- * One link per pair of directories. Of two connections whose other side is in the same
- * start, the one dialed by the lower id wins; if the same side dialed both, that side
- * keeps the first (it has found one node under two addresses) and the other side the
- * last (the first was lost there). A newer start of the other side wins always. What
- * the loser still had on its way is dropped, unread.
+ * Each pair of nodes has one link. Of two connections to the same run of a peer, the one dialed by
+ * the lower id wins; if the same side dialed both, that side keeps the first (it has found one node
+ * under two addresses) and the other side the last (the first was lost there). A connection to a
+ * newer run of the peer always wins. Messages in flight on the losing connection are dropped.
  *
- * Messages are FIFO per direction while a link is up and may be lost, with the
- * link or because the queue is full; never altered, duplicated or reordered.
+ * Messages are FIFO per direction while a link is up and may be lost, with the link or because the
+ * queue is full; never altered, duplicated or reordered.
  *
  *   DOWN ── both accepted ──► UP ── closed, idle, bad frame, replaced ──► DOWN
  *
- * Everything runs on the loop's thread. Callbacks may call all functions here
- * but peer_net_close(). */
+ * Everything runs on the loop's thread. Callbacks may call all functions here but
+ * peer_net_close(). */
 #ifndef TIDEMARK_RPC_PEER_NET_H
 #define TIDEMARK_RPC_PEER_NET_H
 
@@ -48,40 +46,43 @@ struct tls_context;
 struct uv_loop_s;
 
 struct peer_events {
-    /* A node offers a link. Decide now or later, with this 'offer', by peer_net_accept(),
-     * peer_net_refuse() or peer_net_ask(). An offer ends after hello_ms at the other
-     * side; deciding one that ended does nothing. */
+    /* Called when a node asks for a link. The owner decides now or later, by passing 'offer' to
+     * peer_net_accept(), peer_net_refuse() or peer_net_ask(). The peer gives up after hello_ms, and
+     * a later decision has no effect. */
     void (*hello)(void *context, uint64_t offer, const struct peer_hello *hello);
     void (*up)(void *context, uint64_t id, const struct peer_hello *hello);
     void (*down)(void *context, uint64_t id, const char *reason);
-    /* After down(), once at most: nobody listens any more where that peer listened, its
-     * address refuses connections: its process is dead (safety-rules.md I). */
+    /* Called at most once after down(), if the peer's address refuses connections. That means that
+     * its process is dead (safety-rules.md I). */
     void (*dead)(void *context, uint64_t id);
-    void (*message)(void *context, uint64_t id, struct bytes message); /* borrowed */
-    /* Our hello was refused there. id 0: the other side did not say who it is. */
+    /* 'message' is valid only during the call. */
+    void (*message)(void *context, uint64_t id, struct bytes message);
+    /* Called when a peer rejects this node's Hello. 'id' is 0 if the peer did not identify
+     * itself. */
     void (*refused)(void *context, uint64_t id, const struct peer_refusal *refusal);
-    /* The nonce of our own start 'start_counter', 0 if it isn't known. */
+    /* Returns the nonce that this node chose at its start number 'start_counter', or 0 if it is
+     * unknown. */
     uint64_t (*nonce_of)(void *context, uint64_t start_counter);
 };
 
-/* Where a field says "0: n", 0 stands for n. */
+/* In the comments below, "0: n" means that 0 selects the default n. */
 struct peer_net_options {
     struct uv_loop_s *loop;
-    const struct log *log;            /* NULL: silent */
-    const char *listen;               /* "host:port"; port 0: any free one */
-    struct peer_hello hello;          /* ours; a peer_address of "" is filled in from 'listen' */
+    const struct log *log; /* NULL: no logging */
+    const char *listen;    /* "host:port"; port 0 picks a free port */
+    /* This node's identity; an empty peer_address is derived from 'listen'. */
+    struct peer_hello hello;
     struct tls_context *tls;          /* borrowed; NULL: no TLS */
-    uint64_t seed;                    /* of the back-off */
+    uint64_t seed;                    /* random seed for the backoff jitter */
     const struct peer_events *events; /* borrowed */
     void *context;
-    size_t
-        queue_size_max; /* bytes not yet taken by the network, for each peer. 0: LIMIT_PEER_QUEUE_SIZE */
-    unsigned hello_ms;       /* patience with each step of the hand-shake. 0: 5,000 */
-    unsigned keepalive_ms;   /* we say something at least that often. 0: 1,000 */
-    unsigned idle_ms;        /* nothing heard: the link is closed. 0: 5,000 */
-    unsigned backoff_min_ms; /* between attempts, random. 0: 20 */
-    unsigned backoff_max_ms; /* 0: 500 */
-    unsigned refused_ms;     /* before asking again who refused us. 0: 2,000 */
+    size_t queue_size_max;   /* limit of unsent bytes per peer. 0: LIMIT_PEER_QUEUE_SIZE */
+    unsigned hello_ms;       /* timeout of each handshake step. 0: 5,000 */
+    unsigned keepalive_ms;   /* longest interval between sent frames. 0: 1,000 */
+    unsigned idle_ms;        /* a link that is silent for this long is closed. 0: 5,000 */
+    unsigned backoff_min_ms; /* minimum of the random reconnection delay. 0: 20 */
+    unsigned backoff_max_ms; /* maximum of the random reconnection delay. 0: 500 */
+    unsigned refused_ms;     /* delay before redialing a peer that rejected this node. 0: 2,000 */
 };
 
 struct peer_stats {
@@ -91,7 +92,7 @@ struct peer_stats {
     uint64_t bytes_sent;
     uint64_t bytes_received;
     uint64_t links;      /* times that a link came up */
-    uint64_t bad_frames; /* crc, size, or not a message of its place */
+    uint64_t bad_frames; /* frames with a bad checksum or size, or an unexpected message */
     size_t queued;       /* bytes not yet taken by the network */
 };
 
@@ -103,39 +104,39 @@ enum {
     PEER_TARGETS_MAX = 2 * LIMIT_NODES_MAX,
 };
 
-/* Binds and listens. ERR_INVALID: the address; ERR_EXISTS: it is in use;
- * ERR_IO. The caller owns *out, to be given to peer_net_close(). */
+/* Binds and listens. ERR_INVALID: the address is malformed; ERR_EXISTS: it is in use; ERR_IO. The
+ * caller owns *out, to be given to peer_net_close(). */
 MUST_CHECK enum err_code peer_net_open(const struct peer_net_options *options,
                                        struct peer_net **out, struct err *e);
-/* Closes everything without callbacks; memory goes as the loop runs on. NULL is
- * fine. */
+/* Closes all links without callbacks. The memory is freed in later iterations of the loop. Accepts
+ * NULL. */
 void peer_net_close(struct peer_net *n);
 uint16_t peer_net_port(const struct peer_net *n);
 
-/* For hand-shakes from now on; links that are up stay. */
+/* Sets the Hello for future handshakes. Established links are not affected. */
 void peer_net_set_hello(struct peer_net *n, const struct peer_hello *hello);
 
-/* Keeps a link to whoever listens at "host:port", until forgotten. Known ones are
- * fine. ERR_INVALID: the address; ERR_FULL: PEER_TARGETS_MAX. Where we find ourselves
- * is asked again slowly, as where we are refused. */
+/* Maintains a link to the node at "host:port" until peer_net_forget(). Repeating an address is
+ * harmless. An address that rejects this node, or is its own, is retried slowly. ERR_INVALID: the
+ * address is malformed. ERR_FULL: there are already PEER_TARGETS_MAX addresses. */
 MUST_CHECK enum err_code peer_net_dial(struct peer_net *n, const char *address, struct err *e);
 /* Stops dialing; a link that is up stays. */
 void peer_net_forget(struct peer_net *n, const char *address);
 
 void peer_net_accept(struct peer_net *n, uint64_t offer);
 void peer_net_refuse(struct peer_net *n, uint64_t offer, const struct peer_refusal *refusal);
-/* Not accepted yet: hello() comes again with that known_counter and its nonce, or
- * known_nonce 0 if the peer does not keep it. */
+/* Defers the decision, and asks the peer for the nonce of an earlier start. hello() is called again
+ * with known_counter and known_nonce, which is 0 if the peer has forgotten it. */
 void peer_net_ask(struct peer_net *n, uint64_t offer, uint64_t start_counter);
 
-/* One message from 'count' parts; copied. False: dropped and counted (no link, or
- * the queue is full). Together at most LIMIT_FRAME_SIZE_MAX bytes, at least one. */
+/* Queues a copy of one message, the concatenation of 'parts', of 1 to LIMIT_FRAME_SIZE_MAX bytes.
+ * Returns false and counts a drop if there is no link or its queue is full. */
 bool peer_net_send(struct peer_net *n, uint64_t id, const struct bytes *parts, size_t count);
 
 bool peer_net_is_up(const struct peer_net *n, uint64_t id);
-/* Closes the link, with down(); dialing starts again. */
+/* Closes the link and calls down(). Dialing then resumes. */
 void peer_net_disconnect(struct peer_net *n, uint64_t id, const char *reason);
-/* All zero for a directory that was never seen. */
+/* Gives a peer's counters, which are all zero for an unknown node id. */
 void peer_net_stats(const struct peer_net *n, uint64_t id, struct peer_stats *out);
 
 #endif

@@ -17,10 +17,11 @@
 #include "rpc/peer_net.h"
 
 enum {
-    PEER_HANDSHAKE_SIZE_MAX = 8 * 1024, /* of one frame before a link is up */
-    PEERS_MAX = 4 * LIMIT_NODES_MAX,    /* directories remembered */
-    PEER_ASKS_MAX = 4,                  /* nonces asked for on one connection */
-    PEER_DEAD_MS = 2000,                /* how long after a link's end a refusal means "dead" */
+    PEER_HANDSHAKE_SIZE_MAX = 8 * 1024, /* limit for a frame during the handshake */
+    PEERS_MAX = 4 * LIMIT_NODES_MAX,    /* capacity of the peer table */
+    PEER_ASKS_MAX = 4,                  /* limit of nonce requests on one connection */
+    /* A refused connection this soon after a link ends means that the peer is dead. */
+    PEER_DEAD_MS = 2000,
 };
 
 struct peer_target;
@@ -32,37 +33,37 @@ enum link_state {
     LINK_DIALING,
     LINK_AWAIT_HELLO,
     LINK_AWAIT_WELCOME,
-    LINK_DECIDING, /* the owner is asked */
+    LINK_DECIDING, /* waiting for the owner to accept or reject the Hello */
     LINK_UP,
     LINK_ENDED
 };
 
 struct peer_link {
-    struct net_conn conn; /* first */
+    struct net_conn conn; /* must be the first member */
     struct peer_net *net;
     enum link_state state;
-    bool dialed;                /* by us */
-    struct peer_target *target; /* through which, NULL: none any more */
+    bool dialed;                /* this node opened the connection */
+    struct peer_target *target; /* the address that was dialed, or NULL */
     bool has_hello;
-    struct peer_hello hello; /* of the other side */
-    uint64_t offer;          /* when DECIDING */
-    unsigned asks;           /* nonces asked for, by either side */
+    struct peer_hello hello; /* the peer's identity */
+    uint64_t offer;          /* identifies the pending decision in LINK_DECIDING */
+    unsigned asks;           /* nonce requests so far, by either side */
     struct peer_inbox inbox;
-    uint64_t due_ms;   /* end of patience, before UP */
-    uint64_t heard_ms; /* when UP */
+    uint64_t due_ms;   /* deadline of the current handshake step */
+    uint64_t heard_ms; /* when input last arrived, in LINK_UP */
     uint64_t said_ms;
-    uint64_t sweep; /* the last one that looked at it */
+    uint64_t sweep; /* number of the last sweep that visited this link */
     bool leaving;   /* in net->leaving, else in net->links unless ENDED */
     LIST_ENTRY(peer_link) entry;
 };
 LIST_HEAD(peer_link_list, peer_link);
 
-/* A directory that had a link once. */
+/* A node that has, or has had, a link. */
 struct peer {
     uint64_t id;            /* 0: free slot */
-    struct peer_link *link; /* that is up; NULL: none */
+    struct peer_link *link; /* the established link, or NULL */
     char peer_address[LIMIT_ADDRESS_SIZE_MAX + 1];
-    uint64_t dead_until_ms; /* a refusal before that means "dead" */
+    uint64_t dead_until_ms; /* until then, a refused connection means that the peer is dead */
     struct peer_stats stats;
 };
 
@@ -70,20 +71,21 @@ struct peer_target {
     struct peer_net *net;
     char text[LIMIT_ADDRESS_SIZE_MAX + 1];
     struct net_address address;
-    uint64_t id;            /* of who was found there last; 0: nobody yet */
-    bool moved;             /* it is linked from elsewhere: nobody being here says nothing of it */
-    bool slow;              /* we were refused there, or found ourselves */
+    uint64_t id; /* the node last found at this address; 0: none yet */
+    /* That node is linked at another address, so a refusal here does not mean it is dead. */
+    bool moved;
+    bool slow;              /* retry slowly: the address rejected this node, or is its own */
     bool plain;             /* the next attempt is without TLS */
-    struct peer_link *link; /* dialed, and not ended; NULL: none */
-    unsigned failures;      /* in a row */
-    struct net_timer timer; /* to the next attempt */
+    struct peer_link *link; /* the current connection to this address, or NULL */
+    unsigned failures;      /* consecutive failed attempts */
+    struct net_timer timer; /* schedules the next attempt */
     LIST_ENTRY(peer_target) entry;
 };
 LIST_HEAD(peer_target_list, peer_target);
 
-/* Whether somebody still listens where a peer listened. */
+/* A connection attempt that tests whether a lost peer's port is still open. */
 struct probe {
-    struct net_conn conn; /* first */
+    struct net_conn conn; /* must be the first member */
     struct peer_net *net;
     uint64_t id;
     struct net_address address;
@@ -94,9 +96,9 @@ LIST_HEAD(probe_list, probe);
 
 struct peer_net {
     struct peer_net_options
-        options;             /* defaults filled in; no pointers into the caller but events */
-    struct peer_hello hello; /* ours */
-    struct log_news news;    /* of refusals */
+        options; /* with defaults filled in; 'events' is still borrowed from the caller */
+    struct peer_hello hello; /* this node's identity */
+    struct log_news news;    /* limits repeated log messages about rejections */
     struct random random;
     struct net_loop loop;
     struct net_listener listener;
@@ -104,12 +106,12 @@ struct peer_net {
     uint64_t sweep_every_ms;
     uint64_t sweep_last_ms;
     uint64_t sweeps;
-    uint64_t offers; /* given out so far */
+    uint64_t offers; /* the last offer number issued */
     bool closed;
     struct peer_link_list links;
-    struct peer_link_list leaving; /* ended; what they said last has yet to leave */
+    struct peer_link_list leaving; /* ended links that are still sending their last output */
     struct probe_list probes;
-    size_t link_count; /* in both lists */
+    size_t link_count; /* total of 'links' and 'leaving' */
     struct peer_target_list targets;
     size_t target_count;
     struct peer peers[PEERS_MAX];
@@ -118,27 +120,29 @@ struct peer_net {
 /* --- peer_net.c --- */
 
 struct peer *peer_find(struct peer_net *n, uint64_t id);
-/* NULL: too many are known, and all have links. */
+/* Returns NULL if the peer table is full and all its peers have links. */
 struct peer *peer_find_or_add(struct peer_net *n, uint64_t id);
-/* Whether 'link' may be the pair's link beside those that stand now. */
+/* Whether 'link' wins against the existing connections to the same peer. */
 bool peer_may_stand(struct peer_net *n, const struct peer_link *link);
-/* The hand-shake is done. May end it, or the link that it replaces. */
+/* Registers a link after its handshake. Of two links to one peer, it ends the loser, which may be
+ * this link. */
 void peer_link_is_up(struct peer_net *n, struct peer_link *link);
-/* A link that was up is gone (already in no list): down(), dial again, ask whether
- * the peer is dead. */
+/* Handles the loss of an established link, which is already unlisted: calls down(), redials, and
+ * probes whether the peer is dead. */
 void peer_link_is_down(struct peer_net *n, struct peer_link *link, const char *reason);
-/* Its address refused a connection. */
+/* Records that the address of peer 'id' refused a TCP connection. */
 void peer_refused_dial(struct peer_net *n, uint64_t id);
 
 /* --- peer_link.c --- */
 
 void peer_link_take(struct peer_net *n);
 struct peer_link *peer_link_dial(struct peer_target *t);
-/* Ends it at once; events as they belong to its state. Ended already is fine. */
+/* Ends the link at once, with the callbacks that its state requires. Does nothing if it has already
+ * ended. */
 void peer_link_end(struct peer_link *link, const char *reason);
-/* One that is leaving: at once. */
+/* Closes a link in net->leaving without waiting for its last output. */
 void peer_link_drop(struct peer_link *link);
-/* The owner's decisions, of a link that is DECIDING. */
+/* These apply the owner's decision to a link in LINK_DECIDING. */
 void peer_link_accept(struct peer_link *link);
 void peer_link_refuse(struct peer_link *link, const struct peer_refusal *refusal);
 void peer_link_ask(struct peer_link *link, uint64_t start_counter);
@@ -148,13 +152,14 @@ void peer_link_sweep(struct peer_link *link, uint64_t now_ms);
 
 struct peer_target *peer_target_open(struct peer_net *n, const char *text,
                                      const struct net_address *address);
-/* Its link, if it is not up, ends. */
+/* Stops dialing the address. Ends its link unless that is already up. */
 void peer_target_close(struct peer_target *t);
-/* Its link has ended; 'refused': nobody listens there. */
+/* Schedules a redial after the target's link has ended. 'refused' means that the TCP connection was
+ * refused. */
 void peer_target_link_ended(struct peer_target *t, bool refused);
-/* The peer has no link any more: dial it again soon. */
+/* Schedules an early redial, because the peer has lost its link. */
 void peer_target_wake(struct peer_target *t);
-/* Dials to see whether somebody still listens. */
+/* Connects to a lost peer's address to test whether its port is still open. */
 void peer_probe(struct peer_net *n, const struct net_address *address, uint64_t id);
 void peer_probe_end(struct probe *p);
 

@@ -22,8 +22,8 @@ static void on_timer(void *owner)
     t->link = peer_link_dial(t);
 }
 
-/* Random, so that two nodes that dial each other do not meet in the middle every
- * time; bounded, so that a peer that comes back is found soon. */
+/* Returns the delay before the next dial. It is random, so that two nodes do not keep dialing each
+ * other simultaneously. It is bounded, so that a returning peer is found soon. */
 static uint64_t next_delay(struct peer_target *t)
 {
     const struct peer_net_options *o = &t->net->options;

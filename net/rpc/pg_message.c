@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the fields, extended-query messages and error reports of the PostgreSQL
+ * protocol. */
 #include "rpc/pg_message.h"
 
 #include <stdlib.h>
@@ -130,7 +132,8 @@ bool pg_is_binary(struct pg_formats formats, size_t index)
 
 /* --- errors and notices --- */
 
-/* A message may have been cut inside a character, and some drivers fail on such a report. */
+/* Appends a report field, with '?' for invalid UTF-8. A text may have been truncated inside a
+ * character, and some drivers fail on that. */
 static void put_field(struct buf *out, uint8_t code, const char *text)
 {
     if (text == NULL || text[0] == 0) {

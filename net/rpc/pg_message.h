@@ -30,12 +30,12 @@ enum pg_frontend_type {
     PG_QUERY = 'Q',
     PG_SYNC = 'S',
     PG_TERMINATE = 'X',
-    PG_COPY_DONE = 'c', /* both directions */
-    PG_COPY_DATA = 'd', /* both directions */
+    PG_COPY_DONE = 'c', /* sent by both client and server */
+    PG_COPY_DATA = 'd', /* sent by both client and server */
     PG_COPY_FAIL = 'f',
 };
 
-/* What an Authentication message begins with. */
+/* The request code at the start of an Authentication message. */
 enum pg_authentication {
     PG_AUTHENTICATION_OK = 0,
     PG_AUTHENTICATION_PLAIN = 3,
@@ -79,7 +79,7 @@ struct pg_message {
 uint16_t pg_take_u16(struct cursor *in);
 uint32_t pg_take_u32(struct cursor *in);
 const char *pg_take_string(struct cursor *in); /* "" if the cursor is bad */
-/* A size and that many bytes. A null value has data == NULL. */
+/* Reads a length-prefixed value. A SQL null has data == NULL. */
 struct bytes pg_take_value(struct cursor *in);
 
 static inline void pg_store_u32(uint8_t *at, uint32_t value)
@@ -105,7 +105,8 @@ struct pg_parse {
     struct cursor types; /* one OID for each pg_take_u32(); 0: not specified */
 };
 
-/* No code: all values are text. One code: it holds for all values. */
+/* The format codes of a Bind message. With no code, all values are text. A single code applies to
+ * all values. */
 struct pg_formats {
     size_t count;
     const uint8_t *codes;
@@ -116,11 +117,11 @@ struct pg_bind {
     const char *statement;
     struct pg_formats value_formats;
     size_t value_count;
-    struct cursor values; /* for pg_take_value() */
+    struct cursor values; /* read each value with pg_take_value() */
     struct pg_formats result_formats;
 };
 
-/* Of Describe and Close. */
+/* The statement or portal that a Describe or Close message names. */
 struct pg_target {
     bool is_portal;
     const char *name;
@@ -130,7 +131,8 @@ bool pg_read_parse(struct bytes body, struct pg_parse *out);
 bool pg_read_bind(struct bytes body, struct pg_bind *out);
 bool pg_read_target(struct bytes body, struct pg_target *out);
 bool pg_formats_fit(struct pg_formats formats, size_t value_count);
-bool pg_is_binary(struct pg_formats formats, size_t index); /* the formats must fit */
+/* Requires that pg_formats_fit() is true. */
+bool pg_is_binary(struct pg_formats formats, size_t index);
 
 /* --- errors and notices --- */
 
@@ -138,11 +140,11 @@ struct pg_report {
     const char *severity; /* ERROR, FATAL, WARNING or NOTICE */
     const char *state;    /* SQLSTATE */
     const char *message;
-    const char *hint; /* NULL or "": none, as for the next two */
+    const char *hint; /* optional, like 'where' and 'routine': NULL or "" */
     const char *where;
     const char *routine;
     uint32_t position;  /* in characters of the statement, from 1; 0: none */
-    const char *detail; /* this and all that follow: NULL or "": none */
+    const char *detail; /* optional, like all fields below: NULL or "" */
     const char *constraint;
     const char *schema;
     const char *table;
@@ -151,7 +153,7 @@ struct pg_report {
 
 /* 'type' is PG_ERROR or PG_NOTICE. Bytes that are not UTF-8 become question marks. */
 void pg_put_report(struct buf *out, uint8_t type, const struct pg_report *report);
-/* Missing fields are "". */
+/* Decodes an ErrorResponse or NoticeResponse. Missing fields are "". */
 bool pg_read_report(struct bytes body, struct pg_report *out);
 
 #endif

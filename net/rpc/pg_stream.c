@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads and writes PostgreSQL protocol messages on a blocking socket, with buffering and optional
+ * TLS. */
 #include "rpc/pg_stream.h"
 
 #include <errno.h>
@@ -23,7 +25,8 @@ enum {
 
 static void set_option(int fd, int level, int name, int value)
 {
-    (void)setsockopt(fd, level, name, &value, sizeof value); /* a socket pair lacks some */
+    /* Errors are ignored, because a socketpair() lacks the TCP options. */
+    (void)setsockopt(fd, level, name, &value, sizeof value);
 }
 
 void pg_stream_init(struct pg_stream *s, int fd)
@@ -99,7 +102,7 @@ static bool resize(struct pg_stream *s, size_t capacity)
 }
 
 /* Waits until 'size' unread bytes are in the buffer. The buffer grows as a large message arrives,
- * never by what its head claims, and shrinks for the next head. */
+ * never to the size that its header claims, and shrinks again for the next message. */
 static enum err_code fill(struct pg_stream *s, size_t size)
 {
     if (unread_size(s) >= size) {
@@ -184,7 +187,7 @@ static bool send_all(struct pg_stream *s, struct bytes data)
     return open;
 }
 
-/* In pieces, so that a large message is not in memory twice. */
+/* Encrypts and sends data in pieces, so that a large message is not in memory twice. */
 static bool send_sealed(struct pg_stream *s, struct bytes plain)
 {
     bool open = true;

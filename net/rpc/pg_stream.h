@@ -11,8 +11,8 @@
 #include "rpc/tls_session.h"
 
 enum {
-    PG_STREAM_BUFFER_SIZE = 64 * 1024, /* read at once; output is flushed from this size on */
-    PG_STREAM_WAIT_MS = 100,           /* between two calls of keep_waiting() */
+    PG_STREAM_BUFFER_SIZE = 64 * 1024, /* the read size, and the threshold for flushing output */
+    PG_STREAM_WAIT_MS = 100,           /* interval between calls of keep_waiting() */
 };
 
 struct pg_stream {
@@ -23,7 +23,7 @@ struct pg_stream {
     struct tls_session *tls; /* owned; NULL: a plain connection */
     struct buf sealed_in, sealed_out;
 
-    void *owner; /* for the callbacks, which may be NULL */
+    void *owner; /* passed to the callbacks below, which may be NULL */
     /* Called while the other side does not read. False ends the flush. */
     bool (*keep_waiting)(void *owner);
     /* Called before the input buffer gets that capacity. False refuses a growth. */
@@ -37,8 +37,9 @@ void pg_stream_deinit(struct pg_stream *s);
 /* For a server, before its first read: waits for a byte, and says whether it begins a TLS handshake.
  * A startup message cannot begin with that byte, because it would be too large. */
 bool pg_stream_begins_with_tls(const struct pg_stream *s);
-/* Does the TLS handshake, at once or after the server has agreed to an SSLRequest. Takes 'session'. The stream
- * must have no input. ERR_IO: it has failed, and the connection can only be closed. */
+/* Does the TLS handshake, at once or after the server has agreed to an SSLRequest. Takes ownership
+ * of 'session'. The stream must have no input. ERR_IO: it has failed, and the connection can only
+ * be closed. */
 MUST_CHECK enum err_code pg_stream_start_tls(struct pg_stream *s, struct tls_session *session,
                                              struct err *e);
 /* For a client, before its first message: sends the SSLRequest, and does the handshake.

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Both sides of the handshake that turns a connection to the gRPC port into a SQL connection. */
 #include "rpc/pg_switch.h"
 
 #include <errno.h>
@@ -22,7 +23,7 @@ static void set_timeout(int fd, uint64_t ms)
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
 }
 
-/* These two return the socket, or -1 after setting the error. */
+/* connect_to() and dial() return the socket, or -1 after setting the error. */
 static int connect_to(const struct addrinfo *a, uint64_t timeout_ms, struct err *e)
 {
     int fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);

@@ -15,14 +15,15 @@
 #include "base/bytes.h"
 
 /* Connects to "host:port" and switches. The caller owns *fd. Its reads time out as the connecting
- * does, until pg_switch_wait_forever(). ERR_UNAVAILABLE: nobody answers. ERR_UNSUPPORTED: the
- * server has declined. */
+ * does, until pg_switch_wait_forever(). ERR_UNAVAILABLE: the server is unreachable.
+ * ERR_UNSUPPORTED: the server has declined. */
 MUST_CHECK enum err_code pg_switch_connect(const char *address, uint64_t timeout_ms, int *fd,
                                            struct err *e);
 void pg_switch_wait_forever(int fd);
 
 bool pg_switch_is_request(struct bytes input);
-/* Sends the answer. Returns a duplicate of the socket, which the caller owns, or -1. */
+/* Confirms the switch to the client. Returns a duplicate of the socket, which the caller owns, or
+ * -1. */
 int pg_switch_accept(int fd);
 
 #endif

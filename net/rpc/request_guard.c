@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maps access control verdicts to gRPC and HTTP statuses, and reports rejected requests to the
+ * guard. */
 #include "rpc/request_guard.h"
 
 #include "base/check.h"

@@ -24,14 +24,14 @@
 enum {
     GUARD_LOGIN_MS = 10000,
     GUARD_NAME_SIZE = LIMIT_SCHEMA_NAME_SIZE_MAX + 1,
-    GUARD_WAITING_MAX = 2048,    /* gRPC calls of one server */
-    GUARD_PROBE_SIZE_MAX = 4096, /* of the message of a gRPC probe */
+    GUARD_WAITING_MAX = 2048,    /* gRPC calls per server that may wait for a login check */
+    GUARD_PROBE_SIZE_MAX = 4096, /* message size limit of a gRPC call admitted without a login */
     GUARD_PROBES_MAX = 16,       /* open gRPC calls of a connection that has not logged in */
 };
 
 enum guard_verdict {
     GUARD_ADMIT,
-    GUARD_WAIT, /* of admit() only */
+    GUARD_WAIT, /* the login check is still running; only admit() returns this */
     GUARD_UNAUTHENTICATED,
     GUARD_FORBIDDEN,
     GUARD_INVALID,
@@ -42,55 +42,56 @@ enum guard_verdict {
 /* What the guard has found out about a request. It starts as zeros and stays with the request. */
 struct guard_pass {
     struct actor actor;
-    const void *rule; /* the guard's own */
+    const void *rule; /* the access rule; opaque to the server */
     bool probe;       /* admitted without a login although logins are demanded */
-    bool unchecked;   /* it has credentials, which were ignored because there were no users */
-    bool stale;       /* it asks for a stale read */
-    bool batch;       /* its client drops data after any 4xx, so a temporary refusal must be 503 */
-    bool reported;    /* its handler reports a refusal itself, so refused() is not called */
-    char database[GUARD_NAME_SIZE], table[GUARD_NAME_SIZE]; /* that it names */
+    bool unchecked;   /* the credentials were ignored because no users existed */
+    bool stale;       /* the request is a stale read */
+    bool batch;    /* the client drops data after any 4xx, so a temporary rejection must be 503 */
+    bool reported; /* the handler reports a rejection itself, so refused() is not called */
+    /* The database and table that the request names. */
+    char database[GUARD_NAME_SIZE], table[GUARD_NAME_SIZE];
 };
 
 struct guard_request {
-    const char *method; /* of the HTTP route; NULL: gRPC */
+    const char *method; /* the HTTP route's method; NULL for gRPC */
     const char *path;
-    const void *rule; /* of the HTTP route */
+    const void *rule; /* the HTTP route's access rule */
     const char *peer;
-    const char *authorization;   /* the header; NULL: none */
+    const char *authorization;   /* the Authorization header, or NULL */
     const char *user, *password; /* the HTTP parameters u and p; NULL: none */
-    const char *host;            /* the HTTP header; NULL: none */
+    const char *host;            /* the Host header, or NULL */
     bool from_browser;           /* see http_request_is_from_browser() */
-    uint64_t *login; /* of the connection: 0 until the guard stores a number of its choice */
+    uint64_t *login; /* the connection's login state: 0 until the guard stores a value */
     struct guard_pass *pass;
 };
 
 struct grpc_call;
 struct http_request;
 
-/* A request for a known route or method, which has failed in a way that no repeat can mend. */
+/* Describes a permanently failed request for a known route or method. */
 struct guard_refusal {
-    const char *path;                /* of the route or method */
-    const void *rule;                /* of the HTTP route */
-    const struct http_request *http; /* one of the two is set */
+    const char *path;                /* path of the HTTP route or gRPC method */
+    const void *rule;                /* the HTTP route's access rule */
+    const struct http_request *http; /* exactly one of 'http' and 'grpc' is set */
     const struct grpc_call *grpc;
-    bool is_denied; /* for its login or its rights */
+    bool is_denied; /* authentication or authorization failed */
 };
 
 /* With a refusal, the callbacks put the message for the client into why->text. */
 struct request_guard {
     enum guard_verdict (*admit)(void *context, const struct guard_request *r, struct err *why);
-    /* Before each message that a handler gets. */
+    /* Authorizes each message before the handler gets it. */
     enum guard_verdict (*permit)(void *context, struct guard_pass *pass, struct bytes message,
                                  struct err *why);
-    /* For each request that a handler has, when the owner asks the server for a review. */
+    /* Authorizes each running request again when the owner asks the server for a review. */
     enum guard_verdict (*review)(void *context, const struct guard_pass *pass, struct err *why);
     bool (*demands_login)(void *context);
     void *context;
-    /* Whoever has refused it: the server, the guard or the handler. May be NULL. */
+    /* Called when the server, the guard or the handler has rejected a request. May be NULL. */
     void (*refused)(void *context, const struct guard_refusal *r);
 };
 
-/* 'verdict' must be a refusal. */
+/* These map a rejecting verdict to a status. It must not be GUARD_ADMIT or GUARD_WAIT. */
 enum grpc_status guard_grpc_status(enum guard_verdict verdict);
 enum http_status guard_http_status(enum guard_verdict verdict);
 
@@ -98,7 +99,7 @@ enum http_status guard_http_status(enum guard_verdict verdict);
 void guard_report(const struct request_guard *guard, struct guard_pass *pass,
                   const struct guard_refusal *r);
 
-/* Whether a connection with this login number still owes a login. 'guard' may be NULL. */
+/* Whether a connection with this login number must still log in. 'guard' may be NULL. */
 bool guard_is_stranger(const struct request_guard *guard, uint64_t login);
 
 #endif

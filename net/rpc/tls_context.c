@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Holds the OpenSSL contexts of a node or client, swaps them when certificates are reloaded, and
+ * selects a certificate by SNI. */
 #include "rpc/tls_context.h"
 
 #include <pthread.h>
@@ -16,9 +18,9 @@ struct tls_context {
     char server_dir[IO_PATH_MAX]; /* "": none */
     bool required;
     bool standalone;
-    pthread_mutex_t mutex; /* guards the replacement of the next two */
+    pthread_mutex_t mutex; /* guards the replacement of 'own' and 'server' */
     struct tls_files own;
-    struct tls_files server; /* zeros without 'server_dir' */
+    struct tls_files server; /* zeroed if there is no 'server_dir' */
 };
 
 static void *allocate(size_t size, const char *file, int line)
@@ -44,7 +46,8 @@ static void release(void *p, const char *file, int line)
 
 void tls_share_allocator(void)
 {
-    (void)CRYPTO_set_mem_functions(allocate, resize, release); /* fails only when it is too late */
+    /* Fails only if OpenSSL has already allocated memory. */
+    (void)CRYPTO_set_mem_functions(allocate, resize, release);
 }
 
 const char *tls_take_error(void)
@@ -77,7 +80,8 @@ static bool covers(const SSL_CTX *ssl, const char *host)
     return found == 1;
 }
 
-/* Only the server certificate's sessions have this callback, so no peer is affected. */
+/* The SNI callback: switches to the node certificate if only that covers the requested host. Peer
+ * sessions do not use it. */
 /* NOLINTNEXTLINE(readability-non-const-parameter): OpenSSL's signature */
 static int choose_certificate(SSL *ssl, int *alert, void *context)
 {
@@ -104,7 +108,7 @@ static enum err_code reload_files(struct tls_context *c, const char *dir, enum t
         (void)SSL_CTX_set_tlsext_servername_arg(fresh.ssl, c);
     }
     pthread_mutex_lock(&c->mutex);
-    SSL_CTX_free(files->ssl); /* its sessions hold references */
+    SSL_CTX_free(files->ssl); /* open sessions keep their own references */
     *files = fresh;
     pthread_mutex_unlock(&c->mutex);
     return ERR_OK;
@@ -112,7 +116,8 @@ static enum err_code reload_files(struct tls_context *c, const char *dir, enum t
 
 enum err_code tls_context_reload(struct tls_context *c, struct err *e)
 {
-    /* A node that started alone may have peers by now, so it never gives up a node's certificate. */
+    /* A node that started standalone may have peers by now, so a reload must not replace a node
+     * certificate with a server certificate. */
     enum tls_files_use use = c->standalone && !c->own.of_node ? TLS_FILES_EITHER : TLS_FILES_NODE;
     enum err_code code = reload_files(c, c->dir, use, &c->own, e);
     if (c->server_dir[0] != '\0' && reload_files(c, c->server_dir, TLS_FILES_SERVER, &c->server,

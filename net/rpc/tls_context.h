@@ -29,7 +29,7 @@ struct x509_st;
 
 enum tls_certificate { TLS_NODE, TLS_CA, TLS_SERVER, TLS_CERTIFICATE_COUNT };
 
-/* In seconds since 1970. Zeros: there is no such certificate. */
+/* A certificate's validity period in Unix seconds. Both are 0 if there is no such certificate. */
 struct tls_validity {
     int64_t start_s, expiry_s;
 };
@@ -37,7 +37,7 @@ struct tls_validity {
 struct tls_node_facts {
     /* TLS_CA is the first to expire of the CAs that have signed the node's certificate. */
     struct tls_validity validities[TLS_CERTIFICATE_COUNT];
-    bool serves_peers; /* it has a node's certificate */
+    bool serves_peers; /* the context has a node certificate, which peers require */
     /* The names of key files that every user of the machine may read; NULL: none. */
     const char *exposed_key, *exposed_server_key;
 };
@@ -57,13 +57,13 @@ void tls_share_allocator(void);
  * certificate. The caller owns *out. */
 MUST_CHECK enum err_code tls_context_open(const struct tls_node_options *options,
                                           struct tls_context **out, struct err *e);
-/* The same for a member of a cluster that has no server certificate. */
+/* Like tls_context_open(), for a cluster member without a separate server certificate. */
 MUST_CHECK enum err_code tls_context_open_node(const char *dir, bool required,
                                                struct tls_context **out, struct err *e);
 /* With 'ca_file' NULL, the client accepts any server, and must send it nothing secret. */
 MUST_CHECK enum err_code tls_context_open_client(const char *ca_file, struct tls_context **out,
                                                  struct err *e);
-void tls_context_close(struct tls_context *c); /* NULL is fine */
+void tls_context_close(struct tls_context *c); /* accepts NULL */
 
 /* Reads a node's files again, for new sessions. A directory that fails keeps its previous
  * certificates, and does not hold back the other directory. */
@@ -73,7 +73,7 @@ bool tls_context_is_required(const struct tls_context *c); /* false for NULL */
 struct tls_node_facts tls_context_facts(const struct tls_context *c);
 /* Whether the node's certificate is valid for that name or IP address. */
 bool tls_context_covers(const struct tls_context *c, const char *host);
-/* The same for the certificate that a client gets when it connects to that host. */
+/* Like tls_context_covers(), for the certificate that a client gets when it connects to 'host'. */
 bool tls_context_covers_for_clients(const struct tls_context *c, const char *host);
 
 /* For tls_session. The caller owns the result, and sets its app data to the name of the protocol

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Loads certificates and keys from PEM files, validates them, and sets OpenSSL's protocol versions
+ * and ciphers. */
 #include "rpc/tls_files.h"
 
 #include <errno.h>
@@ -30,7 +32,7 @@ enum { PAIR_COUNT = sizeof pairs / sizeof pairs[0] };
 
 /* --- OpenSSL's context --- */
 
-/* OpenSSL would ask for the passphrase at the terminal. */
+/* Without this callback, OpenSSL would prompt for an encrypted key's passphrase at the terminal. */
 /* NOLINTNEXTLINE(readability-non-const-parameter): OpenSSL's signature */
 static int give_no_passphrase(char *dst, int size, int writing, void *context)
 {
@@ -73,7 +75,8 @@ static enum err_code make_ssl(SSL_CTX **out, struct err *e)
     if (!good) {
         return err_set(e, ERR_INVALID, "cannot set up OpenSSL: %s", tls_take_error());
     }
-    /* Most clients prefer AES-256, which is slower. One that prefers ChaCha20 lacks AES hardware. */
+    /* Use the server's cipher order, because most clients prefer the slower AES-256. A preference
+     * for ChaCha20 is honored, because such a client lacks AES hardware. */
     (void)SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET |
                                        SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
     (void)SSL_CTX_set_mode(ssl, SSL_MODE_NO_AUTO_CHAIN);
@@ -128,7 +131,8 @@ static enum err_code load_key(SSL_CTX *ssl, const char *path, bool *exposed, str
                : fail_to_parse(path, "a private key without a passphrase", e);
 }
 
-/* Follows load_key(). OpenSSL drops a key that does not fit the certificate. */
+/* Call it after load_key(). OpenSSL silently drops a key that does not match the certificate, so
+ * that is checked here. */
 static enum err_code load_certificate(SSL_CTX *ssl, const char *path, const char *key_name,
                                       struct err *e)
 {
@@ -146,7 +150,8 @@ static enum err_code load_certificate(SSL_CTX *ssl, const char *path, const char
     return ERR_OK;
 }
 
-/* A file that cannot be examined counts as present, so that its error is reported. */
+/* Finds the first known pair of file names whose certificate exists. An inaccessible file counts as
+ * present, so that its error is reported. */
 static const struct pair *find_pair(const char *dir, struct err *e)
 {
     for (size_t i = 0; i < PAIR_COUNT; i++) {
@@ -199,7 +204,8 @@ static struct tls_validity validity_of(const X509 *certificate)
                                  .expiry_s = seconds_of(X509_get0_notAfter(certificate))};
 }
 
-/* Most clients trust only root CAs, so they need an intermediate CA that only ca.crt has. */
+/* Adds an intermediate CA from ca.crt to the chain that the node sends, because most clients trust
+ * only root CAs. */
 static void send_along(SSL_CTX *ssl, X509 *ca)
 {
     STACK_OF(X509) *sent = NULL;
@@ -209,7 +215,8 @@ static void send_along(SSL_CTX *ssl, X509 *ca)
         needed = X509_cmp(sk_X509_value(sent, i), ca) != 0;
     }
     if (needed) {
-        (void)SSL_CTX_add1_chain_cert(ssl, ca); /* peers do without it */
+        /* A failure does not affect peers, which have ca.crt. */
+        (void)SSL_CTX_add1_chain_cert(ssl, ca);
     }
 }
 

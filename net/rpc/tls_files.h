@@ -19,16 +19,16 @@
 struct ssl_ctx_st;
 
 enum tls_files_use {
-    TLS_FILES_NODE,   /* it must be a node's certificate */
+    TLS_FILES_NODE,   /* requires a node certificate */
     TLS_FILES_SERVER, /* any server's certificate; it is loaded without CAs, so it admits no peer */
-    TLS_FILES_EITHER, /* as a node's if it is one, and otherwise as a server's */
+    TLS_FILES_EITHER, /* loads a node certificate as such, and any other as a server certificate */
 };
 
 struct tls_files {
     struct ssl_ctx_st *ssl; /* owned */
     bool of_node;
     struct tls_validity own;
-    struct tls_validity ca;  /* of a node's: the CA in its chain that expires first */
+    struct tls_validity ca;  /* for a node certificate: the CA in its chain that expires first */
     const char *exposed_key; /* the name of the key's file, if every user may read it */
 };
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Generates keys and X.509 certificates for a CA and for nodes with OpenSSL. */
 #include "rpc/tls_issue.h"
 
 #include "base/check.h"

@@ -14,13 +14,14 @@ struct tls_pair {
     struct buf key;
 };
 
-/* The caller owns *out, which must be empty. */
+/* Creates a self-signed CA. *out must be empty, and the caller owns it. */
 MUST_CHECK enum err_code tls_issue_ca(unsigned days, struct tls_pair *out, struct err *e);
-/* 'hosts' are names and IP addresses, separated by commas. ERR_INVALID: one of them is neither.
- * ERR_CORRUPT: the CA cannot sign. Of several certificates in 'ca', the one of its key signs. */
+/* Creates a node certificate for 'hosts', a comma-separated list of names and IP addresses. If 'ca'
+ * has several certificates, the one that matches its key signs. ERR_INVALID: a host is malformed.
+ * ERR_CORRUPT: the CA cannot sign. */
 MUST_CHECK enum err_code tls_issue_node(const struct tls_pair *ca, const char *hosts, unsigned days,
                                         struct tls_pair *out, struct err *e);
-/* Overwrites the key. */
+/* Wipes the private key and frees both buffers. */
 void tls_pair_deinit(struct tls_pair *p);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A TLS session over OpenSSL, with a custom BIO that reads and writes the owner's buffers. It
+ * verifies the peer and explains failures. */
 #include "rpc/tls_session.h"
 
 #include <pthread.h>
@@ -10,7 +12,7 @@
 
 enum { FAILURE_SIZE = 256, RECORD_OVERHEAD_MAX = 32, PENDING_SIZE_MAX = 256 * 1024 };
 
-/* For ALPN: the size of a name, and the name. */
+/* The ALPN protocol names, each prefixed with its length. */
 static const char *const protocol_names[] = {
     [TLS_PEER] = "\015tidemark-peer",
     [TLS_GRPC] = "\002h2",
@@ -21,17 +23,17 @@ static const char *const protocol_names[] = {
 struct tls_session {
     SSL *ssl;
     char protocol_name[16];
-    char host[LIMIT_ADDRESS_SIZE_MAX + 1]; /* that was dialed; "" on the accepting side */
+    char host[LIMIT_ADDRESS_SIZE_MAX + 1]; /* the host that was dialed; "" on the accepting side */
     struct bytes input;                    /* borrowed; not read by OpenSSL yet */
-    size_t handshake_size;                 /* input so far */
-    uint8_t first_byte;                    /* of all input */
+    size_t handshake_size;                 /* bytes received during the handshake */
+    uint8_t first_byte;                    /* the first byte received */
     bool established;
     struct buf pending; /* output of calls other than a write */
-    struct buf *out;    /* during a write */
+    struct buf *out;    /* the caller's buffer during tls_session_write() */
     char failure[FAILURE_SIZE];
 };
 
-/* --- OpenSSL's input and output; its memory BIOs would copy every byte once more --- */
+/* --- a custom BIO, because OpenSSL's memory BIO would add a copy --- */
 
 static int read_input(BIO *bio, char *dst, size_t capacity, size_t *size)
 {
@@ -53,7 +55,8 @@ static int read_input(BIO *bio, char *dst, size_t capacity, size_t *size)
     return s->handshake_size <= TLS_HANDSHAKE_SIZE_MAX;
 }
 
-/* The other side can provoke alerts without reading them. */
+/* Collects OpenSSL's output. Pending output is limited, because a peer could provoke alerts and
+ * never read them. */
 static int write_output(BIO *bio, const char *data, size_t size, size_t *written)
 {
     struct tls_session *s = BIO_get_data(bio);
@@ -280,7 +283,7 @@ enum tls_result tls_session_handshake(struct tls_session *s)
     return result;
 }
 
-/* SSL_get_error() needs an empty error queue. Looking is cheaper than clearing. */
+/* SSL_get_error() needs an empty error queue. Checking the queue is cheaper than clearing. */
 static void clear_errors(void)
 {
     if (ERR_peek_error() != 0) {
@@ -296,7 +299,7 @@ enum tls_result tls_session_read(struct tls_session *s, uint8_t *dst, size_t cap
     }
     CHECK(s->established);
     if (s->input.size == 0 && SSL_has_pending(s->ssl) == 0 && SSL_get_shutdown(s->ssl) == 0) {
-        return TLS_MORE; /* OpenSSL takes much longer to find that out */
+        return TLS_MORE; /* fast path: OpenSSL is slow to find that there is no input */
     }
     clear_errors();
     return result_of(s, SSL_read_ex(s->ssl, dst, capacity, size));
@@ -331,7 +334,8 @@ void tls_session_finish(struct tls_session *s)
     }
 }
 
-/* A peer's first frame begins with its size, which is below 64 KiB: its third byte is 0. */
+/* The third byte tells TLS from the plain peer protocol. There it is 0, because the first frame
+ * begins with a size below 64 KiB. */
 enum tls_result tls_session_detect(struct bytes first)
 {
     if ((first.size > 0 && first.data[0] != SSL3_RT_HANDSHAKE) ||

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Uploads, finds and lists archive files in an object store, under keys that end with their content
+ * hash. */
 #include "s3/archive_object.h"
 
 #include <stdio.h>
@@ -8,7 +10,7 @@
 #include "io/object_file.h"
 #include "proto/archive_file.h"
 
-/* A file of the default size goes in one request. */
+/* The multipart size is chosen so that an archive file of the default size needs one request. */
 enum { PART_SIZE = 4 * OBJECT_PART_SIZE, HASH_DIGITS = HASH128_TEXT_SIZE - 1 };
 
 static bool is_hash(const char *text)

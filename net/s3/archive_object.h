@@ -16,7 +16,8 @@
 /* Uploads the whole file. ERR_CORRUPT: it does not have that hash, and nothing was stored. */
 MUST_CHECK enum err_code archive_object_put(struct object_store *s, const char *path,
                                             struct file *file, struct hash128 hash, struct err *e);
-/* Sets the URL of the object. ERR_NOT_FOUND. ERR_CORRUPT: there are several. */
+/* Finds the object of an archive file and sets 'url'. ERR_NOT_FOUND: there is none. ERR_CORRUPT:
+ * there are several. */
 MUST_CHECK enum err_code archive_object_find(struct object_store *s, const char *path,
                                              char url[IO_PATH_MAX], struct err *e);
 /* As io_list(), for the names of the archive files. ERR_NOT_FOUND: there is none. */

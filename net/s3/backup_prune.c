@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Prunes backups in an object store by mark and sweep: verifies the kept backups and marks their
+ * chunks, then deletes old records and unmarked chunks. */
 #include "s3/backup_prune.h"
 
 #include <stdlib.h>
@@ -10,11 +12,12 @@ struct pruning {
     struct backup_series *series;
     bool is_dry_run;
     struct object_listing chunks;
-    bool *is_needed; /* for each of them; its file is verified too */
+    bool *is_needed; /* per chunk: a kept backup uses it, and its file is verified */
     struct backup_prune_result *result;
 };
 
-/* Backups share files, and each file is verified once. */
+/* Marks a file's chunks as needed and verifies it. A file that several backups share is verified
+ * once. */
 static enum err_code keep_file(struct pruning *p, const Tidemark__V1__BackupFile *file,
                                const struct backup_chunks *chunks, struct err *e)
 {
@@ -52,7 +55,8 @@ static enum err_code judge(struct pruning *p, const struct backup_record *r, boo
     return code;
 }
 
-/* The newest comes first. Loading it also reports a series without backups. */
+/* Goes through the backups, newest first, to decide which stay. The loop runs at least once, so
+ * that an empty series gives an error. */
 static enum err_code judge_all(struct pruning *p, size_t keep_count, struct err *e)
 {
     const struct object_listing *backups = &p->series->backups;

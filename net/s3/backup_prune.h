@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Deletes the older backups of a series (backup_series.h), and the chunks that no other one needs.
+/* Deletes the older backups of a series (backup_series.h), and the chunks that no remaining backup
+ * needs.
  *
  * It first downloads and verifies every backup that is to stay, and deletes nothing if one fails.
- * Records go before chunks, so a pruning that is killed leaves only complete backups. The next one
- * deletes the rest. Objects with other names than ours are never touched. */
+ * Records are deleted before chunks, so a pruning that is killed leaves only complete backups. The
+ * next pruning deletes the rest. Objects with other names than ours are never touched. */
 #ifndef TIDEMARK_BUCKET_BACKUP_PRUNE_H
 #define TIDEMARK_BUCKET_BACKUP_PRUNE_H
 
@@ -11,10 +12,10 @@
 
 struct backup_prune_result {
     uint64_t cluster_id;
-    uint64_t index_min; /* of the kept backups */
+    uint64_t index_min; /* lowest log index of the kept backups */
     uint64_t kept_count;
     uint64_t removed_count;
-    uint64_t removed_size; /* of chunks */
+    uint64_t removed_size; /* bytes in the removed chunks */
 };
 
 /* The series must be locked, unless this is a dry run, which only verifies and counts.

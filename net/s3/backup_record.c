@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the record of a backup in an object store, and the keys of its chunks. */
 #include "s3/backup_record.h"
 
 #include <inttypes.h>

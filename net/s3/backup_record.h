@@ -22,18 +22,18 @@ enum {
 };
 
 struct backup_chunk {
-    uint64_t sequence; /* of the backup that uploaded it */
-    uint64_t attempt;  /* unique, so that no key is written twice */
-    uint64_t offset;   /* in its file */
+    uint64_t sequence; /* sequence number of the backup that uploaded the chunk */
+    uint64_t attempt;  /* unique id of the upload attempt, so that no key is written twice */
+    uint64_t offset;   /* the chunk's offset in its file */
     uint64_t size;
 };
 
-/* The beginning of a file, or all of it. Starts as zeros. */
+/* The consecutive chunks of a file from offset 0, possibly not yet all. It starts zeroed. */
 struct backup_chunks {
     struct backup_chunk *items;
     size_t count;
     size_t capacity;
-    uint64_t size; /* of all */
+    uint64_t size; /* total bytes of the chunks */
 };
 
 struct backup_record {
@@ -41,22 +41,23 @@ struct backup_record {
     struct backup_chunks *files; /* one for each file of the description */
 };
 
-/* The chunk must begin where the others end. */
+/* Appends a chunk, whose offset must equal c->size. */
 void backup_chunks_add(struct backup_chunks *c, struct backup_chunk chunk);
 void backup_chunks_deinit(struct backup_chunks *c);
 
-/* Returns dst. */
+/* Writes a chunk's object key to 'dst' and returns 'dst'. */
 const char *backup_chunk_key(const char *name, const struct backup_chunk *chunk,
                              char dst[BACKUP_CHUNK_KEY_SIZE]);
-/* Sets all but the size. False: backup_chunk_key() makes no such key. */
+/* Parses a key of backup_chunk_key() into the file name and all chunk fields except the size.
+ * Returns false for any other key. */
 bool backup_chunk_parse(const char *key, char name[BACKUP_FILE_NAME_SIZE_MAX + 1],
                         struct backup_chunk *out);
 
 void backup_record_encode(const Tidemark__V1__BackupDescription *d,
                           const struct backup_chunks *files, struct buf *out);
-/* ERR_CORRUPT. ERR_UNSUPPORTED: a newer format. */
+/* Returns ERR_CORRUPT for a malformed record, and ERR_UNSUPPORTED for a newer format. */
 MUST_CHECK enum err_code backup_record_decode(struct bytes bytes, struct backup_record *out,
                                               struct err *e);
-void backup_record_deinit(struct backup_record *r); /* zeros are fine */
+void backup_record_deinit(struct backup_record *r); /* accepts a zeroed struct */
 
 #endif

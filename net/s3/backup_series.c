@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Lists the complete backups under a prefix of an object store, and downloads and verifies their
+ * files. */
 #include "s3/backup_series.h"
 
 #include <inttypes.h>
@@ -18,7 +20,8 @@ static bool is_id(const char *name)
            name[SEQUENCE_DIGITS] == '-' && strspn(name, "0123456789abcdef-") == BACKUP_ID_SIZE - 1;
 }
 
-/* Cuts the id of a record off the place. */
+/* If the URL names a single backup's record, moves its id to 'id' and leaves the series' prefix in
+ * 'place'. */
 static void take_id(char *place, char id[BACKUP_ID_SIZE])
 {
     size_t size = strlen(place);

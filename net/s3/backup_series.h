@@ -25,9 +25,10 @@ enum { BACKUP_ID_SIZE = 10 + 1 + 8 + 1 };
 struct backup_series {
     struct object_store *store; /* borrowed */
     char place[IO_PATH_MAX];
-    struct object_listing backups; /* named by their ids, the oldest first */
-    struct object_listing strays;  /* records without a mark, and marks without a record */
-    size_t chosen;                 /* the backup that the URL names; by default the newest */
+    struct object_listing backups; /* the complete backups, by id, oldest first */
+    /* Records without a ".complete" marker, and markers without a record. */
+    struct object_listing strays;
+    size_t chosen; /* the backup that the URL names; by default the newest */
     struct bucket_lock lock;
     /* Called after each chunk that is verified. May be NULL. */
     void (*progress)(void *context, uint64_t size);
@@ -36,14 +37,16 @@ struct backup_series {
 
 /* ERR_INVALID: the URL is malformed, or names a single backup. */
 MUST_CHECK enum err_code backup_series_check_place(const char *url, struct err *e);
-/* 'url' is the place. Unless the series is locked for changes, it may also be that of one record.
- * Call backup_series_deinit() also after a failure. */
+/* Lists the backups under the prefix 'url', and locks it if 'locks' is set. Without the lock, 'url'
+ * may also name a single backup's record. Call backup_series_deinit() even after a failure. */
 MUST_CHECK enum err_code backup_series_init(struct backup_series *s, struct object_store *store,
                                             const char *url, bool locks, struct err *e);
 void backup_series_deinit(struct backup_series *s);
 
-uint64_t backup_series_sequence(const struct backup_series *s); /* of the newest; 0: none */
-/* The URLs of a record, of its mark and of a chunk. All return dst. */
+/* Returns the newest backup's sequence number, or 0 if there is none. */
+uint64_t backup_series_sequence(const struct backup_series *s);
+/* These write the URL of a record, its ".complete" marker, or a chunk to 'dst', and return
+ * 'dst'. */
 const char *backup_series_record_url(const struct backup_series *s, const char *id,
                                      char dst[IO_PATH_MAX]);
 const char *backup_series_mark_url(const struct backup_series *s, const char *id,
@@ -54,14 +57,17 @@ const char *backup_series_chunk_url(const struct backup_series *s, const char *k
 MUST_CHECK enum err_code backup_series_list_chunks(const struct backup_series *s,
                                                    struct object_listing *out, struct err *e);
 
-/* ERR_NOT_FOUND: there is no backup at that position. ERR_CORRUPT. */
+/* Loads the record of a backup. ERR_NOT_FOUND: there is no backup at 'position'. ERR_CORRUPT: the
+ * record is malformed. */
 MUST_CHECK enum err_code backup_series_load(const struct backup_series *s, size_t position,
                                             struct backup_record *out, struct err *e);
-/* Replaces the content of 'out'. ERR_CORRUPT: the chunk is missing or has another size. */
+/* Downloads a chunk into 'out', replacing its content. ERR_CORRUPT: the chunk is missing or has
+ * another size. */
 MUST_CHECK enum err_code backup_series_read(const struct backup_series *s, const char *name,
                                             const struct backup_chunk *chunk, struct buf *out,
                                             struct err *e);
-/* Downloads a file and compares its hash. ERR_CORRUPT; all other errors say nothing of the file. */
+/* Downloads a file and compares its hash. Only ERR_CORRUPT means that the file is bad. Other errors
+ * leave that unknown. */
 MUST_CHECK enum err_code backup_series_verify(struct backup_series *s,
                                               const Tidemark__V1__BackupFile *file,
                                               const struct backup_chunks *chunks, struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Uploads an incremental, resumable backup to an object store. It reuses the chunks of the previous
+ * backup and of interrupted attempts. */
 #include "s3/backup_upload.h"
 
 #include <inttypes.h>
@@ -13,33 +15,34 @@
 
 enum { ATTEMPT_RANDOM_BITS = 20 };
 
-/* What the store has of a part. */
+/* The chunks of a part that are already in the object store. */
 struct stored {
-    char name[BACKUP_FILE_NAME_SIZE_MAX + 1]; /* first */
+    /* Must be first: compare_names() treats the struct as a string. */
+    char name[BACKUP_FILE_NAME_SIZE_MAX + 1];
     struct backup_chunks chunks;
 };
 
 struct backup_upload {
     struct backup_series series;
-    struct backup_record previous; /* zeros: there is none */
+    struct backup_record previous; /* the newest backup's record; zeroed if there is none */
     uint64_t sequence;
     size_t chunk_size;
     bool is_full;
     struct object_listing doubted; /* the names of the files whose chunks had a wrong hash */
 
     /* The current attempt. */
-    uint64_t attempt;      /* a later one has a higher number, if the clocks agree */
+    uint64_t attempt; /* id of the attempt; later attempts have higher ids if the clocks agree */
     struct stored *stored; /* sorted by name */
     size_t stored_count;
     size_t stored_capacity;
-    size_t archived_count; /* of the listed chunks */
+    size_t archived_count; /* listed chunks that are in an archive storage class */
     const Tidemark__V1__BackupDescription *next;
-    struct backup_chunks *files; /* of 'next' */
+    struct backup_chunks *files; /* the chunks of each file in 'next' */
     size_t file_count;
 
     bool is_in_file;
-    uint64_t position; /* of that file */
-    bool hashes;       /* it arrives from its beginning */
+    uint64_t position; /* index of the file being uploaded */
+    bool hashes;       /* the file arrives from offset 0, so it is hashed on the way */
     struct content_hash hash;
     struct buf unsent;
 };
@@ -73,7 +76,7 @@ enum err_code backup_upload_open(const struct backup_upload_options *options,
         code = err_set(e, ERR_RANGE, "%s has no backup number left; name another prefix",
                        u->series.place);
     }
-    /* Without the record of the newest backup, this one shares nothing with it. */
+    /* If the newest backup's record is unreadable, the new backup reuses none of its chunks. */
     if (code == ERR_OK && u->series.backups.count > 0 &&
         !u->series.backups.items[u->series.chosen].is_archived) {
         code = backup_series_load(&u->series, u->series.chosen, &u->previous, e);
@@ -102,7 +105,7 @@ void backup_upload_close(struct backup_upload *u)
     }
 }
 
-/* --- what is there --- */
+/* --- finding reusable chunks --- */
 
 static int compare_names(const void *a, const void *b)
 {
@@ -130,7 +133,8 @@ static struct stored *add_stored(struct backup_upload *u, const char *name)
     return s;
 }
 
-/* Only parts are named by their content, so only they are kept. */
+/* Whether a file's stored chunks may be reused. Only parts qualify, because only their names
+ * identify their content. */
 static bool may_keep(const struct backup_upload *u, const char *name)
 {
     for (size_t i = 0; i < u->doubted.count; i++) {
@@ -170,7 +174,8 @@ static void keep_previous(struct backup_upload *u, const struct object_listing *
     sort_stored(u);
 }
 
-/* The listing has a file's chunks by offset, and those of one offset by attempt. The last wins. */
+/* Reuses the chunks of interrupted attempts. The listing is sorted by file, offset and attempt, and
+ * the latest attempt wins at each offset. */
 static void keep_interrupted(struct backup_upload *u, const struct object_listing *listing)
 {
     size_t previous_count = u->stored_count;
@@ -390,7 +395,8 @@ static enum err_code check_files(struct backup_upload *u, struct err *e)
                                         corrupt_count == 1 ? "part is" : "parts are");
 }
 
-/* If this process has lost its lock unnoticed, the chunks that it keeps may have been pruned. */
+/* Fails if the newest backup has changed. This process would then have lost its lock, and the
+ * chunks that it reuses may have been pruned. */
 static enum err_code check_newest(struct backup_upload *u, struct err *e)
 {
     struct backup_series now;

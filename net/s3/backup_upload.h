@@ -23,29 +23,32 @@ struct backup_upload_options {
     struct object_store *store; /* borrowed */
     const char *place;
     size_t chunk_size;
-    bool is_full; /* nothing of an earlier backup is kept */
+    bool is_full; /* reuse no chunks of an earlier backup */
 };
 
-/* Locks the place. ERR_STATE: another process uses it. */
+/* Locks the backup location. Returns ERR_STATE if another process is using it. */
 MUST_CHECK enum err_code backup_upload_open(const struct backup_upload_options *options,
                                             struct backup_upload **out, struct err *e);
-void backup_upload_close(struct backup_upload *u); /* NULL is fine */
+void backup_upload_close(struct backup_upload *u); /* accepts NULL */
 
-/* Appends the field 'have' of a BackupRequest. */
+/* Starts an attempt, and appends the already stored files as the field 'have' of a
+ * BackupRequest. */
 MUST_CHECK enum err_code backup_upload_list(struct backup_upload *u, struct buf *request,
                                             struct err *e);
-/* The chunks of the last list that are in an archive storage class. */
+/* Returns how many chunks the last backup_upload_list() found in an archive storage class. */
 size_t backup_upload_archived_count(const struct backup_upload *u);
-/* Borrows 'd' until the next list or the close. *present gets the bytes that need no copy.
- * ERR_EXISTS: the place has backups of another cluster, or a newer one. */
+/* Begins to store the backup that 'd' describes. Borrows 'd' until the next list or the close.
+ * *present gets the number of bytes that are already stored. ERR_EXISTS: the location has a newer
+ * backup, or backups of another cluster. */
 MUST_CHECK enum err_code backup_upload_begin(struct backup_upload *u,
                                              const Tidemark__V1__BackupDescription *d,
                                              uint64_t *present, struct err *e);
-/* ERR_CORRUPT: the piece is out of order, or it completes a file whose hash is wrong. */
+/* Adds a piece of a file. ERR_CORRUPT: the piece is out of order, or it completes a file whose hash
+ * is wrong. */
 MUST_CHECK enum err_code backup_upload_put(struct backup_upload *u, uint64_t file, uint64_t offset,
                                            struct bytes data, struct err *e);
-/* ERR_CORRUPT: a file is missing. ERR_NOT_FOUND: chunks of an earlier attempt were corrupt, and the
- * next one copies their files again. */
+/* Completes the backup. ERR_CORRUPT: a file is missing. ERR_NOT_FOUND: chunks of an earlier attempt
+ * were corrupt, and the next attempt copies their files again. */
 MUST_CHECK enum err_code backup_upload_finish(struct backup_upload *u, struct err *e);
 
 #endif

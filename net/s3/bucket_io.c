@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements struct io over an object store, so that backups and archives in a bucket can be read
+ * like local files. */
 #include "s3/bucket_io.h"
 
 #include <stdio.h>
@@ -12,18 +14,18 @@
 #include "s3/backup_series.h"
 
 struct bucket_io {
-    struct io io; /* first */
+    struct io io; /* must be the first member */
     struct object_store *store;
     struct err failure;
     char backup_dir[IO_PATH_MAX];
     struct backup_series series;
-    struct backup_record backup; /* zeros: none is attached */
+    struct backup_record backup; /* the attached backup; zeroed if there is none */
     size_t opened;               /* the position of the backup's file that was opened last */
 };
 
 /* An archive file, a file of the backup, or else bytes in memory. */
 struct bucket_file {
-    struct file file; /* first */
+    struct file file; /* must be the first member */
     struct bucket_io *owner;
     struct file *object;
     const char *name;
@@ -115,7 +117,7 @@ static void close_file(struct file *file)
 
 /* --- URLs --- */
 
-/* The rest of a URL below the backup, or "". */
+/* Returns a URL's path relative to the attached backup, or "" if it is outside. */
 static const char *in_backup(const struct bucket_io *b, const char *url)
 {
     size_t size = strlen(b->backup_dir);
@@ -123,7 +125,8 @@ static const char *in_backup(const struct bucket_io *b, const char *url)
     return is_below ? url + size + 1 : "";
 }
 
-/* A restore opens the files in their order, so the search begins at the last one. */
+/* Opens a file of the attached backup. A restore opens the files in order, so the search starts at
+ * the last file opened. */
 static bool open_in_backup(struct bucket_file *f, const char *path)
 {
     struct bucket_io *b = f->owner;

@@ -14,15 +14,17 @@
 
 struct bucket_io;
 
-/* Takes the store. The caller owns the result, and closes its files first. */
+/* Takes ownership of 'store'. The caller owns the result, and must close all its files before
+ * closing it. */
 struct bucket_io *bucket_io_open(struct object_store *store);
 void bucket_io_close(struct bucket_io *b);
 struct io *bucket_io_io(struct bucket_io *b);
 
-/* Makes the URL the directory of the backup that it names (backup_series.h). At most once. */
+/* Makes the backup at 'url' (backup_series.h) readable as a directory. Call it at most once. */
 MUST_CHECK enum err_code bucket_io_attach_backup(struct bucket_io *b, const char *url,
                                                  struct err *e);
-/* The first failure of the store. Missing and corrupt objects are none. */
+/* Returns the first failure of the object store. Missing or corrupt objects do not count as
+ * failures. */
 MUST_CHECK enum err_code bucket_io_check(const struct bucket_io *b, struct err *e);
 
 #endif

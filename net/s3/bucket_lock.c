@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* An expiring lock on a prefix of an object store, built from one object per contender. */
 #include "s3/bucket_lock.h"
 
 #include <errno.h>
@@ -12,7 +13,8 @@
 
 enum { RENEWAL_US = 30 * 1000 * 1000, MACHINE_DIGITS = 16, NAME_SIZE = 16 + 1 + 10 + 1 + 16 };
 
-/* Processes with the same result can see each other's ids. 0: that is not known. */
+/* Identifies the machine's boot and PID namespace, or returns 0 if unknown. Processes with the same
+ * result can check each other's PIDs. */
 static uint64_t identify_machine(struct io *io)
 {
     struct stat status;
@@ -121,7 +123,7 @@ void bucket_lock_release(struct bucket_lock *l)
 {
     if (l->store != NULL) {
         enum err_code code = object_store_remove(l->store, l->url, NULL);
-        (void)code; /* the lock then expires */
+        (void)code; /* if the removal fails, the lock expires by itself */
     }
     l->store = NULL;
 }

@@ -13,18 +13,19 @@
 
 enum { BUCKET_LOCK_EXPIRY_S = 300 };
 
-/* Starts as zeros. */
+/* A zeroed struct is a lock that is not held. */
 struct bucket_lock {
     struct object_store *store; /* borrowed; NULL: the lock is not held */
     char url[IO_PATH_MAX];
     uint64_t renewed_us;
 };
 
-/* ERR_STATE: another process holds it. */
+/* Acquires the lock on a prefix. Returns ERR_STATE if another process holds it. */
 MUST_CHECK enum err_code bucket_lock_take(struct bucket_lock *l, struct object_store *s,
                                           const char *place, struct err *e);
-/* Call it before each change. It makes requests at most twice a minute. ERR_STATE: it was lost. */
+/* Renews the lock, at most twice a minute. Call it before each change. Returns ERR_STATE if the
+ * lock was lost. */
 MUST_CHECK enum err_code bucket_lock_keep(struct bucket_lock *l, struct err *e);
-void bucket_lock_release(struct bucket_lock *l); /* also if it is not held */
+void bucket_lock_release(struct bucket_lock *l); /* also safe if the lock is not held */
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A blocking HTTP client on libcurl, which is loaded at the first request. */
 #include "s3/http_client.h"
 
 #include <curl/curl.h>
@@ -24,14 +25,15 @@ struct transfer {
     size_t out_start;
     uint64_t started_us;
     uint64_t moved_us;
-    curl_off_t moved_size; /* in both directions */
+    curl_off_t moved_size; /* bytes sent plus bytes received */
     bool has_stalled;
 };
 
 /* --- the library --- */
 
-/* libcurl needs some thirty other libraries. Loading them at the start would multiply the time of
- * every short command, so the first request loads them. Set once, and then only read. */
+/* The function pointers of libcurl. It needs some thirty other libraries. Loading them at the start
+ * would multiply the time of every short command, so the first request loads them. Set once, and
+ * then only read. */
 static struct {
     bool is_loaded;
     CURLcode (*global_init)(long flags);
@@ -89,7 +91,7 @@ static size_t send_body(char *dst, size_t size, size_t count, void *context)
     return piece.size;
 }
 
-/* libcurl starts again when the server has closed an idle connection. */
+/* Rewinds the request body. libcurl resends it if the server has closed an idle connection. */
 static int rewind_body(void *context, curl_off_t offset, int origin)
 {
     struct transfer *t = context;
@@ -105,7 +107,7 @@ static size_t take_body(char *data, size_t size, size_t count, void *context)
     (void)libcurl.easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
     if (t->request->take != NULL && status == 200) {
         bool is_taken = t->request->take(t->request->taker, bytes_of(data, size * count));
-        t->moved_us = io_monotonic_us(t->io); /* the taker's time is no silence of the peer */
+        t->moved_us = io_monotonic_us(t->io); /* time spent in take() does not count as a stall */
         return is_taken ? size * count : 0;
     }
     if (t->out->size - t->out_start + (size * count) > t->request->size_max) {
@@ -115,7 +117,8 @@ static size_t take_body(char *data, size_t size, size_t count, void *context)
     return size * count;
 }
 
-/* libcurl's own limit is an average speed, which a blank every ten seconds does not reach. */
+/* The progress callback, which aborts a stalled or cancelled transfer. libcurl's own low-speed
+ * limit would also abort a server that sends only a keepalive blank every ten seconds. */
 static int watch(void *context, curl_off_t to_receive, curl_off_t received, curl_off_t to_send,
                  curl_off_t sent)
 {
@@ -171,7 +174,8 @@ static struct curl_slist *list_headers(struct bytes lines)
     for (size_t at = 0; at < lines.size; at += strlen((const char *)lines.data + at) + 1) {
         struct curl_slist *longer = libcurl.slist_append(headers, (const char *)lines.data + at);
         if (longer != NULL) {
-            headers = longer; /* the server refuses a request that lacks one */
+            /* If an append fails, the server rejects the request for the missing header. */
+            headers = longer;
         }
     }
     return headers;

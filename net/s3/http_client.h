@@ -9,18 +9,18 @@
 struct http_client;
 
 struct http_client_request {
-    const char *peer; /* for messages: "the store" */
+    const char *peer; /* the server's name in error messages, such as "the store" */
     const char *method;
     const char *url;
     struct bytes headers;  /* lines "name:value", each with a zero byte after it */
-    struct bytes body;     /* of PUT and POST */
-    const char *ca_bundle; /* "": the system's */
-    const char *ca_option; /* for messages: where the user names that file; NULL: AWS_CA_BUNDLE */
-    bool is_direct;        /* it uses no proxy */
-    size_t size_max;       /* of the response's body */
-    uint64_t stall_ms;     /* it fails when no byte has moved for so long */
-    /* Is asked once the request has taken half a second, so a cancelled job can still clean up.
-     * May be NULL. */
+    struct bytes body;     /* the body of a PUT or POST */
+    const char *ca_bundle; /* "": use the system's CA certificates */
+    const char *ca_option; /* the option that sets ca_bundle, for messages; NULL: AWS_CA_BUNDLE */
+    bool is_direct;        /* bypass any proxy */
+    size_t size_max;       /* limit for the response body */
+    uint64_t stall_ms;     /* fail if no byte is transferred for this long */
+    /* Polled only after the request has run for half a second, so that a cancelled job can still
+     * make quick cleanup requests. May be NULL. */
     bool (*is_cancelled)(const void *context);
     const void *context;
     /* If set, it gets the body of a response with the status 200 piece by piece, without a limit.
@@ -31,14 +31,16 @@ struct http_client_request {
 
 /* Makes no connection. The caller owns the result. */
 struct http_client *http_client_open(struct io *io);
-void http_client_close(struct http_client *h); /* NULL is fine */
+void http_client_close(struct http_client *h); /* accepts NULL */
 
-/* Appends the body to 'out', also a broken one. Succeeds for every status. ERR_UNAVAILABLE: there is
- * no complete response. ERR_INVALID: a repeat cannot help. ERR_CANCELLED. */
+/* Sends the request and appends the response body to 'out', even a partial body. Any HTTP status
+ * gives ERR_OK. ERR_UNAVAILABLE: there is no complete response. ERR_INVALID: a retry cannot help.
+ * ERR_CANCELLED: is_cancelled() returned true. */
 MUST_CHECK enum err_code http_client_send(struct http_client *h,
                                           const struct http_client_request *request,
                                           struct buf *out, long *status, struct err *e);
-/* After a success, and valid until the next request. "": the response has no such header. */
+/* Returns a header of the last successful response, or "" if it is absent. It is valid until the
+ * next request. */
 const char *http_client_header(const struct http_client *h, const char *name);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Merges AWS environment variables and profile files into an endpoint and a plan for getting
+ * credentials. */
 #include "s3/s3_config.h"
 
 #include <stdio.h>
@@ -30,16 +32,16 @@ struct loader {
     const struct s3_sources *sources;
     struct s3_config *out;
     bool has_own_file;
-    char name[S3_VALUE_SIZE]; /* of the profile or section that is being read */
-    bool was_found;           /* in any file */
+    char name[S3_VALUE_SIZE]; /* the profile or section being read */
+    bool was_found;           /* some file has that profile or section */
     bool has_keys_of_variables;
-    struct s3_profile profile; /* from all sources so far */
-    struct s3_profile found;   /* in the current source */
+    struct s3_profile profile; /* settings merged from all sources so far */
+    struct s3_profile found;   /* settings from the current source */
 };
 
 /* --- the sources --- */
 
-/* NULL: it is unset or empty. */
+/* Returns an environment variable, or NULL if it is unset or empty. */
 static const char *variable(const struct loader *l, const char *name)
 {
     const struct s3_sources *s = l->sources;
@@ -70,7 +72,8 @@ static void copy(char dst[S3_VALUE_SIZE], const char *value)
     memcpy(dst, value, strlen(value) + 1);
 }
 
-/* 'gives_keys': the source may say where the keys come from. */
+/* Adds the current source's settings to the profile, unless they are already set. Credential
+ * settings count only with 'gives_keys'. */
 static enum err_code merge(struct loader *l, const char *source, bool gives_keys, struct err *e)
 {
     bool takes_key = gives_keys && !has(l, S3_KEY_ID);
@@ -114,7 +117,8 @@ static enum err_code load_file(struct loader *l, const char *path, bool gives_ke
     return code == ERR_OK ? merge(l, path, gives_keys, e) : code;
 }
 
-/* A home directory that cannot be entered, as under systemd, counts as one without files. */
+/* Loads one of AWS's default files. An inaccessible home directory, as under systemd, counts as
+ * empty. */
 static enum err_code load_usual_file(struct loader *l, const char *variable_name,
                                      const char *name_in_home, struct err *e)
 {
@@ -130,8 +134,8 @@ static enum err_code load_usual_file(struct loader *l, const char *variable_name
     return code == ERR_NOT_FOUND ? ERR_OK : code;
 }
 
-/* Replaces l->profile. The variables, and the need to be in the caller's file, apply only to the
- * profile that the user has chosen. */
+/* Loads a section from all sources into l->profile. Only the user's chosen profile ('is_chosen')
+ * takes environment variables and must exist in the caller's file. */
 static enum err_code load_section(struct loader *l, const char *kind, const char *name,
                                   bool is_chosen, struct err *e)
 {
@@ -153,7 +157,7 @@ static enum err_code load_section(struct loader *l, const char *kind, const char
     return code == ERR_OK ? load_usual_file(l, "AWS_CONFIG_FILE", ".aws/config", e) : code;
 }
 
-/* --- the place --- */
+/* --- the endpoint and region --- */
 
 static enum err_code take_place(struct loader *l, struct err *e)
 {
@@ -182,8 +186,9 @@ static bool has_variable(const struct loader *l, enum s3_field field)
     return variable(l, variables[field][0]) != NULL || variable(l, variables[field][1]) != NULL;
 }
 
-/* AWS's tools prefer the section's endpoint to the profile's. By default we do not, because a node
- * whose data is at the profile's endpoint must not move to another store with an upgrade. */
+/* Applies a [services] section. AWS's tools prefer its endpoint to the profile's. By default we do
+ * not, because a node whose data is at the profile's endpoint must not move to another store with
+ * an upgrade. */
 static enum err_code take_services(struct loader *l, const char *name, char sts[S3_VALUE_SIZE],
                                    struct err *e)
 {
@@ -233,7 +238,7 @@ static enum err_code take_endpoints(struct loader *l, char sts[S3_VALUE_SIZE], s
     return ERR_OK;
 }
 
-/* --- the plan --- */
+/* --- the plan for getting credentials --- */
 
 static enum err_code plan_keys(struct loader *l, struct err *e)
 {
@@ -345,7 +350,7 @@ static enum err_code plan_web_identity(struct loader *l, struct err *e)
     return add_role(l, e);
 }
 
-/* These variables replace the settings of the profile one by one. */
+/* Lets each web identity variable override its setting in the profile. */
 static enum err_code take_identity_variables(struct loader *l, struct err *e)
 {
     static const struct {
@@ -387,7 +392,8 @@ static enum err_code plan_named_source(struct loader *l, struct err *e)
                          "AWS_SECRET_ACCESS_KEY");
 }
 
-/* For a profile that has no source_profile. ERR_NOT_FOUND: it says nothing about keys. */
+/* Plans the credentials of a profile without source_profile. Returns ERR_NOT_FOUND if it has no
+ * credential settings. */
 static enum err_code plan_profile(struct loader *l, struct err *e)
 {
     if (has(l, S3_KEY_ID)) {
@@ -419,7 +425,8 @@ static enum err_code plan_profile(struct loader *l, struct err *e)
     return ERR_NOT_FOUND;
 }
 
-/* No setting of the chosen profile says anything about keys. */
+/* Falls back to the container's or instance's credentials when the profile has no credential
+ * settings. */
 static enum err_code plan_machine(struct loader *l, struct err *e)
 {
     if (variable(l, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != NULL ||
@@ -437,7 +444,7 @@ static enum err_code plan_machine(struct loader *l, struct err *e)
         l->name);
 }
 
-/* Replaces l->profile with the source profiles, one after the other. */
+/* Builds the credential plan by following the source_profile chain, which overwrites l->profile. */
 static enum err_code make_plan(struct loader *l, struct err *e)
 {
     enum err_code code = ERR_OK;
@@ -467,10 +474,10 @@ static enum err_code make_plan(struct loader *l, struct err *e)
     return code == ERR_NOT_FOUND ? plan_machine(l, e) : code;
 }
 
-/* --- all of it --- */
+/* --- loading the whole configuration --- */
 
 /* Where AWS's tools would refuse the profile or assume its role, static keys still win by default.
- * An upgrade must not change who signs. */
+ * An upgrade must not change the identity that signs requests. */
 static enum err_code check_profile(struct loader *l, struct err *e)
 {
     struct s3_config *c = l->out;
@@ -491,7 +498,8 @@ static enum err_code check_profile(struct loader *l, struct err *e)
                        "AWS_PROFILE",
                        l->name);
     } else if (has(l, S3_ROLE_ARN) && l->sources->has_strict_profiles) {
-        /* As a source profile, even of itself, it has its keys again. */
+        /* Let the role win over the profile's own keys. They are loaded again if the profile is its
+         * own source_profile. */
         if (!l->has_keys_of_variables) {
             l->profile.values[S3_KEY_ID][0] = 0;
         }

@@ -32,19 +32,20 @@ struct s3_credentials;
 
 struct s3_sources {
     struct io *io;
-    const char *(*environment)(const char *name); /* NULL: there are no variables */
+    const char *(*environment)(const char *name); /* reads environment variables; may be NULL */
     const char *file;                             /* borrowed; NULL or "": none */
     bool allows_instance_role;
     bool has_strict_profiles;
-    /* Is called on the thread of a request. May be NULL. */
+    /* Receives warnings, on the thread that makes a request. May be NULL. */
     void (*warn)(void *context, const char *text);
     void *context;
-    struct s3_credentials *credentials; /* borrowed, to share keys; NULL: each store has its own */
+    /* Shared cache of temporary keys; borrowed; NULL: one per store. */
+    struct s3_credentials *credentials;
 };
 
 enum s3_key_source {
     S3_FROM_KEYS,
-    S3_FROM_WEB_IDENTITY, /* which is exchanged for the first role */
+    S3_FROM_WEB_IDENTITY, /* a token that STS exchanges for the first role's keys */
     S3_FROM_PROCESS,
     S3_FROM_CONTAINER,
     S3_FROM_INSTANCE,
@@ -53,18 +54,19 @@ enum s3_key_source {
 struct s3_role {
     char arn[S3_ROLE_VALUE_SIZE];
     char session_name[S3_ROLE_VALUE_SIZE];
-    char external_id[S3_ROLE_VALUE_SIZE]; /* this and the next may be empty */
+    char external_id[S3_ROLE_VALUE_SIZE]; /* may be empty, as may duration_s */
     char duration_s[S3_ROLE_VALUE_SIZE];
 };
 
 /* How to get keys. All its unused bytes are zero, so equal plans have equal bytes. */
 struct s3_plan {
     enum s3_key_source source;
-    struct s3_keys keys;                /* S3_FROM_KEYS */
-    char address[S3_VALUE_SIZE];        /* the process's command, or the URL of the metadata */
-    char token[S3_VALUE_SIZE];          /* of a container */
-    char token_file[S3_VALUE_SIZE];     /* of a container or a web identity */
-    struct s3_role roles[S3_ROLES_MAX]; /* are assumed from the last one down to roles[0] */
+    struct s3_keys keys;         /* the static keys, for S3_FROM_KEYS */
+    char address[S3_VALUE_SIZE]; /* the credential_process command, or the metadata service's URL */
+    char token[S3_VALUE_SIZE];   /* authorization token for a container's credential endpoint */
+    char token_file[S3_VALUE_SIZE]; /* file with the container's or web identity's token */
+    /* A chain of roles, assumed from the last down to roles[0]. */
+    struct s3_role roles[S3_ROLES_MAX];
     size_t role_count;
     char sts_endpoint[S3_VALUE_SIZE]; /* normalized, if there are roles */
     char region[S3_VALUE_SIZE];
@@ -74,13 +76,13 @@ struct s3_plan {
 struct s3_config {
     struct s3_place place;
     struct s3_plan plan;
-    char warning[ERR_TEXT_SIZE]; /* of a setting that has no effect; may be empty */
+    char warning[ERR_TEXT_SIZE]; /* names a setting that has no effect; may be empty */
 };
 
 /* The caller owns *out. ERR_PERMISSION: there are no credentials. ERR_INVALID: a source is
  * unreadable or wrong. */
 MUST_CHECK enum err_code s3_config_load(const struct s3_sources *sources, struct s3_config **out,
                                         struct err *e);
-void s3_config_close(struct s3_config *c); /* wipes it; NULL is fine */
+void s3_config_close(struct s3_config *c); /* wipes the secrets; accepts NULL */
 
 #endif

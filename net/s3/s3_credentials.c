@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A thread-safe cache of temporary S3 keys, which a background thread renews before they expire. */
 #include "s3/s3_credentials.h"
 
 #include <poll.h>
@@ -12,32 +13,34 @@
 #include "s3/s3_issuer.h"
 
 enum {
-    DUE_MS = 5 * 60 * 1000, /* before the expiry */
+    DUE_MS = 5 * 60 * 1000, /* renewal starts this long before the keys expire */
     SPENT_MS = 60 * 1000,
     PAUSE_MS_MIN = 250,
     PAUSE_MS_MAX = 8000,
     DISCARD_PAUSE_MS = 10 * 1000,
-    LOOK_MS = 5, /* how often a waiting request looks for the keys */
+    LOOK_MS = 5, /* polling interval of a request that waits for keys */
 };
 
 struct s3_credentials {
     struct s3_sources sources;
     atomic_bool is_closing;
-    pthread_mutex_t mutex; /* of the rest; never held during I/O */
+    pthread_mutex_t mutex; /* guards the fields below; never held during I/O */
     struct s3_plan plan;   /* does not change while 'is_fetching', so the thread reads it freely */
     pthread_t thread;
-    bool has_thread; /* that is not joined yet */
+    bool has_thread; /* 'thread' has yet to be joined */
     bool is_fetching;
 
     bool has_keys;
     struct s3_keys keys;
-    int64_t due_ms; /* both by the wall clock, which also runs while the machine sleeps */
+    /* When to renew. Like spent_ms it uses the wall clock, which also runs while the machine
+     * sleeps. */
+    int64_t due_ms;
     int64_t spent_ms;
-    uint64_t next_discard_ms; /* this and the next by the monotonic clock */
+    uint64_t next_discard_ms; /* on the monotonic clock, like next_fetch_ms */
     uint64_t next_fetch_ms;
 
-    uint64_t pause_ms;  /* after the last failure; 0: the last fetch has succeeded */
-    struct err failure; /* of the last fetch */
+    uint64_t pause_ms;  /* backoff after the last failure; 0: the last fetch succeeded */
+    struct err failure; /* the error of the last fetch */
     bool is_failure_news;
     uint64_t warning_hash;
 };
@@ -105,11 +108,11 @@ static void *fetch(void *context)
     return NULL;
 }
 
-/* The caller holds the lock, here and in look(). */
+/* Starts the renewal thread. The caller holds the mutex, here and in look(). */
 static void start_fetch(struct s3_credentials *c)
 {
     CHECK(!c->is_fetching);
-    if (c->has_thread) { /* it needs the lock no more */
+    if (c->has_thread) { /* joining cannot deadlock: the old thread is done with the mutex */
         (void)pthread_join(c->thread, NULL);
     }
     c->has_thread = pthread_create(&c->thread, NULL, fetch, c) == 0;
@@ -120,7 +123,8 @@ static void start_fetch(struct s3_credentials *c)
     }
 }
 
-/* False: the caller waits and looks again. One that has waited for a fetch takes its result. */
+/* Polls once for usable keys. Returns false if the caller should wait and poll again. A caller that
+ * has waited for a fetch gets its result, even a failure. */
 static bool look(struct s3_credentials *c, const struct s3_plan *plan, bool *has_waited,
                  struct s3_keys *out, struct err *e)
 {

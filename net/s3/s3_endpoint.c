@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates and normalizes S3 endpoint URLs, and chooses between path-style and virtual-hosted
+ * addressing. */
 #include "s3/s3_endpoint.h"
 
 #include "base/text/ascii.h"
@@ -13,7 +15,7 @@ static bool is_secure(const char *url)
     return strncmp(url, "https://", strlen("https://")) == 0;
 }
 
-/* 0: it is neither HTTP nor HTTPS. */
+/* Returns the length of a leading "http://" or "https://", or 0. */
 static size_t scheme_size(const char *url)
 {
     if (is_secure(url)) {
@@ -22,7 +24,8 @@ static size_t scheme_size(const char *url)
     return strncmp(url, "http://", strlen("http://")) == 0 ? strlen("http://") : 0;
 }
 
-/* libcurl or a proxy would resolve "." and "..", and the signature would not match. */
+/* Validates an endpoint's path. "." and ".." are rejected, because libcurl or a proxy would resolve
+ * them and break the signature. */
 static bool is_path(const char *path)
 {
     while (*path == '/') {
@@ -49,7 +52,7 @@ bool s3_endpoint_normalize(char *endpoint)
     if (!is_path(path)) {
         return false;
     }
-    /* A proxy may drop that port from the header that we sign. */
+    /* Remove the default port, because a proxy may drop it from the signed Host header. */
     const char *port = is_secure(endpoint) ? ":443" : ":80";
     if (size > strlen(port) && memcmp(path - strlen(port), port, strlen(port)) == 0) {
         memmove(path - strlen(port), path, strlen(path) + 1);
@@ -83,7 +86,8 @@ const char *s3_endpoint_domain(const char *region)
     return "amazonaws.com";
 }
 
-/* A certificate covers only one name before the endpoint's, so a dot is ruled out too. */
+/* Whether a bucket name can be a DNS label. Dots are excluded, because a wildcard certificate
+ * covers only one label. */
 static bool is_label(struct bytes bucket)
 {
     for (size_t i = 0; i < bucket.size; i++) {

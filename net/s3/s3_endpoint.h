@@ -6,9 +6,9 @@
 #include "s3/s3_profile.h"
 
 enum s3_addressing {
-    S3_ADDRESS_AUTO, /* the bucket is in the host at Amazon, and in the path elsewhere */
+    S3_ADDRESS_AUTO, /* virtual-hosted style for Amazon, and path style elsewhere */
     S3_ADDRESS_PATH,
-    S3_ADDRESS_VIRTUAL, /* in the host, if both the bucket and the host allow it */
+    S3_ADDRESS_VIRTUAL, /* the bucket is in the host name, if both names allow that */
 };
 
 struct s3_place {
@@ -17,10 +17,11 @@ struct s3_place {
     enum s3_addressing addressing;
 };
 
-/* Turns the text into "SCHEME://HOST[:PORT][/PATH]", without a final slash and without the scheme's
- * own port. False: it is no such URL of HTTP or HTTPS. */
+/* Normalizes a URL in place to "SCHEME://HOST[:PORT][/PATH]", without a final slash or default
+ * port. Returns false if it is not such an HTTP or HTTPS URL. */
 bool s3_endpoint_normalize(char *endpoint);
-/* For a URL that begins with a normalized endpoint and has no query. The path may be empty. */
+/* Splits a URL into its host and path, which may be empty. It must begin with a normalized endpoint
+ * and have no query. */
 void s3_endpoint_split(struct bytes url, struct bytes *host, struct bytes *path);
 /* The domain of Amazon's services in a region, such as "amazonaws.com". */
 const char *s3_endpoint_domain(const char *region);

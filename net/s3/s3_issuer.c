@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Fetches initial credentials from their source, and then assumes each role of the plan through
+ * STS. */
 #include "s3/s3_issuer.h"
 
 #include "base/mem.h"
@@ -25,9 +27,9 @@ struct issuer {
     const struct s3_plan *plan;
     const atomic_bool *stop;
     struct http_client *http;
-    struct s3_keys *keys; /* of the last step */
-    struct buf token;     /* that proves who asks, with a zero byte; may be empty */
-    struct buf headers;   /* this and the body are of the next request */
+    struct s3_keys *keys; /* the keys obtained by the previous step */
+    struct buf token;     /* authentication token, NUL-terminated; may be empty */
+    struct buf headers;   /* for the next request, like 'body' */
     struct buf body;
     struct buf answer;
     long status;
@@ -38,7 +40,8 @@ static bool is_stopped(const void *stop)
     return atomic_load((const atomic_bool *)stop);
 }
 
-/* Succeeds for the status 200. The caller sets the peer, the method and the URL. */
+/* Sends a request, and fails unless the status is 200. The caller sets the peer, the method and the
+ * URL. */
 static enum err_code ask(struct issuer *s, struct http_client_request request, struct err *e)
 {
     request.headers = buf_bytes(&s->headers);
@@ -75,7 +78,8 @@ static enum err_code take_keys(struct issuer *s, enum s3_keys_format format, str
     return code;
 }
 
-/* A line end would begin another header. */
+/* Stores a token. It must be one line of ASCII, because a line break would inject an HTTP
+ * header. */
 static enum err_code take_token(struct issuer *s, struct bytes text, struct err *e)
 {
     text = ascii_trim(text, ascii_is_space);
@@ -113,7 +117,8 @@ static void put_parameter(struct issuer *s, const char *name, const char *value)
     }
 }
 
-/* With a web identity's token if there is one, and else with the keys of the last step. */
+/* Assumes a role through STS, with the web identity token if there is one, and otherwise with the
+ * previous step's keys. */
 static enum err_code assume(struct issuer *s, const struct s3_role *role, struct err *e)
 {
     bool has_identity = s->token.size > 0;
@@ -147,7 +152,7 @@ static enum err_code assume(struct issuer *s, const struct s3_role *role, struct
     return code == ERR_OK ? ERR_OK : err_wrap(e, "assuming the role %.120s", role->arn);
 }
 
-/* --- the first keys --- */
+/* --- the initial credentials --- */
 
 static enum err_code run_process(struct issuer *s, struct err *e)
 {
@@ -192,7 +197,7 @@ static enum err_code ask_container(struct issuer *s, struct err *e)
     return code == ERR_OK ? ERR_OK : err_wrap(e, "getting the container's credentials");
 }
 
-/* The first request gets the token for the others. */
+/* Makes an IMDSv2 request. The first request gets the session token that later requests send. */
 static enum err_code ask_metadata(struct issuer *s, const char *path, struct bytes role,
                                   struct err *e)
 {
@@ -263,7 +268,8 @@ enum err_code s3_issuer_fetch(struct io *io, const struct s3_plan *plan, const a
     struct buf *const buffers[] = {&s.token, &s.headers, &s.body, &s.answer};
     struct err why;
     for (size_t i = 0; i < sizeof buffers / sizeof buffers[0]; i++) {
-        buf_reserve(buffers[i], ANSWER_SIZE_MAX); /* growing would leave copies behind */
+        /* Reallocation would leave unwiped copies of secrets. */
+        buf_reserve(buffers[i], ANSWER_SIZE_MAX);
     }
     enum err_code code = begin(&s, &why);
     for (size_t i = plan->role_count; i > 0 && code == ERR_OK; i--) {

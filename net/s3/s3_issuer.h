@@ -9,8 +9,9 @@
 
 #include "s3/s3_config.h"
 
-/* Makes one attempt, which ends soon after *stop is set. The keys have not expired.
- * ERR_UNAVAILABLE: a repeat may help. Otherwise ERR_PERMISSION, ERR_INVALID or ERR_CANCELLED. */
+/* Makes one attempt to get unexpired keys, and aborts soon after *stop is set. After
+ * ERR_UNAVAILABLE a retry may help. Other errors are ERR_PERMISSION, ERR_INVALID and
+ * ERR_CANCELLED. */
 MUST_CHECK enum err_code s3_issuer_fetch(struct io *io, const struct s3_plan *plan,
                                          const atomic_bool *stop, struct s3_keys *out,
                                          struct err *e);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses temporary AWS credentials from JSON and XML documents. */
 #include "s3/s3_keys.h"
 
 #include "base/secret.h"
@@ -6,7 +7,7 @@
 #include "base/text/json_reader.h"
 #include "s3/s3_reply.h"
 
-/* Empty: the object has no such member. */
+/* Returns the value of a JSON object's member, or an empty text if it is absent. */
 static struct bytes member_of(struct bytes object, const char *name)
 {
     for (struct json_members m = {.text = json_reader_trim(object)}; json_reader_next(&m);) {
@@ -17,7 +18,8 @@ static struct bytes member_of(struct bytes object, const char *name)
     return bytes_str("");
 }
 
-/* A value that is missing or null is empty. False: it is no text that fits. */
+/* Copies a named value of the document to 'dst'. A missing or null value is empty. Returns false if
+ * it is too long or not a string. */
 static bool read_value(struct bytes text, enum s3_keys_format format, const char *name,
                        char dst[S3_VALUE_SIZE])
 {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A parser for the INI-style credentials and config files of AWS. */
 #include "s3/s3_profile.h"
 
 #include "base/secret.h"
@@ -30,10 +31,10 @@ struct parser {
     const char *wanted;
     struct s3_profile *out;
     bool has_section;
-    bool is_wanted; /* the current section */
+    bool is_wanted; /* the current section is the requested profile */
     bool was_found;
-    bool is_nested;      /* after a setting without a value ... */
-    size_t outer_indent; /* ... with this indentation */
+    bool is_nested;      /* inside a nested block, which a setting without a value opens */
+    size_t outer_indent; /* indentation of the setting that opened the block */
     struct bytes outer_name;
 };
 
@@ -122,7 +123,7 @@ static enum err_code set_nested(struct parser *p, size_t field, struct bytes val
                : ERR_OK;
 }
 
-/* It serves the services that have none of their own. */
+/* Applies a top-level endpoint_url to S3 and STS, unless they have their own. */
 static enum err_code set_common_endpoint(struct parser *p, struct bytes value, struct err *e)
 {
     enum err_code code =
@@ -160,7 +161,7 @@ static enum err_code take_setting(struct parser *p, struct bytes line, size_t in
     if (field == S3_FIELD_COUNT || value.size == 0) {
         return ERR_OK;
     }
-    /* The quotes of a command are the shell's. */
+    /* credential_process keeps its quotes, which the shell interprets. */
     return field == S3_ENDPOINT ? set_common_endpoint(p, value, e)
                                 : set_field(p, field, field == S3_PROCESS ? written : value, e);
 }
@@ -185,7 +186,8 @@ static enum err_code take_lines(struct parser *p, struct bytes text, struct err 
     return p->was_found ? ERR_OK : err_set(e, ERR_NOT_FOUND, "it has no profile [%s]", p->wanted);
 }
 
-/* Keys and endpoints are ASCII, so other characters need no faithful conversion. */
+/* Converts UTF-16 to single bytes. Keys and endpoints are ASCII, so other characters may be
+ * lost. */
 static void narrow_utf16(struct bytes text, struct buf *out)
 {
     size_t low = text.data[0] == 0xff ? 0 : 1;

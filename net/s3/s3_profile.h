@@ -21,10 +21,10 @@ enum s3_field {
     S3_REGION,
     S3_ENDPOINT,
     S3_CA_BUNDLE,
-    S3_STS_ENDPOINT, /* from here on, a setting may be repeated, and the last one counts */
+    S3_STS_ENDPOINT, /* this and later settings may be repeated, and the last value wins */
     S3_ADDRESSING,
     S3_SERVICES,
-    S3_ROLE_ARN, /* from here on: ways to get temporary keys */
+    S3_ROLE_ARN, /* this and later settings are about temporary keys */
     S3_SESSION_NAME,
     S3_EXTERNAL_ID,
     S3_DURATION,

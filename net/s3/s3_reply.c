@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses the XML listings and error responses of S3 with Expat, classifies the errors, and redacts
+ * secrets from their messages. */
 #include "s3/s3_reply.h"
 
 #include <expat.h>
@@ -19,7 +21,7 @@ enum { MESSAGE_SIZE_MAX = 300, SECRET_PIECE_SIZE = 12, SECRET_WORD_SIZE = 6 };
 
 struct walk {
     XML_Parser parser;
-    size_t depth; /* 1: the root */
+    size_t depth; /* nesting depth; the root element is 1 */
     struct buf text;
     /* Called at the end of each element, with the text since the last tag. */
     void (*visit)(void *context, size_t depth, const char *name, struct bytes text);
@@ -47,7 +49,7 @@ static void on_end(void *data, const char *name)
     buf_reset(&w->text);
 }
 
-/* S3 declares no entities, so their expansion needs no limit. */
+/* Rejects any DOCTYPE, which rules out entity expansion attacks. S3 never sends one. */
 static void on_doctype(void *data, const char *name, const char *system_id, const char *public_id,
                        int has_subset)
 {
@@ -60,7 +62,8 @@ static void on_doctype(void *data, const char *name, const char *system_id, cons
 
 static bool walk_body(struct bytes body, struct walk w)
 {
-    body = ascii_trim(body, ascii_is_space); /* blanks keep the connection of a slow reply alive */
+    /* S3 pads a slow response with blanks as a keepalive. */
+    body = ascii_trim(body, ascii_is_space);
     w.parser = body.size > 0 && body.size <= INT_MAX ? XML_ParserCreate(NULL) : NULL;
     if (w.parser == NULL) {
         return false;
@@ -112,7 +115,7 @@ static bool take_character(struct bytes *text, const char *choices)
     return has;
 }
 
-/* What follows the seconds. Without an offset, the time is in UTC. */
+/* Skips fractional seconds and reads the zone offset. Without an offset, the time is in UTC. */
 static bool read_offset(struct bytes text, int64_t *offset_s)
 {
     uint64_t hours = 0;
@@ -126,7 +129,7 @@ static bool read_offset(struct bytes text, int64_t *offset_s)
             (take_character(&text, ":") && !digits_take(&text, 59, &minutes))) {
             return false;
         }
-        minutes += hours >= 100 ? hours % 100 : 0; /* "+0530" */
+        minutes += hours >= 100 ? hours % 100 : 0; /* an offset without a colon: "+0530" */
         hours /= hours >= 100 ? 100 : 1;
     }
     *offset_s = sign * (int64_t)((hours * 3600) + (minutes * 60));
@@ -160,9 +163,9 @@ struct page {
     struct object_listing *listing;
     struct buf key;
     struct object_entry entry;
-    unsigned fact_count; /* of the entry's size and time */
+    unsigned fact_count; /* how many of the entry's size and time have been parsed */
     struct buf token;
-    bool is_escaped; /* its keys have %XX */
+    bool is_escaped; /* the page's keys are URL-encoded */
     bool is_truncated;
     bool is_listing;
     bool is_bad;
@@ -187,7 +190,8 @@ static void add_entry(struct page *p, bool is_dir)
     p->fact_count = 0;
 }
 
-/* A zero byte would cut the name, which could then be one of ours. So it stays escaped. */
+/* Decodes an object key. %00 stays escaped, because a NUL would truncate the key, perhaps to the
+ * name of a Tidemark object. */
 static void put_key(struct page *p, struct bytes text)
 {
     for (size_t i = 0; i < text.size; i++) {
@@ -214,7 +218,8 @@ static void visit_entry_field(struct page *p, const char *name, struct bytes tex
     } else if (strcmp(name, "LastModified") == 0) {
         p->fact_count += s3_reply_time(text, &p->entry.time_s) ? 1 : 0;
     } else if (strcmp(name, "StorageClass") == 0) {
-        /* GLACIER_IR can be read at once. So can Google's ARCHIVE, but not that of others. */
+        /* GLACIER_IR is readable without a restore. ARCHIVE is readable at Google, but not at other
+         * providers. */
         p->entry.is_archived =
             ascii_is_word(text, "glacier") || ascii_is_word(text, "deep_archive");
         p->entry.may_be_archived =
@@ -229,7 +234,8 @@ static void visit_page(void *context, size_t depth, const char *name, struct byt
     if (depth == ENTRY_FIELD_DEPTH) {
         visit_entry_field(p, name, text);
     } else if (depth != FIELD_DEPTH) {
-        p->is_listing = strcmp(name, "ListBucketResult") == 0; /* the root ends last */
+        /* The root element is visited last, so its name decides. */
+        p->is_listing = strcmp(name, "ListBucketResult") == 0;
     } else if (strcmp(name, "Contents") == 0 || strcmp(name, "CommonPrefixes") == 0) {
         add_entry(p, strcmp(name, "Contents") != 0);
     } else if (strcmp(name, "IsTruncated") == 0) {
@@ -248,7 +254,8 @@ bool s3_reply_page(struct bytes body, struct bytes key_prefix, struct object_pag
     buf_reset(&p.key);
     bool ok = walk_body(body, (struct walk){.visit = visit_page, .context = &p}) && p.is_listing &&
               !p.is_bad;
-    /* A listing that ends early would make objects look missing. */
+    /* A truncated page must have a new continuation token. A listing that ends early would make
+     * objects look missing. */
     ok = ok && (!p.is_truncated ||
                 (p.token.size > 0 && !bytes_equal(buf_bytes(&p.token), buf_bytes(&page->token))));
     if (ok) {
@@ -294,9 +301,9 @@ static const struct {
     {"OperationAborted", ERR_UNAVAILABLE, "the store is busy with that object"},
 };
 
-/* What a server says of a refusal, in a form that is safe to print. */
+/* The fields of a server's error response, sanitized for printing. */
 struct statement {
-    char name[WORD_SIZE]; /* each is "" if it says nothing */
+    char name[WORD_SIZE]; /* the error code; this and the other fields are "" if absent */
     char region[WORD_SIZE];
     char request[WORD_SIZE];
     char message[MESSAGE_SIZE_MAX + sizeof "..."];
@@ -312,7 +319,8 @@ static bool contains(struct bytes text, struct bytes piece)
     return false;
 }
 
-/* A server may also have cut or escaped what it repeats. */
+/* Whether a word contains a piece of a secret. Pieces are matched because a server may echo a
+ * secret truncated or escaped. */
 static bool has_secret(const struct s3_refusal *r, struct bytes word)
 {
     for (size_t i = 0; i < S3_SECRETS_MAX; i++) {
@@ -341,7 +349,8 @@ static void keep_word(const struct s3_refusal *r, struct bytes text, char dst[WO
     }
 }
 
-/* One line of ASCII without double quotes, because a log puts it between them. */
+/* Stores the server's message with secrets redacted. It becomes one line of ASCII without double
+ * quotes, because the log quotes it. */
 static void keep_message(const struct s3_refusal *r, struct bytes text, struct statement *out)
 {
     size_t size = 0;
@@ -366,7 +375,7 @@ static void keep_message(const struct s3_refusal *r, struct bytes text, struct s
     out->message[size] = 0;
 }
 
-/* The result lives in 'scratch'. */
+/* Returns the text of an XML element, stored in 'scratch', or "" if it is absent. */
 static struct bytes text_of(struct bytes body, const char *name, struct buf *scratch)
 {
     buf_reset(scratch);
@@ -385,7 +394,8 @@ static void read_statement(const struct s3_refusal *r, struct statement *out)
     buf_deinit(&text);
 }
 
-/* 'details' is what the brackets begin with. The message comes last, where an error is cut. */
+/* Formats the error as "meaning (details...): message". The server's message comes last, because
+ * long errors are truncated. */
 static enum err_code report(const struct statement *s, enum err_code code, const char *meaning,
                             const char *details, struct err *e)
 {
@@ -412,7 +422,7 @@ static bool is_throttling(long status, const char *name)
 
 static bool is_outage(long status, const char *name)
 {
-    /* A request that takes long can fail after its status 200. */
+    /* A slow request can report an error in the body after sending the status 200. */
     return (status >= 500 && status != 501) || status == 408 || status < 300 ||
            is_throttling(status, name);
 }
@@ -465,7 +475,7 @@ enum err_code s3_reply_error(const struct s3_refusal *r, struct err *e)
     return report_status(&s, r->status, code, meaning, e);
 }
 
-/* Only "code" and "message" are taken from JSON, because other members may be keys. */
+/* Only "code" and "message" are taken from JSON, because other members may hold secret keys. */
 static void read_json_statement(const struct s3_refusal *r, struct statement *out)
 {
     struct buf text = {0};

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Computes the AWS Signature Version 4 headers of a request. */
 #include "s3/s3_signer.h"
 
 #include <stdio.h>
@@ -31,7 +32,7 @@ static const char *print_hex(struct secret_hash hash, char dst[HEX_SIZE])
     return dst;
 }
 
-/* "20130524T000000Z" */
+/* Formats a time like "20130524T000000Z". */
 static void print_time(int64_t time_s, char dst[UTC_TEXT_SIZE])
 {
     char text[UTC_TEXT_SIZE];

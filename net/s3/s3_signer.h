@@ -9,7 +9,7 @@
 struct s3_signed {
     const char *method;
     struct bytes host;  /* with its port, if the endpoint names one */
-    struct bytes path;  /* escaped */
+    struct bytes path;  /* already percent-encoded */
     struct bytes query; /* escaped NAME=VALUE pairs, sorted by name and joined by & */
     struct bytes body;
     int64_t time_s;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements the object store's operations (put, get, list, delete and multipart upload) as signed
+ * S3 requests. */
 #include "s3/s3_store.h"
 
 #include <inttypes.h>
@@ -21,36 +23,36 @@ enum {
     CONFIG_AGE_US = 10 * 1000 * 1000,
     STALL_MS = 30 * 1000,
     COMPLETION_STALL_MS = 120 * 1000,
-    REPLY_SIZE_MAX = 16 * LIMIT_MIB, /* of a body that is no object */
+    REPLY_SIZE_MAX = 16 * LIMIT_MIB, /* limit for a response body other than object data */
 };
 
 struct s3_store {
-    struct object_store store; /* first */
-    struct s3_sources sources; /* has credentials */
+    struct object_store store; /* must be the first member */
+    struct s3_sources sources; /* sources.credentials is always set */
     bool owns_credentials;
-    struct s3_config *config; /* NULL before the first good one */
+    struct s3_config *config; /* NULL until the first successful load */
     uint64_t config_us;
-    bool missed_keys;    /* the last look found no static keys, although 'config' has some */
-    struct s3_keys keys; /* of the last request */
+    bool missed_keys;    /* the last reload found no static keys, although 'config' has some */
+    struct s3_keys keys; /* the keys that signed the last request */
     struct http_client *http;
-    uint64_t pause_percent; /* drawn for each attempt, so that clients do not repeat in step */
+    uint64_t pause_percent; /* random backoff jitter, so that clients do not retry in lockstep */
 };
 
-/* One attempt. */
+/* The state of one attempt at an S3 request. */
 struct call {
     struct s3_store *store;
     const char *method;
     struct object_url url;
     struct buf query;
     struct bytes body;
-    struct object_range range; /* size 0: none */
+    struct object_range range; /* the byte range to read; size 0: no Range header */
     uint64_t stall_ms;
 
     long status;
     enum s3_cause cause;
-    struct buf *out; /* for the body of the response */
+    struct buf *out; /* receives the response body */
     size_t out_start;
-    struct buf reply; /* the default of 'out' */
+    struct buf reply; /* used as 'out' unless the caller gives a buffer */
 };
 
 /* --- one exchange --- */
@@ -71,8 +73,9 @@ static const char *header_of(const struct call *c, const char *name)
     return http_client_header(c->store->http, name);
 }
 
-/* A file may be in the middle of its renewal. So the old configuration stays if the new one is
- * wrong, and static keys give way to another source only at the second look. */
+/* Reloads a stale configuration. A file may be in the middle of being rewritten, so an invalid new
+ * configuration is ignored. Static keys are replaced by another source only if two reloads in a row
+ * lack them. */
 static enum err_code load_config(struct s3_store *s, struct err *e)
 {
     uint64_t now_us = io_monotonic_us(s->store.io);
@@ -97,8 +100,8 @@ static enum err_code load_config(struct s3_store *s, struct err *e)
     return ERR_OK;
 }
 
-/* A bucket with Object Lock takes no upload without this header. It stays empty where OpenSSL
- * forbids MD5. */
+/* Appends the Content-MD5 header, which a bucket with Object Lock requires. Appends nothing if
+ * OpenSSL forbids MD5. */
 static void put_checksum(struct bytes body, struct buf *out)
 {
     uint8_t digest[MD5_SIZE];
@@ -109,7 +112,7 @@ static void put_checksum(struct bytes body, struct buf *out)
     }
 }
 
-/* Sets 'address' to the HTTP URL with a zero byte, and 'lines' to the signed headers. */
+/* Sets 'address' to the NUL-terminated HTTP URL, and 'lines' to the signed headers. */
 static void address_call(const struct call *c, struct buf *address, struct buf *lines)
 {
     const struct s3_store *s = c->store;
@@ -182,7 +185,7 @@ static enum err_code send_call(struct call *c, struct err *e)
     return code != ERR_OK || c->status / 100 == 2 ? code : fail_refused(c, e);
 }
 
-/* Succeeds for the statuses 2xx. Only a failure changes *e. */
+/* Sends the request, and fails unless the status is 2xx. *e changes only on failure. */
 static enum err_code exchange(struct call *c, struct err *e)
 {
     struct s3_store *s = c->store;
@@ -218,7 +221,7 @@ static struct call call_of(struct object_store *store, const char *method, const
     return c;
 }
 
-/* In the order of their names. */
+/* Appends a query parameter. Add them sorted by name, as the signature requires. */
 static void add_parameter(struct call *c, const char *name, struct bytes value)
 {
     buf_printf(&c->query, "%s%s=", c->query.size > 0 ? "&" : "", name);
@@ -237,7 +240,7 @@ static enum err_code fail_reply(struct err *e)
     return err_set(e, ERR_INVALID, "the response is not that of an S3 server; check the endpoint");
 }
 
-/* Without a key, the request would address the bucket itself. */
+/* Like exchange(), but rejects an empty object key, which would address the bucket itself. */
 static enum err_code exchange_object(struct call *c, struct err *e)
 {
     return c->url.key.size > 0 ? exchange(c, e)
@@ -250,7 +253,7 @@ static enum err_code put(struct object_store *s, const char *url, struct bytes c
     struct call c = call_of(s, "PUT", url);
     c.body = content;
     enum err_code code = exchange_object(&c, e);
-    /* Any web server may answer with 200, but only a store gives a receipt. */
+    /* Require an ETag. Any web server may answer 200 without storing the object. */
     return end_call(&c, code == ERR_OK && header_of(&c, "etag")[0] == 0 ? fail_reply(e) : code);
 }
 
@@ -263,7 +266,8 @@ static bool take_number(struct bytes *text, const char *before, uint64_t *out)
     return digits_take(text, INT64_MAX, out);
 }
 
-/* Whether the body is the part of the range that exists. */
+/* Checks that the body is exactly the requested range, clipped to the object, and sets *total to
+ * the object's size. */
 static bool read_range(const struct call *c, uint64_t *total)
 {
     struct bytes text = bytes_str(header_of(c, "content-range"));
@@ -279,8 +283,8 @@ static bool read_range(const struct call *c, uint64_t *total)
            size == (*total - first < c->range.size ? *total - first : c->range.size);
 }
 
-/* Without the right to list the whole bucket, some stores deny the read of a missing object. The
- * object itself would be the first one that has its key as a prefix. */
+/* Whether a listing with the key as its prefix proves that the object is missing. Some stores
+ * answer "denied" for a missing object if the user may not list the whole bucket. */
 static bool is_unlisted(struct object_store *s, const char *url)
 {
     struct call c = call_of(s, "GET", url);
@@ -320,7 +324,7 @@ static enum err_code get(struct object_store *s, const char *url, struct object_
     return end_call(&c, c.status == 416 ? ERR_OK : code); /* the object ends before the range */
 }
 
-/* *is_read stays false if the response is no page. */
+/* Requests one page of a listing. *is_read stays false if the response cannot be parsed. */
 static enum err_code request_page(struct object_store *s, struct object_page *page, bool escapes,
                                   bool *is_read, struct err *e)
 {
@@ -343,7 +347,8 @@ static enum err_code request_page(struct object_store *s, struct object_page *pa
     return end_call(&c, code);
 }
 
-/* Stores differ in how they escape keys, so that is asked for only when it is needed. */
+/* Lists one page. URL-encoded keys are requested only if the plain page cannot be parsed, because
+ * stores differ in that encoding. */
 static enum err_code list(struct object_store *s, struct object_page *page, struct err *e)
 {
     bool is_read = false;

@@ -14,14 +14,15 @@
 #include "s3/s3_config.h"
 
 struct s3_stores {
-    struct object_stores stores; /* first */
+    struct object_stores stores; /* must be the first member */
     struct s3_sources sources;
-    const char *allowed; /* as in struct object_store */
+    const char *allowed; /* the permitted locations, as in struct object_store */
 };
 
-/* The caller owns the result, which has no patience yet. Makes no connection. Any thread. */
+/* Creates a store without connecting. The caller owns it, and sets its retry policy ('patience').
+ * Any thread may call this. */
 struct object_store *s3_store_open(const struct s3_sources *sources);
-/* The texts are borrowed. */
+/* Returns a factory for S3 stores. It borrows all strings. */
 struct s3_stores s3_stores_of(struct s3_sources sources, const char *allowed);
 
 #endif

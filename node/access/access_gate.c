@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Refuses clients while this node's copy of the cluster's users may be out of date. */
 #include "node/access/access_gate.h"
 
 #include "node/member/member.h"
@@ -16,7 +17,8 @@ enum err_code access_gate_judge(struct access_gate *g, const struct access_gate_
     g->caught_up = g->caught_up || f->caught_up;
     g->users_seen = g->users_seen || f->has_users;
     g->users_reported = g->users_reported && !g->caught_up;
-    /* At cluster version 1, a closed gate would keep out the upgrade that users need. */
+    /* Cluster version 1 has no users. Waiting for the first admin there would lock out the client
+     * that has to upgrade the cluster. */
     g->upgrade_first = g->caught_up && !f->supports_users;
     if (!g->caught_up && (access_gate_expects_users(g) || !f->joined_before)) {
         return err_set(e, ERR_UNAVAILABLE,

@@ -25,14 +25,16 @@ enum { ACCESS_STALE_MS_MAX = 8000 };
 
 struct member;
 
-/* Starts as zeros. */
+/* The state of the access gate. Initialize it with zeros. */
 struct access_gate {
-    /* Set by the owner. */
-    bool users_reported; /* by a peer, or by an earlier run of this node */
-    bool awaits_admin;   /* --admin-password-file */
+    /* The gate's owner sets users_reported and awaits_admin. */
+    /* A peer, or an earlier run of this node, has reported that the cluster has users. */
+    bool users_reported;
+    /* --admin-password-file was given, so the node is to create the first admin. */
+    bool awaits_admin;
 
-    bool caught_up;     /* since the start */
-    bool users_seen;    /* in the applied state, since the start */
+    bool caught_up;     /* the node has caught up with the cluster since it started */
+    bool users_seen;    /* the applied state has contained users since the node started */
     bool upgrade_first; /* the cluster version does not allow users yet */
 };
 
@@ -41,12 +43,12 @@ struct access_gate_facts {
     bool has_users;
     bool caught_up;
     bool joined_before;
-    bool supports_users; /* by its cluster version */
+    bool supports_users; /* the cluster version allows users */
     uint64_t age_ms;
 };
 
-/* The one call to make before a client's login or request is served. 'm' may be NULL.
- * ERR_UNAVAILABLE, with a message for the client. */
+/* Call this before serving a client's login or request. 'm' may be NULL. Returns ERR_UNAVAILABLE,
+ * with a message for the client, while the gate is closed. */
 MUST_CHECK enum err_code access_gate_check(struct access_gate *g, const struct member *m,
                                            bool stale, struct err *e);
 MUST_CHECK enum err_code access_gate_judge(struct access_gate *g, const struct access_gate_facts *f,

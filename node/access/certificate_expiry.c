@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Classifies the node's TLS certificates as valid, expiring or expired, and formats the warning. */
 #include "node/access/certificate_expiry.h"
 
 #include <stdio.h>

@@ -13,12 +13,12 @@ enum certificate_state { CERTIFICATE_VALID, CERTIFICATE_EXPIRING, CERTIFICATE_EX
 
 struct certificate_expiry {
     enum certificate_state state;
-    char text[200]; /* for people; "" if it is valid */
+    char text[200]; /* a message for the operator; "" if the certificate is valid */
 };
 
-const char *certificate_name(enum tls_certificate which); /* the label in metrics */
+const char *certificate_name(enum tls_certificate which); /* the certificate's label in metrics */
 enum certificate_state certificate_state_of(struct tls_validity v, int64_t now_s);
-/* Of the certificates that are not simply valid, the one that expires first. */
+/* Describes the earliest expiry among the certificates that have expired or expire soon. */
 struct certificate_expiry certificate_expiry_of(const struct tls_node_facts *facts, int64_t now_s);
 
 #endif

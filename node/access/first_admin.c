@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Proposes the command that creates the user "admin" or resets its password. */
 #include "node/access/first_admin.h"
 
 #include "base/mem.h"
@@ -6,11 +7,11 @@
 #include "tsdb/access/access_change.h"
 
 struct first_admin {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first field */
     const struct log *log;
     struct scram_verifier verifier;
     bool reset;
-    bool asked; /* the member has the request */
+    bool asked; /* 'request' is submitted and awaits its reply */
     bool done;
     bool warned;
 };

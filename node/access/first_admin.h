@@ -16,8 +16,8 @@ struct first_admin *first_admin_open(const struct log *log, const struct scram_v
                                      bool reset);
 void first_admin_close(struct first_admin *f, struct member *m); /* NULL is fine */
 
-/* Call it now and then, once the member has caught up. It proposes the change unless that is under
- * way, done or unnecessary. */
+/* Proposes creating or resetting the admin user, unless that is under way, done or unnecessary.
+ * Call it periodically once the member has caught up. */
 void first_admin_propose(struct first_admin *f, struct member *m);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Compares the HTTP Host header with the node's names, to prevent DNS rebinding. */
 #include "node/access/known_hosts.h"
 
 #include <stdio.h>
@@ -7,7 +8,7 @@
 
 #include "rpc/net_address.h"
 
-/* 'text' has 'size' bytes: a host, with or without a port. */
+/* Parses the 'size' bytes of 'text' as a host with an optional port, and drops a final dot. */
 static bool parse_host(const char *text, size_t size, struct net_address *out)
 {
     char address[LIMIT_ADDRESS_SIZE_MAX + sizeof ":0"];

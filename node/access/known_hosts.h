@@ -9,9 +9,10 @@
 
 #include "base/err.h"
 
-/* 'names' are the node's other names, separated by commas, each with or without a port; NULL: none.
- * 'host' is the header; NULL: there is none, so the client is not a browser. Ports, case and a
- * final dot do not count. ERR_PERMISSION, with a message for the client. */
+/* Checks that 'host', the Host header, names this node. A NULL 'host' means that the header is
+ * absent, so the client is not a browser. 'names' lists the node's other names, separated by
+ * commas, each with or without a port; it may be NULL. Ports, case and a final dot are ignored.
+ * Returns ERR_PERMISSION, with a message for the client, for an unknown host. */
 MUST_CHECK enum err_code known_hosts_check(const char *names, const char *host, struct err *e);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Checks a user's INSERT rights for the measurements of a line protocol request. */
 #include "node/access/line_rights.h"
 
 #include "proto/influx/line_protocol.h"
@@ -15,7 +16,8 @@ enum err_code line_rights_check(const struct access *a, struct actor actor, stru
     }
     struct line_reader reader;
     struct buf scratch = {0};
-    struct bytes allowed = none; /* the last measurement that passed, as written */
+    /* The last measurement that passed the check, as spelled in the input. */
+    struct bytes allowed = none;
     enum err_code code = ERR_OK;
     line_reader_init(&reader, text);
     while (code == ERR_OK && line_next(&reader)) {

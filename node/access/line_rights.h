@@ -10,7 +10,8 @@
 
 #include "tsdb/access/access.h"
 
-/* ERR_PERMISSION. It may read all of 'text', so keep it off the event loop. */
+/* Returns ERR_PERMISSION unless the actor may write every line of 'text'. It may read all of
+ * 'text', so keep it off the event loop. */
 MUST_CHECK enum err_code line_rights_check(const struct access *a, struct actor actor,
                                            struct bytes database, struct bytes text, struct err *e);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Verifies the logins of gRPC and HTTP requests. Passwords are hashed on a worker thread, and
+ * accepted ones are cached. */
 #include "node/access/login_checker.h"
 
 #include <stdio.h>
@@ -27,13 +29,14 @@ static const unsigned allowed[] = {
 
 /* A password that was accepted. */
 struct cached {
-    struct secret_hash digest;     /* of address, user and password */
-    struct secret_hash stored_key; /* of the verifier, which changes with the password */
-    uint64_t user;                 /* 0: the entry is free */
+    struct secret_hash digest; /* salted hash of client address, user name and password */
+    /* The SCRAM verifier's stored key, which changes with the password. */
+    struct secret_hash stored_key;
+    uint64_t user; /* the user's id; 0: the entry is free */
 };
 
 struct attempt {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first field */
     struct job job;
     enum state state;
     struct login_checker *checker;
@@ -47,8 +50,9 @@ struct attempt {
     size_t user_size, secret_size;
     uint8_t text[LOGIN_SECRET_SIZE_MAX]; /* the user name, then the secret */
 
-    /* From HASHING on. */
-    struct access *access; /* NULL: the node has no state now */
+    /* The following fields are valid from the state HASHING on. */
+    /* The users and their rights; NULL: the node has no replicated state now. */
+    struct access *access;
     struct scram_verifier verifier;
     struct actor actor;
     bool correct;
@@ -56,7 +60,7 @@ struct attempt {
 
 struct login_checker {
     struct login_checker_options options;
-    struct secret_hash salt; /* of the digests, so that they mean nothing outside this process */
+    struct secret_hash salt; /* salts the digests, so that they mean nothing outside this process */
     TAILQ_HEAD(, attempt) attempts; /* oldest first */
     size_t attempt_count;
     bool hashing;
@@ -101,7 +105,8 @@ static struct cached *set_of(struct login_checker *c, const struct secret_hash *
     return c->cache[bytes_get_u32(digest->bytes) % CACHE_SETS];
 }
 
-/* The user's id. 0: the password is not known to be correct. */
+/* Returns the user id that is cached for this login digest, or 0 if the password is not known to be
+ * correct. */
 static uint64_t find_cached(struct login_checker *c, const struct access *a,
                             const struct secret_hash *digest)
 {
@@ -276,7 +281,8 @@ static enum guard_verdict refuse_attempt(const struct guard_request *r, const st
     return refuse(t->checker, r, why, GUARD_UNAUTHENTICATED);
 }
 
-/* The attempt with this digest, or NULL. *count gets the number of attempts of the address. */
+/* Returns the login attempt with this digest, or NULL. Adds the number of attempts from 'address'
+ * to *count. */
 static const struct attempt *find_attempt(const struct login_checker *c,
                                           const struct login_address *address,
                                           const struct secret_hash *digest, size_t *count)
@@ -315,7 +321,8 @@ static enum guard_verdict check_password(struct login_checker *c, const struct a
     if (t != NULL && t->state <= HASHING) {
         return GUARD_WAIT;
     }
-    if (t != NULL) { /* if it was accepted, the password or token has been changed since */
+    /* The attempt has ended. If it was accepted, the password or token has changed since. */
+    if (t != NULL) {
         return refuse_attempt(r, t, why);
     }
     if (crowded || c->attempt_count >= LOGIN_ATTEMPTS_MAX) {
@@ -336,7 +343,7 @@ enum guard_verdict login_checker_ask(struct login_checker *c, const struct acces
     } else if (s.secret.size == SECRET_TOKEN_SIZE - 1 && access_login_token(a, s.secret, &actor)) {
         r->pass->actor = actor;
         if (*r->login == 0) {
-            *r->login = 2; /* that of a password is odd */
+            *r->login = 2; /* marks a login by token; a login by password stores an odd value */
         }
     } else {
         verdict = check_password(c, a, r, &s, why);
@@ -345,7 +352,7 @@ enum guard_verdict login_checker_ask(struct login_checker *c, const struct acces
     return verdict;
 }
 
-/* --- life --- */
+/* --- opening and closing --- */
 
 struct login_checker *login_checker_open(const struct login_checker_options *options)
 {

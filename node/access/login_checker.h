@@ -40,15 +40,15 @@ struct login_checker_options {
 };
 
 struct login_checker *login_checker_open(const struct login_checker_options *options);
-void login_checker_close(struct login_checker *c); /* no job may be out; NULL is fine */
+void login_checker_close(struct login_checker *c); /* no job may be in flight; accepts NULL */
 
-/* 'a' is the member's current state, and has users. GUARD_ADMIT sets r->pass->actor and *r->login.
- * A refusal is the same for a wrong password and an unknown user. With r->pass->batch, every refusal
- * that a retry may overcome is GUARD_UNAVAILABLE. So is every refusal of a well-formed login on a
- * node that is cut off. */
+/* Checks the credentials of a request. 'a' is the member's current access state, and must have
+ * users. GUARD_ADMIT sets r->pass->actor and *r->login. A refusal is the same for a wrong password
+ * and an unknown user. With r->pass->batch, every refusal that a retry may overcome is
+ * GUARD_UNAVAILABLE. So is every refusal of a well-formed login on a node that is cut off. */
 enum guard_verdict login_checker_ask(struct login_checker *c, const struct access *a,
                                      const struct guard_request *r, struct err *why);
-/* Call it a few times a second. */
+/* Advances the waiting login attempts. Call it a few times a second. */
 void login_checker_tick(struct login_checker *c);
 
 #endif

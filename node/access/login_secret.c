@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Extracts the credentials from a request's query parameters or Authorization header. */
 #include "node/access/login_secret.h"
 
 #include "base/secret.h"
@@ -9,7 +10,7 @@ static bool is_scheme(struct bytes word, const char *scheme)
     return ascii_is_word(word, scheme);
 }
 
-/* A user name has no colon, but a password may. */
+/* Splits USER:PASSWORD at the first colon, because only the password may contain one. */
 static bool split_pair(struct bytes pair, struct login_secret *out)
 {
     const uint8_t *colon = pair.size == 0 ? NULL : memchr(pair.data, ':', pair.size);

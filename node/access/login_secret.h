@@ -12,12 +12,12 @@
 
 #include "rpc/request_guard.h"
 
-enum { LOGIN_SECRET_SIZE_MAX = 1280 }; /* of the user name and the secret together */
+enum { LOGIN_SECRET_SIZE_MAX = 1280 }; /* bytes of the user name and the secret together */
 
 struct login_secret {
     struct bytes user;   /* empty with a bare token */
     struct bytes secret; /* a password or a token */
-    struct buf decoded;  /* owned; the others point into it or into the request */
+    struct buf decoded;  /* owned; 'user' and 'secret' point into this buffer or into the request */
 };
 
 /* ERR_NOT_FOUND: the request has no credentials. ERR_INVALID: they are malformed. No message quotes

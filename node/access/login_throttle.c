@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Counts failed logins per client address in a set-associative table, and computes how long each
+ * address must wait. */
 #include "node/access/login_throttle.h"
 
 #include <arpa/inet.h>
@@ -13,21 +15,22 @@
 enum {
     SETS = 512,
     WAYS = 8,
-    FAILURES_MAX = 30, /* remembered of one address */
+    FAILURES_MAX = 30, /* the most failures that are remembered for one address */
     BLOCK_MS_MAX = 60000,
 };
 
 struct record {
     struct login_address address;
     unsigned failures;
-    uint64_t counted_ms; /* failures are forgotten from here on */
-    uint64_t blocked_ms; /* until when */
+    uint64_t counted_ms; /* from this time on, one failure is forgotten every LOGIN_FORGET_MS */
+    uint64_t blocked_ms; /* the address is blocked until this time */
 };
 
 struct login_throttle {
     struct io *io;
     const struct log *log;
-    struct hash128 seed; /* keeps clients from choosing addresses of one set */
+    /* Hash seed, so that clients cannot choose addresses that collide in one set. */
+    struct hash128 seed;
     pthread_mutex_t mutex;
     uint64_t failure_count;
     struct record records[SETS][WAYS];
@@ -54,7 +57,8 @@ void login_throttle_close(struct login_throttle *t)
 
 struct login_address login_address_of(const char *peer)
 {
-    static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff}; /* IPv4 within IPv6 */
+    /* Prefix of an IPv4-mapped IPv6 address. */
+    static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
     struct login_address a = {0};
     char host[INET6_ADDRSTRLEN];
     bool v6 = peer[0] == '[';
@@ -81,7 +85,8 @@ static void forget_old_failures(struct record *r, uint64_t now_ms)
     }
 }
 
-/* The record of the address, or else the one that it may replace. */
+/* Returns the record of the address. If there is none, returns the record to evict: the one with
+ * the fewest failures in the set. */
 static struct record *find_record(struct login_throttle *t, const struct login_address *a,
                                   uint64_t now_ms)
 {

@@ -41,12 +41,15 @@ void login_throttle_close(struct login_throttle *t); /* NULL is fine */
 /* 'peer' is "10.0.0.1:51000" or "[::1]:51000" in all functions. The port does not count. */
 struct login_address login_address_of(const char *peer);
 
-/* 0: a password from this address may be checked now. Otherwise wait and ask again. */
+/* Returns how long to wait before asking again, or 0 if a password from this address may be checked
+ * now. */
 uint64_t login_throttle_wait_ms(struct login_throttle *t, const char *peer);
-/* 'interface' is "sql", "grpc" or "http". 'user' must be NULL unless that user exists, because an
- * unknown name may be a password that was typed into the wrong field. */
+/* Records and logs a failed login. 'interface' is "sql", "grpc" or "http". 'user' must be NULL
+ * unless that user exists, because an unknown name may be a password that was typed into the wrong
+ * field. */
 void login_throttle_failed(struct login_throttle *t, const char *peer, const char *interface,
                            const char *user);
-uint64_t login_throttle_failure_count(struct login_throttle *t); /* since the start */
+/* Failed logins since the node started. */
+uint64_t login_throttle_failure_count(struct login_throttle *t);
 
 #endif

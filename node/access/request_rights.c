@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Lists the rights that each gRPC method requires, and checks a request against its rule. */
 #include "node/access/request_rights.h"
 
 #include "proto/tidemark/v1/admin.fields.h"
@@ -14,7 +15,7 @@
     .table = PB_##message##_TABLE
 #define ADMIN_CHANGE(text) .need = NEED_ADMIN, .action = (text), .changes = true
 
-/* The busiest rows come first. */
+/* The most frequently called methods come first. */
 static const struct request_rule rules[] = {
     {DATA("Write"), ON_TABLE(ACCESS_INSERT, WRITE_REQUEST), .changes = true},
     {DATA("Scan"), ON_TABLE(ACCESS_SELECT, SCAN_REQUEST), .stale_field = PB_SCAN_REQUEST_STALE},

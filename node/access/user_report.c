@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds out whether the cluster has users before the node has caught up, from a marker file and
+ * from peers. */
 #include "node/access/user_report.h"
 
 #include "base/mem.h"
@@ -9,19 +11,19 @@
 enum { PEERS_MAX = 2 * LIMIT_NODES_MAX, ASK_PAUSE_MS = 250, ASK_LIMIT_MS = 2000 };
 
 struct user_report {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first field */
     struct io *io;
     const struct log *log;
     const char *dir;
     struct access_gate *gate;
 
     struct job job;
-    bool stored; /* or being stored */
+    bool stored; /* the marker file exists or is being written */
     struct err err;
 
-    uint64_t peers[PEERS_MAX]; /* a ring of those that were connected; 0: none */
+    uint64_t peers[PEERS_MAX]; /* ring buffer of the ids of peers that have connected; 0: unused */
     size_t added_count, asked_count;
-    bool asked; /* the member has the request */
+    bool asked; /* 'request' is submitted and awaits its reply */
     uint64_t next_ms;
 };
 

@@ -16,16 +16,19 @@
 
 struct user_report;
 
-/* Looks for the file, which blocks. Borrows 'dir' and 'gate'. A NULL 'dir' means no file. */
+/* Checks whether USER_REPORT_FILE exists, with blocking I/O. Borrows 'dir' and 'gate'. With a NULL
+ * 'dir', no file is used. */
 struct user_report *user_report_open(struct io *io, const struct log *log, const char *dir,
                                      struct access_gate *gate);
-void user_report_close(struct user_report *r, struct member *m); /* no job may be out */
+void user_report_close(struct user_report *r, struct member *m); /* no job may be in flight */
 
-/* The state has users: writes the file on the pool, unless it is there. */
+/* Call this when the state has users. Writes USER_REPORT_FILE on the worker pool, unless it
+ * exists. */
 void user_report_store(struct user_report *r, struct member *m);
 
 void user_report_add_peer(struct user_report *r, uint64_t peer_id);
-/* Call it now and then. It asks one peer, if the answer can still matter. */
+/* Asks one peer whether the cluster has users, if the answer can still matter. Call it
+ * periodically. */
 void user_report_ask_peers(struct user_report *r, struct member *m);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds one archive file piece by piece from this node's logs, and falls back to each peer in
+ * turn. */
 #include "node/archive/archive_copy.h"
 
 #include <inttypes.h>
@@ -8,7 +10,7 @@
 
 enum { RESPONSE_MS = 10000, SPAN_SIZE_MAX = 16 * LIMIT_MIB };
 
-/* How the copy from one node stands. */
+/* The status of the copy from the current source node. */
 enum step { GOES_ON, STORED, SOURCE_LACKS, SOURCE_FAILED, TARGET_FAILED, ABANDONED };
 
 struct archive_copy {
@@ -18,20 +20,22 @@ struct archive_copy {
     struct archive_header header;
     archive_copy_ended *ended;
 
-    size_t servers_tried; /* of the configuration */
-    bool all_lack;        /* every node that was tried lacks entries for good */
-    uint64_t peer_id;     /* the source; 0: this node */
-    uint64_t token;       /* of the request in flight; 0: none */
+    /* How many servers of the Raft configuration were considered as a source. */
+    size_t servers_tried;
+    bool all_lack;    /* every node that was tried permanently lacks some of the entries */
+    uint64_t peer_id; /* the node that the entries are read from; 0: this node */
+    uint64_t token;   /* identifies the peer request in flight; 0: none */
     uint64_t give_up_ms;
 
-    /* These belong to the job while it is in flight. */
+    /* The following fields belong to the job while it is in flight. */
     enum step step;
     struct err err;
-    uint64_t lost_place_id;      /* if that is why the target has failed */
+    /* The id of the archive directory, if the copy failed because it is gone. */
+    uint64_t lost_place_id;
     struct archive_draft *draft; /* NULL: nothing is written from this source yet */
     uint64_t index_next;
     uint32_t chain;
-    struct buf records; /* from the peer */
+    struct buf records; /* archive records received from the peer */
     struct wal_span span;
 };
 
@@ -125,7 +129,7 @@ static void work_find(struct job *job)
 
 static void done_write(struct job *job);
 
-/* Unless the step goes on, the job only discards the draft. */
+/* Submits the write job. Unless 'step' is GOES_ON, the job only discards the unfinished file. */
 static void submit_write(struct archive_copy *c, enum step step)
 {
     c->token = 0;

@@ -25,7 +25,8 @@ struct archive_copy;
 /* Called once, on the loop, unless the member ends first. It may close the copy. */
 typedef void archive_copy_ended(struct member *m, enum archive_outcome outcome, const char *why);
 
-/* The caller owns the result. The target's texts are borrowed until it is closed. */
+/* Starts copying the file that 'header' describes. The caller owns the result. The strings in
+ * 'target' are borrowed until the copy is closed. */
 struct archive_copy *archive_copy_start(struct member *m, const struct archive_target *target,
                                         const struct archive_header *header,
                                         archive_copy_ended *ended);
@@ -34,7 +35,8 @@ void archive_copy_response(struct archive_copy *c, uint64_t peer_id,
                            const Tidemark__Peer__V1__ArchiveResponse *response);
 /* After a failure: the archive_place_id() of the directory if that is gone, or else 0. */
 uint64_t archive_copy_lost_place(const struct archive_copy *c);
-/* After it has ended, or when no job of the member is in flight. NULL is fine. */
+/* Call this only after the copy has ended, or when no job of the member is in flight. Accepts
+ * NULL. */
 void archive_copy_close(struct archive_copy *c);
 
 #endif

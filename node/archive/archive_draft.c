@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes an archive file under a temporary name, then publishes it in the archive directory,
+ * uploads it or passes it to archive_command. */
 #include "node/archive/archive_draft.h"
 
 #include <inttypes.h>
@@ -28,10 +30,11 @@ struct archive_draft {
     char path[IO_PATH_MAX];
     struct file *file;
     uint64_t written;
-    bool direct;     /* writes bypass the page cache */
-    uint8_t *window; /* WRITE_SIZE bytes, for what follows 'written' */
+    bool direct; /* writes bypass the page cache */
+    /* Write buffer of WRITE_SIZE bytes, for the data from file offset 'written' on. */
+    uint8_t *window;
     size_t filled;
-    struct content_hash hash; /* of what is written, for a bucket */
+    struct content_hash hash; /* hash of the bytes written so far; only computed for an S3 upload */
 };
 
 static bool has_bucket(const struct archive_draft *d)
@@ -44,7 +47,8 @@ static bool has_dir(const struct archive_draft *d)
     return d->target.place.dir[0] != '\0' && !has_bucket(d);
 }
 
-/* A crash during a command leaves its file behind. */
+/* Deletes the files in the staging directory. A crash during archive_command leaves a file
+ * there. */
 static void empty_own_dir(struct io *io, const char *dir)
 {
     struct io_name *names = NULL;
@@ -127,7 +131,8 @@ enum err_code archive_draft_open(const struct archive_target *target,
         archive_draft_close(d);
         return code;
     }
-    /* A command or an upload reads the file at once, so then the cache is of use. */
+    /* archive_command or an upload reads the file back at once, so keep the page cache in those
+     * cases. */
     d->direct = target->command[0] == '\0' && !has_bucket(d) && file_set_direct(d->file, true);
     *out = d;
     return ERR_OK;
@@ -138,8 +143,9 @@ struct archive_range archive_draft_range(const struct archive_draft *d)
     return d->made;
 }
 
-/* The end of the file is not aligned. A file system may also demand a larger alignment than ours,
- * so a failed direct write is repeated through the cache. */
+/* Flushes the write buffer. The last piece of the file is not aligned, so it goes through the page
+ * cache. A failed direct write is repeated that way too, because a file system may demand a larger
+ * alignment than ours. */
 static enum err_code write_out(struct archive_draft *d, struct err *e)
 {
     struct bytes bytes = bytes_of(d->window, d->filled);
@@ -179,8 +185,9 @@ enum err_code archive_draft_add(struct archive_draft *d, const struct archive_re
     return code == ERR_OK ? add_bytes(d, record->payload, e) : code;
 }
 
-/* A former leader may have stored the file, or have begun to copy it. The header identifies the
- * whole content. */
+/* Checks that an existing file of this name is a copy of ours, which a former leader may have
+ * stored or begun to store. Comparing the headers is enough, because a header identifies the whole
+ * content. */
 static enum err_code check_replaceable(const struct archive_draft *d, struct err *e)
 {
     struct file *file = NULL;
@@ -257,7 +264,8 @@ void archive_draft_close(struct archive_draft *d)
         return;
     }
     if (d->file != NULL) {
-        file_forget(d->file, 0, d->written); /* nobody will read it soon */
+        /* Evict the file from the page cache, as nobody will read it soon. */
+        file_forget(d->file, 0, d->written);
         file_close(d->file);
         enum err_code code = io_unlink(d->target.place.io, d->draft_path, NULL);
         if (code == ERR_NOT_FOUND && !has_dir(d)) {

@@ -10,11 +10,12 @@
 #include "node/archive/archive_place.h"
 #include "proto/archive_file.h"
 
-/* Borrowed until the draft is closed. */
+/* Where archive files are stored. The pointers are borrowed until the draft is closed. */
 struct archive_target {
-    struct archive_place place; /* its 'dir' may be "": none */
-    const char *command;        /* "": none */
-    uint64_t node_id;           /* names the unfinished file, since nodes may share the directory */
+    struct archive_place place; /* the archive directory; place.dir is "" if there is none */
+    const char *command;        /* the shell command that stores a file; "": none */
+    /* Goes into the name of the unfinished file, since nodes may share the directory. */
+    uint64_t node_id;
 };
 
 struct archive_draft;
@@ -23,14 +24,14 @@ struct archive_draft;
 MUST_CHECK enum err_code archive_draft_open(const struct archive_target *target,
                                             const struct archive_header *header,
                                             struct archive_draft **out, struct err *e);
-/* The records so far. */
+/* Returns the range of the records added so far. */
 struct archive_range archive_draft_range(const struct archive_draft *d);
 MUST_CHECK enum err_code archive_draft_add(struct archive_draft *d,
                                            const struct archive_record *record, struct err *e);
 /* The draft must have the records that its header describes. An earlier copy of the same file is
  * replaced. ERR_EXISTS: the directory has another file of that name. */
 MUST_CHECK enum err_code archive_draft_store(struct archive_draft *d, struct err *e);
-/* Removes what was not stored. NULL is fine. */
+/* Frees the draft and deletes its file, unless the file was stored. Accepts NULL. */
 void archive_draft_close(struct archive_draft *d);
 
 /* Removes what a crash has left in DATA_DIR/archive-outgoing/. A draft that is open there fails. */

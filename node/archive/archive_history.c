@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds the tree of an archive's timelines from its file headers, and chooses the path that a
+ * restore follows. */
 #include "node/archive/archive_history.h"
 
 #include <inttypes.h>
@@ -61,7 +63,7 @@ static void add(struct archive_history *h, const struct archive_header *file)
 
 struct listing {
     struct archive_history *history;
-    struct archive_shelf dirs;  /* the shelf without its command */
+    struct archive_shelf dirs;  /* the archive locations without the restore command */
     struct archive_header read; /* the last header that was read */
 };
 
@@ -84,7 +86,8 @@ static void note_file(void *context, const struct archive_header *named)
     }
 }
 
-/* Looks for the first file of a timeline that was not listed, and then for those of its origins. */
+/* Fetches the first file of a timeline that no directory listing showed, and then does the same for
+ * its ancestors. */
 static enum err_code fetch(struct archive_history *h, uint32_t number, uint64_t cluster_id,
                            struct err *e)
 {
@@ -106,12 +109,12 @@ static enum err_code fetch(struct archive_history *h, uint32_t number, uint64_t 
     return ERR_OK;
 }
 
-/* --- judging a timeline --- */
+/* --- checking whether a timeline can be followed --- */
 
 enum verdict { FOLLOWS, BLOCKED, FOREIGN };
 
-/* The oldest known timeline among 't' and its origins. *broken is one of them that is not
- * continuous, or NULL. */
+/* Returns the oldest known timeline among 't' and its ancestors. Sets *broken to one of them whose
+ * archive does not begin with its first entry, or to NULL. */
 static const struct archive_timeline *root_of(const struct archive_history *h,
                                               const struct archive_timeline *t,
                                               const struct archive_timeline **broken)
@@ -125,7 +128,7 @@ static const struct archive_timeline *root_of(const struct archive_history *h,
         if (parent == NULL) {
             return t;
         }
-        t = parent; /* its number is lower */
+        t = parent; /* a parent has a lower number, so the loop ends */
     }
 }
 
@@ -188,7 +191,8 @@ static uint32_t latest_number(const struct archive_history *h)
     return number;
 }
 
-/* The only related timeline that fits, or else an unrelated one. NULL: as 'e' says. */
+/* Returns the only matching timeline that is related to the backup, or else a matching unrelated
+ * one. On failure, returns NULL and sets 'e'. */
 static const struct archive_timeline *pick(const struct archive_history *h, uint32_t number,
                                            uint64_t cluster_id, struct err *e)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Creates and checks the marker file that shows whether the archive directory has vanished or was
+ * replaced. */
 #include "node/archive/archive_place.h"
 
 #include <inttypes.h>
@@ -13,7 +15,7 @@
 enum { MARK_SIZE_MAX = 4096, LOSS_TAG_SIZE = 32 };
 
 struct mark {
-    struct object_store *store; /* NULL: it is a file */
+    struct object_store *store; /* NULL: the marker is a local file */
     char name[ARCHIVE_NAME_SIZE];
     char path[IO_PATH_MAX];
     char loss_tag[LOSS_TAG_SIZE];
@@ -84,7 +86,8 @@ static enum err_code read_mark(const struct archive_place *p, struct mark *mark,
                : code;
 }
 
-/* *has_seen: this node has seen a mark at that path. *is_same: it had the same content. */
+/* Compares the marker file with the copy in the data directory. *has_seen: this node has seen a
+ * marker at that path before. *is_same: the content is unchanged. */
 static enum err_code recall(const struct archive_place *p, const struct mark *mark, bool *has_seen,
                             bool *is_same, struct err *e)
 {
@@ -117,7 +120,8 @@ static enum err_code remember(const struct archive_place *p, const struct mark *
     return code;
 }
 
-/* Renews the time of the mark. This may fail, because an operator may own it. */
+/* Rewrites the marker file to update its modification time. Failure is ignored, because an operator
+ * may own the file. */
 static void refresh(const struct archive_place *p, const struct mark *mark)
 {
     const struct bytes text = buf_bytes(&mark->content);
@@ -166,7 +170,8 @@ static enum err_code write_file(const struct archive_place *p, const struct mark
     return code;
 }
 
-/* The mark appears whole, because an empty one would count as the operator's. */
+/* Creates the marker file atomically, because an empty marker would count as made by the
+ * operator. */
 static enum err_code make(const struct archive_place *p, struct mark *mark, struct err *e)
 {
     buf_printf(&mark->content, "%s", mark_text);
@@ -188,7 +193,7 @@ static enum err_code judge(const struct archive_place *p, const struct mark *mar
                            bool is_same, struct err *e)
 {
     if (p->leads && p->stored_count == 0) {
-        return ERR_OK; /* no file can have vanished */
+        return ERR_OK; /* nothing was archived yet, so no file can have vanished */
     }
     if (!mark->exists && (has_seen || p->is_missed)) {
         return err_set(

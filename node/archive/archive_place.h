@@ -24,33 +24,36 @@
 #include "base/log.h"
 #include "io/object_store.h"
 
-/* Everything is borrowed. */
+/* An archive directory and the context for checking it. All pointers are borrowed. */
 struct archive_place {
     struct io *io;
     const struct log *log; /* may be NULL */
     const char *data_dir;
     const char *dir;
     const struct object_stores *stores; /* NULL, unless 'dir' is a URL */
-    const atomic_bool *stop;            /* ends a request or a command; may be NULL */
+    const atomic_bool *stop; /* when set, aborts a store request or a shell command; may be NULL */
     uint64_t cluster_id;
     uint64_t node_id;
     uint64_t stored_count; /* files that the cluster has stored, here or elsewhere */
     bool leads;            /* the node leads, and its state is current */
-    bool is_missed;        /* by another node */
-    bool renews;           /* the check rewrites a mark in a bucket */
+    bool is_missed;        /* another node has reported the directory as lost */
+    bool renews;           /* the check also rewrites the marker object in an S3 bucket */
 };
 
-/* For a place that has stores. The store makes one attempt of each request, because the archiver
- * repeats and reports it. The caller owns it. */
+/* Opens the archive's object store. p->stores must be set. The store tries each request only once,
+ * because the archiver retries and reports failures. The caller owns the result. */
 struct object_store *archive_place_open_store(const struct archive_place *p);
 
-/* The hash64() of the mark's path, by which nodes name a place to each other. 0: there is none. */
+/* Returns the hash64() of the marker file's path, by which nodes identify an archive directory to
+ * each other. 0: there is no directory. */
 uint64_t archive_place_id(const struct archive_place *p);
-/* Remembers the mark. A leader makes and marks a directory that it has never used, and logs a
- * warning if the cluster's earlier files are not in it. ERR_STATE: the mark that this node has seen
- * is gone or replaced, or the mark is missing and another node has missed it. */
+/* Checks the archive directory's marker file and remembers it. A leader creates and marks a
+ * directory that it has never used, and logs a warning if the cluster's earlier files are not in
+ * it. ERR_STATE: the marker that this node has seen is gone or replaced, or the marker is missing
+ * and another node has reported its loss. */
 MUST_CHECK enum err_code archive_place_check(const struct archive_place *p, struct err *e);
-/* Syncs a local directory, unless its file system cannot, as some network file systems. */
+/* Syncs a local archive directory. It is no error if the file system does not support that, as some
+ * network file systems do not. */
 MUST_CHECK enum err_code archive_place_sync(const struct archive_place *p, struct err *e);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Replays archive files on top of a backup for a point-in-time restore, across timelines if
+ * needed. */
 #include "node/archive/archive_replay.h"
 
 #include <inttypes.h>
@@ -20,17 +22,19 @@ struct replay {
     struct archive_header wanted; /* cluster, timeline and number of the next file */
     char name[ARCHIVE_NAME_SIZE];
     uint64_t number_first;
-    uint64_t plain_last; /* of the backup's timeline, if it has cluster version 3; else 0 */
+    /* The number of the last file of the backup's timeline whose name has no cluster id. 0 if the
+     * backup is below cluster version 3. */
+    uint64_t plain_last;
     struct archive_history history;
-    size_t followed_count; /* of the history's way */
-    uint64_t index;        /* the history is known up to this entry ... */
-    uint32_t chain;        /* ... where it has this chain */
-    uint64_t time_us;      /* ... and this commit time */
-    uint64_t next_index;   /* of the first entry past the target; 0: none was read */
+    size_t followed_count; /* how many timelines of history.way have been entered */
+    uint64_t index;        /* the history is known up to this entry */
+    uint32_t chain;        /* the chained checksum at entry 'index' */
+    uint64_t time_us;      /* the commit time of entry 'index' */
+    uint64_t next_index;   /* the first entry past the target; 0: none was read */
     uint64_t next_time_us;
-    bool time_falls; /* a later entry has an earlier commit time than that one */
+    bool time_falls; /* a later entry has a commit time before next_time_us */
     bool reached;
-    bool state_failed; /* the error is not the file's */
+    bool state_failed; /* the error came from applying an entry, not from the file */
     struct archive_replay_progress progress;
 };
 
@@ -50,7 +54,7 @@ static const char *print_time(uint64_t time_us, char dst[ARCHIVE_REPLAY_TIME_SIZ
     return dst;
 }
 
-/* The timeline that is to be followed next; NULL: this is the last. */
+/* Returns the timeline to follow next, or NULL if the current one is the last. */
 static const struct archive_timeline *next_timeline(const struct replay *r)
 {
     return r->followed_count < r->history.way_count ? &r->history.way[r->followed_count] : NULL;
@@ -169,7 +173,8 @@ static enum err_code replay_copy(struct replay *r, struct file *file, struct err
     return code;
 }
 
-/* ERR_NOT_FOUND: no place has the file. */
+/* Replays the next file, trying each archive location in turn. ERR_NOT_FOUND: no location has the
+ * file. */
 static enum err_code replay_file(struct replay *r, struct err *e)
 {
     const struct archive_shelf *shelf = &r->options->shelf;
@@ -199,7 +204,8 @@ static enum err_code replay_file(struct replay *r, struct err *e)
     return worst;
 }
 
-/* The next file is missing, as 'e' describes. */
+/* Decides whether a missing next file is the regular end of the archive or an error. On entry, 'e'
+ * describes the missing file. */
 static enum err_code judge_end(struct replay *r, struct err *e)
 {
     const struct restore_target *t = &r->options->target;
@@ -253,7 +259,8 @@ static void note_progress(struct replay *r)
 static enum err_code replay_files(struct replay *r, struct err *e)
 {
     for (; !r->reached && !is_at_origin(r); r->wanted.range.number++) {
-        /* The file with the entry that raises the version is the last one with a plain name. */
+        /* File names include the cluster id after the file whose entry raises the cluster version
+         * to 3. */
         r->wanted.names_cluster = tsdb_cluster_version(r->db) >= CLUSTER_VERSION_3 &&
                                   r->wanted.range.number > r->plain_last;
         (void)archive_name(&r->wanted, r->name);
@@ -304,7 +311,8 @@ static enum err_code replay_timelines(struct replay *r, struct err *e)
     return code;
 }
 
-/* A file ends with each ACCEPT_CLOCK, so the headers show where the commit time falls. */
+/* Scans the headers of later files for a commit time that goes backwards. The headers suffice,
+ * because each ACCEPT_CLOCK command ends a file. */
 static void read_later_headers(struct replay *r)
 {
     struct archive_header named = r->wanted;

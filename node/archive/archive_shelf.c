@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds and opens archive files for a restore, in directories or through --restore-command. */
 #include "node/archive/archive_shelf.h"
 
 #include <stdio.h>
@@ -7,7 +8,8 @@
 #include "base/mem.h"
 #include "io/shell_command.h"
 
-/* A command cannot list the archive, so it is asked for a few names. */
+/* The restore command cannot list the archive, so it is probed with a limited number of file
+ * names. */
 enum { LATER_FILES_ASKED = 2, TIMELINES_ASKED_MAX = 1000 };
 
 size_t archive_shelf_places(const struct archive_shelf *s)
@@ -137,7 +139,8 @@ enum err_code archive_shelf_find_later(const struct archive_shelf *s,
                                        const struct archive_header *missing, uint64_t number_first,
                                        char name[ARCHIVE_NAME_SIZE], struct err *e)
 {
-    /* The first file of a gap may have been stored just as it was given up. */
+    /* A gap marker may have the number before the missing file, because the gap's first file may
+     * have been stored just as the archiver gave up on it. */
     uint64_t number = missing->range.number;
     struct later l = {missing, number > number_first ? number - 1 : number, name};
     name[0] = '\0';
@@ -149,7 +152,8 @@ enum err_code archive_shelf_find_later(const struct archive_shelf *s,
         named.range.number = n;
         bool has = false;
         code = ask_command(s, &named, &has, e);
-        /* The names may have changed between that file and the missing one. */
+        /* Try the other form of the name too. Names may have gained the cluster id between file n
+         * and the missing file. */
         if (code == ERR_OK && !has && (missing->names_cluster ? n < number : n > number)) {
             named.names_cluster = !named.names_cluster;
             code = ask_command(s, &named, &has, e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Locates the entries to archive in this node's logs, and serves them to a leader that lacks
+ * them. */
 #include "node/archive/archive_source.h"
 
 #include "node/member/member_internal.h"
@@ -28,7 +30,8 @@ enum err_code archive_source_find(struct storage *s, const struct wal_span_query
         holds(raft, raft_first)) {
         before_raft.index_last = raft_first - 1;
     }
-    /* At level 2 an entry is committed before it is synced. A power failure would take it back. */
+    /* At WAL level 2 an entry is committed before it is synced. Sync first, so that a power failure
+     * cannot lose an archived entry. */
     if (wal_index_durable(local) < before_raft.index_last && wal_sync(local, e) != ERR_OK) {
         return storage_fail(s, e);
     }

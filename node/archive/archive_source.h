@@ -13,8 +13,9 @@
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 #include "wal/wal_span.h"
 
-/* On LANE_LOG, for committed entries. Syncs them first if the local WAL has not yet. ERR_NOT_FOUND:
- * the first one is lost here. After a failed sync the storage is FAILED. */
+/* Locates committed entries in the logs. Runs on LANE_LOG. Syncs the local WAL first if the entries
+ * are not durable yet. ERR_NOT_FOUND: this node has lost the first entry. After a failed sync the
+ * storage is FAILED. */
 MUST_CHECK enum err_code archive_source_find(struct storage *s, const struct wal_span_query *query,
                                              struct wal_span *out, struct err *e);
 /* Whether an error of finding or reading means that the node will never have the entries. */
@@ -22,7 +23,7 @@ bool archive_source_lacks(enum err_code code);
 struct archive_record archive_source_record(const struct wal_span_entry *entry,
                                             struct bytes payload);
 
-/* Responds to a peer, now or later. */
+/* Handles a peer's request for entries to archive. The response may be sent later. */
 void archive_source_request(struct member *m, uint64_t peer_id,
                             const Tidemark__Peer__V1__ArchiveRequest *request);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Schedules the copying of due archive files, retries after failures, records each outcome in the
+ * log, and checks the archive directory periodically. */
 #include "node/archive/archiver.h"
 
 #include <inttypes.h>
@@ -13,37 +15,40 @@
 #include "tsdb/settings/settings.h"
 
 enum {
-    PAUSE_MS_MIN = 1000, /* before the same file is tried again; doubles with each failure */
+    PAUSE_MS_MIN = 1000, /* delay before the same file is tried again; doubles with each failure */
     PAUSE_MS_MAX = 30000,
     PLACE_CHECK_MS = 10 * 60 * 1000,
     PLACE_LOST_CHECK_MS = 2000,
-    PLACE_REPORTS_WAIT_MS = 5000, /* of a new leader, for the checks of the other members */
+    /* How long a new leader waits for the other members to check their archive directories. */
+    PLACE_REPORTS_WAIT_MS = 5000,
     PLACE_RENEWAL_MS = 60 * 60 * 1000,
-    BACKLOG_SHARE = 2, /* of archive_keep_size, from which the status reports the backlog */
+    BACKLOG_SHARE = 2, /* the status reports a backlog from archive_keep_size divided by this */
 };
 
 struct archiver {
-    char dir[IO_PATH_MAX];              /* "": none */
-    const struct object_stores *stores; /* NULL, unless that is a URL */
+    char dir[IO_PATH_MAX];              /* the archive directory or URL; "": none */
+    const struct object_stores *stores; /* NULL, unless 'dir' is a URL */
     bool commands_allowed;
     bool woken;
 
-    struct archive_copy *copy;    /* NULL: none is running */
-    struct archive_header header; /* of the file that is copied, or was tried last */
+    struct archive_copy *copy;    /* NULL: no copy is running */
+    struct archive_header header; /* describes the file that is being copied, or was tried last */
     char command[SETTING_VALUE_SIZE];
     uint64_t pause_ms;
     uint64_t retry_ms;
-    uint64_t proposed_index; /* of the last own command */
+    uint64_t proposed_index; /* log index of the last command that this archiver proposed */
 
-    uint64_t changed_number; /* the open file that was seen with changes ... */
-    uint64_t changed_ms;     /* ... first at this time */
+    /* Number of the open archive file that was last seen to contain changes. */
+    uint64_t changed_number;
+    uint64_t changed_ms; /* when file changed_number was first seen to contain changes */
     uint64_t gaps_logged;
-    uint64_t place_check_ms;     /* when the next is due; UINT64_MAX: one is running */
-    uint64_t place_renewal_ms;   /* when a mark in a bucket is rewritten next */
-    uint64_t place_stored_count; /* of the cluster, at the last check */
-    uint64_t place_term;         /* in which the last finished check began */
-    uint64_t place_lost_id;      /* not 0: the directory was lost at the last check ... */
-    struct err place_loss;       /* ... for this reason */
+    /* When the next check of the directory is due; UINT64_MAX: a check is running. */
+    uint64_t place_check_ms;
+    uint64_t place_renewal_ms;   /* when the marker object in an S3 bucket is rewritten next */
+    uint64_t place_stored_count; /* how many files the cluster had stored at the last check */
+    uint64_t place_term;         /* the Raft term in which the last finished check began */
+    uint64_t place_lost_id;      /* the directory's id if the last check found it lost, or else 0 */
+    struct err place_loss;       /* why the directory counts as lost */
 };
 
 struct archiver *archiver_open(const struct member_options *options)
@@ -75,7 +80,7 @@ struct archive_status archiver_status(const struct member *m)
 
 /* --- reporting --- */
 
-/* The start of the text that an event can hold. */
+/* Returns the longest valid UTF-8 prefix of 'text' that fits in an archive event. */
 static struct bytes fit_text(const char *text)
 {
     struct bytes all = bytes_str(text);
@@ -132,7 +137,8 @@ static void end_attempt(struct member *m, enum archive_outcome outcome, const ch
 
 /* --- the directory --- */
 
-/* NULL: that member is this node, or is not connected. */
+/* Returns the peer at 'position' in the configuration, or NULL if it is this node or is not
+ * connected. */
 static const struct peer *connected_member(const struct member *m, size_t position)
 {
     const struct peer *p = member_peer_find(m, m->configuration.servers[position].id);
@@ -200,7 +206,8 @@ struct place_job {
     struct err err;
 };
 
-/* The node reports other errors when it has a file to store. */
+/* Checks only whether the archive directory is lost. Other errors are reported when the node has a
+ * file to store. */
 static void work_place(struct job *job)
 {
     struct place_job *j = (struct place_job *)job;
@@ -224,8 +231,10 @@ static void done_place(struct job *job)
     mem_free(j);
 }
 
-/* A follower must have seen the mark, to miss it when it leads. It looks after each stored file,
- * because the leader may have made the mark for that file, and in each term for the new leader. */
+/* Starts a check of the archive directory if one is due. Followers check too: a node can notice the
+ * loss of the marker file as leader only if it has seen the marker before. A check follows each
+ * stored file, because the leader may have created the marker for that file. One also runs in each
+ * term, to report to the new leader. */
 static void check_place(struct member *m, const struct archive_status *s)
 {
     struct archiver *a = m->archiver;
@@ -302,8 +311,9 @@ static void store_next(struct member *m, const struct archive_status *s)
     a->copy = archive_copy_start(m, &target, &h, end_attempt);
 }
 
-/* Every node keeps the time, so that it does not start again with a new leader. While files are
- * pending, more of them would bring nothing into the archive. */
+/* Whether archive_timeout requires closing the open archive file. Every node tracks the timeout, so
+ * that a new leader does not restart it. While files are pending, closing another one would not
+ * archive anything sooner. */
 static bool is_switch_due(struct member *m, const struct archive_status *s)
 {
     struct archiver *a = m->archiver;
@@ -399,7 +409,7 @@ void archiver_message(const struct member *m, char *dst, size_t size)
     }
 }
 
-/* --- rules --- */
+/* --- restrictions that archiving imposes --- */
 
 static const struct control_era *current_era(const struct member *m)
 {
@@ -446,7 +456,7 @@ enum err_code archiver_allows_level(const struct member *m, unsigned level, stru
         return err_set(e, ERR_STATE,
                        "the archive needs the rows in the log; set archive_mode to off first");
     }
-    /* Entering Raft begins a new Raft log. */
+    /* Switching to WAL level 3 begins a new Raft log, which discards the earlier one. */
     if (s.on && level == WAL_LEVEL_BYRL && s.held_index < current_era(m)->index_first) {
         return err_set(e, ERR_UNAVAILABLE,
                        "the archive still needs the earlier Raft log; retry when 'tidemark status' "

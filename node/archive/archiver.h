@@ -32,21 +32,26 @@ void archiver_response(struct member *m, uint64_t peer_id,
 /* Adds what this node has found at the last check of its archive directory. */
 void archiver_put_progress(const struct member *m, Tidemark__Peer__V1__Progress *progress);
 
-/* As far as this node has applied the log; zeros while it has no state. */
+/* Returns the archive status as of this node's applied index, or zeros while the node has no
+ * state. */
 struct archive_status archiver_status(const struct member *m);
-/* The cluster's last attempt to store a file has failed, or this node misses its directory. */
+/* Whether the cluster's last attempt to store a file has failed, or this node finds its archive
+ * directory lost. */
 bool archiver_is_failing(const struct member *m);
-/* For the status: what is wrong with the archive. Leaves 'dst' as it is if nothing is. */
+/* Writes the archive's current problem to 'dst', for the node status. Leaves 'dst' unchanged if
+ * there is none. */
 void archiver_message(const struct member *m, char *dst, size_t size);
 
-/* --- rules --- */
+/* --- restrictions that archiving imposes --- */
 
-/* How far the local WAL, or the Raft log, may be truncated for all the archive cares. */
+/* Returns the index up to which the archive allows truncating the local WAL (if 'local') or the
+ * Raft log. */
 uint64_t archiver_truncation_max(const struct member *m, bool local);
 /* ERR_STATE: the command turns the archive on, and this node does not log rows. */
 MUST_CHECK enum err_code archiver_allows_command(const struct member *m,
                                                  const struct command *command, struct err *e);
-/* For a node without other members, once all its entries are applied. ERR_STATE: level 0.
+/* Checks that the archive allows a change of the WAL level. Call it on a node without other
+ * members, once all its entries are applied. ERR_STATE: archiving is impossible at level 0.
  * ERR_UNAVAILABLE: the change would discard a log that the archive still needs. */
 MUST_CHECK enum err_code archiver_allows_level(const struct member *m, unsigned level,
                                                struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Lists the files of a checkpoint for a backup, and reads them from the local disk or the object
+ * store. */
 #include "node/archive/backup_source.h"
 
 #include <string.h>
@@ -14,23 +16,25 @@
 #include "tsdb/tier_weaken.h"
 #include "tsdb/tsdb_install.h"
 
-/* A buffer of MEM_LARGE_SIZE would come from the system for each piece, with all its page faults. */
+/* Pieces stay below MEM_LARGE_SIZE. A buffer of that size would be allocated from the OS for each
+ * piece, and cause page faults each time. */
 enum { PIECE_SIZE = 2 * CONTENT_PIECE_SIZE, REQUEST_SIZE = 8 * LIMIT_MIB };
 
 struct backup_source {
     struct backup_source_options options;
-    struct arena arena; /* of the description and the locations */
+    struct arena arena; /* holds 'description' and 'locations' */
     Tidemark__V1__BackupDescription description;
-    struct cold_location *locations; /* for each file; 'object_size' is 0 if it has no objects */
+    /* One per file; 'object_size' is 0 if the file is not in the object store. */
+    struct cold_location *locations;
 
-    size_t position; /* of the file that is read */
+    size_t position; /* index of the current file in 'description' */
     uint64_t offset;
     bool is_open;
-    struct file *file;   /* NULL if it is open: it is read from the store */
-    bool was_from_store; /* the last read */
-    struct buf fetched;  /* the answer to the last request */
+    struct file *file;   /* NULL while is_open: the file is read from the object store */
+    bool was_from_store; /* the last read went to the object store */
+    struct buf fetched;  /* the data of the last response from the object store */
     size_t fetched_used;
-    bool verifies; /* it is read from its beginning */
+    bool verifies; /* the file is read from its beginning, so its hash is checked */
     struct content_hash hash;
 };
 
@@ -56,7 +60,8 @@ static size_t add_part(struct backup_source *s, const struct part_info *info)
     return s->description.n_files - 1;
 }
 
-/* The manifest lists a thawed part too. */
+/* Records the location of a cold part. A thawed part is also among the manifest's local parts, so
+ * it is not added twice. */
 static void add_cold_part(struct backup_source *s, const struct manifest *m,
                           const struct cold_entry *entry)
 {
@@ -191,7 +196,8 @@ static uint64_t lower(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-/* The rest of the file, or of the object that has the offset. */
+/* Returns the bytes from the current offset to the end of the file, or to the end of the current
+ * object of a cold part. */
 static uint64_t size_ahead(const struct backup_source *s)
 {
     uint64_t left = s->description.files[s->position]->size - s->offset;
@@ -215,7 +221,8 @@ static enum err_code open_file(struct backup_source *s, struct err *e)
     return s->is_open ? ERR_OK : code;
 }
 
-/* A request holds whole pieces, because neither crosses the end of an object. */
+/* Reads a piece from the object store. A piece never spans two requests, because neither pieces nor
+ * requests cross the end of an object. */
 static enum err_code read_from_store(struct backup_source *s, uint8_t *dst, size_t size,
                                      struct err *e)
 {

@@ -15,12 +15,13 @@
 
 struct backup_source;
 
-/* The pointers are borrowed until the close. */
+/* The pointers are borrowed until backup_source_close(). */
 struct backup_source_options {
     struct io *io;
-    const char *dir; /* of the manifest and the parts */
+    const char *dir; /* the directory that holds the manifest and the parts */
     struct member_checkpoint_held held;
-    struct cold_place place; /* its store is NULL if the node has none */
+    /* Where cold parts are stored; place.store is NULL if the node has no object store. */
+    struct cold_place place;
     unsigned tier_weaken;
 };
 
@@ -32,18 +33,21 @@ Tidemark__V1__BackupDescription *backup_source_description(struct backup_source 
 
 /* Chooses a file by its position in the description, and an offset below its size. No I/O. */
 void backup_source_seek(struct backup_source *s, size_t file, uint64_t offset);
-/* Whether reading that file may wait for the store. */
+/* Whether reading the current file may wait for the object store. */
 bool backup_source_may_wait(const struct backup_source *s);
-/* The key of its objects, if the last read went to the store. Otherwise NULL. Borrowed. */
+/* Returns the object key of the current file if the last read went to the object store, or else
+ * NULL. The result is borrowed. */
 const struct cold_key *backup_source_key(const struct backup_source *s);
-/* The size of its next piece; 0 at its end. */
+/* Returns the size of the current file's next piece in bytes, or 0 at the end of the file. */
 size_t backup_source_next_size(const struct backup_source *s);
-/* Fills 'dst' with that piece. ERR_UNAVAILABLE, ERR_CANCELLED: the store has failed, and the call
- * can be repeated. ERR_NOT_FOUND: the checkpoint was removed. Other errors mean damage. */
+/* Reads the next backup_source_next_size() bytes into 'dst'. ERR_UNAVAILABLE, ERR_CANCELLED: the
+ * store has failed, and the call can be repeated. ERR_NOT_FOUND: the checkpoint was removed. Other
+ * errors mean damage. */
 MUST_CHECK enum err_code backup_source_read(struct backup_source *s, uint8_t *dst, struct err *e);
-/* After damage in a read from the store: downloads the part again, because its bytes may have
- * changed in transit (rule O14). ERR_CORRUPT: the objects are damaged, and 'e' stays as it is.
- * Otherwise ERR_UNAVAILABLE or ERR_CANCELLED, and the file must be read from its beginning. */
+/* Call this after a read from the object store returned corrupt data. It downloads the part again,
+ * because its bytes may have changed in transit (rule O14). ERR_CORRUPT: the objects are damaged,
+ * and 'e' stays as it is. Otherwise ERR_UNAVAILABLE or ERR_CANCELLED, and the file must be read
+ * from its beginning. */
 MUST_CHECK enum err_code backup_source_confirm_damage(struct backup_source *s, struct err *e);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Restores a backup by running a strict salvage on it, optionally replays the archive, and writes
+ * the report. */
 #include "node/archive/restore.h"
 
 #include <inttypes.h>
@@ -31,7 +33,7 @@ static enum err_code describe(const struct salvage_options *o,
 struct replay {
     struct archive_replay_options options;
     struct archive_replay_progress done;
-    uint64_t cluster_id; /* whose state the result has */
+    uint64_t cluster_id; /* the cluster whose state was restored */
     struct buf *text;
     bool failed;
 };

@@ -8,9 +8,9 @@
 #include "node/archive/archive_replay.h"
 #include "node/disk/salvage.h"
 
-/* Sets 'until', 'strict', 'timeline' and 'cluster_id' from the backup. 'text' gets the report.
- * ERR_NOT_FOUND: 'from' has no complete backup. ERR_CORRUPT names a file of the backup.
- * ERR_UNSUPPORTED: a newer program made it. ERR_EXISTS: 'to' is not empty.
+/* Runs the restore. The options 'until', 'strict', 'timeline' and 'cluster_id' are set from the
+ * backup. 'text' gets the report. ERR_NOT_FOUND: 'from' has no complete backup. ERR_CORRUPT names a
+ * file of the backup. ERR_UNSUPPORTED: a newer program made it. ERR_EXISTS: 'to' is not empty.
  * 'archive' may be NULL or have no places. Otherwise the errors of archive_replay() apply too. */
 MUST_CHECK enum err_code restore_run(const struct salvage_options *options,
                                      const struct archive_replay_options *archive, struct buf *text,

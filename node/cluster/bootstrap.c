@@ -19,37 +19,38 @@ static const unsigned allowed[] = {
     [SETTLED] = 0,
 };
 
-/* What a listed peer said to the question that is open. */
+/* A listed peer's response to our outstanding request. */
 enum said { NOTHING, EMPTY, DIFFERS, STRANGER, HOLDS_NOTHING };
 
 struct peer_state {
     bool connected;
-    uint64_t question; /* open to it; 0: none */
+    uint64_t question; /* id of the outstanding request to this peer; 0: none */
     uint64_t asked_ms;
     enum said said;
-    struct bootstrap_member who;  /* EMPTY, STRANGER */
-    struct bootstrap_peers peers; /* DIFFERS */
-    uint64_t cluster_id;          /* HOLDS_NOTHING */
+    struct bootstrap_member who;  /* the responder's identity, if 'said' is EMPTY or STRANGER */
+    struct bootstrap_peers peers; /* the responder's peer list, if 'said' is DIFFERS */
+    uint64_t cluster_id;          /* the responder's cluster, if 'said' is HOLDS_NOTHING */
 };
 
 struct bootstrap {
     enum state state;
     struct bootstrap_member self;
-    struct bootstrap_peers peers; /* at least our own address */
-    size_t own_at;                /* in peers */
+    struct bootstrap_peers peers; /* always includes our own address */
+    size_t own_at;                /* index of our own address in 'peers' */
     struct peer_state others[LIMIT_NODES_MAX];
 
-    uint64_t cluster_id; /* DECIDED, SETTLED */
+    uint64_t cluster_id; /* valid in the states DECIDED and SETTLED */
     bool holds_entries;
-    struct buf record; /* encoded; may be empty */
+    struct buf record; /* the encoded bootstrap_record; may be empty */
 
-    char text[BOOTSTRAP_TEXT_SIZE]; /* ASKING: for whom it waits */
+    /* In the state ASKING: names the peers that the node waits for. */
+    char text[BOOTSTRAP_TEXT_SIZE];
 
-    /* What the actions of the last step point to. */
+    /* Storage for the data that the actions of the last step point to. */
     struct bootstrap_question questions_out[LIMIT_NODES_MAX];
     struct bootstrap_answer answer_out;
     struct bootstrap_record record_out;
-    struct buf record_bytes; /* behind record_out */
+    struct buf record_bytes; /* the bytes that record_out points into */
 };
 
 static void check_invariants(const struct bootstrap *f)
@@ -121,7 +122,7 @@ static bool peers_equal(const struct bootstrap_peers *a, const struct bootstrap_
     return a->count == b->count;
 }
 
-/* Where an address stands; peers->count: nowhere. */
+/* Returns the index of 'address' in the list, or peers->count if it is absent. */
 static size_t peers_find(const struct bootstrap_peers *peers, const char *address)
 {
     size_t at = 0;
@@ -143,7 +144,7 @@ static bool peers_sorted(const struct bootstrap_peers *peers)
 
 /* --- text --- */
 
-/* Cut, never overrun. */
+/* Appends formatted text, truncated to the size of the buffer. */
 static void add_text(char text[BOOTSTRAP_TEXT_SIZE], const char *format, ...) ERR_FORMAT(2, 3);
 static void add_text(char text[BOOTSTRAP_TEXT_SIZE], const char *format, ...)
 {
@@ -161,7 +162,8 @@ static void add_list(char text[BOOTSTRAP_TEXT_SIZE], const struct bootstrap_peer
     }
 }
 
-/* A fault that someone has to mend comes before what only takes time. */
+/* Describes a misconfiguration that the operator must fix. Such a message takes precedence over one
+ * about waiting for peers. */
 static bool describe_fault(const struct bootstrap *f, char text[BOOTSTRAP_TEXT_SIZE])
 {
     for (size_t i = 0; i < f->peers.count; i++) {
@@ -258,7 +260,8 @@ static bool is_due(const struct bootstrap *f, const struct peer_state *peer, uin
     return peer->connected && (peer->question == 0 || now_ms - peer->asked_ms >= interval);
 }
 
-/* Each peer is asked by a number of its own, the same until the question is void. */
+/* Sends a request to each peer that is due. Each peer gets its own request id, which is reused
+ * until the request is voided. */
 static void ask_who_is_due(struct bootstrap *f, const struct bootstrap_event *event,
                            struct bootstrap_actions *actions)
 {
@@ -281,7 +284,7 @@ static void ask_who_is_due(struct bootstrap *f, const struct bootstrap_event *ev
     }
 }
 
-/* What it said counts no more, nor what it says to the question that was open. */
+/* Discards the peer's response, and any later response to the outstanding request. */
 static void void_question(struct peer_state *peer)
 {
     peer->question = 0;
@@ -326,9 +329,9 @@ static void answer_question(struct bootstrap *f, const struct bootstrap_event *e
     add_action(actions, BOOTSTRAP_REPLY)->answer = a;
 }
 
-/* --- what was answered --- */
+/* --- handling responses --- */
 
-/* A cluster is there. */
+/* Handles a response that reports an existing cluster. */
 static void take_cluster(struct bootstrap *f, const struct bootstrap_answer *a, size_t at,
                          struct bootstrap_actions *actions)
 {
@@ -338,7 +341,7 @@ static void take_cluster(struct bootstrap *f, const struct bootstrap_answer *a, 
         buf_put_bytes(&f->record_bytes, a->record);
         if (bootstrap_record_decode(buf_bytes(&f->record_bytes), r, NULL) != ERR_OK ||
             r->cluster_id != a->cluster_id) {
-            return; /* damaged or mixed up: another peer, or its next answer, tells */
+            return; /* the record is corrupt or of another cluster; wait for another response */
         }
         for (size_t i = 0; i < r->count; i++) {
             if (r->members[i].directory_id == f->self.directory_id) {
@@ -381,7 +384,7 @@ static void take_answer(struct bootstrap *f, const struct bootstrap_answer *a,
     }
     if (a->question == 0 || at == f->peers.count ||
         a->answerer.directory_id == f->self.directory_id) {
-        return; /* to a question that is not open */
+        return; /* the response matches no outstanding request */
     }
     if (a->empty) {
         take_empty(f, at, a);
@@ -390,9 +393,10 @@ static void take_answer(struct bootstrap *f, const struct bootstrap_answer *a,
     }
 }
 
-/* --- founding --- */
+/* --- creating the cluster --- */
 
-/* Two nodes that can't be told apart by name, or that are one directory. */
+/* Returns true, with a message in 'text', if two listed nodes have the same name or the same node
+ * id. */
 static bool describe_twins(const struct bootstrap *f, char text[BOOTSTRAP_TEXT_SIZE])
 {
     for (size_t i = 0; i < f->peers.count; i++) {
@@ -413,8 +417,8 @@ static bool describe_twins(const struct bootstrap *f, char text[BOOTSTRAP_TEXT_S
     return false;
 }
 
-/* Only the first of the list, and only when every other one said "empty" to the
- * question that is open. False: 'text' may say why not. */
+/* Whether this node may create the cluster. It must be first in the peer list, and every other peer
+ * must have responded "empty" to the outstanding request. On false, 'text' may give the reason. */
 static bool may_found(const struct bootstrap *f, char text[BOOTSTRAP_TEXT_SIZE])
 {
     if (f->own_at != 0 || count_said(f, EMPTY) != f->peers.count - 1) {
@@ -458,7 +462,7 @@ static void found_or_wait(struct bootstrap *f, const struct bootstrap_event *eve
     }
 }
 
-/* --- life --- */
+/* --- public interface --- */
 
 enum err_code bootstrap_open(const struct bootstrap_options *options, struct bootstrap **out,
                              struct err *e)

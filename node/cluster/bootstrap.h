@@ -31,13 +31,14 @@
 
 enum {
     BOOTSTRAP_ASK_INTERVAL_MS = 200,
-    /* The founder asks again who said "empty": rarely, because it voids the other's questions. */
+    /* How often the first node repeats its request to a peer that responded "empty". The interval
+     * is long, because each request voids that peer's own requests. */
     BOOTSTRAP_ASK_AGAIN_MS = 2000,
     BOOTSTRAP_TEXT_SIZE = 512,
     BOOTSTRAP_RECORD_SIZE_MAX = 8 * LIMIT_KIB,
 };
 
-/* A directory as it names itself. */
+/* A node's identity and addresses, as the node itself reports them. */
 struct bootstrap_member {
     uint64_t directory_id;
     char name[LIMIT_NAME_SIZE_MAX + 1];
@@ -45,14 +46,14 @@ struct bootstrap_member {
     char client_address[LIMIT_ADDRESS_SIZE_MAX + 1];
 };
 
-/* Sorted bytewise, without duplicates, our own among them. */
+/* The peer addresses, including our own, sorted bytewise and without duplicates. */
 struct bootstrap_peers {
-    size_t count; /* 0 and 1: this node founds alone */
+    size_t count; /* 0 or 1: this node bootstraps a cluster by itself */
     char items[LIMIT_NODES_MAX][LIMIT_ADDRESS_SIZE_MAX + 1];
 };
 
-/* What entry 1 was made from; kept in hard state (hard_state.founding, encoded
- * by bootstrap_wire.h) and given to the peers it names. */
+/* The initial members, from which log entry 1 was made. The record is kept in hard_state.founding,
+ * encoded by bootstrap_wire.h, and is sent to the peers that it names. */
 struct bootstrap_record {
     uint64_t cluster_id;
     size_t count;
@@ -63,11 +64,10 @@ struct bootstrap_record {
 struct bootstrap_options {
     struct bootstrap_member self;
     const struct bootstrap_peers *peers;
-    uint64_t cluster_id; /* of hard state; 0: the directory is empty */
-    bool
-        holds_entries; /* the log or a checkpoint holds the cluster's first entry, or what came of it */
+    uint64_t cluster_id; /* from the hard state; 0: the data directory is empty */
+    bool holds_entries;  /* the log holds the cluster's first entry, or a checkpoint covers it */
     struct bytes record; /* hard_state.founding; may be empty */
-    uint64_t random;     /* fresh; never 0 */
+    uint64_t random;     /* a fresh random number; never 0 */
 };
 
 struct bootstrap_question {
@@ -79,54 +79,62 @@ struct bootstrap_question {
 struct bootstrap_answer {
     uint64_t question;
     struct bootstrap_member answerer;
-    bool empty;          /* no cluster here, counted for this question */
-    bool peers_differ;   /* empty too, but with another list of peers: 'peers' */
-    uint64_t cluster_id; /* unless empty */
-    bool holds_entries;  /* unless empty */
-    struct bytes record; /* unless empty: encoded bootstrap_record, or nothing; borrowed */
+    bool empty; /* the responder has no cluster; valid only for this request */
+    /* The responder is empty, but was started with the different list in 'peers'. */
+    bool peers_differ;
+    uint64_t cluster_id; /* valid unless 'empty' is set */
+    /* The responder has log entries of the cluster; valid unless 'empty' is set. */
+    bool holds_entries;
+    /* An encoded bootstrap_record, or no bytes; borrowed; valid unless 'empty' is set. */
+    struct bytes record;
     struct bootstrap_peers peers;
 };
 
 enum bootstrap_event_type {
     BOOTSTRAP_TICK,      /* time passed: every BOOTSTRAP_ASK_INTERVAL_MS or so */
-    BOOTSTRAP_PEER_UP,   /* 'address' can be talked to */
-    BOOTSTRAP_PEER_DOWN, /* its link is lost */
-    BOOTSTRAP_QUESTION,  /* a peer asks */
-    BOOTSTRAP_ANSWER,    /* a peer answers */
+    BOOTSTRAP_PEER_UP,   /* the link to 'address' is up */
+    BOOTSTRAP_PEER_DOWN, /* the link to 'address' is lost */
+    BOOTSTRAP_QUESTION,  /* a peer's request has arrived */
+    BOOTSTRAP_ANSWER,    /* a peer's response has arrived */
 };
 
 struct bootstrap_event {
     enum bootstrap_event_type type;
     uint64_t now_ms;
-    uint64_t random;     /* fresh with every event, unpredictable, never 0 */
-    const char *address; /* PEER_UP, PEER_DOWN: as in the list; others are ignored */
+    uint64_t random; /* fresh with every event, unpredictable, never 0 */
+    /* For PEER_UP and PEER_DOWN; an address that is not in the peer list is ignored. */
+    const char *address;
     const struct bootstrap_question *question;
     const struct bootstrap_answer *answer;
 };
 
 enum bootstrap_action_type {
-    BOOTSTRAP_ASK,   /* 'question' to the peer at 'address' */
-    BOOTSTRAP_REPLY, /* 'answer' on the link that the question came from */
-    BOOTSTRAP_FOUND, /* we are the founder: encode a configuration of record.members, all
-                       voters, put it into record.configuration, make it durable, settle */
-    BOOTSTRAP_ADOPT, /* make 'record' durable, settle */
-    BOOTSTRAP_JOIN,  /* record.cluster_id is the cluster; members[0] is who told us. Make the
-                       cluster id durable without a record, settle, ask to be added */
-    BOOTSTRAP_WAIT,  /* 'text' says for whom; given when it changes */
+    BOOTSTRAP_ASK,   /* send 'question' to the peer at 'address' */
+    BOOTSTRAP_REPLY, /* send 'answer' on the link that the request came from */
+    /* This node creates the cluster. Encode a configuration with all record.members as voters into
+     * record.configuration, make the record durable, and call bootstrap_settle(). */
+    BOOTSTRAP_FOUND,
+    BOOTSTRAP_ADOPT, /* make 'record' durable, then call bootstrap_settle() */
+    /* Join the cluster record.cluster_id, which members[0] has reported. Make the cluster id
+     * durable without a record, call bootstrap_settle(), and ask to be added. */
+    BOOTSTRAP_JOIN,
+    /* 'text' names the peers that the node waits for; emitted when the text changes. */
+    BOOTSTRAP_WAIT,
 };
 
 struct bootstrap_action {
     enum bootstrap_action_type type;
-    const char *address;                       /* ASK */
-    const struct bootstrap_question *question; /* ASK */
-    const struct bootstrap_answer *answer;     /* REPLY */
-    const struct bootstrap_record *record;     /* FOUND, ADOPT, JOIN */
-    const char *text;                          /* WAIT */
+    const char *address;                       /* for BOOTSTRAP_ASK */
+    const struct bootstrap_question *question; /* for BOOTSTRAP_ASK */
+    const struct bootstrap_answer *answer;     /* for BOOTSTRAP_REPLY */
+    /* For BOOTSTRAP_FOUND, BOOTSTRAP_ADOPT and BOOTSTRAP_JOIN. */
+    const struct bootstrap_record *record;
+    const char *text; /* for BOOTSTRAP_WAIT */
 };
 
 enum { BOOTSTRAP_ACTIONS_MAX = LIMIT_NODES_MAX + 2 };
 
-/* All that actions point to lives until the next step. */
+/* The pointers in the actions are valid until the next bootstrap_step(). */
 struct bootstrap_actions {
     size_t count;
     struct bootstrap_action items[BOOTSTRAP_ACTIONS_MAX];
@@ -140,31 +148,35 @@ MUST_CHECK enum err_code bootstrap_open(const struct bootstrap_options *options,
                                         struct bootstrap **out, struct err *e);
 void bootstrap_step(struct bootstrap *f, const struct bootstrap_event *event,
                     struct bootstrap_actions *actions);
-/* The decision is durable. 'record' is empty after a JOIN; copied. */
+/* Call this once the decision to create, adopt or join a cluster is durable. 'record' is copied. It
+ * is empty after BOOTSTRAP_JOIN. */
 void bootstrap_settle(struct bootstrap *f, uint64_t cluster_id, struct bytes record);
 /* The log now holds entries of the cluster (a joined node got its first ones). */
 void bootstrap_set_holds_entries(struct bootstrap *f);
 bool bootstrap_is_settled(const struct bootstrap *f);
-/* For status, as in BOOTSTRAP_WAIT; "" when settled. */
+/* Returns the text of BOOTSTRAP_WAIT for the node status, or "" once the bootstrap is settled. */
 const char *bootstrap_text(const struct bootstrap *f);
 void bootstrap_close(struct bootstrap *f); /* NULL is fine */
 
-/* Sorts, drops duplicates. ERR_FULL: more than LIMIT_NODES_MAX; ERR_RANGE: one is too long. */
+/* Builds a sorted peer list without duplicates. ERR_FULL: there are more than LIMIT_NODES_MAX
+ * addresses. ERR_RANGE: an address is too long. */
 MUST_CHECK enum err_code bootstrap_peers_make(const char *const *addresses, size_t count,
                                               struct bootstrap_peers *out, struct err *e);
 
-/* --- forming: founded, but clients wait until all founders have adopted --- */
+/* --- forming: the cluster exists, but clients wait until all initial members have adopted it
+ * --- */
 
-/* A voter of the configuration in force and how much of the log it is known to
- * hold (replica's match index; the leader's own last index for itself). */
+/* A voter of the current configuration and its Raft match index. For the leader itself, that is its
+ * last log index. */
 struct bootstrap_voter {
     const char *name;
     uint64_t match_index;
 };
 
-/* Leader, while the replicated state does not say ClusterFormed: true when every
- * voter holds entry 1, so that the command is to be proposed now (once, until
- * it is applied or the leadership ends). 'text' gets "cluster is forming, 1 of 3: waits for n2, n3". */
+/* Returns true when every voter holds entry 1. The leader calls this until the replicated state
+ * records ClusterFormed. On true it proposes that command, and does not repeat it while the
+ * proposal is pending and it still leads. 'text' gets a status such as "cluster is forming, 1 of 3:
+ * waits for n2, n3". */
 bool bootstrap_is_formed(const struct bootstrap_voter *voters, size_t count,
                          char text[BOOTSTRAP_TEXT_SIZE]);
 

@@ -20,7 +20,7 @@ enum answer_field {
     ANSWER_PEERS,
 };
 
-/* --- parts --- */
+/* --- members and peer lists --- */
 
 static void put_member(struct buf *out, uint32_t field, const struct bootstrap_member *m)
 {
@@ -39,7 +39,7 @@ static void put_peers(struct buf *out, uint32_t field, const struct bootstrap_pe
     }
 }
 
-/* A member without an id, or anything else wrong in it, makes 'message' bad. */
+/* Decodes a member. Sets message->bad if the member is malformed or has no id. */
 static void take_member(struct cursor *message, const struct wire_field *field,
                         struct bootstrap_member *out)
 {
@@ -106,7 +106,7 @@ enum err_code bootstrap_record_decode(struct bytes b, struct bootstrap_record *o
         case BOOTSTRAP_CONFIGURATION:
             out->configuration = wire_bytes(&c, &f);
             break;
-        default: /* of a newer version */
+        default: /* skip fields of a newer version */
             break;
         }
     }
@@ -116,7 +116,7 @@ enum err_code bootstrap_record_decode(struct bytes b, struct bootstrap_record *o
     return ERR_OK;
 }
 
-/* --- question and answer --- */
+/* --- request and response --- */
 
 void bootstrap_question_encode(const struct bootstrap_question *q, struct buf *out)
 {
@@ -143,7 +143,7 @@ enum err_code bootstrap_question_decode(struct bytes b, struct bootstrap_questio
         case QUESTION_ASKER:
             take_member(&c, &f, &out->asker);
             break;
-        default: /* of a newer version */
+        default: /* skip fields of a newer version */
             break;
         }
     }
@@ -195,7 +195,7 @@ static void take_answer_field(struct cursor *c, const struct wire_field *f,
     case ANSWER_PEERS:
         take_peer(c, f, &out->peers);
         break;
-    default: /* of a newer version */
+    default: /* skip fields of a newer version */
         break;
     }
 }
@@ -209,7 +209,7 @@ enum err_code bootstrap_answer_decode(struct bytes b, struct bootstrap_answer *o
     while (wire_next(&c, &f)) {
         take_answer_field(&c, &f, out);
     }
-    /* "Empty" and a cluster are exactly one of two. */
+    /* A response must have either 'empty' set or a cluster id, but not both. */
     if (c.bad || out->question == 0 || out->answerer.directory_id == 0 ||
         out->empty != (out->cluster_id == 0)) {
         return err_set(e, ERR_CORRUPT, "answer of %zu bytes can't be read", b.size);

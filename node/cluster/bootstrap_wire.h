@@ -10,7 +10,8 @@
 
 #include "node/cluster/bootstrap.h"
 
-/* Append to 'out'. A record has at most BOOTSTRAP_RECORD_SIZE_MAX bytes: CHECKed. */
+/* The encoders append to 'out'. A CHECK fails if a record exceeds BOOTSTRAP_RECORD_SIZE_MAX
+ * bytes. */
 void bootstrap_record_encode(const struct bootstrap_record *r, struct buf *out);
 void bootstrap_question_encode(const struct bootstrap_question *q, struct buf *out);
 void bootstrap_answer_encode(const struct bootstrap_answer *a, struct buf *out);

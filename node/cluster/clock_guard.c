@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Judges each reading of the voters' clocks. */
+/* Detects forward jumps in the voters' clocks, and maintains the time that can be trusted. */
 #include "node/cluster/clock_guard.h"
 
 #include "base/check.h"
@@ -14,7 +14,8 @@ static uint64_t clamp(uint64_t value, uint64_t low, uint64_t high)
     return value > high ? high : value;
 }
 
-/* A later commit time shows a time that a leader has trusted, but not how long ago that was. */
+/* Advances the guard to a later commit time from the log. A leader has trusted that time, but it is
+ * unknown how long ago, so the guard becomes unconfirmed. */
 static void follow_log(struct clock_guard *g, uint64_t commit_ms)
 {
     if (commit_ms > g->expected_ms + (g->is_confirmed ? CLOCK_JUMP_MS_MAX : 0)) {
@@ -24,7 +25,9 @@ static void follow_log(struct clock_guard *g, uint64_t commit_ms)
     }
 }
 
-/* Downtime only adds to a logged jump, so a clock that has lost half of it has been corrected. */
+/* Returns how far a trusted reading may be ahead of the expected time. Downtime can only enlarge a
+ * jump that the log records, so a clock that is ahead by at most half of that jump has been
+ * corrected. */
 static uint64_t gain_ms_max(const struct clock_guard *g, uint64_t logged_held_ms)
 {
     if (g->is_confirmed) {
@@ -48,7 +51,8 @@ void clock_guard_step(struct clock_guard *g, const struct clock_reading *r)
         return;
     }
     if (g->expected_ms != 0 && r->voters_ms > g->expected_ms + gain_ms_max(g, r->logged_held_ms)) {
-        /* The smaller jumps that have led to this hold are not trusted any more. */
+        /* The clock is too far ahead. Also stop trusting the smaller jumps that have added up to
+         * this. */
         g->trusted_ms = clamp(g->trusted_ms, 0, g->expected_ms);
         g->held_ms = r->voters_ms - g->expected_ms;
     } else if (!g->is_confirmed && r->voters_ms + CLOCK_JUMP_MS_MAX >= g->expected_ms) {

@@ -29,7 +29,7 @@ static bool is_in(uint64_t id, const uint64_t *ids, size_t count)
     return false;
 }
 
-/* --- what is said --- */
+/* --- sending a hello --- */
 
 void identity_hello_make(const struct identity_self *self, uint64_t ask_nonce_of,
                          struct peer_hello *out)
@@ -57,7 +57,7 @@ void identity_hello_make(const struct identity_self *self, uint64_t ask_nonce_of
     out->cluster_version_max = CLUSTER_VERSION_MAX;
 }
 
-/* --- the hearer --- */
+/* --- receiving a hello --- */
 
 static const struct tsdb_node *find_node(const struct identity_view *view, uint64_t id)
 {
@@ -101,8 +101,8 @@ static void judge_as(struct identity_judgement *out, enum identity_verdict verdi
     out->verdict = verdict;
 }
 
-/* Makes sense, and comes from another directory of the same cluster (or of
- * none yet). False: 'out' is the verdict. */
+/* Checks that the hello is well-formed and comes from another node of this cluster, or of no
+ * cluster yet. On false, 'out' holds the verdict. */
 static bool judge_sender(const struct hard_state *own, const struct peer_hello *h,
                          struct identity_judgement *out)
 {
@@ -143,7 +143,8 @@ static void judge_rolled_back(const struct peer_hello *h, const struct hard_stat
              h->directory_id, h->name, h->start_counter, h->nonce, known->counter, known->nonce);
 }
 
-/* A start above the one we know: it must show that it came from that one. */
+/* Checks a hello whose start counter is above the known one. The sender must give the nonce of the
+ * known start, to prove that it descends from that start. */
 static void judge_later(const struct peer_hello *h, const struct hard_state_seen *known,
                         struct identity_judgement *out)
 {
@@ -181,8 +182,8 @@ static void judge_start(const struct identity_view *view, const struct peer_hell
     } else if (h->start_counter < known.counter || h->nonce != known.nonce) {
         judge_rolled_back(h, &known, out);
     } else {
-        /* What only the replicated state holds is not known here after a restart
-         * until it is applied again: our own hard state has to hold it. */
+        /* The start must be in our own hard state. After a restart, a start that only the
+         * replicated state holds is unknown here until its entry is applied again. */
         const struct hard_state_seen *own = hard_state_find_seen(view->state, h->directory_id);
         bool stored = own != NULL && own->counter == known.counter;
         judge_as(out, stored ? IDENTITY_ACCEPT : IDENTITY_STORE, "%s", "");
@@ -286,7 +287,7 @@ void identity_refusal_make(const struct peer_hello *heard,
     out->nonce = heard->nonce;
 }
 
-/* --- the side that was refused --- */
+/* --- handling a refusal of our own hello --- */
 
 static enum identity_fate fate_as(char text[IDENTITY_TEXT_SIZE], enum identity_fate fate,
                                   const char *format, ...) ERR_FORMAT(3, 4);
@@ -300,7 +301,8 @@ static enum identity_fate fate_as(char text[IDENTITY_TEXT_SIZE], enum identity_f
     return fate;
 }
 
-/* Our own starts show whether what the refuser saw was us. */
+/* Whether the counter and nonce that the refusing peer has seen match one of this node's own
+ * starts. */
 static bool is_own_start(const struct hard_state *s, uint64_t counter, uint64_t nonce)
 {
     uint64_t own = 0;
@@ -348,7 +350,7 @@ enum identity_fate identity_judge_refusal(const struct identity_standing *standi
                    s->directory_id, s->start_counter, refusal->seen_counter, refusal->seen_nonce);
 }
 
-/* --- the gate --- */
+/* --- waiting for the voters to accept this start --- */
 
 void identity_gate_init(struct identity_gate *g, uint64_t own_id, const uint64_t *voters,
                         size_t voter_count, uint64_t deadline_ms)

@@ -35,7 +35,7 @@
 
 enum { IDENTITY_TEXT_SIZE = 256 };
 
-/* What we are, for identity_hello_make(). */
+/* This node's own identity, as input for identity_hello_make(). */
 struct identity_self {
     const struct hard_state *state;
     const char *peer_address;
@@ -43,37 +43,42 @@ struct identity_self {
     const char *version;
 };
 
-/* Our own hello, with the nonce of start 'ask_nonce_of', which a Welcome asked
- * for. 0: with that of the start before the one in force, which is most often the
- * one that the hearer knows; so a raised counter is told on an open link without
- * being asked back. */
+/* Builds this node's hello. It includes the nonce of the earlier start 'ask_nonce_of', which a
+ * Welcome has asked for. With 0, it includes the nonce of the previous start. The receiver usually
+ * knows that start, so a raised start counter can be announced on an open link without another
+ * round trip. */
 void identity_hello_make(const struct identity_self *self, uint64_t ask_nonce_of,
                          struct peer_hello *out);
 
 enum identity_verdict {
-    IDENTITY_ACCEPT,      /* the start is known and stored: use its messages */
-    IDENTITY_STORE,       /* new start: store it, then welcome it */
-    IDENTITY_BOOTSTRAP,   /* one side has no cluster: only founding messages count */
-    IDENTITY_ASK,         /* prove the nonce of start 'ask_nonce_of' first */
-    IDENTITY_UNPROVEN,    /* it no longer keeps that nonce: closed, nobody is condemned */
-    IDENTITY_ROLLED_BACK, /* a later start, or another with this counter, was seen */
-    IDENTITY_FOREIGN,     /* of another cluster */
-    IDENTITY_REMOVED,     /* that id was removed from the cluster */
-    IDENTITY_OWN_ID,      /* says it is us */
-    IDENTITY_BAD,         /* protocol or cluster version, missing id */
+    IDENTITY_ACCEPT,    /* the sender's start is known and stored, so its messages may be used */
+    IDENTITY_STORE,     /* the sender has a new start: store the start, then send the Welcome */
+    IDENTITY_BOOTSTRAP, /* one side has no cluster, so only bootstrap messages are accepted */
+    IDENTITY_ASK,       /* the sender must first give the nonce of its start 'ask_nonce_of' */
+    /* The sender no longer has the requested nonce; the link is closed, but both nodes keep their
+     * data. */
+    IDENTITY_UNPROVEN,
+    /* The sender is an old disk image: a later start, or a different start with this counter, was
+     * seen. */
+    IDENTITY_ROLLED_BACK,
+    IDENTITY_FOREIGN, /* the sender belongs to another cluster */
+    IDENTITY_REMOVED, /* the sender's id was removed from the cluster */
+    IDENTITY_OWN_ID,  /* the sender claims this node's id */
+    IDENTITY_BAD,     /* incompatible protocol or cluster version, or a missing id */
 };
 
 struct identity_judgement {
     enum identity_verdict verdict;
-    uint64_t ask_nonce_of;         /* ASK */
-    struct hard_state_seen seen;   /* STORE: to be stored; ROLLED_BACK: what was seen */
-    char text[IDENTITY_TEXT_SIZE]; /* for people, unless accepted */
+    uint64_t ask_nonce_of; /* for IDENTITY_ASK: the start counter whose nonce is wanted */
+    /* For IDENTITY_STORE: the start to store; for IDENTITY_ROLLED_BACK: the start seen earlier. */
+    struct hard_state_seen seen;
+    char text[IDENTITY_TEXT_SIZE]; /* the reason for the operator, unless the hello is accepted */
 };
 
-/* What the hearer knows. */
+/* What the receiver of a hello knows about the other nodes. */
 struct identity_view {
     const struct hard_state *state;
-    const struct tsdb_node *nodes; /* of the replicated state; may be NULL */
+    const struct tsdb_node *nodes; /* the nodes in the replicated state; may be NULL */
     size_t node_count;
 };
 
@@ -88,60 +93,64 @@ uint32_t identity_version_max(const struct peer_hello *hello);
 void identity_judge_version(uint32_t cluster_version, const struct peer_hello *hello,
                             struct identity_judgement *judgement);
 
-/* The newest start known of a directory, from hard state and replicated state;
- * of two with one counter that of hard state counts. False: none. */
+/* Finds the newest known start of a node, in the hard state and the replicated state. With equal
+ * counters the hard state wins. Returns false if no start is known. */
 bool identity_known(const struct identity_view *view, uint64_t directory_id,
                     struct hard_state_seen *out);
 
-/* STORE: puts judgement->seen into 'next' (a copy of hard state), to be written
- * before the Welcome leaves. ERR_FULL: see hard_state_see(). */
+/* Handles IDENTITY_STORE: puts judgement->seen into 'next', a copy of the hard state. The caller
+ * must write 'next' before it sends the Welcome. ERR_FULL: see hard_state_see(). */
 MUST_CHECK enum err_code identity_store(struct hard_state *next,
                                         const struct identity_judgement *judgement,
                                         const uint64_t *members, size_t member_count,
                                         struct err *e);
-/* A peer has welcomed our start 'counter': keeps its nonce for as long as this
- * peer may ask for it. True when 'next' changed: to be written soon. Should both lose
- * power, the peer may be away for longer than we keep other nonces. */
+/* Records that a peer has welcomed our start 'counter', so that its nonce is kept for as long as
+ * this peer may ask for it. If both nodes lose power, the peer may be away for longer than other
+ * nonces are kept. Returns true if 'next' has changed and should be written soon. */
 bool identity_welcomed(struct hard_state *next, uint64_t directory_id, uint64_t counter);
 
-/* Leader: the NodeStart command is to be proposed for this hello, because the
- * replicated state knows only an older start or other addresses. */
+/* Whether the leader should propose a NodeStart command for this hello, because the replicated
+ * state has an older start or other addresses. */
 bool identity_is_news(const struct identity_view *view, const struct peer_hello *hello);
 
-/* The answer to a hello that is refused: names the start refused and the one that was seen. */
+/* Builds the response to a refused hello. It names the refused start and the start that was seen
+ * earlier. */
 void identity_refusal_make(const struct peer_hello *heard,
                            const struct identity_judgement *judgement, struct peer_refusal *out);
 
-/* --- the side that was answered --- */
+/* --- handling the response to our own hello --- */
 
 enum identity_fate {
-    IDENTITY_GO_ON,     /* welcomed, asked, or refused in a way that says nothing about our data */
-    IDENTITY_CONDEMNED, /* rolled back: set the data aside, join under a new id (B3) */
-    IDENTITY_GONE,      /* removed: the same */
+    IDENTITY_GO_ON, /* welcomed, asked, or refused in a way that says nothing about our data */
+    /* This node is an old disk image: set the data aside and join under a new id (B3). */
+    IDENTITY_CONDEMNED,
+    IDENTITY_GONE, /* this node was removed: set the data aside and join under a new id */
 };
 
 struct identity_standing {
     const struct hard_state *state;
     bool leader;            /* we lead now */
     bool linked_to_leader;  /* the link to the last leader that this process followed is up */
-    const uint64_t *voters; /* of the configuration that our own log holds */
+    const uint64_t *voters; /* ids of the voters, according to the configuration in our own log */
     size_t voter_count;
 };
 
-/* Only voters other than us can condemn; anyone can if our own log does not
- * name us a voter. A refusal of another start than the one in force is late and
- * says nothing. A removed node keeps its id while it is linked to its last leader:
- * it was removed while it ran, and is about to be stopped, so a late connection to
- * another member must not make it rejoin. 'text' gets the line for the operator. */
+/* Decides whether a peer's refusal of our hello makes this node give up its data and id. Only
+ * another voter's refusal can do so, or any peer's if our own log does not name us a voter. A
+ * refusal of a start other than the current one is stale and is ignored.
+ *
+ * A removed node keeps its id while it is linked to its last leader. It was removed while running
+ * and is about to be stopped, so a late connection to another member must not make it rejoin.
+ * 'text' gets the message for the operator. */
 enum identity_fate identity_judge_refusal(const struct identity_standing *standing,
                                           uint64_t refuser_id, const struct peer_refusal *refusal,
                                           char text[IDENTITY_TEXT_SIZE]);
 
 /* --- before the first vote of a start --- */
 
-/* Asks every voter in reach: the replica is not started, nothing of Raft is answered or
- * sent, until each other voter of our own log's configuration has welcomed this
- * start or is out of reach. A plain struct. */
+/* Delays Raft after a node starts. The replica is not started, and no Raft message is answered or
+ * sent, until each other voter in our own log's configuration has welcomed this start or is
+ * unreachable. The struct owns no resources. */
 struct identity_gate {
     size_t count;
     struct {
@@ -149,18 +158,20 @@ struct identity_gate {
         bool answered;
         bool out_of_reach;
     } voters[LIMIT_VOTERS_MAX];
-    uint64_t deadline_ms; /* who is connected and silent until then is out of reach */
+    /* A connected voter that has not responded by this time counts as unreachable. */
+    uint64_t deadline_ms;
 };
 
-/* Open at once when we are not a voter or the only one. */
+/* The gate is open at once if this node is not a voter, or is the only voter. */
 void identity_gate_init(struct identity_gate *g, uint64_t own_id, const uint64_t *voters,
                         size_t voter_count, uint64_t deadline_ms);
-/* A voter welcomed this start, or we refused it as rolled back (it can't witness). */
+/* Stops waiting for voter 'id'. It has welcomed this start, or we have refused it as rolled back,
+ * so that it cannot vouch for us. */
 void identity_gate_answered(struct identity_gate *g, uint64_t id);
-/* Its address refuses, or the link broke before an answer. */
+/* Marks voter 'id' as unreachable: the connection was refused, or broke before a response. */
 void identity_gate_out_of_reach(struct identity_gate *g, uint64_t id);
 bool identity_gate_is_open(const struct identity_gate *g, uint64_t now_ms);
-/* Ids still missing; returns how many were put into 'ids'. */
+/* Fills 'ids' with the voters that the gate still waits for, and returns their number. */
 size_t identity_gate_missing(const struct identity_gate *g, uint64_t ids[LIMIT_VOTERS_MAX]);
 
 #endif

@@ -8,7 +8,7 @@ enum { LEVELS = WAL_LEVEL_BYRL + 1 };
 
 enum kind {
     SAME,
-    /* of a node alone */
+    /* level changes on a standalone node */
     TO_OFF,
     TO_SYNC,
     TO_FLUSH,
@@ -16,7 +16,7 @@ enum kind {
     RAFT_TO_OFF,
     RAFT_TO_SYNC,
     RAFT_TO_FLUSH,
-    /* in a cluster */
+    /* level changes in a cluster, which affect only the copy in the local WAL */
     ADD_COPY,
     REMOVE_COPY,
     KEEP_COPY,
@@ -43,7 +43,7 @@ static const struct level_plan plans[] = {
     [KEEP_NONE] = {LEVEL_SETTING, CLUSTER "0 is as 3"},
 };
 
-/* [from][to] */
+/* The kind of each change, indexed by [old level][new level]. */
 static const enum kind alone_kinds[LEVELS][LEVELS] = {
     {SAME, TO_SYNC, TO_FLUSH, TO_RAFT},
     {TO_OFF, SAME, TO_FLUSH, TO_RAFT},

@@ -13,16 +13,16 @@
 #include "node/disk/control.h"
 
 enum level_step {
-    LEVEL_NOTHING, /* it is the level already */
-    LEVEL_SETTING, /* only the setting: both levels log the same */
-    LEVEL_SWITCH,  /* writes wait, checkpoint, then the setting */
-    LEVEL_RAFT,    /* the same, and an era of the Raft log begins between the two */
-    LEVEL_LOCAL,   /* the same, and an era of the local WAL begins between the two */
+    LEVEL_NOTHING, /* the requested level is already in effect */
+    LEVEL_SETTING, /* only change the setting, because both levels log the same data */
+    LEVEL_SWITCH,  /* pause writes, make a checkpoint, then change the setting */
+    LEVEL_RAFT,    /* like LEVEL_SWITCH, but commits move to the Raft log after the checkpoint */
+    LEVEL_LOCAL,   /* like LEVEL_SWITCH, but commits move to the local WAL after the checkpoint */
 };
 
 struct level_plan {
     enum level_step step;
-    const char *note; /* for the one who asked, once it is done */
+    const char *note; /* a message for the client, once the change is done */
 };
 
 /* 'alone': there is no other member, not even a spare. */

@@ -17,7 +17,7 @@ static const char prefix[] = "TIDEMARK_";
 
 enum { FLAG_SIZE_MAX = 128, HELP_COLUMN = 34, HELP_WIDTH = 100 };
 
-/* Sets an option unless a source before this one has. */
+/* Sets option number 'at', unless a source of higher precedence has set it. */
 static enum err_code set_from(struct config *c, size_t at, const char *text,
                               enum config_source source, struct err *e)
 {
@@ -25,7 +25,7 @@ static enum err_code set_from(struct config *c, size_t at, const char *text,
     const struct config_option *options = config_options(&count);
     CHECK(at < count);
     struct config *into = c;
-    struct config unused; /* a value that does not count has to be right all the same */
+    struct config unused; /* receives an overridden value, which must still be valid */
     if (c->sources[at] > source) {
         unused = *c;
         into = &unused;
@@ -39,7 +39,8 @@ static enum err_code set_from(struct config *c, size_t at, const char *text,
 
 /* --- unknown names --- */
 
-/* " did you mean X?", or nothing. */
+/* Returns ": did you mean X?" for the option most similar to 'unknown', or "" if none is
+ * similar. */
 static const char *guess_text(const char *unknown, const char *before, bool in_file,
                               char dst[FLAG_SIZE_MAX])
 {
@@ -62,7 +63,8 @@ static const char *guess_text(const char *unknown, const char *before, bool in_f
 
 /* --- flags --- */
 
-/* argv[*at] and, if it has none of its own, the value behind it. */
+/* Parses the flag argv[*at]. If it needs a value and has no "=VALUE", the next argument is consumed
+ * too. */
 static enum err_code take_flag(const struct config_input *input, int *at, struct config *c,
                                struct err *e)
 {
@@ -110,16 +112,16 @@ static enum err_code take_flags(const struct config_input *input, struct config 
     return ERR_OK;
 }
 
-/* --- variables --- */
+/* --- environment variables --- */
 
 static bool has_variable(const struct config_option *option)
 {
     return !option->flag_only || strcmp(option->name, "config") == 0;
 }
 
-/* A name that is none of ours: an error only when it is nearly one of them. The
- * client, the tests and whoever starts us have variables of that prefix, too; so
- * the prefix, which all share, makes no name more like another. */
+/* Rejects an unknown TIDEMARK_* variable only if it resembles a known one, because the client, the
+ * tests and the parent process use that prefix too. The shared prefix is left out of the
+ * comparison. */
 static enum err_code check_unknown_variable(const char *name, struct err *e)
 {
     char variables[CONFIG_OPTIONS_MAX][CONFIG_VARIABLE_SIZE];
@@ -185,8 +187,8 @@ static enum err_code take_environment(const struct config_input *input, struct c
 
 /* --- the file --- */
 
-/* The value as text into 'text'; ERR_INVALID when an option of that kind can't
- * have a value of that type. */
+/* Appends a TOML value to 'text' as a string. ERR_INVALID: the value's type does not suit the
+ * option. */
 static enum err_code value_text(const struct config_option *option, const struct toml_entry *entry,
                                 struct buf *text, struct err *e)
 {
@@ -273,7 +275,7 @@ static enum err_code take_file(const struct config_input *input, struct config *
     return code == ERR_OK ? ERR_OK : err_wrap(e, "configuration file %s", c->file);
 }
 
-/* --- what depends on other options --- */
+/* --- derived defaults and checks across options --- */
 
 static bool is_default(const struct config *c, const char *name)
 {
@@ -295,7 +297,8 @@ static bool is_number_or_local(const char *host)
            strcmp(host, "localhost") == 0;
 }
 
-/* "n1" of "n1.example:7071"; "node-7071" of "127.0.0.1:7071". */
+/* Derives the node name from advertise_peer: "n1" from "n1.example:7071", "node-7071" from
+ * "127.0.0.1:7071". */
 static void derive_name(struct config *c)
 {
     struct net_address a;
@@ -439,7 +442,7 @@ static enum err_code check_cluster(const struct config *c, struct err *e)
                    c->advertise_peer);
 }
 
-/* --- all together --- */
+/* --- loading the configuration --- */
 
 static void set_defaults(struct config *c)
 {
@@ -576,7 +579,7 @@ void config_print_origin(const struct config *c, struct buf *out)
     }
 }
 
-/* 'text' in lines from HELP_COLUMN to HELP_WIDTH, broken at blanks. */
+/* Prints 'text' wrapped at spaces, between the columns HELP_COLUMN and HELP_WIDTH. */
 static void print_wrapped(struct bytes text, struct buf *out)
 {
     enum { WIDTH = HELP_WIDTH - HELP_COLUMN };

@@ -24,7 +24,7 @@ enum {
     CONFIG_OPTIONS_MAX = 48,
     CONFIG_HOSTS_SIZE = 2 * LIMIT_KIB,
     CONFIG_FILE_SIZE_MAX = 256 * LIMIT_KIB,
-    CONFIG_TEST_SEGMENT_SIZE_MIN = 64 * LIMIT_KIB, /* with test-small-segments */
+    CONFIG_TEST_SEGMENT_SIZE_MIN = 64 * LIMIT_KIB, /* the minimum with --test-small-segments */
 };
 
 enum config_command { CONFIG_RUN, CONFIG_HELP, CONFIG_VERSION, CONFIG_PRINT };
@@ -41,82 +41,92 @@ struct config_peers {
 /* Plain data. Addresses are "host:port" or "[v6]:port". */
 struct config {
     enum config_command command;
-    enum config_source sources[CONFIG_OPTIONS_MAX]; /* by place in the table of options */
+    /* Where each value came from, indexed like the option table. */
+    enum config_source sources[CONFIG_OPTIONS_MAX];
 
     bool help, version, print_config;
     char file[IO_PATH_MAX]; /* the TOML file; "" for none */
 
     char name[LIMIT_NAME_SIZE_MAX + 1]; /* default: from advertise_peer */
-    bool name_given;                    /* else a member keeps the one that it has */
+    bool name_given;                    /* if false, an existing member keeps its stored name */
     char data_dir[IO_PATH_MAX];
-    char external_dir[IO_PATH_MAX]; /* or "off"; default: "extern" in data_dir */
+    char external_dir[IO_PATH_MAX]; /* a path or "off"; default: "extern" in data_dir */
     char listen_client[LIMIT_ADDRESS_SIZE_MAX + 1];
     char advertise_client[LIMIT_ADDRESS_SIZE_MAX + 1]; /* default: listen_client */
     char listen_peer[LIMIT_ADDRESS_SIZE_MAX + 1];
     char advertise_peer[LIMIT_ADDRESS_SIZE_MAX + 1]; /* default: listen_peer */
-    char listen_http[LIMIT_ADDRESS_SIZE_MAX + 1];    /* or "off" */
-    bool listen_http_given;                          /* then it must be free */
-    char listen_sql[LIMIT_ADDRESS_SIZE_MAX + 1];     /* or "off" */
-    bool listen_sql_given;                           /* then it must be free */
-    struct config_peers peers;                       /* empty: standalone */
-    bool cluster;                                    /* peers were given */
-    char certs_dir[IO_PATH_MAX];                     /* "": no TLS */
+    char listen_http[LIMIT_ADDRESS_SIZE_MAX + 1];    /* an address or "off" */
+    bool listen_http_given; /* listen_http was set explicitly, so a port in use is an error */
+    char listen_sql[LIMIT_ADDRESS_SIZE_MAX + 1]; /* an address or "off" */
+    bool listen_sql_given;       /* listen_sql was set explicitly, so a port in use is an error */
+    struct config_peers peers;   /* empty: standalone */
+    bool cluster;                /* peers were given */
+    char certs_dir[IO_PATH_MAX]; /* "": no TLS */
     char server_certs_dir[IO_PATH_MAX]; /* "": clients get the certificate of certs_dir */
     enum config_tls_mode tls_mode;
     enum config_switch console;
     enum config_switch metrics_names;
 
-    char http_hosts[CONFIG_HOSTS_SIZE];                                   /* separated by commas */
-    char own_hosts[CONFIG_HOSTS_SIZE + 3 * (LIMIT_ADDRESS_SIZE_MAX + 1)]; /* with own addresses */
+    /* Names allowed in the HTTP Host header, separated by commas. */
+    char http_hosts[CONFIG_HOSTS_SIZE];
+    /* http_hosts plus the node's own addresses. */
+    char own_hosts[CONFIG_HOSTS_SIZE + 3 * (LIMIT_ADDRESS_SIZE_MAX + 1)];
 
     char admin_password_file[IO_PATH_MAX]; /* "" for none */
     bool reset_admin_password;
     bool metrics_without_login;
 
-    uint64_t spill_size_max;       /* of all SQL statements; 0: they do not spill */
-    uint64_t wal_segment_size;     /* of a new data directory */
-    bool wal_segment_size_given;   /* then an older one must have it, too */
-    bool test_small_segments;      /* not in --help: lets tests have segments of 64 KiB */
-    bool test_parallel;            /* not in --help: small queries use several threads too */
-    uint64_t test_sql_memory;      /* not in --help: of all SQL statements; 0: the default */
-    uint64_t test_log_keep;        /* not in --help: member_options.log_keep */
-    uint64_t test_cluster_version; /* not in --help: of a new cluster; 0: the highest */
-    enum wal_level wal_level;      /* of a new data directory of one node alone */
-    bool recovery_mode_given;      /* for this start only, else as stored (safety-rules.md D3) */
+    /* Bytes that all SQL statements together may spill to disk; 0: no spilling. */
+    uint64_t spill_size_max;
+    uint64_t wal_segment_size; /* in bytes; applies when a data directory is created */
+    /* The size was set explicitly, so an existing data directory must match it. */
+    bool wal_segment_size_given;
+    bool test_small_segments; /* not in --help: lets tests have segments of 64 KiB */
+    bool test_parallel;       /* not in --help: small queries use several threads too */
+    /* Not in --help: memory limit of all SQL statements together; 0: the default. */
+    uint64_t test_sql_memory;
+    uint64_t test_log_keep; /* not in --help: member_options.log_keep */
+    /* Not in --help: the version at which a new cluster starts; 0: the highest. */
+    uint64_t test_cluster_version;
+    enum wal_level wal_level; /* the initial level of a new standalone node */
+    /* recovery_mode overrides the stored mode for this start only (safety-rules.md D3). */
+    bool recovery_mode_given;
     enum wal_recovery_mode recovery_mode;
     uint64_t recovery_grace_ms; /* UINT64_MAX: forever */
-    uint64_t message_size_max;  /* of one request of a client */
+    uint64_t message_size_max;  /* size limit of one client request, in bytes */
     uint64_t drain_limit_ms;    /* how long SIGTERM waits for open requests */
     enum log_level log_level;
     enum config_log_format log_format;
     char archive_dir[IO_PATH_MAX]; /* "": none */
     bool allow_archive_command;
     char allow_buckets[CONFIG_HOSTS_SIZE]; /* URLs, separated by commas */
-    char object_credentials[IO_PATH_MAX];  /* "": as the environment says */
+    /* The credentials file; "": use the AWS_* environment variables. */
+    char object_credentials[IO_PATH_MAX];
     bool instance_role;
     bool strict_profiles;
-    char object_store[IO_PATH_MAX]; /* without a final slash; "": none */
+    char object_store[IO_PATH_MAX]; /* the store's URL without a final slash; "": none */
     uint64_t object_cache_size;
-    uint64_t until; /* salvage alone: the last entry that is taken; 0: all */
+    uint64_t until; /* only for salvage: the last log entry to recover; 0: all */
 };
 
 struct config_input {
     int argc;
     const char *const *argv;        /* argv[0] is skipped */
     const char *const *environment; /* "NAME=value" ..., NULL at the end; may be NULL */
-    struct io *io;                  /* to read the file */
+    struct io *io;                  /* used to read the configuration file */
 };
 
-/* ERR_INVALID with a text for the user (exit status 2); ERR_NOT_FOUND, ERR_IO
- * for the file. With CONFIG_HELP and CONFIG_VERSION only the flags were looked at. */
+/* Loads the options from flags, environment and file. ERR_INVALID comes with a message for the user
+ * (exit status 2). ERR_NOT_FOUND, ERR_IO: the file cannot be read. For CONFIG_HELP and
+ * CONFIG_VERSION, only the flags are parsed. */
 MUST_CHECK enum err_code config_load(const struct config_input *input, struct config *out,
                                      struct err *e);
-/* Other machines reach the node by advertise_peer, and not by advertise_client: to nodes there it
- * names an address that is another's, or nobody's, for their clients. */
+/* Whether other machines can reach advertise_peer but not advertise_client. Nodes on those machines
+ * would then redirect their clients to a wrong or dead address. */
 bool config_is_hidden_from_clients(const struct config *c);
 /* Whether any port listens beyond loopback. */
 bool config_is_exposed(const struct config *c);
-/* Each option, its value and where it came from, one a line. */
+/* Prints one line per option, with its value and the source of that value. */
 void config_print_origin(const struct config *c, struct buf *out);
 void config_print_help(struct buf *out);
 

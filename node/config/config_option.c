@@ -18,7 +18,8 @@ enum {
     SECOND_MS = 1000,
     MINUTE_MS = 60 * SECOND_MS,
     HOUR_MS = 60 * MINUTE_MS,
-    DATA_DIR_SIZE_MAX = IO_PATH_MAX - 128, /* room for the names inside */
+    /* Leaves space for the names of files in the directory. */
+    DATA_DIR_SIZE_MAX = IO_PATH_MAX - 128,
 };
 
 static const char *const log_levels[] = {
@@ -53,7 +54,7 @@ static const char *const wal_levels[] = {
 
 #define FIELD(field) offsetof(struct config, field), sizeof((struct config *)0)->field
 
-/* In the order of --help. */
+/* The options, in the order in which --help lists them. */
 static const struct config_option options[] = {
     {"name", OPTION_NAME, FIELD(name), .fallback_help = "from advertise-peer",
      .help = "the name of this node; without this option, a member keeps its current name"},
@@ -235,7 +236,7 @@ static const struct unit size_units[] = {{"GiB", UINT64_C(1024) * LIMIT_MIB},
 static const struct unit no_units[] = {{"", 1}, {NULL, 0}};
 
 static const struct {
-    const struct unit *units; /* NULL: base/text/duration.h has them */
+    const struct unit *units; /* NULL for a duration, whose units are in base/text/duration.h */
     const char *what;
 } numbers[] = {
     [OPTION_SIZE] = {size_units, "size such as 16MiB (units: KiB, MiB, GiB)"},
@@ -260,7 +261,7 @@ static bool parse_number(const char *text, const struct unit *units, uint64_t *o
     return false;
 }
 
-/* In the largest unit that it is a whole number of. */
+/* Prints 'value' in the largest unit that divides it evenly. */
 static void format_number(uint64_t value, const struct unit *units, struct buf *out)
 {
     if (units == NULL) {
@@ -574,7 +575,7 @@ void config_option_describe(const struct config_option *option, struct buf *out)
     }
 }
 
-/* --- did you mean --- */
+/* --- suggestions for misspelled names --- */
 
 const char *config_option_guess(const char *unknown, const char *const *names, size_t count)
 {

@@ -147,7 +147,8 @@ void options_doc_man_page(const char *version, struct buf *out)
 
 /* --- bash completion --- */
 
-/* Where the function offers no word, bash completes a file name. */
+/* Emits the shell case that lists an option's choices. If the list is empty, bash completes a file
+ * name. */
 static void put_value_words(struct buf *out, const struct config_option *option)
 {
     buf_printf(out, "    --%s) words='", option->name);

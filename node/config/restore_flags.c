@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Defines and parses the flags of `tidemarkd restore` that select the archive, the timeline and the
+ * target. */
 #include "node/config/restore_flags.h"
 
 #include "base/lsn.h"
@@ -42,7 +44,7 @@ static bool parse_decimal(const char *text, uint64_t *out)
     return strlen(text) <= DIGITS_MAX && digits_read(bytes_str(text), UINT64_MAX, out) && *out > 0;
 }
 
-/* As SQL reads a timestamptz, so that the output of now() can be pasted. */
+/* Parses a time as SQL parses a timestamptz, so that the output of now() can be pasted. */
 static bool parse_time(struct io *io, const char *text, uint64_t *time_us)
 {
     const struct sql_settings settings = {.io = io, .now = io_wall_us(io) * 1000};

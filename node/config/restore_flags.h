@@ -13,11 +13,12 @@ struct restore_flag {
     enum restore_target_kind target;
 };
 
-/* NULL after the last. */
+/* Returns the flag at 'position', or NULL past the last flag. */
 const struct restore_flag *restore_flag_at(size_t position);
 
-/* Removes these flags from argv[1..], and fills the shelf and the target of 'out', which borrow
- * their texts. 'out->shelf.io' must be set, for time zones. ERR_INVALID. */
+/* Removes the restore flags from argv[1..], and fills out->shelf and out->target, which borrow the
+ * argument strings. out->shelf.io must be set, to load time zones. ERR_INVALID: a flag is used
+ * wrongly. */
 MUST_CHECK enum err_code restore_flags_take(int *argc, const char **argv,
                                             struct archive_replay_options *out, struct err *e);
 

@@ -7,14 +7,15 @@
 #include <stdint.h>
 
 struct console_file {
-    const char *name; /* NULL ends a table */
+    const char *name; /* a NULL name terminates the array */
     const char *type;
-    const char *etag; /* in its quotes */
+    const char *etag; /* the HTTP ETag, including its quotes */
     const uint8_t *data;
     size_t size;
 };
 
 extern const struct console_file console_own_files[];
-extern const struct console_file console_library_files[]; /* from Debian's packages */
+/* third-party files, from Debian's packages. */
+extern const struct console_file console_library_files[];
 
 #endif

@@ -12,7 +12,8 @@
 enum {
     MAGIC = 0x54434d54, /* "TMCT" */
     FLAG_CLEAN = 1,
-    SEGMENT_SIZE_MIN = 64 * LIMIT_KIB, /* of tests; what users may choose is config.h's */
+    /* The minimum for tests; config.h limits what users may choose. */
+    SEGMENT_SIZE_MIN = 64 * LIMIT_KIB,
     ERA_SIZE = 17,
 };
 
@@ -22,7 +23,7 @@ _Static_assert(280 + CONTROL_ERAS_MAX * ERA_SIZE <= (int)IO_TWIN_SIZE - (int)IO_
 struct control_file {
     struct io_twin *twin; /* owned */
     struct buf scratch;
-    struct control control; /* what the twin holds */
+    struct control control; /* the content that is on disk */
 };
 
 static bool is_segment_size(uint64_t size)
@@ -38,7 +39,7 @@ static void check_invariants(const struct control *c)
     CHECK((c->checkpoint_index == 0) == (c->checkpoint_term == 0));
 }
 
-/* --- the bytes --- */
+/* --- encoding and decoding --- */
 
 void control_encode(const struct control *c, struct buf *out)
 {
@@ -168,7 +169,7 @@ enum err_code control_decode(struct bytes b, struct control *out, struct err *e)
     return ERR_OK;
 }
 
-/* --- life --- */
+/* --- opening, writing and closing --- */
 
 enum err_code control_create(struct io *io, const char *dir, const struct control *first,
                              struct control_file **out, struct err *e)
@@ -222,7 +223,8 @@ enum err_code control_write(struct control_file *f, const struct control *next, 
     CHECK(next->directory_id == from->directory_id);
     CHECK(next->segment_size == from->segment_size);
     CHECK(from->cluster_id == 0 || next->cluster_id == from->cluster_id);
-    /* 0: the checkpoint was lost to damage; the state comes from the log or a peer. */
+    /* Index 0 means that the checkpoint was lost to corruption. The state then comes from the log
+     * or a peer. */
     CHECK(next->checkpoint_index == 0 || next->checkpoint_index >= from->checkpoint_index);
     CHECK(next->timeline >= from->timeline);
     buf_reset(&f->scratch);

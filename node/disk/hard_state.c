@@ -14,8 +14,10 @@
 enum {
     FLAG_FORMED = 1,
     FLAG_REMOVED = 1,
-    STARTS_LATEST = HARD_STATE_STARTS_MAX / 2, /* kept, whoever asks for older ones */
-    /* Everything at its largest, with room for the sizes of blobs. */
+    /* This many of the latest starts are kept, even if peers may ask for older ones. */
+    STARTS_LATEST = HARD_STATE_STARTS_MAX / 2,
+    /* Upper bounds of the encoded size. The fixed portion includes the length prefixes of the
+     * blobs. */
     FIXED_SIZE_MAX = 512,
     SIZE_MAX_ENCODED = FIXED_SIZE_MAX + 3 * HARD_STATE_BLOB_SIZE_MAX + HARD_STATE_STARTS_MAX * 16 +
                        HARD_STATE_SEEN_MAX * 33,
@@ -35,7 +37,7 @@ struct hard_state_file {
     struct io *io;        /* borrowed */
     struct io_twin *twin; /* owned */
     struct buf scratch;
-    struct hard_state state; /* what the twin holds */
+    struct hard_state state; /* the content that is on disk */
 };
 
 static void check_invariants(const struct hard_state *s)
@@ -51,7 +53,7 @@ static void check_invariants(const struct hard_state *s)
     CHECK(s->bootstrap.size <= HARD_STATE_BLOB_SIZE_MAX);
 }
 
-/* --- the bytes --- */
+/* --- encoding and decoding --- */
 
 static void encode_blob(const struct hard_state_blob *blob, struct buf *out)
 {
@@ -216,7 +218,7 @@ enum err_code hard_state_decode(struct bytes b, struct hard_state *out, struct e
     return ERR_OK;
 }
 
-/* --- life --- */
+/* --- opening, writing and closing --- */
 
 static uint64_t draw(struct io *io)
 {
@@ -293,7 +295,7 @@ enum err_code hard_state_start(struct hard_state_file *f, const char *name, stru
 
 enum err_code hard_state_raise_counter(struct hard_state_file *f, struct err *e)
 {
-    CHECK(f->state.start_counter > 0); /* started before */
+    CHECK(f->state.start_counter > 0); /* hard_state_start() must have been called */
     return hard_state_start(f, NULL, e);
 }
 
@@ -313,7 +315,7 @@ bool hard_state_nonce(const struct hard_state *s, uint64_t counter, uint64_t *no
     return false;
 }
 
-/* What must never happen to promises, whoever asks for it. */
+/* Aborts the process on a change of the hard state that would break a safety rule. */
 static void check_step(const struct hard_state *from, const struct hard_state *to)
 {
     CHECK(to->directory_id == from->directory_id);
@@ -385,7 +387,7 @@ void hard_state_close(struct hard_state_file *f)
     mem_free(f);
 }
 
-/* --- the plain data --- */
+/* --- changes in memory --- */
 
 static bool is_in(uint64_t id, const uint64_t *ids, size_t count)
 {
@@ -402,7 +404,8 @@ struct members {
     uint64_t ids[2 * LIMIT_NODES_MAX];
 };
 
-/* By the configurations that it holds: while a node opens it has no others. */
+/* Collects the member ids of the two configurations in the hard state. A node that is starting has
+ * no other configuration. */
 static void find_members(const struct hard_state *s, struct members *out)
 {
     const struct hard_state_blob *blobs[] = {&s->committed, &s->pending};
@@ -419,9 +422,9 @@ static void find_members(const struct hard_state *s, struct members *out)
     }
 }
 
-/* A peer may ask for the nonce of this start: it is the last one that it is
- * known to have stored, or the next, and the answer was lost with the power.
- * 'by' NULL: members or not. */
+/* Whether a peer may still ask for the nonce of our start 'counter'. That holds for the last start
+ * that the peer has confirmed, and for the next one, whose confirmation a power failure may have
+ * lost. Only the peers in 'by' count, or all peers if it is NULL. */
 static bool is_pinned(const struct hard_state *s, uint64_t counter, const struct members *by)
 {
     for (size_t i = 0; i < s->seen_count; i++) {
@@ -435,7 +438,8 @@ static bool is_pinned(const struct hard_state *s, uint64_t counter, const struct
     return false;
 }
 
-/* Of the first 'count'; 'count': all are pinned. */
+/* Returns the index of the first start that is not pinned, among the oldest 'count'. Returns
+ * 'count' if all are pinned. */
 static size_t first_not_pinned(const struct hard_state *s, size_t count, const struct members *by)
 {
     size_t at = 0;
@@ -445,7 +449,8 @@ static size_t first_not_pinned(const struct hard_state *s, size_t count, const s
     return at;
 }
 
-/* How far the start is past the nearest one that a member has confirmed. UINT64_MAX: past none. */
+/* Returns how far 'counter' is above the nearest start that a member has confirmed, or UINT64_MAX
+ * if no confirmed start is at or below it. */
 static uint64_t distance_from_members(const struct hard_state *s, uint64_t counter,
                                       const struct members *members)
 {
@@ -461,8 +466,9 @@ static uint64_t distance_from_members(const struct hard_state *s, uint64_t count
     return distance;
 }
 
-/* A member may have stored a few starts more than it has confirmed, from the log or from hellos that
- * waited while it was paused. So the farthest of the first 'count' goes. 'count': all are pinned. */
+/* Chooses which of the oldest 'count' starts to forget: the unpinned one farthest above a confirmed
+ * start. A member may have stored a few more starts than it has confirmed, from the log or from
+ * hellos queued while it was paused. Returns 'count' if all are pinned. */
 static size_t farthest_not_pinned(const struct hard_state *s, size_t count,
                                   const struct members *members)
 {
@@ -478,8 +484,9 @@ static size_t farthest_not_pinned(const struct hard_state *s, size_t count,
     return farthest;
 }
 
-/* Any number of directories may come, store a start and go for good. A member that is away comes
- * back: without the nonce that it asks for it would be locked out. */
+/* Drops one start from the full list. Starts that members may ask for are kept longest, because a
+ * returning member would be locked out without that nonce. Any number of non-members may store a
+ * start and never return. */
 static void forget_a_start(struct hard_state *s)
 {
     size_t older_count = s->start_count - STARTS_LATEST;
@@ -490,7 +497,7 @@ static void forget_a_start(struct hard_state *s)
         at = first_not_pinned(s, s->start_count, &members);
     }
     if (at == s->start_count) {
-        at = 0; /* the two configurations have hardly a member in common */
+        at = 0; /* all starts are pinned, which takes two almost disjoint configurations */
     }
     s->start_count--;
     memmove(&s->starts[at], &s->starts[at + 1], (s->start_count - at) * sizeof s->starts[0]);
@@ -542,7 +549,8 @@ const struct hard_state_seen *hard_state_find_seen(const struct hard_state *s,
     return NULL;
 }
 
-/* The place of one that may be forgotten: what is not a member does not vote. */
+/* Returns an entry of s->seen that may be evicted, or NULL. Forgetting a non-member is safe,
+ * because it does not vote. */
 static struct hard_state_seen *forgettable(struct hard_state *s, const uint64_t *members,
                                            size_t member_count)
 {
@@ -584,7 +592,8 @@ enum err_code hard_state_see(struct hard_state *s, const struct hard_state_seen 
                        "cannot record another node: all %d known node ids belong to members",
                        HARD_STATE_SEEN_MAX);
     }
-    /* The one that was met first goes; the newest stands last. */
+    /* Evict the oldest non-member and append the new entry, so that the list stays ordered by
+     * age. */
     size_t at = (size_t)(place - s->seen);
     memmove(place, place + 1, (s->seen_count - at - 1) * sizeof *place);
     s->seen[s->seen_count - 1] = *seen;

@@ -44,30 +44,33 @@ struct hard_state_start {
     uint64_t nonce;
 };
 
-/* The newest start of another directory that this one has accepted. */
+/* The newest start of a peer that this node has accepted. */
 struct hard_state_seen {
     uint64_t directory_id;
     uint64_t counter;
     uint64_t nonce;
-    uint64_t welcomed; /* highest of *our* counters that it is known to have stored, 0: none */
-    bool removed;      /* that id will never be a member again */
+    /* The highest of our own start counters that the peer is known to have stored; 0: none. */
+    uint64_t welcomed;
+    bool removed; /* that id will never be a member again */
 };
 
 struct hard_state_blob {
-    uint64_t index; /* of the entry that it comes from; 0: none */
+    uint64_t index; /* log index of the entry that the data comes from; 0: no data */
     uint32_t size;
     uint8_t data[HARD_STATE_BLOB_SIZE_MAX];
 };
 
-/* Plain data, copied by value. */
+/* The content of the hard state file. It can be copied by value. */
 struct hard_state {
-    uint64_t cluster_id;   /* 0: the directory is empty, founding has not happened */
+    uint64_t cluster_id;   /* 0: the node has not bootstrapped or joined a cluster yet */
     uint64_t directory_id; /* never 0, never changes */
     char name[LIMIT_NAME_SIZE_MAX + 1];
 
-    uint64_t start_counter; /* of the start in force; 0: hard_state_start() was never called */
+    /* Counter of the current start; 0: hard_state_start() was never called. */
+    uint64_t start_counter;
     size_t start_count;
-    struct hard_state_start starts[HARD_STATE_STARTS_MAX]; /* rising; the last is in force */
+    /* In ascending order; the last is the current start. */
+    struct hard_state_start starts[HARD_STATE_STARTS_MAX];
 
     uint64_t term;
     uint64_t voted_for;   /* 0: nobody in this term */
@@ -76,78 +79,83 @@ struct hard_state {
     struct wal_extent raft_extent;
 
     struct hard_state_blob committed; /* newest configuration known to be committed */
-    struct hard_state_blob pending;   /* one appended after it; index 0: none */
-    struct hard_state_blob bootstrap; /* bootstrap.h: what entry 1 was made from, index 1 */
-    bool cluster_formed;              /* all founders have adopted (bootstrap.h) */
+    /* A configuration appended after the committed one; index 0: none. */
+    struct hard_state_blob pending;
+    /* The bootstrap record (bootstrap.h) from which entry 1 was made; its index is 1. */
+    struct hard_state_blob bootstrap;
+    bool cluster_formed; /* all initial members have adopted the cluster (bootstrap.h) */
 
     size_t seen_count;
     struct hard_state_seen seen[HARD_STATE_SEEN_MAX];
 };
 
-enum { HARD_STATE_MAGIC = 0x53484d54 }; /* "TMHS", of the twin hard-state (io/io_twin.h) */
+/* "TMHS", the magic number of both copies of the hard state (io/io_twin.h). */
+enum { HARD_STATE_MAGIC = 0x53484d54 };
 
 struct hard_state_file;
 
-/* A directory id that was never used: draws it. Nothing was promised yet, so
- * what an attempt left behind that a crash cut short is overwritten. 'name' is the node's.
- * ERR_EXISTS: this directory has promises. ERR_INVALID: the name is empty or too long. */
+/* Creates the hard state with a new random directory id and the node name 'name'. It overwrites the
+ * remains of an attempt that crashed, since no peer has relied on them. ERR_EXISTS: the directory
+ * already has a hard state. ERR_INVALID: the name is empty or too long. */
 MUST_CHECK enum err_code hard_state_create(struct io *io, const char *dir, const char *name,
                                            struct hard_state_file **out, struct err *e);
-/* ERR_NOT_FOUND: a fresh directory. ERR_UNSUPPORTED: written by a newer
- * tidemarkd. ERR_CORRUPT: neither copy is whole, the node must not start under this id. */
+/* ERR_NOT_FOUND: the data directory is new. ERR_UNSUPPORTED: a newer tidemarkd wrote the file.
+ * ERR_CORRUPT: neither copy is intact, so the node must not start under this id. */
 MUST_CHECK enum err_code hard_state_open(struct io *io, const char *dir,
                                          struct hard_state_file **out, struct err *e);
-/* Raises the counter and draws its nonce, durably; once per process, before
- * anything is said to anyone. 'name' is the node's from now on; NULL: it keeps the one that it
- * has. ERR_INVALID: as hard_state_create(). */
+/* Durably raises the start counter and draws a new nonce. Call it once per process, before any
+ * message is sent. 'name' becomes the node's name; NULL keeps the current one. ERR_INVALID: the
+ * name is empty or too long. */
 MUST_CHECK enum err_code hard_state_start(struct hard_state_file *f, const char *name,
                                           struct err *e);
-/* The same while running, at each checkpoint: an image of the directory taken
- * before it is older than what peers have seen. Tell the peers (identity.h). */
+/* Raises the start counter of a running node. It is called at each checkpoint, so that peers
+ * recognize an earlier image of the directory as outdated. The caller must then tell the peers
+ * (identity.h). */
 MUST_CHECK enum err_code hard_state_raise_counter(struct hard_state_file *f, struct err *e);
-/* Borrowed; changes with each write. */
+/* Returns the current content. It is borrowed, and changes with each write. */
 const struct hard_state *hard_state_get(const struct hard_state_file *f);
-/* The nonce of a start of ours. False: it was never made, or is no longer kept. Of the 64 that
- * are, 32 are the last ones; older ones stay for peers that are known to have stored them last, or
- * may have since: for members before all others. */
+/* Looks up the nonce of our start 'counter'. Returns false if that start never happened or is no
+ * longer kept. 64 starts are kept: the latest 32, and older ones that a peer may have stored last.
+ * Starts that members may ask for have priority. */
 bool hard_state_nonce(const struct hard_state *s, uint64_t counter, uint64_t *nonce);
-/* Durable in both copies on return. A bug, so the process stops: another
- * directory id, another cluster id than the one held, a counter or a term that falls, a
- * second vote in one term. */
+/* Writes 'next' durably to both copies. The process aborts if 'next' changes the directory id or a
+ * cluster id that is set, lowers the start counter or the term, or casts a second vote in one
+ * term. */
 MUST_CHECK enum err_code hard_state_write(struct hard_state_file *f, const struct hard_state *next,
                                           struct err *e);
-/* The directory gives up its id (safety-rules.md B3): durably another one, which has promised
- * nothing and was never started, in the same cluster, and sees the old one as removed. */
+/* Durably replaces the node id with a new one (safety-rules.md B3). The new identity is in the same
+ * cluster, has no votes and no starts, and records the old id as removed. */
 MUST_CHECK enum err_code hard_state_renew(struct hard_state_file *f, struct err *e);
 /* The cluster version that the directory requires. It never falls, not even with a new id. */
 uint32_t hard_state_cluster_version(const struct hard_state_file *f);
 MUST_CHECK enum err_code hard_state_require_version(struct hard_state_file *f, uint32_t version,
                                                     struct err *e);
-/* Copies found bad at open, for the operator's report. */
+/* Returns how many of the two copies were bad when the file was opened, for the operator's
+ * report. */
 unsigned hard_state_bad_copies(const struct hard_state_file *f);
 void hard_state_close(struct hard_state_file *f); /* NULL is fine */
 
-/* --- changes to the plain data; nothing is durable before hard_state_write() --- */
+/* --- changes in memory; nothing is durable before hard_state_write() --- */
 
-/* A new start: the next counter, with this fresh random nonce (not 0). */
+/* Records a new start with the next counter. 'nonce' must be a fresh random number other than 0. */
 void hard_state_add_start(struct hard_state *s, uint64_t nonce);
-/* Sets one of the blobs; index 0 and no bytes: none. ERR_RANGE: larger than HARD_STATE_BLOB_SIZE_MAX. */
+/* Sets a blob. Index 0 with empty data clears it. ERR_RANGE: the data exceeds
+ * HARD_STATE_BLOB_SIZE_MAX. */
 MUST_CHECK enum err_code hard_state_set_blob(struct hard_state_blob *blob, uint64_t index,
                                              struct bytes data, struct err *e);
 struct bytes hard_state_blob_bytes(const struct hard_state_blob *blob);
 
-/* The entry for a directory; NULL: never seen. */
+/* Returns the newest recorded start of a peer, or NULL if the peer was never seen. */
 const struct hard_state_seen *hard_state_find_seen(const struct hard_state *s,
                                                    uint64_t directory_id);
-/* Puts in what was seen: a higher counter wins, a removal stays. When the list
- * is full, one gives way that is neither in 'members' (ids of the configurations in force) nor
- * in the configurations that 's' holds.
- * ERR_FULL: all of them are members. */
+/* Records a peer's start. The higher counter wins, and a 'removed' flag is never cleared. If the
+ * list is full, a node is evicted that is neither in 'members' (the ids of the current
+ * configurations) nor in the configurations of 's'. ERR_FULL: all listed nodes are members. */
 MUST_CHECK enum err_code hard_state_see(struct hard_state *s, const struct hard_state_seen *seen,
                                         const uint64_t *members, size_t member_count,
                                         struct err *e);
 
-/* --- the bytes, for tests and offline tools --- */
+/* --- encoding and decoding, exported for tests and offline tools --- */
 
 void hard_state_encode(const struct hard_state *s, struct buf *out);
 MUST_CHECK enum err_code hard_state_decode(struct bytes b, struct hard_state *out, struct err *e);

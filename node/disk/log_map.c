@@ -79,7 +79,8 @@ void log_map_take(struct log_map *map, const struct wal *w)
     }
     size_t capacity = 0;
     for (uint64_t i = map->first; i <= map->last; i++) {
-        struct log_run run = {.index = i}; /* stays 0 where the identity is lost */
+        /* Term and type stay 0 if corruption has destroyed them. */
+        struct log_run run = {.index = i};
         enum wal_type type;
         (void)wal_term_at(w, i, &run.term);
         if (wal_type_at(w, i, &type)) {

@@ -12,14 +12,14 @@
 #include "wal/wal.h"
 
 struct log_run {
-    uint64_t index; /* first of the run */
+    uint64_t index; /* first log index of the run */
     uint64_t term;
     enum entry_type type; /* 0: not known */
 };
 
 struct log_map {
-    uint64_t first, last; /* empty: last = first - 1 */
-    uint64_t cut_term;    /* of first - 1 */
+    uint64_t first, last; /* the log's index range; last == first - 1 if it is empty */
+    uint64_t cut_term;    /* term of the entry before 'first' */
     bool end_unknown;
     struct log_run *runs;
     size_t run_count;
@@ -31,17 +31,20 @@ struct log_map {
 
 enum entry_type log_map_entry_type(enum wal_type type);
 enum wal_type log_map_wal_type(enum entry_type type);
-/* One reference, the caller's. */
+/* Converts a log record to a Raft entry. The caller owns one reference. */
 struct entry *log_map_entry(const struct wal_entry *record);
-/* Borrows the payload. In a local WAL the type says more: the caller sets it. */
+/* Converts a Raft entry to a log record, which borrows the payload. A local WAL distinguishes more
+ * record types, so there the caller sets the type. */
 struct wal_entry log_map_record(const struct entry *entry);
 
-/* On LANE_LOG. *map is overwritten; give it to log_map_deinit(). */
+/* Builds the summary of a log, on LANE_LOG. Overwrites *map, which the caller frees with
+ * log_map_deinit(). */
 void log_map_take(struct log_map *map, const struct wal *w);
 void log_map_deinit(struct log_map *map);
-/* Identity at an index, as repair.h wants it. */
+/* Describes the entry or hole at 'index', in the form that repair.h needs. */
 struct slot log_map_at(const struct log_map *map, uint64_t index);
-/* The terms of entries first .. last, as a replica starts from them; mem_free(). */
+/* Returns the terms of the entries first .. last as runs, for starting a replica. The caller frees
+ * them with mem_free(). */
 struct raft_log_run *log_map_terms(const struct log_map *map, uint64_t first, uint64_t last,
                                    size_t *count);
 /* A view of the map for repair.h; the map must outlive it. */

@@ -22,28 +22,29 @@ enum recovery_phase { RECOVERY_ANALYSIS, RECOVERY_LOAD, RECOVERY_REDO, RECOVERY_
 
 struct recovery {
     enum recovery_phase phase;
-    uint64_t analysis_ms, load_ms, redo_ms; /* how long they took */
-    uint64_t began_ms;                      /* this phase, on the loop's clock */
-    uint64_t said_ms;                       /* when the log last heard of it */
-    bool said;                              /* ... at all */
-    uint64_t lsn_first;                     /* where this phase began, 0: nowhere yet */
-    uint64_t lsn;                           /* read up to here */
+    uint64_t analysis_ms, load_ms, redo_ms; /* duration of each phase */
+    uint64_t began_ms;  /* when the current phase began, on the event loop's clock */
+    uint64_t said_ms;   /* when progress was last logged */
+    bool said;          /* progress has been logged at least once */
+    uint64_t lsn_first; /* the LSN at which this phase began; 0: nothing is read yet */
+    uint64_t lsn;       /* the log is read up to this LSN */
     uint64_t lsn_end;
-    uint64_t index;   /* of the last entry read */
-    uint64_t entries; /* read */
-    uint64_t undone;  /* large changes without an end */
+    uint64_t index;   /* index of the last entry read */
+    uint64_t entries; /* number of entries read */
+    /* Large changes that were discarded because their last fragments are missing. */
+    uint64_t undone;
 };
 
-/* What can be said at a moment. */
+/* The current progress of recovery, for reporting. */
 struct recovery_view {
     uint64_t bytes_done;
     uint64_t bytes_left;
     uint64_t bytes_per_second; /* 0: not known yet */
-    uint64_t remaining_ms;     /* 0: over, or not known yet */
+    uint64_t remaining_ms;     /* 0: recovery has finished, or there is no estimate yet */
 };
 
 const char *recovery_phase_name(enum recovery_phase phase);
-/* 'phase': LOAD or REDO. */
+/* Ends the analysis and enters 'phase', which is RECOVERY_LOAD or RECOVERY_REDO. */
 void recovery_begin(struct recovery *r, enum recovery_phase phase, uint64_t now_ms,
                     uint64_t analysis_ms);
 void recovery_redo(struct recovery *r, uint64_t now_ms);
@@ -54,7 +55,7 @@ struct recovery_step {
     uint64_t entries;
 };
 void recovery_advance(struct recovery *r, const struct recovery_step *step);
-/* Steps to be made later; zeros: none. */
+/* A queue of progress steps to pass to recovery_advance() later. A zeroed struct is empty. */
 struct recovery_steps {
     struct recovery_step *items;
     size_t count, capacity;
@@ -62,11 +63,12 @@ struct recovery_steps {
 };
 void recovery_steps_add(struct recovery_steps *s, const struct recovery_step *step);
 void recovery_steps_deinit(struct recovery_steps *s);
-/* Everything is applied; 'undone' changes had no end. */
+/* Marks recovery as done. 'undone' is the number of incomplete large changes that were
+ * discarded. */
 void recovery_end(struct recovery *r, uint64_t now_ms, uint64_t undone);
 struct recovery_view recovery_rate(uint64_t bytes_done, uint64_t bytes_left, uint64_t ms);
 struct recovery_view recovery_look(const struct recovery *r, uint64_t now_ms);
-/* Whether the log should hear of it, once a second. */
+/* Whether a progress line should be logged now. That is the case once a second. */
 bool recovery_line_due(struct recovery *r, uint64_t now_ms);
 
 #endif

@@ -27,7 +27,7 @@
 #include "wal/wal_inspect.h"
 #include "wal/wal_promise.h"
 
-enum { SOURCES = 2, LINES_MAX = 200 /* of losses in the report; the rest is counted */ };
+enum { SOURCES = 2, LINES_MAX = 200 /* losses listed in the report; the rest are only counted */ };
 
 /* One log of SRC, read entry by entry. */
 struct source {
@@ -36,40 +36,41 @@ struct source {
     char dir[IO_PATH_MAX];
     struct wal_visitor visitor;
     struct wal_report report;
-    struct wal_inspection *inspection; /* NULL: there is none, or it can't be read */
-    struct wal_entry entry;            /* the next one */
+    struct wal_inspection *inspection; /* NULL: the log is absent or unreadable */
+    struct wal_entry entry;            /* the next entry, if has_entry is set */
     bool has_entry;
     uint64_t kept;
     uint64_t lost;
-    struct buf *text; /* of the report, while it is looked at */
+    struct buf *text; /* the report, which gets the losses found while the log is inspected */
 };
 
 struct salvage {
     const struct salvage_options *options;
     struct salvage_figures *figures;
     struct buf *text;
-    struct file *lock; /* of SRC */
+    struct file *lock; /* the lock file of the source directory */
     struct source sources[SOURCES];
-    struct storage *storage; /* of NEWDIR */
+    struct storage *storage; /* the new data directory */
     struct tsdb *db;
     char from[IO_PATH_MAX]; /* SRC/tsdb */
     struct salvage_cold cold;
     struct tsdb_results results;
-    struct buf entry; /* being made */
+    struct buf entry; /* the payload of the entry that is being built */
     uint64_t term;
-    uint64_t until; /* UINT64_MAX: all */
+    uint64_t until; /* the last index to apply; UINT64_MAX: no limit */
     bool has_holes; /* the state lacks rows or entries that are older than its last entry */
     struct {
-        uint64_t first, last; /* of all of them */
+        uint64_t first, last; /* lowest and highest missing index */
         uint64_t count;
     } missing; /* entries that no log has */
 };
 
 enum { RAFT, LOCAL };
 
-/* --- may it be done? --- */
+/* --- preconditions --- */
 
-/* A directory on a medium that can't be written has no running node. */
+/* Locks the source, so that no node runs in it. The lock needs no write access, because the source
+ * may be on a read-only medium, where no node can run. */
 static enum err_code lock_source(struct salvage *s, struct err *e)
 {
     char path[IO_PATH_MAX];
@@ -104,7 +105,8 @@ static enum err_code check_target(struct salvage *s, struct err *e)
     struct io_name *names = NULL;
     size_t count = 0;
     size_t size = strlen(s->options->from);
-    while (size > 1 && s->options->from[size - 1] == '/') { /* as a shell completes it */
+    /* Ignore trailing slashes, which shell completion adds. */
+    while (size > 1 && s->options->from[size - 1] == '/') {
         size--;
     }
     bool begins = strncmp(s->options->to, s->options->from, size) == 0;
@@ -158,7 +160,7 @@ static void note_problem(void *context, const struct wal_problem *problem)
     }
 }
 
-/* A log that can't be read any further has ended. */
+/* Reads the next entry of a log. A read error is reported as a loss and ends that log. */
 static void next_entry(struct source *source)
 {
     struct err why;
@@ -170,7 +172,8 @@ static void next_entry(struct source *source)
     }
 }
 
-/* Whether there must be that log, as far as can be told: a node alone has no Raft log. */
+/* Whether the source directory should have this log, as far as can be told. A standalone node, for
+ * example, has no Raft log. */
 static bool was_begun(const struct salvage *s, const struct source *source,
                       struct wal_extent *extent)
 {
@@ -184,8 +187,9 @@ static bool was_begun(const struct salvage *s, const struct source *source,
            (io_exists(s->options->io, source->dir, &exists, NULL) == ERR_OK && exists);
 }
 
-/* Before the first and behind the last segment. The inspection is not told how far the log
- * must reach: it would refuse one that goes on behind an old control file. */
+/* Reports segments that are missing at either end of the log. The inspection itself is not given
+ * the expected extent, because it would reject a log that is longer than an outdated control file
+ * says. */
 static void note_ends(struct source *source, const struct wal_extent *extent)
 {
     uint64_t first = source->report.segment_first;
@@ -249,7 +253,7 @@ static enum err_code open_sources(struct salvage *s, struct err *e)
     return ERR_OK;
 }
 
-/* The source of the next entry in order of index; NULL: no more. */
+/* Returns the log whose next entry has the lowest index, or NULL when both are exhausted. */
 static struct source *next_source(struct salvage *s)
 {
     struct source *raft = &s->sources[RAFT];
@@ -336,7 +340,8 @@ static bool is_of_members(enum command_kind kind)
            kind == COMMAND_CLUSTER_FORMED;
 }
 
-/* Members, and the level of a log that is no longer there, are the old cluster's. */
+/* Whether the new cluster needs this command. Membership commands and changes of the WAL level
+ * concern only the old cluster. */
 static bool is_wanted(const struct command *c)
 {
     if (c->kind == COMMAND_SET_SETTING) {
@@ -347,8 +352,8 @@ static bool is_wanted(const struct command *c)
     return !is_of_members(c->kind) && c->kind != COMMAND_CHECKPOINT;
 }
 
-/* The entry without what the new cluster has no use for. False: it is no list of
- * commands. */
+/* Copies the commands that the new cluster needs into s->entry. Returns false if the payload is not
+ * a valid list of commands. */
 static bool filter_entry(struct salvage *s, struct bytes payload)
 {
     struct cursor cursor = cursor_of(payload);
@@ -386,7 +391,8 @@ static bool is_checkpoint(struct bytes payload)
     return payload.size > 0 && payload.data[0] == COMMAND_CHECKPOINT;
 }
 
-/* Checkpoints are written as often as the node did it: what it had in memory fits into ours. */
+/* Applies an entry without filtering. Checkpoints are written wherever the old node wrote them, so
+ * salvage needs no more memory than that node did. */
 static enum err_code apply_as_it_is(struct salvage *s, const struct wal_entry *entry, struct err *e)
 {
     enum err_code code = is_checkpoint(entry->payload) ? salvage_cold_supply(&s->cold, e) : ERR_OK;
@@ -412,7 +418,7 @@ static enum err_code apply_entry(struct salvage *s, struct source *source, struc
     bool command = entry->type == WAL_COMMAND || entry->type == WAL_METADATA;
     enum err_code code = ERR_OK;
     if (entry->index <= tsdb_applied_index(s->db)) {
-        return ERR_OK; /* the checkpoint holds it */
+        return ERR_OK; /* the checkpoint already covers this entry */
     }
     if (entry->term < s->term ||
         (command && !is_checkpoint(entry->payload) && !filter_entry(s, entry->payload))) {
@@ -424,7 +430,7 @@ static enum err_code apply_entry(struct salvage *s, struct source *source, struc
     }
     s->term = entry->term;
     if (entry->index > tsdb_applied_index(s->db) + 1) {
-        tsdb_expect_gaps(s->db, UINT64_MAX); /* what is missing may have opened a session */
+        tsdb_expect_gaps(s->db, UINT64_MAX); /* a missing entry may have opened a client session */
         s->has_holes = true;
     }
     if (command && is_checkpoint(entry->payload)) {
@@ -455,7 +461,8 @@ enum err_code salvage_apply(struct salvage *s, const struct wal_entry *entry,
     s->term = entry->term;
     s->results.count = 0;
     *results = &s->results;
-    /* Every other command is applied as it was, since later results may depend on it. */
+    /* Skip membership commands. Every other command is applied unchanged, since later results may
+     * depend on it. */
     if (is_of_members((enum command_kind)entry->payload.data[0])) {
         tsdb_apply_barrier(s->db, entry->index, entry->term);
         return ERR_OK;
@@ -463,8 +470,9 @@ enum err_code salvage_apply(struct salvage *s, const struct wal_entry *entry,
     return apply_as_it_is(s, entry, e);
 }
 
-/* Entries before this one were there, and no log says what became of them. What is missing
- * behind it was said when the logs were looked at; and a local WAL may skip indexes. */
+/* Returns the index just before the start of the logs. Entries up to it existed, but no log reports
+ * their loss. Later losses were reported when the logs were inspected, and a local WAL may skip
+ * indexes legitimately. */
 static uint64_t index_before(const struct salvage *s)
 {
     const struct wal_inspection *raft = s->sources[RAFT].inspection;
@@ -505,8 +513,9 @@ static uint64_t lower(uint64_t a, uint64_t b)
 
 static enum err_code apply_entries(struct salvage *s, struct err *e)
 {
-    /* What was missing may stand below the checkpoint by now. And not 0: which sessions are closed
-     * counts from the first entry on. */
+    /* Declare the local WAL's gaps, even though they may be below the checkpoint by now. Pass at
+     * least 1, because closed sessions must be tracked from the first entry on, and 0 turns that
+     * off. */
     bool local = s->sources[RAFT].inspection == NULL;
     uint64_t gaps = local ? s->sources[LOCAL].report.index_gaps : 0;
     tsdb_expect_gaps(s->db, gaps > 1 ? gaps : 1);
@@ -524,7 +533,8 @@ static enum err_code apply_entries(struct salvage *s, struct err *e)
         next = index < next ? next : index + 1;
         step_over(s, index);
     }
-    bool ended = source == NULL && s->options->until != 0; /* before what was asked for */
+    /* The logs are exhausted, perhaps before --until. */
+    bool ended = source == NULL && s->options->until != 0;
     note_missing(s, next, ended ? s->until : lower(s->until, before));
     report_missing(s);
     s->figures->index = tsdb_applied_index(s->db);
@@ -619,7 +629,8 @@ static enum err_code start_new_cluster(struct salvage *s, struct archive_timelin
     return code;
 }
 
-/* The control file names the era last: until then nothing was founded here. */
+/* Writes the hard state and the control file of the new node. The era is recorded last, because the
+ * directory counts as bootstrapped from then on. */
 static enum err_code found(struct salvage *s, struct err *e)
 {
     uint64_t index = tsdb_applied_index(s->db);
@@ -673,9 +684,10 @@ static void sum_up(struct salvage *s)
                s->options->from, s->options->to, f->cluster_id, f->directory_id, f->index);
 }
 
-/* --- all of it --- */
+/* --- the salvage procedure --- */
 
-/* 'checkpoint': whether there may be one. */
+/* Fails if there is nothing to salvage. 'checkpoint' tells whether the source may have a
+ * checkpoint. */
 static enum err_code check_sources(const struct salvage *s, bool checkpoint, struct err *e)
 {
     if (!checkpoint && s->sources[RAFT].inspection == NULL &&
@@ -688,7 +700,8 @@ static enum err_code check_sources(const struct salvage *s, bool checkpoint, str
     return ERR_OK;
 }
 
-/* Before anything is made: a directory that is no node's leaves none behind. */
+/* Checks that the source has usable data. This runs before NEWDIR is created, so that a wrong
+ * source leaves nothing behind. */
 static enum err_code check_any(const struct salvage *s, struct err *e)
 {
     char path[IO_PATH_MAX];

@@ -40,17 +40,18 @@ struct salvage_options {
     const struct log *log; /* may be NULL */
     const char *from;
     const char *to;
-    const char *name; /* of the new node */
+    const char *name; /* the name of the new node */
     uint64_t segment_size;
-    uint64_t until; /* the last entry that counts, also for the checkpoint; 0: all do */
+    uint64_t until; /* ignore entries and checkpoints after this index; 0: no limit */
     /* For a restore: the checkpoint at 'until' must be intact, or the result is ERR_CORRUPT. */
     bool strict;
-    uint32_t timeline;       /* of the new cluster; 0: the first */
-    uint64_t cluster_id;     /* of a backup, which becomes the origin of that timeline; 0: none */
-    struct cold_place place; /* of --object-store; its store is NULL without that option */
-    uint32_t object_size;    /* 0: COLD_OBJECT_SIZE */
+    uint32_t timeline; /* the new cluster's timeline; 0: the first */
+    /* The backup's cluster, which becomes the origin of the new timeline; 0: no backup. */
+    uint64_t cluster_id;
+    struct cold_place place; /* from --object-store; place.store is NULL without that option */
+    uint32_t object_size;    /* bytes per uploaded object; 0: COLD_OBJECT_SIZE */
     unsigned tier_weaken;
-    /* Called as the parts are copied, with their bytes. May be NULL. */
+    /* Called while the parts are copied, with the bytes done and the total. May be NULL. */
     void (*progress)(void *context, uint64_t done, uint64_t size);
     void *context;
     /* For a restore: applies more entries after the checkpoint with salvage_apply(), moves the
@@ -58,7 +59,8 @@ struct salvage_options {
     enum err_code (*replay)(void *context, struct salvage *s, struct archive_timeline *next,
                             struct err *e);
     void *replay_context;
-    struct buf *notes; /* gets the lines on cold parts in place of the report; may be NULL */
+    /* If not NULL, the lines about cold parts go here instead of into the report. */
+    struct buf *notes;
 };
 
 struct salvage_figures {
@@ -67,17 +69,18 @@ struct salvage_figures {
     uint64_t rows_dropped;
     uint64_t entries_kept; /* applied on top of the checkpoint */
     uint64_t commands_refused;
-    uint64_t slots_lost; /* of both logs, and what is missing without a slot */
-    uint64_t commit;     /* highest commit index that is stated anywhere */
-    uint64_t index;      /* of the last entry kept */
+    /* Records lost from both logs, including losses that left no record slot. */
+    uint64_t slots_lost;
+    uint64_t commit; /* highest commit index that is recorded anywhere in the source */
+    uint64_t index;  /* index of the last entry kept */
     uint64_t cluster_id, directory_id;
     uint32_t timeline; /* in the names of the new cluster's archive files */
 };
 
-/* 'text' gets the report for people, a line each: what was kept, and everything
- * that was dropped. ERR_STATE: a node runs in 'from'. ERR_EXISTS: 'to' is not
- * empty. ERR_NOT_FOUND: nothing in 'from' can be read, or all its checkpoints are later
- * than 'until'. Others: of 'to'. */
+/* Runs the salvage. 'text' gets the operator's report, with a line for what was kept and for each
+ * loss. ERR_STATE: a node is running in 'from'. ERR_EXISTS: 'to' is not empty. ERR_NOT_FOUND:
+ * nothing in 'from' can be read, or all its checkpoints are later than 'until'. Other errors
+ * concern writing 'to'. */
 MUST_CHECK enum err_code salvage_run(const struct salvage_options *options,
                                      struct salvage_figures *figures, struct buf *text,
                                      struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Transfers the old cluster's cold and thawed parts to the new cluster in a restore or salvage.
+ * Each part is uploaded, made local, read from the old cluster's objects, or dropped. */
 #include "node/disk/salvage_cold.h"
 
 #include <inttypes.h>
@@ -21,7 +23,8 @@ struct fork {
     struct buf *steps;
     bool has_identity;
     uint64_t claimed_id; /* the cluster under whose prefix a claim was last written */
-    struct err outage;   /* why a salvage has stopped asking the store; no code: it has not */
+    /* The error after which a salvage stops using the object store; ERR_OK: none yet. */
+    struct err outage;
     uint64_t uploaded_count, local_count, borrowed_count, unchecked_count;
 };
 
@@ -37,7 +40,8 @@ static bool has_file(struct io *io, const char *dir, const struct part_info *inf
            io_exists(io, path, &exists, NULL) == ERR_OK && exists;
 }
 
-/* ERR_CORRUPT: SRC has no intact file either. */
+/* Copies a part's file from SRC, unless NEWDIR has it. ERR_CORRUPT: SRC has no intact file
+ * either. */
 static enum err_code fetch_file(const struct salvage_cold *c, const struct part_info *info,
                                 struct err *e)
 {
@@ -49,7 +53,8 @@ static bool is_strict(const struct salvage_cold *c)
     return c->options->strict && !tier_is_weakened(c->options->tier_weaken, TIER_WEAKEN_BACKUPS);
 }
 
-/* ERR_CORRUPT, after trying all: some have none. */
+/* Copies the files of all thawed parts. If some part has no intact file, it returns ERR_CORRUPT
+ * after trying all the others. */
 static enum err_code supply_files(const struct salvage_cold *c, const struct tier_state *state,
                                   struct err *e)
 {
@@ -91,7 +96,8 @@ enum err_code salvage_cold_supply(const struct salvage_cold *c, struct err *e)
         reopen_damaged(c->db);
     }
     if (code == ERR_CORRUPT && !is_strict(c)) {
-        tsdb_compaction_abandon(c->db); /* the new node downloads the part, and merges it then */
+        /* The new node will download the part and compact it then. */
+        tsdb_compaction_abandon(c->db);
         return ERR_OK;
     }
     return code;
@@ -113,7 +119,8 @@ static enum err_code verify_upload(const struct cold_place *place,
     return code == ERR_OK ? ERR_OK : ERR_UNAVAILABLE;
 }
 
-/* ERR_CORRUPT: the file is at fault. ERR_UNAVAILABLE: the store is. */
+/* Uploads a part for the new cluster. ERR_CORRUPT: the local file is bad. ERR_UNAVAILABLE: the
+ * object store has failed. */
 static enum err_code upload(struct fork *f, const struct part_info *info,
                             struct cold_location *location, struct err *e)
 {
@@ -144,9 +151,10 @@ static enum err_code upload(struct fork *f, const struct part_info *info,
     return code == ERR_UNAVAILABLE || code == ERR_CANCELLED ? ERR_UNAVAILABLE : ERR_CORRUPT;
 }
 
-/* --- borrowing --- */
+/* --- borrowing: referring to the old cluster's objects --- */
 
-/* A listing may be stale, so only a request for the object itself shows that it is gone. */
+/* Checks that all objects of a cold part exist. A listing may be stale, so only a request for the
+ * object itself proves that it is gone. */
 static enum err_code check_objects(const struct cold_place *place, const struct part *p,
                                    struct err *e)
 {
@@ -176,7 +184,8 @@ static enum err_code check_objects(const struct cold_place *place, const struct 
     return code;
 }
 
-/* The claim comes first, so that the old cluster deletes nothing that the check has seen. */
+/* Writes the claim object before checking the part's objects, so that the old cluster cannot delete
+ * them after the check. */
 static enum err_code claim_and_check(struct fork *f, const struct part *p, struct err *e)
 {
     const struct cold_place *place = &f->cold->options->place;
@@ -331,7 +340,8 @@ bool salvage_cold_keeps_tiering(const struct salvage_cold *c)
     bool uses = tier_state_part_count(tier_state_of(v)) > 0 ||
                 tsdb_setting_value(c->db, SETTING_KEY_TIER_COLD_AFTER) != 0;
     version_unpin(v);
-    /* Turning it off would thaw all that a salvage borrows. */
+    /* A salvage keeps tiering on even without a store. Turning it off would download every part
+     * that still uses the old cluster's objects. */
     return uses && (c->options->place.store != NULL || !c->options->strict);
 }
 

@@ -21,11 +21,12 @@ struct salvage_cold {
     const struct salvage_options *options;
     struct tsdb_rescue_options dirs;
     struct tsdb *db;
-    struct salvage_figures *figures; /* gets the dropped parts */
-    struct buf *text;                /* gets lines of the report */
+    struct salvage_figures *figures; /* dropped parts are counted here */
+    struct buf *text;                /* report lines are appended here */
 };
 
-/* Before a checkpoint is applied: gives the thawed parts their files, which its merge may need. */
+/* Copies the files of the thawed parts into NEWDIR. Call it before a checkpoint is applied, whose
+ * compaction may need them. */
 MUST_CHECK enum err_code salvage_cold_supply(const struct salvage_cold *c, struct err *e);
 
 /* Whether the new cluster goes on with tiering, for archive_origin.keeps_tiering. */
@@ -35,8 +36,8 @@ bool salvage_cold_keeps_tiering(const struct salvage_cold *c);
 MUST_CHECK enum err_code salvage_cold_fork(const struct salvage_cold *c,
                                            const struct archive_timeline *next, struct buf *steps,
                                            struct err *e);
-/* The same for a timeline that an earlier restore has started. Each part gets the stage that it got
- * then, and nothing is uploaded. */
+/* Like salvage_cold_fork(), for a timeline that an earlier restore has started. Each part gets the
+ * tiering state that it got then, and nothing is uploaded. */
 MUST_CHECK enum err_code salvage_cold_follow(const struct salvage_cold *c,
                                              const struct archive_timeline *t, struct buf *steps,
                                              struct err *e);

@@ -47,7 +47,7 @@ void scrub_progress_write(struct io *io, const char *dir, const struct scrub_pro
     CHECK(record.size == RECORD_SIZE);
     const struct bytes bytes = buf_bytes(&record);
     enum err_code code = file_write_at(file, 0, &bytes, 1, NULL);
-    (void)code; /* a node must go on scrubbing on a full disk */
+    (void)code; /* ignore errors: a node must go on scrubbing on a full disk */
     file_close(file);
     buf_deinit(&record);
 }

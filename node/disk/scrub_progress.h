@@ -14,9 +14,10 @@
 
 struct scrub_progress {
     uint64_t began_ms; /* wall time at which the last round over all parts began */
-    bool has_ended;    /* that round is complete */
+    bool has_ended;    /* the round that began at began_ms is complete */
     struct tsdb_scrub_position position;
-    uint64_t index_verified; /* the parts of this checkpoint are no longer new */
+    /* The parts of the checkpoint at this index have been scrubbed at least once. */
+    uint64_t index_verified;
 };
 
 /* False: there is no intact file, and 'out' is unchanged. */

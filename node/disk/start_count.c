@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maintains the file "starts", which counts how often the node was started. */
 #include "node/disk/start_count.h"
 
 #include "base/crc32c.h"
@@ -20,7 +21,7 @@ uint64_t start_count_raise(struct io *io, const char *dir, uint64_t fallback)
     bytes_put_u64(record, count);
     bytes_put_u32(record + COUNT_SIZE, crc32c(0, record, COUNT_SIZE));
     enum err_code code = file_write_at(file, 0, &(struct bytes){record, sizeof record}, 1, NULL);
-    (void)code; /* a node must start on a full disk */
+    (void)code; /* ignore errors: a node must start on a full disk */
     file_close(file);
     return count;
 }

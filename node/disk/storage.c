@@ -16,8 +16,9 @@
 #include "raft/configuration.h"
 
 enum {
-    /* Zeroed between two batches: so much more than the batch that the next segment is ready
-     * before three eighths of this one are used (wal_rotate()), and never for seconds. */
+    /* How many bytes of the next segment are zeroed between two batches. It is a multiple of the
+     * batch size, so that the next segment is ready before 3/8 of the current one are used
+     * (wal_rotate()). The maximum keeps a step from taking seconds. */
     PREPARE_SIZE_MIN = 1024 * 1024,
     PREPARE_SIZE_MAX = 16 * 1024 * 1024,
     PREPARE_PER_APPENDED = 4,
@@ -28,7 +29,8 @@ static const char *const log_names[LOG_COUNT] = {
     [STORAGE_LOCAL] = "wal",
 };
 
-/* --- extents: kept by the twin that goes with the log --- */
+/* --- segment ranges: the Raft log's is in the hard state, the local WAL's in the control file
+ * --- */
 
 static enum err_code raft_extent_changed(void *context, const struct wal_extent *extent,
                                          struct err *e)
@@ -50,7 +52,7 @@ static enum err_code local_extent_changed(void *context, const struct wal_extent
     return control_write(s->control, &next, e);
 }
 
-/* --- how far opening is --- */
+/* --- progress of opening --- */
 
 static uint64_t size_of(const struct storage *s, const struct wal_extent *extent)
 {
@@ -58,15 +60,15 @@ static uint64_t size_of(const struct storage *s, const struct wal_extent *extent
     return empty ? 0 : (extent->segment_last - extent->segment_first + 1) * storage_segment_size(s);
 }
 
-/* As wal_options.progress. */
+/* The callback for wal_options.progress. */
 static void note_progress(void *context, uint64_t lsn, uint64_t bytes_done, uint64_t bytes_left)
 {
     struct storage *s = context;
     struct storage_progress *p = s->progress;
     if (p == NULL) {
-        return; /* the log is founded */
+        return; /* the log is being created, not recovered */
     }
-    bool raft = s->opening == STORAGE_RAFT; /* it is the first one */
+    bool raft = s->opening == STORAGE_RAFT; /* the Raft log is opened first */
     uint64_t before = raft ? 0 : size_of(s, &hard_state_get(s->hard)->raft_extent);
     uint64_t after = raft ? size_of(s, &control_get(s->control)->local_extent) : 0;
     if (p->began_us == 0) {
@@ -80,7 +82,8 @@ static void note_progress(void *context, uint64_t lsn, uint64_t bytes_done, uint
 
 /* --- logs --- */
 
-/* Of the small ones of tests as many as of the smallest that users may have. */
+/* Converts the minimum log size into a number of segments. The tiny segments of tests count as if
+ * they had the smallest size that users may choose. */
 static unsigned segments_min(const struct storage *s)
 {
     uint64_t size = storage_segment_size(s);
@@ -89,9 +92,10 @@ static unsigned segments_min(const struct storage *s)
     return count < UINT_MAX ? (unsigned)count : UINT_MAX - 1;
 }
 
-/* In a cluster the local WAL is a copy (safety-rules.md D2), which is written again from the
- * first loss on as the Raft log is applied again. Its index only rises, so with what
- * stands behind a gap kept the gap would stay. */
+/* Returns the recovery mode for the local WAL. In a cluster that log is only a copy
+ * (safety-rules.md D2), and replaying the Raft log rewrites it from the first loss on. Corrupt
+ * records are never skipped there: the WAL is append-only, so a gap before kept records could not
+ * be filled. */
 static enum wal_recovery_mode recovery_mode_of(const struct storage *s)
 {
     const struct control *control = control_get(s->control);
@@ -101,8 +105,9 @@ static enum wal_recovery_mode recovery_mode_of(const struct storage *s)
     return copy && mode == WAL_SKIP_ANY_CORRUPTED_RECORDS ? WAL_POINT_IN_TIME_RECOVERY : mode;
 }
 
-/* The control file names a checkpoint before the log is cut there, and a crash may come in
- * between. What the checkpoint holds is no loss (safety-rules.md A9): the cut counts already. */
+/* Returns the local WAL's extent as if it were truncated at the checkpoint. A crash may come
+ * between recording a checkpoint and truncating the log. Entries that the checkpoint covers must
+ * not count as lost then (safety-rules.md A9). */
 static struct wal_extent local_extent(const struct control *c)
 {
     struct wal_extent extent = c->local_extent;
@@ -113,8 +118,9 @@ static struct wal_extent local_extent(const struct control *c)
     return extent;
 }
 
-/* The archive may need entries below the checkpoint. They stay if they are intact: their
- * corruption must not cost the writes after them. */
+/* Tries to open the local WAL including its entries below the checkpoint, which the archive may
+ * need. Returns false if the caller must open it without them. Their corruption must not cost the
+ * writes after them. */
 static bool open_uncut(struct storage *s, const struct wal_options *options, enum err_code *code,
                        struct err *e)
 {
@@ -175,7 +181,7 @@ static bool is_zero_extent(const struct wal_extent *extent)
     return extent->segment_last == 0 && extent->segment_first == 0;
 }
 
-/* A log exists once its extent was made durable. */
+/* Opens the existing logs. A log exists once its segment range is durably recorded. */
 static enum err_code open_logs(struct storage *s, struct err *e)
 {
     const struct control *control = control_get(s->control);
@@ -238,7 +244,8 @@ static enum err_code create_promises(struct storage *s, const struct storage_opt
     return code == ERR_OK ? create_control(s, o, e) : code;
 }
 
-/* Nothing was ever promised here: no log and no control file was made yet. */
+/* Whether the directory has neither a log nor a control file yet, so that no peer or client can
+ * have relied on it. */
 static bool is_unfinished(const struct storage *s)
 {
     static const char *const names[] = {"control.0", "control.1", "raft", "wal"};
@@ -294,7 +301,7 @@ static enum err_code open_promises(struct storage *s, const struct storage_optio
     code = control_open(s->io, s->dir, hard->directory_id, &s->control, e);
     bool missing = code == ERR_NOT_FOUND || code == ERR_CORRUPT;
     if (missing && hard->start_counter == 0) {
-        return create_control(s, o, e); /* a first start that a crash cut short */
+        return create_control(s, o, e); /* a crash interrupted the first start */
     }
     if (code == ERR_NOT_FOUND) {
         return err_set(e, ERR_CORRUPT,
@@ -305,7 +312,8 @@ static enum err_code open_promises(struct storage *s, const struct storage_optio
     return code == ERR_OK ? check_segment_size(s, o, e) : code;
 }
 
-/* "": the configuration that it holds does not name this directory. */
+/* Copies this node's name from the committed configuration to 'dst', or "" if the node is not in
+ * it. */
 static void find_member_name(const struct hard_state *h, char dst[LIMIT_ADDRESS_SIZE_MAX + 1])
 {
     struct configuration c;
@@ -318,8 +326,9 @@ static void find_member_name(const struct hard_state *h, char dst[LIMIT_ADDRESS_
     dst[strcspn(dst, "@")] = '\0';
 }
 
-/* Others know a member by the name in their configuration, also when it has moved. Without Raft
- * nobody knows the node. */
+/* Records this start and chooses the node's name. By default a Raft member keeps the name that its
+ * peers know from the configuration, even after a change of address. Without Raft, no peer knows
+ * the name. */
 static enum err_code start_hard_state(struct storage *s, const struct storage_options *o,
                                       struct err *e)
 {
@@ -359,10 +368,12 @@ static void release(struct storage *s)
     mem_free(s);
 }
 
-/* A new data directory has to survive a power failure itself: with it, every promise in it
- * would be gone, and the node would found a second time. One that was started before has: whoever
- * may not read the directory above it needs not. Nor does a volume in an image that is never
- * written to: what is in the directory was synced before, so only the one above knows no sync. */
+/* Syncs the parent of the data directory. If a power failure lost a new directory, the node would
+ * forget its votes and bootstrap a second time.
+ *
+ * Two errors are tolerated. An unreadable parent is fine if the node was started before, because
+ * the directory is durable already. A parent that does not support sync is fine too, as when the
+ * directory is a volume in a read-only image. The directory's own content was synced earlier. */
 static enum err_code sync_data_dir(struct storage *s, struct err *e)
 {
     enum err_code code = io_sync_parent(s->io, s->dir, e);
@@ -477,7 +488,7 @@ enum err_code storage_close(struct storage *s, bool clean, struct err *e)
     return code;
 }
 
-/* --- as found --- */
+/* --- getters --- */
 
 const struct hard_state *storage_hard(const struct storage *s)
 {
@@ -531,7 +542,8 @@ uint64_t storage_segment_size(const struct storage *s)
 
 /* --- on the log lane --- */
 
-/* What a failed disk is told now could be read back as if all before it were there. */
+/* Rejects writes after a disk failure. A later write could be read back as if all earlier ones had
+ * succeeded. */
 static enum err_code refuse_failed(const struct storage *s, struct err *e)
 {
     return s->failed ? err_set(e, ERR_STATE, "%s: %s", s->dir, s->failure.text) : ERR_OK;
@@ -673,7 +685,8 @@ static uint64_t prepare_size(struct log_state *l)
     return size < PREPARE_SIZE_MAX ? size : PREPARE_SIZE_MAX;
 }
 
-/* A full disk is no failure: 'done' means that trying again now is of no use. */
+/* Preallocates segment space for one log. A full disk is not an error. It counts as 'done', because
+ * an immediate retry would be useless. */
 static enum err_code prepare_log(struct log_state *l, bool ahead, struct storage_room *out,
                                  struct err *e)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The position records of both logs (wal/wal_position_file.h). */
+/* Opens and syncs the position records, the small files that record how far each log was synced
+ * (wal/wal_position_file.h). */
 #include "node/disk/storage_state.h"
 
 enum err_code storage_open_positions(struct storage *s, struct err *e)

@@ -12,11 +12,12 @@
 
 enum { SET_ASIDE_MAX = 10000 };
 
-/* While this directory exists, the files are collected in it, the checkpoints too. */
+/* The staging directory for a contradicted history. If it exists, the files to set aside, including
+ * the checkpoints, are collected in it first. */
 static const char staging_name[] = "contradicted";
 static const char marker_name[] = "contradiction";
 
-/* "lost/NAME-N" with the lowest N that is not used. */
+/* Sets 'dst' to "lost/NAME-N" with the lowest unused N. */
 static enum err_code find_free_name(struct storage *s, const char *name, char dst[IO_NAME_MAX],
                                     struct err *e)
 {
@@ -71,22 +72,23 @@ static enum err_code has_entry(struct storage *s, const char *name, bool *exists
 enum err_code storage_set_aside(struct storage *s, const char *name, struct err *e)
 {
     char target[IO_NAME_MAX];
-    enum err_code code = make_subdir(s, "lost", e); /* somebody may have tidied up */
+    enum err_code code = make_subdir(s, "lost", e); /* an operator may have deleted it */
     if (code == ERR_OK) {
         code = find_free_name(s, name, target, e);
     }
     return code == ERR_OK ? move(s, name, target, e) : code;
 }
 
-/* Whether this directory has begun to give up its id: it names itself removed. */
+/* Whether the node has begun to give up its id, in which case its hard state lists its own id as
+ * removed. */
 bool storage_has_given_up(const struct hard_state *h)
 {
     const struct hard_state_seen *self = hard_state_find_seen(h, h->directory_id);
     return self != NULL && self->removed;
 }
 
-/* An open after a crash has recreated the directories empty. They must not replace those that are
- * collected already. */
+/* Moves 'name' into the staging directory, unless it is there already. After a crash, startup
+ * recreates the directories empty, and these must not replace the staged ones. */
 static enum err_code collect(struct storage *s, const char *name, struct err *e)
 {
     char target[IO_NAME_MAX];
@@ -96,8 +98,8 @@ static enum err_code collect(struct storage *s, const char *name, struct err *e)
     return code != ERR_OK || collected ? code : move(s, name, target, e);
 }
 
-/* One copy of the hard state stays at every moment. Without it, the directory would look as if it
- * had never been in a cluster. */
+/* Moves the files of the old identity to lost/. One copy of the hard state stays at every moment.
+ * Without it, the directory would look as if it had never been in a cluster. */
 static enum err_code move_files(struct storage *s, struct err *e)
 {
     static const char *const names[] = {"tsdb",      "raft",      "wal",
@@ -118,10 +120,11 @@ enum err_code storage_finish_giving_up(struct storage *s, struct err *e)
     struct hard_state_file *hard = NULL;
     enum err_code code = move_files(s, e);
     if (code == ERR_OK) {
-        code = hard_state_open(s->io, s->dir, &hard, e); /* makes copy 1 again */
+        code = hard_state_open(s->io, s->dir, &hard, e); /* recreates hard-state.1 */
     }
     if (code != ERR_OK) {
-        return code; /* the old one stays open: a failed node still says who it was */
+        /* Keep the old hard state open, so that a failed node can still report its identity. */
+        return code;
     }
     hard_state_close(s->hard);
     s->hard = hard;
@@ -148,7 +151,8 @@ static enum err_code mark_removed(struct storage *s, struct err *e)
 
 enum err_code storage_give_up_identity(struct storage *s, struct err *e)
 {
-    bool staged = false; /* by an earlier process that crashed before it could go on */
+    /* Whether an earlier process created the staging directory and then crashed. */
+    bool staged = false;
     enum err_code code = mark_removed(s, e);
     if (code == ERR_OK) {
         code = has_entry(s, staging_name, &staged, e);
@@ -191,7 +195,7 @@ enum err_code storage_read_contradiction(struct storage *s, struct err *e)
         return code;
     }
     bool read = io_read_file(s->io, path, sizeof s->contradiction, &text, NULL) == ERR_OK;
-    size_t size = 0; /* of the printable text at its beginning */
+    size_t size = 0; /* length of the printable prefix of the file */
     while (read && size < text.size && text.data[size] >= ' ' && text.data[size] <= '~') {
         size++;
     }

@@ -9,16 +9,16 @@
 enum { LOG_COUNT = 2 };
 
 struct log_state {
-    struct wal *wal;                    /* NULL: the directory has none */
+    struct wal *wal;                    /* NULL: the directory does not have this log */
     struct wal_position_file *position; /* owned; open also while there is no log */
     struct wal_report report;
-    uint64_t appended; /* bytes, when it was last prepared */
+    uint64_t appended; /* the log's count of appended bytes at the last preallocation step */
     bool sync_wanted;
 };
 
 struct storage {
-    struct io *io;     /* of LANE_LOG, and of those who open and close the storage ... */
-    struct io watched; /* ... which is this one: what it does raises the pulse */
+    struct io *io;     /* points to 'watched'; used by LANE_LOG and for opening and closing */
+    struct io watched; /* an io wrapper that increments 'pulse' after each operation */
     const struct log *log;
     char dir[IO_PATH_MAX];
     char tsdb_dir[IO_PATH_MAX];
@@ -27,16 +27,16 @@ struct storage {
     struct control_file *control;
     struct log_state logs[LOG_COUNT];
     struct storage_log_settings log_settings;
-    int recovery_mode; /* -1: what control says */
+    int recovery_mode; /* enum wal_recovery_mode; -1: as in the control file */
     bool was_clean;
-    struct storage_tail tail;                       /* as found */
-    char contradiction[STORAGE_CONTRADICTION_SIZE]; /* as found */
+    struct storage_tail tail;                       /* as found by storage_open() */
+    char contradiction[STORAGE_CONTRADICTION_SIZE]; /* the text of DIR/contradiction at startup */
     uint64_t analysis_ms;
-    enum storage_log opening;          /* the log that is being opened ... */
-    struct storage_progress *progress; /* ... and who wants to know; NULL: nobody */
-    _Atomic uint32_t cluster_version;  /* that of hard state */
-    atomic_uint pulse;                 /* calls of LANE_LOG that have ended */
-    atomic_bool failed;                /* set once, after failure was written */
+    enum storage_log opening;          /* the log that is being opened */
+    struct storage_progress *progress; /* receives the progress of opening; may be NULL */
+    _Atomic uint32_t cluster_version;  /* a copy of the hard state's cluster version */
+    atomic_uint pulse;                 /* counts the completed disk operations of LANE_LOG */
+    atomic_bool failed;                /* set once, after the field 'failure' is filled in */
     struct err failure;
 };
 
@@ -55,7 +55,8 @@ MUST_CHECK enum err_code storage_finish_giving_up(struct storage *s, struct err 
 /* Fills s->contradiction from the marker file, if there is one. */
 MUST_CHECK enum err_code storage_read_contradiction(struct storage *s, struct err *e);
 
-/* Sets the mark of a directory that is being filled, or refuses a directory that has it. */
+/* With o->filling, creates the marker file of an unfinished restore or salvage. Otherwise fails if
+ * that file exists. */
 MUST_CHECK enum err_code storage_check_filled(struct storage *s, const struct storage_options *o,
                                               struct err *e);
 

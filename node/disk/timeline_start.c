@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Applies the fixed sequence of commands that starts a new timeline after a restore or salvage. */
 #include "node/disk/timeline_start.h"
 
 #include "base/check.h"
@@ -15,7 +16,7 @@
 struct start {
     struct tsdb *db;
     uint64_t term;
-    struct buf body; /* of the next command */
+    struct buf body; /* the body of the next command to apply */
 };
 
 static enum err_code apply(struct start *s, enum command_kind kind, struct err *e)
@@ -49,7 +50,7 @@ enum err_code timeline_start(struct tsdb *db, uint64_t term,
     struct archive_timeline next = *timeline;
     next.origin.is_continuous = next.origin.timeline != 0 && (old.on || old.holds);
     enum err_code code = apply_setting(&s, SETTING_KEY_TS_WAL_LEVEL, "2", e);
-    /* The new cluster archives only where its operator tells it to. */
+    /* Turn archiving off. The operator must choose where the new cluster archives. */
     if (code == ERR_OK && old.on) {
         code = apply_setting(&s, SETTING_KEY_ARCHIVE_MODE, "off", e);
     }
@@ -57,12 +58,14 @@ enum err_code timeline_start(struct tsdb *db, uint64_t term,
         tsdb_setting_value(db, SETTING_KEY_TIER_COLD_AFTER) != 0) {
         code = apply_setting(&s, SETTING_KEY_TIER_COLD_AFTER, "0ms", e);
     }
-    /* The consumers of the old cluster may have seen changes that the new one lacks. */
+    /* Drop all replication slots. Their consumers may have seen changes that the new cluster
+     * lacks. */
     if (code == ERR_OK && change_log_has_slots(db)) {
         slot_change_put(&s.body, &(struct slot_change){.action = SLOT_DROP_ALL});
         code = apply(&s, COMMAND_SLOT, e);
     }
-    /* The sessions of the old cluster are gone, so their closures and hidden tables end. */
+    /* The old cluster's sessions are gone. Ending all leases lifts their write bans on tables and
+     * drops their hidden tables. */
     if (code == ERR_OK && tsdb_lease_count(db) > 0) {
         lease_change_put(&s.body, &(struct lease_change){.action = LEASE_END_ALL});
         code = apply(&s, COMMAND_LEASE, e);
@@ -70,7 +73,7 @@ enum err_code timeline_start(struct tsdb *db, uint64_t term,
     if (code == ERR_OK && tsdb_cluster_version(db) >= CLUSTER_VERSION_2) {
         uint64_t checkpoint_index = tsdb_applied_index(db) + 1;
         archive_state_begin_timeline(db, &next, checkpoint_index + 1);
-        last_backup_forget(db); /* the old cluster's backups are none of the new one */
+        last_backup_forget(db); /* the old cluster's backups do not count for the new one */
     }
     if (code == ERR_OK) {
         wire_put_uint(&s.body, PB_CHECKPOINT_MERGE_GOES_ON, merge_goes_on ? 1 : 0);

@@ -11,9 +11,9 @@
 #include "proto/archive_file.h"
 #include "tsdb/tsdb.h"
 
-/* On success the state is frozen, and the caller writes the checkpoint. 'merge_goes_on' leaves a
- * running compaction to the new node. The state decides whether the origin is continuous.
- * 'tier_steps' are those of salvage_cold.h. */
+/* Applies the entries that start a new timeline. On success the state is frozen, and the caller
+ * writes the checkpoint. 'merge_goes_on' leaves a running compaction to the new node.
+ * origin.is_continuous is derived from the state. 'tier_steps' comes from salvage_cold.h. */
 MUST_CHECK enum err_code timeline_start(struct tsdb *db, uint64_t term,
                                         const struct archive_timeline *timeline, bool merge_goes_on,
                                         struct bytes tier_steps, struct err *e);

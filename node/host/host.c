@@ -17,8 +17,8 @@
 #include "proto/cluster_version.h"
 #include "s3/s3_credentials.h"
 
-/* The directory is opened in a thread of its own: that may take long, and meanwhile the
- * service tells who asks how far it is. */
+/* The data directory is opened on a separate thread. That may take long, and meanwhile the service
+ * reports the progress to clients. */
 struct opening {
     struct host *host;
     struct storage_progress progress;
@@ -44,7 +44,8 @@ static void work_opening(void *context)
         .progress = &o->progress,
     };
     o->code = storage_open(&storage, &o->host->storage, &o->err);
-    if (o->code == ERR_OK) { /* release 0.2.0 reported the start counter, so go on from there */
+    /* A missing count continues from the start counter, which release 0.2.0 reports instead. */
+    if (o->code == ERR_OK) {
         o->host->start_count = start_count_raise(options->io, c->data_dir,
                                                  storage_hard(o->host->storage)->start_counter);
     }
@@ -222,7 +223,7 @@ static enum err_code open_service(struct host *h, struct err *e)
     return code == ERR_OK ? ERR_OK : fail_to_listen(e, "clients");
 }
 
-/* No other thread writes lines yet. */
+/* Sets the node name in the logger. This is safe because no other thread logs yet. */
 static void name_log(const struct host *h)
 {
     struct log *log = h->options->log;
@@ -251,12 +252,12 @@ static enum err_code open_all(struct host *h, struct err *e)
         service_close(h->service);
         peer_net_close(h->net);
         enum err_code closed = storage_close(h->storage, false, NULL);
-        CHECK(closed == ERR_OK); /* nothing is written */
+        CHECK(closed == ERR_OK); /* an unclean close writes nothing, so it cannot fail */
     }
     return code;
 }
 
-/* From the opening of the directory until the member has stopped. */
+/* Opens the data directory and runs the member until it has stopped. */
 static enum err_code run_member(struct host *h, struct err *e)
 {
     const struct host_options *options = h->options;
@@ -330,7 +331,8 @@ enum err_code host_run(const struct host_options *options, int *exit_code, struc
         s3_credentials_close(sources.credentials);
         mem_free(h);
     } else if (code == ERR_OK) {
-        _exit(*exit_code); /* exit() would wait for it: libuv joins its threads */
-    } /* else the caller has something to tell first */
+        /* A DNS lookup hangs, and exit() would wait for it when libuv joins its threads. */
+        _exit(*exit_code);
+    } /* on an error, return so that the caller can report it */
     return code;
 }

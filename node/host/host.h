@@ -25,19 +25,21 @@ struct host_ports {
 
 struct host_options {
     const struct config *config;
-    struct log *log; /* gets the node's name: the directory may know it by another than 'config' */
+    /* The host sets the node name in this log, since the stored name may differ from that in
+     * 'config'. */
+    struct log *log;
     struct io *io;
     uint64_t rows_size_max;       /* as in struct member_options */
     uint64_t series_budget;       /* as in struct member_options */
     struct s3_sources s3_sources; /* read only if an option names a bucket */
-    const char *notify_socket;    /* of the service manager (host_notify.h); NULL: none */
+    const char *notify_socket;    /* the service manager's socket (host_notify.h); NULL: none */
     /* Called each time the sockets are bound, with their ports; may be NULL. */
     void (*listening)(void *context, const struct host_ports *ports);
     void *context;
 };
 
-/* Runs the node until it stops. *exit_code is that of the process. An error: it could not
- * start, e says why. Ends the process itself when a disk or a lookup of a name hangs. */
+/* Runs the node until it stops, and sets *exit_code for the process. An error means that the node
+ * could not start. If a disk or a DNS lookup hangs, this function exits the process itself. */
 MUST_CHECK enum err_code host_run(const struct host_options *options, int *exit_code,
                                   struct err *e);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs the threads that fetch cold parts from the object store, and shrinks their disk cache when
+ * free space gets low. */
 #include "node/host/host_cold.h"
 
 #include <uv.h>
@@ -8,7 +10,8 @@
 
 enum { YIELD_MS = 1000 };
 
-/* A merge needs room for a whole part, and must not wait because of the cache. */
+/* Extra disk space that the cache leaves free. A compaction needs space for a whole part, and must
+ * not wait because of the cache. */
 #define MERGE_SIZE (UINT64_C(2) << 30)
 
 struct host_cold {
@@ -16,7 +19,7 @@ struct host_cold {
     uv_thread_t threads[COLD_FETCH_THREADS];
     struct job yield;
     bool is_yielding;
-    uint64_t yield_ms; /* of the next one */
+    uint64_t yield_ms; /* when the job that shrinks the cache is due next */
     uint64_t free_size;
 };
 

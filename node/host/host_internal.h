@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the two sources of the host share. host.c opens the parts, and host_loop.c connects them
- * while the node runs. Only the loop's thread uses this. */
+/* The state that host.c and host_loop.c share. host.c opens the node's subsystems, and host_loop.c
+ * connects them while the node runs. Only the loop thread uses it. */
 #ifndef TIDEMARK_NODE_HOST_HOST_INTERNAL_H
 #define TIDEMARK_NODE_HOST_HOST_INTERNAL_H
 
@@ -25,10 +25,10 @@ struct host {
     uv_timer_t timer;
     uv_signal_t term, interrupt, hang_up;
     struct host_tls *tls; /* NULL: no TLS */
-    bool asked_to_stop;   /* by a signal */
+    bool asked_to_stop;   /* SIGTERM or SIGINT was received */
     struct storage *storage;
-    uint64_t start_count;                   /* of the directory */
-    const struct storage_progress *opening; /* while the directory is opened */
+    uint64_t start_count; /* how often a node was started on this data directory */
+    const struct storage_progress *opening; /* set while the data directory is being opened */
     struct host_notify *notify;
     struct host_lanes *lanes;
     struct host_cold *cold; /* NULL: no object store */
@@ -37,14 +37,14 @@ struct host {
     struct service *service;
     struct s3_stores archive_stores;
     struct s3_stores sql_stores;
-    size_t jobs_out;      /* of the member and of the services */
-    struct job give_back; /* of memory, now and then */
+    size_t jobs_out;      /* jobs in flight, of both the member and the services */
+    struct job give_back; /* the periodic job that returns freed memory to the OS */
     bool give_back_out;
     uint64_t give_back_ms;
     struct host_memory memory;
-    bool stopped;         /* the member has said so */
+    bool stopped;         /* the member has reported that it has stopped */
     bool drained;         /* the gRPC server has ended its calls */
-    uint64_t stopping_ms; /* since when only jobs are waited for; 0: they are not */
+    uint64_t stopping_ms; /* since when the shutdown has been waiting only for jobs; 0: it is not */
     int exit_code;
     char dialed[2 * LIMIT_NODES_MAX][LIMIT_ADDRESS_SIZE_MAX + 1];
     size_t dialed_count;
@@ -53,14 +53,15 @@ struct host {
 /* The context of these callbacks is the host. */
 extern const struct member_host host_loop_member_ops;
 extern const struct peer_events host_loop_net_events;
-void host_loop_take_finished(void *context); /* of the lanes */
+/* Calls done() for the jobs that the lanes have finished. */
+void host_loop_take_finished(void *context);
 
 void host_loop_open_signals(struct host *h);
 /* From now on, the loop ticks the member. It stops when the member has stopped. */
 void host_loop_open_turns(struct host *h);
 void host_loop_begin_stop(struct host *h);
-/* Closes the last handles. False: a name is still being looked up. That can take minutes, and
- * nobody can stop it. */
+/* Closes the last libuv handles. Returns false if a DNS lookup is still running, which can take
+ * minutes and cannot be cancelled. */
 bool host_loop_empty(struct host *h);
 
 #endif

@@ -13,14 +13,14 @@
 /* The pool has a thread for each core, within these bounds. */
 enum { POOL_THREADS_MIN = 2, POOL_THREADS_MAX = 8 };
 
-/* They mostly wait for the object store. */
+/* The threads of LANE_COLD, which mostly wait for the object store. */
 enum { COLD_THREADS = 8 };
 
 struct queue {
     uv_mutex_t mutex;
     uv_cond_t waiting;
     struct job_queue jobs;
-    struct job_queue later; /* the pool's jobs that are not job.first */
+    struct job_queue later; /* low-priority pool jobs: those without job.first */
     bool stop;
 };
 
@@ -35,13 +35,15 @@ struct host_lanes {
     struct queue queues[LANE_COUNT];
     struct worker workers[LANE_COUNT + POOL_THREADS_MAX + COLD_THREADS];
     size_t worker_count;
-    bool is_started[LANE_COUNT]; /* the lanes of tiering start with their first jobs */
+    /* The threads of the tiering lanes start only when they get their first job. */
+    bool is_started[LANE_COUNT];
     uv_mutex_t finished_mutex;
     struct job_queue finished;
     uv_async_t wake;
-    uv_idle_t turn_end; /* active while jobs of the apply lane have woken no thread */
-    bool apply_woken;   /* since the loop last took finished jobs */
-    size_t apply_count; /* jobs that went to that lane, and that the loop has not taken back */
+    /* Active while a wake-up of the apply thread is deferred to the end of the loop iteration. */
+    uv_idle_t turn_end;
+    bool apply_woken;   /* the apply thread was woken since the loop last collected finished jobs */
+    size_t apply_count; /* jobs submitted to the apply lane that the loop has not collected yet */
     unsigned handles_open;
     void (*on_finished)(void *context);
     void *context;
@@ -69,8 +71,9 @@ static bool is_empty(const struct queue *q)
     return q->jobs.first == NULL && q->later.first == NULL;
 }
 
-/* One job at a time where threads share a queue, and of short reads and of requests that may hang:
- * none waits for those behind it. */
+/* Waits for jobs and dequeues them. It takes a single job where threads share the queue, and on the
+ * lanes for short reads and for requests that may hang. A finished job then never waits for later
+ * ones. Other lanes take the whole queue. */
 static struct job_queue take(struct queue *q, enum lane lane)
 {
     struct job_queue taken = {0};
@@ -88,7 +91,8 @@ static struct job_queue take(struct queue *q, enum lane lane)
         q->jobs = (struct job_queue){0};
     }
     if (!is_empty(q)) {
-        uv_cond_signal(&q->waiting); /* for jobs that woke no thread */
+        /* Wake another worker, since some jobs are queued without a signal. */
+        uv_cond_signal(&q->waiting);
     }
     uv_mutex_unlock(&q->mutex);
     return taken;
@@ -128,8 +132,9 @@ static void on_turn_end(uv_idle_t *handle)
     uv_cond_signal(&l->queues[LANE_APPLY].waiting);
 }
 
-/* A point read takes less time than waking a thread. So of the many that one turn of the loop may
- * submit, only the first wakes the apply lane at once, and the others when the turn ends. */
+/* Whether to defer waking the apply thread. A point read takes less time than a wake-up. So only
+ * the first job of a loop iteration wakes the thread at once, and later jobs wait for the end of
+ * the iteration. */
 static bool defers_wake(struct host_lanes *l, enum lane lane)
 {
     if (lane != LANE_APPLY) {
@@ -225,7 +230,7 @@ void host_lanes_submit(struct host_lanes *l, struct job *job)
         }
     }
     struct queue *q = &l->queues[job->lane];
-    /* The job is not ours once it is queued. */
+    /* Read the job's fields first, because a worker owns the job once it is queued. */
     bool wakes = !job->followed && !defers_wake(l, job->lane);
     uv_mutex_lock(&q->mutex);
     CHECK(!q->stop);

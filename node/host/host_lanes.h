@@ -19,9 +19,10 @@ MUST_CHECK enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage 
                                          void (*finished)(void *context), void *context,
                                          struct host_lanes **out, struct err *e);
 void host_lanes_submit(struct host_lanes *l, struct job *job);
-/* The jobs that are finished, in the order of their lanes; NULL: none. */
+/* Returns the list of finished jobs, or NULL. The jobs of each lane keep their order. */
 struct job *host_lanes_take(struct host_lanes *l);
-/* No job may be out. Joins the threads; the loop must run on for its handle. */
+/* Joins the worker threads. No job may be in flight. The loop must run once more to close the libuv
+ * handles. */
 void host_lanes_close(struct host_lanes *l);
 
 #endif

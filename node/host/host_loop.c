@@ -23,7 +23,7 @@ static uint64_t now_ms(const struct host *h)
     return uv_now(&h->loop);
 }
 
-/* --- what the member asks of the world --- */
+/* --- callbacks from the member --- */
 
 static void host_submit(void *context, struct job *job)
 {
@@ -149,7 +149,7 @@ const struct member_host host_loop_member_ops = {
     .stopped = host_stopped,
 };
 
-/* --- what the network tells the member --- */
+/* --- network events for the member --- */
 
 static void net_hello(void *context, uint64_t offer, const struct peer_hello *hello)
 {
@@ -203,7 +203,7 @@ const struct peer_events host_loop_net_events = {
     .nonce_of = net_nonce_of,
 };
 
-/* --- turns of the loop --- */
+/* --- event loop iterations --- */
 
 void host_loop_take_finished(void *context)
 {
@@ -223,9 +223,10 @@ static bool is_working(const struct host *h)
     return h->jobs_out > 0 || service_has_threads(h->service);
 }
 
-/* A disk that hangs holds a lane's thread for ever: nothing can be joined or
- * closed (safety-rules.md H2). What is durable is decided at the next start. Readers may take
- * longer, and so may a checkpoint that is being opened while the node is told to stop. */
+/* Exits the process if a shutdown waits too long for jobs. A hung disk blocks a worker thread
+ * forever, so nothing can be joined or closed (safety-rules.md H2). The next start determines what
+ * is durable. Unless the member has failed, the grace period is longer, because reads and the
+ * opening of a checkpoint may take a while. */
 static void end_if_hung(struct host *h)
 {
     bool ends = h->stopped || member_state(h->member) == MEMBER_STOPPING;
@@ -254,7 +255,8 @@ static void done_give_back(struct job *job)
     ((struct host *)job->context)->give_back_out = false;
 }
 
-/* A start with a long log, or a merge, may leave some hundred megabytes behind. */
+/* Periodically returns freed heap memory to the OS. Replaying a long log, or a compaction, may
+ * leave hundreds of megabytes unused. */
 static void give_back_memory(struct host *h)
 {
     if (h->give_back_out || now_ms(h) < h->give_back_ms || h->asked_to_stop || h->stopped) {
@@ -320,8 +322,8 @@ static void on_prepare(uv_prepare_t *prepare)
     uint64_t at = member_deadline_ms(h->member);
     uint64_t now = now_ms(h);
     uint64_t wait = at > now ? at - now : 0;
-    /* Never later than before: a deadline counted from now would move on with
-     * every turn, and never be reached while there is traffic. */
+    /* Never postpone a running timer. A deadline relative to now would move with every iteration,
+     * and never be reached under traffic. */
     if (!uv_is_active((const uv_handle_t *)&h->timer) || wait < uv_timer_get_due_in(&h->timer)) {
         (void)uv_timer_start(&h->timer, on_timer, wait, 0);
     }
@@ -339,13 +341,15 @@ void host_loop_begin_stop(struct host *h)
     member_stop(h->member, now_ms(h) + c->drain_limit_ms);
 }
 
-/* One that comes while the directory is opened takes effect after that. */
+/* Handles SIGTERM and SIGINT. A signal that arrives while the data directory is being opened takes
+ * effect afterwards. */
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct host *h = handle->data;
     log_info(h->options->log, "node", "signal", "number=%d", number);
     host_notify_stopping(h->notify, h->options->config->drain_limit_ms);
-    bool runs = h->member != NULL && h->service != NULL; /* nor has it ended by itself */
+    /* The node has started, and has not stopped by itself. */
+    bool runs = h->member != NULL && h->service != NULL;
     if (!h->asked_to_stop && runs) {
         host_loop_begin_stop(h);
     }
@@ -368,8 +372,8 @@ void host_loop_open_turns(struct host *h)
     CHECK(rv == 0);
 }
 
-/* Before anything else, and until the end: the first process of a container never gets a
- * signal that it does not handle, and would go on as if nobody had told it to stop. */
+/* Installs the signal handlers. This must come first, and they stay until exit. PID 1 of a
+ * container never receives a signal that it does not handle, so it would miss a request to stop. */
 void host_loop_open_signals(struct host *h)
 {
     h->term.data = h;
@@ -384,21 +388,22 @@ void host_loop_open_signals(struct host *h)
         rv |= uv_signal_start(&h->hang_up, on_hang_up, SIGHUP);
     }
     CHECK(rv == 0);
-    uv_unref((uv_handle_t *)&h->term); /* no reason for the loop to turn */
+    uv_unref((uv_handle_t *)&h->term); /* signal handles must not keep the loop alive */
     uv_unref((uv_handle_t *)&h->interrupt);
     uv_unref((uv_handle_t *)&h->hang_up);
 }
 
-/* --- the end --- */
+/* --- shutdown --- */
 
 static void end_if_done(struct host *h)
 {
     bool clean = h->asked_to_stop && h->exit_code == 0;
     if (is_working(h) && !uv_is_active((const uv_handle_t *)&h->timer)) {
-        (void)uv_timer_start(&h->timer, on_timer, HUNG_DISK_LOOK_MS, 0); /* it may never end */
+        /* Keep polling, because a job on a hung disk never ends. */
+        (void)uv_timer_start(&h->timer, on_timer, HUNG_DISK_LOOK_MS, 0);
     }
     if (is_working(h) || (clean && !h->drained)) {
-        return; /* the last answers are still on their way */
+        return; /* the last responses are still being sent */
     }
     service_close_server(h->service); /* ends every call */
     peer_net_close(h->net);
@@ -409,7 +414,7 @@ static void end_if_done(struct host *h)
     h->lanes = NULL;
     service_close(h->service);
     h->service = NULL;
-    uv_stop(&h->loop); /* a lookup of a name may be left, which is no reason to wait */
+    uv_stop(&h->loop); /* do not wait for a DNS lookup that may still be running */
 }
 
 static void on_late(uv_timer_t *timer)

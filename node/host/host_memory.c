@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Polls the memory usage of the process, and adjusts how much idle memory the caches may borrow. */
 #include "node/host/host_memory.h"
 
 #include "base/idle_memory.h"
@@ -6,7 +7,7 @@
 
 enum {
     LENT_PERCENT = 60,
-    RESERVE_PERCENT = 20, /* for the kernel, its cache of files, and growth between two looks */
+    RESERVE_PERCENT = 20, /* left for the kernel, the page cache, and growth between two polls */
     LOOK_MS = 100,
 };
 
@@ -19,7 +20,8 @@ void host_memory_init(struct host_memory *m, struct io *io)
 
 void host_memory_tick(struct host_memory *m, uint64_t now_ms)
 {
-    bool is_needed = idle_memory_size() > 0 || m->next_ms > 0; /* from the first loan on */
+    /* Polling starts when a cache first borrows memory. */
+    bool is_needed = idle_memory_size() > 0 || m->next_ms > 0;
     if (!is_needed || now_ms < m->next_ms) {
         return;
     }

@@ -10,14 +10,16 @@
 
 struct host_memory {
     struct io *io;
-    uint64_t size; /* of the node; 0: unknown, and nothing is lent */
+    /* Bytes of memory that the node has; 0: unknown, and nothing is lent to caches. */
+    uint64_t size;
     uint64_t next_ms;
 };
 
 void host_memory_init(struct host_memory *m, struct io *io);
 void host_memory_tick(struct host_memory *m, uint64_t now_ms);
 
-/* The most that allocations and loans may take together, if they take 'counted_size' now. */
+/* Returns the limit in bytes for allocations plus the memory lent to caches. 'counted_size' is
+ * their current sum. */
 uint64_t host_memory_ceiling(uint64_t node_size, uint64_t counted_size, struct process_memory now);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements the client side of systemd's notification protocol (sd_notify). */
 #include "node/host/host_notify.h"
 
 #include <errno.h>

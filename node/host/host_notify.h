@@ -25,16 +25,17 @@ struct host_notify_options {
     uv_loop_t *loop;
     const struct log *log;
     const char *address; /* a path, or "@name" for an abstract socket; NULL or "": none */
-    /* Appends one line, without its newline, on the progress of the start. */
+    /* Appends one line about the progress of startup, without a newline. */
     void (*describe)(void *context, struct buf *text);
     void *context;
 };
 
 /* NULL if there is no address, or if it is unusable, which is logged. */
 struct host_notify *host_notify_open(const struct host_notify_options *options);
-/* The ports are open and the logs are read. Only the first call has an effect. */
+/* Reports readiness: the ports are open and the logs are read. Only the first call has an
+ * effect. */
 void host_notify_ready(struct host_notify *n);
-/* The node stops, and may take 'drain_ms' to finish its requests. */
+/* Reports that the node is stopping, and may take 'drain_ms' to finish its requests. */
 void host_notify_stopping(struct host_notify *n, uint64_t drain_ms);
 /* The memory is freed in the next turn of the loop. */
 void host_notify_close(struct host_notify *n);

@@ -32,8 +32,8 @@ static int64_t wall_us(void *context)
     return io_wall_us(context);
 }
 
-/* A lost connection (SIGPIPE) is an error of its write. A closed terminal or a request to reload
- * (SIGHUP) is no reason to stop without a transfer of leadership. */
+/* Ignores SIGPIPE, so that a lost connection only fails the write. Ignores SIGHUP, so that a closed
+ * terminal or a reload request does not kill the node without a transfer of leadership. */
 static void ignore_signals(void)
 {
     struct sigaction action = {.sa_handler = SIG_IGN};
@@ -43,20 +43,23 @@ static void ignore_signals(void)
     CHECK(rv == 0);
 }
 
-/* Each part of a checkpoint is an open file, and so is each connection. */
+/* Raises the limit on open files. Each part of a checkpoint and each connection needs a
+ * descriptor. */
 static void raise_file_limit(void)
 {
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
         limit.rlim_cur = limit.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &limit); /* else with as many as there are */
+        (void)setrlimit(RLIMIT_NOFILE, &limit); /* on failure, run with the current limit */
     }
 }
 
-/* Under 'ulimit -v' an allocation that does not fit ends the node, even if the memory is free. */
+/* Adapts the memory budgets to 'ulimit -v'. Under that limit, an allocation that does not fit ends
+ * the node even if memory is free. */
 static enum err_code fit_address_space(struct host_options *o, struct err *e)
 {
-    enum { ROWS_SHARE = 3 }; /* scans may pin as much again, and requests need the rest */
+    /* Rows get a third of the memory, scans may pin another third, and requests need the rest. */
+    enum { ROWS_SHARE = 3 };
     o->series_budget = process_memory_size(o->io) / 2;
     uint64_t size = process_address_space_size(o->io);
     if (size == 0) {
@@ -105,7 +108,8 @@ static void log_credentials(void *log, const char *text)
     log_warn(log, "node", "object-credentials-warning", "reason=\"%s\"", text);
 }
 
-/* The node starts all the same, because it reads the file again when it needs a bucket. */
+/* Warns if the S3 credentials file is unusable. The node starts anyway, because it reads the file
+ * again when it needs a bucket. */
 static void check_credentials(const struct s3_sources *sources, struct log *log)
 {
     struct s3_config *config = NULL;
@@ -152,7 +156,7 @@ static int run(const struct config *config, struct io *io, const char *notify_so
     }
     if (fit_address_space(&options, &e) != ERR_OK || host_run(&options, &exit_code, &e) != ERR_OK) {
         log_error(&log, "node", "start-failed", "reason=\"%s\"", e.text);
-        if (!log.json) { /* a person reads it */
+        if (!log.json) { /* a person reads this output, so add a plain message */
             (void)fprintf(stderr, "tidemarkd: %s\n", e.text);
         }
         return HOST_PROGRAM_FAILED;
@@ -186,7 +190,7 @@ static int print_and_free(struct buf *text)
 
 /* --- salvage and restore --- */
 
-enum { SALVAGE_WORDS = 4 }; /* tidemarkd salvage SRC NEWDIR, and the same for restore */
+enum { SALVAGE_WORDS = 4 }; /* the words of "tidemarkd salvage SRC NEWDIR"; restore has as many */
 
 static bool is_command(const struct host_program *program, const char *name)
 {
@@ -208,7 +212,8 @@ struct replay_display {
     uint64_t shown_us;
 };
 
-/* A log file gets a line every few seconds. */
+/* Prints the progress of the archive replay. A terminal gets one updating line, and a file gets a
+ * line every few seconds. */
 static void show_replay(void *context, const struct archive_replay_progress *p)
 {
     enum { LINE_US = 5 * 1000 * 1000 };
@@ -236,7 +241,7 @@ static void show_retry(void *context, const struct err *why)
                   why->text);
 }
 
-/* The source and the archives may be in buckets. */
+/* Runs the restore or salvage. The source and the archives may be in S3 buckets. */
 static enum err_code copy_from(struct bucket_io *buckets, const struct salvage_options *options,
                                const struct archive_replay_options *archive, struct buf *text,
                                struct err *e)
@@ -252,7 +257,7 @@ static enum err_code copy_from(struct bucket_io *buckets, const struct salvage_o
     enum err_code code = archive != NULL ? restore_run(options, archive, text, e)
                                          : salvage_run(options, &figures, text, e);
     if (bucket_io_check(buckets, e) != ERR_OK) {
-        buf_reset(text); /* it takes the outage for damage */
+        buf_reset(text); /* drop the report, which would present the outage as corruption */
         return err_wrap(e, "cannot read the bucket (delete %s before a retry)", options->to);
     }
     return code;
@@ -282,7 +287,8 @@ static int salvage(const struct host_program *program, const struct config *conf
     if (config->object_store[0] != '\0') {
         options.place = (struct cold_place){s3_store_open(&sources), config->object_store};
         options.place.store->patience = store->patience;
-        if (is_command(program, "salvage")) { /* which can do without the store */
+        /* A salvage can do without the store, so it gives up sooner. */
+        if (is_command(program, "salvage")) {
             options.place.store->patience.retry_ms = SALVAGE_RETRY_MS;
         }
     }
@@ -303,7 +309,7 @@ static int salvage(const struct host_program *program, const struct config *conf
     return status;
 }
 
-/* --- all of it --- */
+/* --- command dispatch --- */
 
 static enum err_code load(const struct host_program *program, struct config *config,
                           struct archive_replay_options *archive, struct err *e)

@@ -20,7 +20,7 @@ struct host_program {
     char **argv;
     char **environment;
     struct io *io; /* for the configuration and, without open_io, for the node */
-    /* The io of the node, borrowed; once, before it runs. May be NULL. */
+    /* Provides the node's io, which is borrowed. Called once, before the node runs. May be NULL. */
     enum err_code (*open_io)(void *context, const struct config *config, struct io **out,
                              struct err *e);
     void *context;

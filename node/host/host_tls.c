@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Polls the node's TLS certificate files, reloads them after a change, and logs problems and
+ * upcoming expiry. */
 #include "node/host/host_tls.h"
 
 #include <inttypes.h>
@@ -17,20 +19,21 @@ struct host_tls {
     struct io *io;
     struct tls_context *context;
 
-    struct job poll; /* on the pool, because a network file system may hang */
+    /* Checks the files on the worker pool, because a network file system may hang. */
+    struct job poll;
     bool poll_out;
-    uint64_t poll_ms;      /* when the last one began */
-    uint64_t polled_stamp; /* written by the job */
-    uint64_t seen_stamp;   /* of the poll before */
-    uint64_t tried_stamp;  /* of the files that were last loaded or refused */
-    uint64_t retry_ms;     /* after a failure; 0: there was none */
+    uint64_t poll_ms;      /* when the last poll began */
+    uint64_t polled_stamp; /* the files' change stamp, written by the poll job */
+    uint64_t seen_stamp;   /* the files' change stamp at the previous poll */
+    uint64_t tried_stamp;  /* the change stamp of the files that were last loaded or rejected */
+    uint64_t retry_ms;     /* when to retry a failed load; 0: the last load succeeded */
 
     enum certificate_state logged_state;
     int64_t logged_s;
     bool logged_peers;
 };
 
-/* --- the log --- */
+/* --- log messages --- */
 
 static void check_host(const struct host_tls *t, const char *address,
                        bool (*covers)(const struct tls_context *c, const char *host))
@@ -54,7 +57,7 @@ static void check_key(const struct host_tls *t, const char *dir, const char *exp
     }
 }
 
-/* When the state changes, and then once a day. */
+/* Logs an expiring or expired certificate when its state changes, and then once a day. */
 static void check_expiry(struct host_tls *t)
 {
     int64_t now_s = io_wall_us(t->io) / 1000000;
@@ -108,7 +111,8 @@ static uint64_t stamp_of(const struct config *config)
            (server_dir[0] != '\0' ? tls_files_stamp(server_dir) : 0);
 }
 
-/* 'stamp' is from before the load, so a change during the load causes another one. */
+/* Reloads the certificates. 'stamp' was taken before the load, so a file change during the load
+ * causes another reload. */
 static void reload(struct host_tls *t, uint64_t stamp, bool is_retry)
 {
     struct err e;
@@ -165,7 +169,7 @@ struct job *host_tls_tick(struct host_tls *t, uint64_t now_ms)
     return &t->poll;
 }
 
-/* --- life --- */
+/* --- opening and closing --- */
 
 enum err_code host_tls_open(const struct config *config, const struct log *log, struct io *io,
                             struct host_tls **out, struct err *e)

@@ -21,7 +21,7 @@ struct job;
  * functions accept NULL. */
 MUST_CHECK enum err_code host_tls_open(const struct config *config, const struct log *log,
                                        struct io *io, struct host_tls **out, struct err *e);
-void host_tls_close(struct host_tls *t); /* its job must not be out */
+void host_tls_close(struct host_tls *t); /* the polling job must not be in flight */
 struct tls_context *host_tls_context(const struct host_tls *t);
 
 /* Call it a few times a second, and submit the job that it returns, if any. */

@@ -43,7 +43,8 @@ void http_console_file(struct http_request *r, struct bytes body, void *context)
         http_request_refuse(r, HTTP_NOT_FOUND, "no such path; the console is at " CONSOLE_PATH);
         return;
     }
-    /* The browser asks each time, so that an upgrade never mixes old files with new ones. */
+    /* Make the browser revalidate each time, so that an upgrade never mixes old files with new
+     * ones. */
     http_request_put_header(r, "Cache-Control", "no-cache");
     http_request_put_header(r, "ETag", file->etag);
     const char *cached = http_request_header(r, "if-none-match");
@@ -54,7 +55,8 @@ void http_console_file(struct http_request *r, struct bytes body, void *context)
     }
 }
 
-/* The location is relative, so it also works behind a proxy that adds a prefix. */
+/* Redirects to the console. The location is relative, so it also works behind a proxy that adds a
+ * prefix. */
 void http_console_entrance(struct http_request *r, struct bytes body, void *context)
 {
     (void)body;

@@ -26,7 +26,7 @@ void http_sql(struct http_request *r, struct bytes body, void *context);
 void http_sql_stream(struct http_request *r, struct bytes body, void *context);
 void http_console_file(struct http_request *r, struct bytes body, void *context);
 void http_console_entrance(struct http_request *r, struct bytes body, void *context);
-/* Adds the headers that confine a response in a browser. */
+/* Adds the browser security headers, such as Content-Security-Policy. */
 void http_console_protect(struct http_request *r);
 void http_console_announce(struct service *s, const char *listen);
 
@@ -38,17 +38,17 @@ struct sql_language_call;
 
 struct http_language_options {
     const struct sql_language *language;
-    const char *database; /* of the session; copied. NULL: the default one */
-    struct bytes body;    /* of the request */
-    bool body_is_form;    /* its fields are parameters too */
-    const void *argument; /* for the language; borrowed until the end */
-    /* The call gets only a backend. Like a write, it is then bound by no limit on queries, and is
-     * served although queries are off. */
+    const char *database; /* the session's database; copied. NULL: the default database */
+    struct bytes body;    /* the HTTP request body */
+    bool body_is_form;    /* the body is a form, whose fields count as parameters too */
+    const void *argument; /* passed to the language; borrowed until the call ends */
+    /* Run the call with a backend but no SQL session. Like a write, it is then exempt from the
+     * query limits, and is served even if queries over HTTP are off. */
     bool without_session;
-    bool (*reads_no_table)(const struct sql_language_call *call); /* as in the call */
-    /* NULL: the call's response is sent. Otherwise this is called once in its place, perhaps before
-     * http_language_run() returns. The owner then answers the request, which may be cancelled and is
-     * watched by nobody. */
+    bool (*reads_no_table)(const struct sql_language_call *call); /* see struct sql_language_call */
+    /* If NULL, the call's response is sent automatically. Otherwise this is called once instead,
+     * perhaps before http_language_run() returns. The owner must then answer the HTTP request,
+     * which may be cancelled and has no cancellation callback. */
     void (*done)(void *owner, const struct sql_language_call *call);
     void *owner;
 };
@@ -59,7 +59,8 @@ void http_language_run(struct service *s, struct http_request *r,
 /* Sends the response of a call. */
 void http_language_answer(struct http_request *r, const struct sql_language_call *call);
 
-/* Why the request may not join the queue: queries are off, the queue is full, or the client has left. */
+/* Returns why the request may not be queued, if there is a reason: queries are off, the queue is
+ * full, or the client has disconnected. */
 struct http_refusal http_language_admit(const struct service *s, struct http_request *r);
 
 #endif

@@ -17,14 +17,15 @@
 
 static const char json_type[] = "application/json";
 
-/* NULL: the node is starting. */
+/* Returns the current catalog, or NULL while the node is starting. */
 static struct catalog *catalog_of(struct service *s)
 {
     struct tsdb *db = member_tsdb(s->member);
     return db == NULL ? NULL : tsdb_catalog(db);
 }
 
-/* A web page can make a browser send requests to this machine, but cannot hide the browser. */
+/* Classifies the request by its method and by whether a browser sent it. A hostile web page can
+ * make a browser send requests here, but cannot hide the browser's headers. */
 static const enum influxql_sender *sender_of(const struct http_request *r)
 {
     static const enum influxql_sender senders[] = {
@@ -41,7 +42,8 @@ static const enum influxql_sender *sender_of(const struct http_request *r)
     return &senders[strcmp(method, "GET") == 0 ? INFLUXQL_WITH_GET : INFLUXQL_WITH_HEAD];
 }
 
-/* A session would ask the access gate by itself. */
+/* Runs a call without a SQL session. The access gate must be checked here, since normally the
+ * session does that. */
 static void run_without_session(struct service *s, struct http_request *r,
                                 struct http_language_options *options, bool stale)
 {
@@ -56,7 +58,7 @@ static void run_without_session(struct service *s, struct http_request *r,
 
 /* --- /query --- */
 
-/* Of the URL, or else of the form in the body. */
+/* Returns a parameter from the URL, or else from the form in the body. */
 static const char *parameter(const struct http_request *r, const struct http_pairs *form,
                              const char *name)
 {
@@ -64,7 +66,7 @@ static const char *parameter(const struct http_request *r, const struct http_pai
     return value != NULL ? value : http_pairs_find(form, name);
 }
 
-/* Clears *stale unless the statements only list databases. */
+/* Whether the statements need a SQL session. Clears *stale unless they only list databases. */
 static bool needs_session(const struct service *service, const struct http_request *r,
                           struct bytes text, bool *stale)
 {
@@ -82,7 +84,8 @@ static bool needs_session(const struct service *service, const struct http_reque
         *stale &= s.statement == INFLUX_SHOW_DATABASES;
         lists_as_csv &= !influx_plan_changes(&s);
     }
-    return lists_as_csv && service->http_query_refusal == NULL; /* JSON needs no session */
+    /* A list in JSON format needs no session. */
+    return lists_as_csv && service->http_query_refusal == NULL;
 }
 
 /* The session is in the request's database, so that the settings of that database apply. If this node

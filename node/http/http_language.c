@@ -21,7 +21,8 @@ struct http_refusal http_language_admit(const struct service *s, struct http_req
     if (s->http_query_refusal != NULL) {
         return (struct http_refusal){HTTP_FORBIDDEN, s->http_query_refusal};
     }
-    if (!http_request_end_with_input(r)) { /* it may have left while its login was checked */
+    /* The client may have disconnected while its login was checked. */
+    if (!http_request_end_with_input(r)) {
         return (struct http_refusal){
             HTTP_BAD_REQUEST, "the client has closed its sending side, which cancels the request"};
     }

@@ -8,7 +8,7 @@
 #include "node/http/http_handlers.h"
 #include "node/service/readiness.h"
 
-#define INFLUXDB_VERSION "1.8.10" /* whose API the routes for InfluxDB's clients follow */
+#define INFLUXDB_VERSION "1.8.10" /* the InfluxDB release whose API the compatible routes follow */
 
 static const char text_type[] = "text/plain; charset=utf-8";
 
@@ -23,8 +23,8 @@ static struct readiness judge(struct service *s)
     return r;
 }
 
-/* Whether the process does its work, and nothing else: a node that waits for others
- * must not be restarted for it. A loop that hangs does not answer. */
+/* The liveness probe. It shows only that the event loop responds, because a node that waits for its
+ * peers must not be restarted for that. */
 void http_probe_livez(struct http_request *r, struct bytes body, void *context)
 {
     (void)body;
@@ -45,7 +45,7 @@ void http_probe_readyz(struct http_request *r, struct bytes body, void *context)
     buf_deinit(&text);
 }
 
-/* The same for clients of InfluxDB. */
+/* The readiness probe in the format of InfluxDB's /health. */
 void http_probe_health(struct http_request *r, struct bytes body, void *context)
 {
     struct readiness ready = judge(context);
@@ -60,7 +60,8 @@ void http_probe_health(struct http_request *r, struct bytes body, void *context)
     buf_deinit(&text);
 }
 
-/* Clients of InfluxDB look for the first header, and some for a number in it. */
+/* InfluxDB's /ping. Its clients look for the header X-Influxdb-Version, and some expect a version
+ * number in it. */
 void http_probe_ping(struct http_request *r, struct bytes body, void *context)
 {
     const char *verbose = http_request_parameter(r, "verbose");

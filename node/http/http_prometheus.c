@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The routes under /prometheus/DATABASE/api/v1/ that read. promql/promql_api.h serves them. */
+/* The query routes under /prometheus/DATABASE/api/v1/. promql/promql_api.h serves them. */
 #include <strings.h>
 
 #include "node/http/http_handlers.h"

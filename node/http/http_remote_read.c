@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* POST /prometheus/DATABASE/api/v1/read. */
+/* Handles Prometheus's remote read: POST /prometheus/DATABASE/api/v1/read. */
 #include "node/http/http_handlers.h"
 #include "promql/promql_remote_read.h"
 

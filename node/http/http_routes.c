@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The one table of the node's HTTP routes and of what each needs, and the server that serves it.
- * node/README.md has the steps for a new route. */
+/* The one table of the node's HTTP routes with the rights that each needs, and the server that
+ * serves it. node/ingest/README.md has the steps for a new route. */
 #include "node/access/request_rights.h"
 #include "node/http/http_handlers.h"
 #include "node/ingest/ingest.h"
@@ -13,13 +13,13 @@ struct route {
     void (*handle)(struct http_request *r, struct bytes body, void *context);
     size_t body_size_max;
     bool unpacks_body;
-    bool of_console; /* it is not served without the console */
+    bool of_console; /* the route is served only if the web console is on */
 };
 
 #define ROUTE(verb, route, handler, ...)                                                           \
     .handle = (handler), .rule = {.method = (verb), .path = (route), .need = __VA_ARGS__}
 
-/* The busiest rows come first. */
+/* The most frequently used routes come first. */
 static const struct route routes[] = {
     {ROUTE("POST", "/write", service_http_write, NEED_HANDLER, .changes = true, .batch = true),
      .body_size_max = INGEST_BODY_SIZE_MAX},
@@ -44,7 +44,7 @@ static const struct route routes[] = {
      .body_size_max = FORM_SIZE_MAX},
     {ROUTE("GET", "/api/v2/orgs", http_influx_list_orgs, NEED_LOGIN)},
 
-    /* After the routes that write under the same path. */
+    /* The Prometheus read routes must follow the write routes, which their wildcards also match. */
     {ROUTE("POST", "/prometheus/*/api/v1/read", http_remote_read, NEED_HANDLER),
      .body_size_max = SQL_LIMIT_HTTP_BODY_SIZE, .unpacks_body = true},
     {ROUTE("GET", "/prometheus/*/api/v1/*", http_prometheus_read, NEED_HANDLER)},
@@ -103,7 +103,8 @@ static void add_routes(struct service *s, const struct service_options *options)
     }
 }
 
-/* Operators use either option to keep rows from those who reach the HTTP port. */
+/* Returns why queries over HTTP are disabled, or NULL. Operators turn off SQL or the console to
+ * keep rows from being read through the HTTP port. */
 static const char *query_refusal_of(const struct service_options *options)
 {
     if (options->sql_address == NULL) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* POST /api/v1/sql and /api/v1/sql/stream: checks the request's head, and gives each request a thread in its turn. */
+/* Handles POST /api/v1/sql and /api/v1/sql/stream: checks the headers, and queues each request for
+ * a SQL thread. */
 #include <strings.h>
 
 #include "node/http/http_handlers.h"
@@ -20,7 +21,8 @@ static void on_cancelled(struct http_request *r, void *task)
     sql_task_abandon(task);
 }
 
-/* No form can send this type, and a script of another site must first ask for permission. */
+/* Whether the content type is JSON. Requiring it prevents cross-site requests: an HTML form cannot
+ * send this type, and another site's script needs a CORS preflight. */
 static bool is_json(const char *type)
 {
     size_t size = sizeof json_type - 1;

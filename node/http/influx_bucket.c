@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts between databases and the JSON bucket objects of InfluxDB's version 2 API. */
 #include "node/http/influx_bucket.h"
 
 #include <inttypes.h>
@@ -43,7 +44,8 @@ static bool read_name(struct bytes value, struct influx_query *q)
     return good;
 }
 
-/* Looks for the retention in the items of any member. */
+/* Reads the retention from "everySeconds" in the objects inside 'value', which may be any member of
+ * the request. */
 static bool read_rules(struct bytes value, struct influx_query *q)
 {
     for (struct json_members rules = {.text = value}; json_reader_next(&rules);) {

@@ -9,15 +9,16 @@
 
 #include "proto/influx/influx_query.h"
 
-#define INFLUX_ORG_ID "0000000000000001" /* every organization name means this one */
+#define INFLUX_ORG_ID "0000000000000001" /* every organization name maps to this id */
 
 enum { INFLUX_BUCKET_ID_SIZE = 17 };
 
-/* Reads a request to create a bucket as the equivalent CREATE DATABASE. ERR_INVALID. */
+/* Parses a request to create a bucket into the equivalent CREATE DATABASE. ERR_INVALID: the request
+ * is malformed. */
 MUST_CHECK enum err_code influx_bucket_read(struct bytes json, struct influx_query *out,
                                             struct err *e);
 void influx_bucket_put(struct buf *json, const char *database, uint64_t retention_ms);
-/* 16 hex digits that depend only on the name. Returns dst. */
+/* Derives a bucket id of 16 hex digits from the database name. Returns dst. */
 const char *influx_bucket_id(const char *database, char dst[INFLUX_BUCKET_ID_SIZE]);
 
 #endif

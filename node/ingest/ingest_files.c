@@ -37,8 +37,8 @@ static struct csv_request read_request(struct http_request *http, struct bytes b
                                 .decimal = option(http, "decimal")};
 }
 
-/* The messages about a file name the table's columns, so the right is checked before it is read.
- * False: the request is refused. */
+/* Checks the user's rights before the file is read, because error messages about the file reveal
+ * the table's columns. Returns false after refusing the request. */
 static bool admit(struct service *s, struct http_request *http)
 {
     if (!service_http_is_ready(s, http)) {
@@ -122,7 +122,7 @@ struct upload {
     struct buf notes;
 };
 
-/* False: the client has left. */
+/* Sends a progress line if the client wants them. Returns false if the client has disconnected. */
 static bool show_progress(const struct upload *u, size_t size_read, uint64_t row_count)
 {
     if (u->shows_progress) {
@@ -150,7 +150,8 @@ static enum err_code add_rows(struct upload *u, struct csv_records *c, struct in
             return err_set(e, ERR_UNAVAILABLE, "the upload was interrupted");
         }
     }
-    /* The rows before such a fault are good, so the response must count them. */
+    /* Report a malformed file as one refused record, not as a failed request. The rows before the
+     * fault are valid, and the response must count them. */
     struct err fault;
     if (csv_records_finish(c, &u->notes, &fault) != ERR_OK) {
         ingest_records_refuse(r, 0, 1, fault.text);
@@ -227,7 +228,7 @@ void ingest_csv_post(struct http_request *http, struct bytes body, void *service
 /* --- the preview --- */
 
 struct preview {
-    struct call call; /* first */
+    struct call call; /* must be the first field */
     struct csv_request csv;
     struct json_request json;
     struct catalog *catalog;

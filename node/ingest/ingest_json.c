@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* JSON: POST /api/v1/json and the gRPC method Data.WriteJson. This file has their parameters and
- * their answers. */
+/* JSON ingest: parses the parameters and builds the responses of POST /api/v1/json and the gRPC
+ * method Data.WriteJson. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -24,7 +24,8 @@ struct json_call {
     struct json_request request;
     struct json_records *records;
     struct json_points points;
-    struct http_stream *stream; /* not NULL: the client wants the response of an upload */
+    /* Set if the client wants a streamed response with progress lines. */
+    struct http_stream *stream;
 };
 
 static void release(void *state)
@@ -50,7 +51,7 @@ static enum err_code parse(struct ingest_records *r, const struct ingest_request
     return code;
 }
 
-/* --- answers --- */
+/* --- responses --- */
 
 static void put_position(struct buf *message, uint64_t position)
 {
@@ -108,7 +109,8 @@ static void answer_refusals(struct call *c, const struct ingest_report *report)
     buf_deinit(&body);
 }
 
-/* With a misspelt tag, the records of all devices are one series and may replace each other. */
+/* Returns a requested tag that no record has, or NULL. It deserves a warning: with a misspelt tag,
+ * the records of all devices form one series and may replace each other. */
 static const struct bytes *absent_tag(const struct ingest_report *report)
 {
     const struct json_call *j = report->request->state;
@@ -140,7 +142,8 @@ static uint64_t line_of(uint64_t position)
     return json_position_of(position).line;
 }
 
-/* Unknown parameters are ignored, so a misspelt one would change the rows without a word. */
+/* Warns of a parameter that resembles a known one. Unknown parameters are ignored, so a typo would
+ * silently change the stored rows. */
 static void warn_of_misspelling(struct http_request *http)
 {
     enum { OWN_COUNT = 7, COUNT = OWN_COUNT + JSON_OPTION_COUNT };
@@ -152,7 +155,8 @@ static void warn_of_misspelling(struct http_request *http)
     const struct http_pairs *given = http_request_parameters(http);
     const char *name = given->first;
     for (size_t i = 0; i < given->count; i++) {
-        /* The login's parameters u and p are near to any short word. */
+        /* Skip short names, because the login parameters "u" and "p" would resemble any short
+         * word. */
         const char *meant = strlen(name) > 2 ? suggestion_find(name, known, COUNT) : NULL;
         if (meant != NULL && http_request_parameter(http, meant) == NULL) {
             char text[MESSAGE_SIZE];
@@ -252,7 +256,7 @@ static const struct ingest_protocol protocol = {.check_rights = ingest_check_sou
 
 /* --- requests --- */
 
-/* 'r' has its transport and its text. */
+/* Starts a JSON ingest. The caller has set r.text, and r.http or r.grpc. */
 static enum err_code start(struct service *s, struct json_call *j, struct ingest_request r,
                            struct err *e)
 {
@@ -341,7 +345,7 @@ void ingest_json_post(struct http_request *http, struct bytes body, void *servic
     }
 }
 
-/* Answers a request that has only the counts of a subscriber. */
+/* Answers a request that has no documents and only reports a subscriber's message counts. */
 static enum err_code count_messages(struct service *s, struct grpc_call *grpc,
                                     const struct json_request *r, struct err *e)
 {

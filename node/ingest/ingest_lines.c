@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The line protocol: POST /write, POST /api/v2/write and the gRPC method Data.WriteLines. This file
- * has their parameters and their answers. */
+/* Line protocol ingest: parses the parameters and builds the responses of POST /write, POST
+ * /api/v2/write and the gRPC method Data.WriteLines. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -14,7 +14,7 @@
 
 enum { HTTP_ERROR_SIZE = ERR_TEXT_SIZE + 160 };
 
-/* --- answers --- */
+/* --- responses --- */
 
 /* influxdb-java retries a refused request, and holds back all later ones, unless the error has
  * certain words in it. Every 400 of a write therefore carries one of these two notes. */
@@ -112,8 +112,9 @@ void ingest_put_losses(struct call *c, const struct ingest_report *report)
     put_count(c, "X-Tidemark-Future-Rows", lost[WRITE_LOSS_FUTURE_ROWS].count);
 }
 
-/* InfluxDB keeps the rows of each policy apart, and for a time of their own. Few of its clients
- * show a header, so the operator is told too. */
+/* Warns that the request's retention policy was ignored, whereas InfluxDB stores each policy's rows
+ * separately with their own retention. Few clients show the warning header, so the warning is
+ * logged too. */
 static void warn_of_other_policy(struct call *c, const struct ingest_report *report)
 {
     const uint64_t pause_us = UINT64_C(60) * 1000 * 1000;
@@ -135,7 +136,8 @@ static void warn_of_other_policy(struct call *c, const struct ingest_report *rep
     mem_free(warning);
 }
 
-/* The first refusal says little if the body is no line protocol at all. */
+/* Returns the reason to report for refused lines. If the body is not line protocol at all, advice
+ * on its format replaces the first line's error. */
 static const char *reason_of(const struct ingest_report *report)
 {
     static const char *const advice[] = {
@@ -173,15 +175,16 @@ static void answer(struct call *c, const struct ingest_report *report)
             report->refusals[0].position, ERR_TEXT_SIZE, reason_of(report),
             report->refusals[0].is_type_conflict ? conflict_note : invalid_note,
             dropped > report->refused_count ? ", and points beyond retention policy" : "", dropped);
-    } else { /* InfluxDB's clients know these words too */
+    } else { /* InfluxDB's clients recognize this exact wording */
         (void)snprintf(text, sizeof text,
                        "partial write: points beyond retention policy dropped=%" PRIu64, dropped);
     }
     call_fail(c, ERR_INVALID, text, NULL);
 }
 
-/* A policy's rows go to its linked database. Without one, they share the default policy's tables.
- * A node that lags may not know the link yet. */
+/* Routes the rows of a retention policy to the database that is linked to it. Without a link, they
+ * share the default policy's tables. It then returns false, because a lagging node may not know the
+ * link yet. */
 static bool route(struct ingest_request *r, const struct catalog *catalog)
 {
     if (r->addressed.policy.size == 0) {
@@ -202,7 +205,7 @@ static bool route(struct ingest_request *r, const struct catalog *catalog)
 static enum err_code check_rights(const struct access *a, struct actor actor,
                                   const struct ingest_request *r, struct err *e)
 {
-    /* A refusal must not tell a stranger which policies exist. */
+    /* A permission error must not reveal to an unauthorized user which retention policies exist. */
     bool is_hidden =
         r->addressed.policy.size > 0 && !access_may_see(a, actor, r->database, bytes_str(""));
     return line_rights_check(a, actor, is_hidden ? r->addressed.parent : r->database, r->text, e);
@@ -227,7 +230,8 @@ const char *ingest_parameter(struct http_request *r, const char *name)
     return value == NULL ? "" : value;
 }
 
-/* Version 1 has "db" and "rp". Version 2 has "bucket", which may name a policy after a slash. */
+/* Reads the target database and retention policy. InfluxDB's API version 1 has "db" and "rp".
+ * Version 2 has "bucket", which may name a policy after a slash. */
 static struct policy_link address_of(struct http_request *r)
 {
     struct bytes bucket = bytes_str(ingest_parameter(r, "bucket"));

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* OpenTelemetry's metrics: POST /prometheus/DATABASE/api/v1/otlp/v1/metrics, and the gRPC method
- * MetricsService.Export. Dropped samples are reported as a partial success, and a warning
- * as one that rejects nothing. Exporters log the text of an error only if it is in a Status. */
+ * MetricsService.Export. Dropped samples are reported as a partial success, and a warning as a
+ * partial success that rejects nothing. Exporters log the text of an error only if it is in a
+ * Status. */
 #include <inttypes.h>
 
 #include "base/text/json_text.h"
@@ -16,7 +17,8 @@ enum { PARTIAL_SUCCESS = 1, REJECTED_COUNT = 1, STATUS_CODE = 1, MESSAGE = 2 };
 static const char content_type[] = "application/x-protobuf";
 static const char json_type[] = "application/json";
 
-/* A string of protobuf must be UTF-8, and a reason may have been cut inside a character. */
+/* Writes the message field, replacing invalid bytes with '?'. A protobuf string must be UTF-8, and
+ * the text may have been truncated inside a character. */
 static void put_message(struct buf *out, const char *text)
 {
     size_t mark = wire_begin(out, MESSAGE);
@@ -67,7 +69,8 @@ static void answer_json(struct call *c, const struct metric_outcome *o)
     buf_deinit(&response);
 }
 
-/* Writes a Status in the form of the request, and returns its content type. */
+/* Writes a google.rpc.Status as JSON or protobuf, matching the request, and returns its content
+ * type. */
 static const char *put_status(struct buf *body, const struct http_request *http, const char *text)
 {
     if (metric_request_has_type(http, json_type)) {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Collects the parsed records of an ingest request into batches, and stores each batch through a
+ * SQL session. */
 #include "node/ingest/ingest_records.h"
 
 #include "base/check.h"
@@ -8,7 +10,7 @@
 #include "tsdb/catalog/declared_default.h"
 #include "tsdb/catalog/table_field.h"
 
-enum { BATCH_SIZE = 4 * LIMIT_MIB, BATCH_SIZE_MAX = 4 * BATCH_SIZE }; /* of the parsed records */
+enum { BATCH_SIZE = 4 * LIMIT_MIB, BATCH_SIZE_MAX = 4 * BATCH_SIZE }; /* bytes of parsed records */
 
 static void count_refused(struct ingest_records *r, struct bytes table, enum write_reason reason,
                           uint64_t count, struct bytes column)
@@ -55,7 +57,8 @@ static void store_batch(struct ingest_records *r)
     r->arena = (struct arena){0};
 }
 
-/* Points of one time may be parts of one row, so a batch ends where the time changes if it can. */
+/* Whether to end the batch before 'next'. Points with the same timestamp may merge into one row, so
+ * a batch preferably ends where the timestamp changes. */
 static bool ends_batch(const struct ingest_records *r, const struct sql_record *next)
 {
     size_t size = r->arena.size + (r->batch.count * sizeof *next);
@@ -73,7 +76,8 @@ static bool names_field(const struct sql_record *record, const char *name)
     return false;
 }
 
-/* A default in the key may give each attempt another value. */
+/* Whether storing the record again would replace its earlier row. That is not certain if a key
+ * column takes its default, which may differ in each attempt. */
 static bool replaces_itself(const struct table *t, const struct sql_record *record)
 {
     bool replaces = table_traits(t)->replaces_duplicates;
@@ -122,7 +126,7 @@ bool ingest_records_add(struct ingest_records *r, const struct sql_record *recor
     return r->err.code == ERR_OK;
 }
 
-/* --- the session. Its statements have no result, and return their errors. --- */
+/* --- the SQL session, whose statements produce no rows and return their errors --- */
 
 static void take_report(void *self, const struct sql_report *report)
 {
@@ -145,8 +149,8 @@ static void ignore_parameter(void *self, const char *name, const char *value)
     (void)value;
 }
 
-/* Plain tables take their rows without a session, so a database's limits of sessions must not stop
- * the rows of its other tables. */
+/* Overrides the database's session defaults, such as timeouts. They do not affect plain tables,
+ * which are written without a session, so they must not block ingest into other tables either. */
 static const char session_options[] =
     "-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed "
     "-c statement_timeout=0 -c lock_timeout=0 -c transaction_timeout=0 -c search_path=public";

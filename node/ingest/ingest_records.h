@@ -20,40 +20,43 @@ struct ingest_records_options {
     struct actor actor;
     struct sql_endpoint client;
     struct bytes database;
-    int64_t unit_ns; /* these three as in struct sql_records */
+    int64_t unit_ns; /* for unit_ns, now_ns and series_limits, see struct sql_records */
     int64_t now_ns;
     const struct series_limits *series_limits;
-    const struct catalog *catalog; /* has all that was acknowledged before the request */
+    /* Includes every change that was acknowledged before the request. */
+    const struct catalog *catalog;
     struct future_rule future;
     struct overlap_rule overlap;
-    /* An earlier attempt may have stored the records. The request then fails with ERR_STATE at
-     * the first one that would not replace its own row. */
+    /* An earlier attempt may have stored the records. The request then fails with ERR_STATE at the
+     * first record that would be duplicated instead of replacing its earlier copy. */
     bool is_repeated;
     struct ingest_refusals *refusals; /* the refused records are added to it */
-    uint32_t doubts;                  /* these two as in struct sql_records */
+    uint32_t doubts;                  /* for 'doubts' and 'tally', see struct sql_records */
     struct write_tally *tally;
-    /* An error fails the request. */
+    /* Produces the records. An error fails the request. */
     enum err_code (*parse)(void *owner, struct ingest_records *r, struct err *e);
-    void (*done)(void *owner); /* on the loop */
+    void (*done)(void *owner); /* called on the event loop */
     void *owner;
 };
 
 struct ingest_records {
-    struct sql_task task; /* first */
+    struct sql_task task; /* must be the first field */
     struct ingest_records_options options;
 
-    struct bytes table; /* that ingest_records_refuse() counts for; parse() may change it */
+    /* The table under which ingest_records_refuse() counts records; parse() may change it. */
+    struct bytes table;
 
-    /* For done(). */
+    /* Results, which done() may read. */
     struct err err;
     uint64_t record_count;
     uint64_t refused_count;
-    struct sql_records batch; /* has the losses, and tells whether rows may be stored */
+    /* Holds the loss counts, and tells whether rows may have been stored. */
+    struct sql_records batch;
 
-    /* Its own. */
+    /* Private fields. */
     struct sql_record *items;
     size_t capacity;
-    struct arena arena; /* of the batch */
+    struct arena arena; /* memory of the current batch */
     bool has_run;
 };
 
@@ -64,10 +67,10 @@ void ingest_records_init(struct ingest_records *r, const struct ingest_records_o
 
 /* Copies the record. False: the request has failed, and parse() should return. */
 MUST_CHECK bool ingest_records_add(struct ingest_records *r, const struct sql_record *record);
-/* For 'count' records from that position on, which cannot be parsed. */
+/* Refuses 'count' records from 'position' on, because they cannot be parsed. */
 void ingest_records_refuse(struct ingest_records *r, uint64_t position, uint64_t count,
                            const char *reason);
-/* For a record with a value of another type than its column. */
+/* Refuses a record in which a value's type does not match its column. */
 void ingest_records_refuse_conflict(struct ingest_records *r, const struct sql_record *record,
                                     struct bytes column, const char *reason);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps a bounded list of an ingest request's refused records, sorted by position. */
 #include "node/ingest/ingest_refusals.h"
 
 #include "base/check.h"
@@ -19,7 +20,8 @@ void ingest_refusals_deinit(struct ingest_refusals *r)
     mem_free(r->items);
 }
 
-/* A reason may have bytes of the record in it, or end in the middle of a character. */
+/* Copies a reason and makes it valid UTF-8. It may quote raw bytes of the record, or end in the
+ * middle of a character. */
 static char *copy_readable(const char *reason)
 {
     char *text = mem_strdup(reason);
@@ -48,7 +50,7 @@ void ingest_refusals_add(struct ingest_refusals *r, uint64_t position, const cha
     if (place >= share && is_in_group(r, place - share, position)) {
         return;
     }
-    size_t end = place; /* of the group, and then of the items that move */
+    size_t end = place; /* first the end of the group, then the end of the items to shift */
     while (end < r->count && is_in_group(r, end, position)) {
         end++;
     }

@@ -19,18 +19,19 @@ struct ingest_refusals {
     struct ingest_refusal *items; /* by rising position */
     size_t count;
     size_t capacity;
-    size_t share; /* of each group; 0: there are no groups */
+    size_t share; /* the most refusals that are kept per group; 0: there are no groups */
     unsigned group_shift;
 };
 
-/* Gives each of at most LINE_REFUSALS_MAX groups an equal share, for its lowest positions. The group
- * of a position is in the bits from 'shift' up. */
+/* Divides the limit of LINE_REFUSALS_MAX refusals equally among 'group_count' groups, which must
+ * not exceed that limit. Each group keeps its lowest positions. The group of a position is position
+ * >> shift. */
 void ingest_refusals_share(struct ingest_refusals *r, size_t group_count, unsigned shift);
 void ingest_refusals_deinit(struct ingest_refusals *r);
 /* Copies the reason, which may be any text. */
 void ingest_refusals_add(struct ingest_refusals *r, uint64_t position, const char *reason,
                          bool is_type_conflict);
-/* Keeps the first 'count'. */
+/* Drops all refusals but the first 'count'. */
 void ingest_refusals_keep(struct ingest_refusals *r, size_t count);
 
 #endif

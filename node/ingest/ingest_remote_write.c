@@ -42,7 +42,7 @@ static bool names_message(const char *parameter, const char *name)
     return size == strlen(name) && strncmp(parameter, name, size) == 0;
 }
 
-/* NULL: the type is unknown. */
+/* Chooses the remote write version by the Content-Type. Returns NULL for an unknown type. */
 static const struct metric_protocol *protocol_of(const struct http_request *http)
 {
     static const struct metric_protocol version_1 = {remote_write_read_1, answer, refuse,

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Adapts the records of a JSON request to the point interface of the line protocol writer, and to
+ * SQL's writer. */
 #include "node/ingest/json_points.h"
 
 #include "base/check.h"

@@ -20,7 +20,7 @@ struct json_points {
 
 /* The struct must not move afterwards. */
 void json_points_init(struct json_points *p, struct json_records *records, struct bytes table);
-void json_points_deinit(struct json_points *p); /* a struct of zeros is fine */
+void json_points_deinit(struct json_points *p); /* accepts a zeroed struct */
 
 /* Adds the records from 'offset' on, for a table that is not plain. */
 void json_points_add_rest(struct json_points *p, const struct table *table, size_t offset,

@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts line protocol into records for SQL's writer. */
 #include "node/ingest/line_records.h"
 
 #include "base/mem.h"
 #include "proto/influx/line_protocol.h"
 
-enum { VALUES_MAX = 2 * (LIMIT_COLUMNS_MAX + LIMIT_TAGS_MAX) }; /* a field may be repeated */
+/* Doubled, because a line may repeat a field. */
+enum { VALUES_MAX = 2 * (LIMIT_COLUMNS_MAX + LIMIT_TAGS_MAX) };
 
 /* The line that is being parsed. */
 struct parsed_line {
     struct sql_record_value *values;
     size_t count;
     size_t capacity;
-    struct arena arena; /* of unescaped texts */
+    struct arena arena; /* holds the unescaped strings */
     struct buf scratch;
 };
 
@@ -68,7 +70,8 @@ static enum err_code parse_fields(struct parsed_line *p, struct line_reader *rea
     return step == LINE_BAD ? err_set(e, ERR_INVALID, "%s", reader->why) : ERR_OK;
 }
 
-/* False: the request has failed. */
+/* Parses one line, and adds or refuses its record. Returns false if the whole request has
+ * failed. */
 static bool parse_line(struct ingest_records *r, struct parsed_line *p, struct line_reader *reader)
 {
     struct bytes tags = reader->series;

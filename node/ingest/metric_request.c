@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The common ingest path of Prometheus remote write and OTLP. It decodes the body, deduplicates
+ * high-availability pairs of senders, stores the samples and counts the dropped ones. */
 #include "node/ingest/metric_request.h"
 
 #include <inttypes.h>
@@ -24,14 +26,14 @@ struct metric_request {
     enum body_encoding encoding;
     size_t held_size_max;
 
-    /* From the pool. */
-    enum http_status refusal; /* of the body */
+    /* Results of decoding, set in the worker pool. */
+    enum http_status refusal; /* the HTTP status if the body was rejected */
     struct metric_write write;
     struct metric_points points;
     size_t held_size;
 
-    /* For a sender of a pair. */
-    uint64_t deadline_us; /* monotonic */
+    /* Used only if the sender belongs to a high-availability pair. */
+    uint64_t deadline_us; /* on the monotonic clock */
     struct service_pause pause;
     struct tsdb_view *view;
     enum metric_verdict verdict;
@@ -47,7 +49,8 @@ static void release(void *state)
     mem_free(m);
 }
 
-/* Dates metadata and judges the senders of a pair, so one node's wrong clock must not move it. */
+/* Returns the time by the voters' clocks, if known. It timestamps metadata and chooses between the
+ * senders of a high-availability pair, so one node's wrong clock must not affect it. */
 static int64_t cluster_time_ms(const struct service *s)
 {
     uint64_t voters_ms = s->member != NULL && member_tsdb(s->member) != NULL
@@ -56,7 +59,7 @@ static int64_t cluster_time_ms(const struct service *s)
     return voters_ms != 0 ? (int64_t)voters_ms : io_wall_us(s->io) / 1000;
 }
 
-/* 0: it does not exist. */
+/* Returns the id of a metrics table, or 0 if the table does not exist. */
 static uint64_t id_of(const struct metric_request *m, const struct catalog *catalog,
                       enum metric_table table)
 {
@@ -133,7 +136,8 @@ static void set_source(struct metric_request *m, struct ingest_request *r)
 {
     metric_points_init(&m->points, &m->write);
     r->source = m->points.first;
-    r->text = bytes_of("", m->points.text_size); /* of a source's text, only the size counts */
+    /* With a source, only the size of the text is used. */
+    r->text = bytes_of("", m->points.text_size);
 }
 
 static enum err_code prepare(struct ingest_request *r, const struct catalog *catalog, struct err *e)
@@ -158,7 +162,7 @@ static enum err_code prepare(struct ingest_request *r, const struct catalog *cat
     return ERR_OK;
 }
 
-/* --- pairs of senders --- */
+/* --- high-availability pairs of senders --- */
 
 static struct metric_request *request_of(struct call *c)
 {
@@ -233,7 +237,7 @@ static void gate(struct call *c)
     call_submit(c, LANE_APPLY, work_pin, done_pin);
 }
 
-/* --- the session: tables that are not plain, and the view --- */
+/* --- work in a SQL session: writing tables that are not plain, and creating the view --- */
 
 static bool add_record(struct ingest_records *r, struct metric_points *points, size_t offset)
 {
@@ -260,8 +264,8 @@ static bool add_record(struct ingest_records *r, struct metric_points *points, s
     return ingest_records_add(r, &record);
 }
 
-/* It fails if the name is taken or the user may not create views. The node logs that, and the
- * samples need no view. */
+/* Creates the view "metrics". This fails if the name is taken or the user may not create views. The
+ * failure is only logged, because storing samples does not need the view. */
 static void create_view(struct ingest_records *r)
 {
     (void)sql_session_query(
@@ -287,7 +291,7 @@ static enum err_code parse(struct ingest_records *r, const struct ingest_request
     return ERR_OK;
 }
 
-/* --- the end --- */
+/* --- the response --- */
 
 static uint64_t take_from(uint64_t *count, uint64_t wanted)
 {
@@ -296,7 +300,7 @@ static uint64_t take_from(uint64_t *count, uint64_t wanted)
     return taken;
 }
 
-/* For rows of which the table is not known. */
+/* Counts rows as dropped when it is unknown whether they were samples or histograms. */
 static void drop_some(struct metric_outcome *o, uint64_t count)
 {
     uint64_t samples = take_from(&o->sample_count, count);
@@ -320,7 +324,8 @@ static void count_refusals(const struct ingest_report *report, struct metric_out
     }
 }
 
-/* Only senders of an error show its text, so any drop is reported. */
+/* Builds the message about dropped samples. Every drop is reported, because senders show a
+ * response's text only for an error. */
 static void describe_drops(struct metric_request *m, const struct ingest_report *report,
                            const struct metric_outcome *o, char text[MESSAGE_SIZE])
 {
@@ -392,15 +397,16 @@ static void fail(struct call *c, const struct err *e)
     if (m->refusal != HTTP_NOT_REFUSED && c->http != NULL) {
         m->protocol->refuse(c, m->refusal, e->text);
     } else if (http_status_of_err(e->code) >= HTTP_INTERNAL_ERROR) {
-        call_fail(c, ERR_UNAVAILABLE, e->text, NULL); /* which every sender repeats */
+        call_fail(c, ERR_UNAVAILABLE, e->text, NULL); /* every sender retries after this status */
     } else {
         call_fail_write(c, e->code == ERR_RANGE ? ERR_INVALID : e->code, e->text, NULL);
     }
 }
 
-/* --- the start --- */
+/* --- starting a request --- */
 
-/* The request owns the text. A parameter of the URL takes precedence over a header. */
+/* Reads an option from a URL parameter, or else from a header. The request owns the returned
+ * bytes. */
 static struct bytes read_option(const struct ingest_request *r, const char *parameter,
                                 const char *header)
 {
@@ -412,7 +418,7 @@ static struct bytes read_option(const struct ingest_request *r, const char *para
     return bytes_str(value != NULL ? value : "");
 }
 
-/* 'r' has its transport and its text. Takes 'm'. */
+/* Starts the ingest and takes ownership of 'm'. The caller has set r.text, and r.http or r.grpc. */
 static void start(struct service *s, struct metric_request *m, struct ingest_request r)
 {
     static const struct ingest_protocol protocol = {.prepare = prepare,
@@ -440,7 +446,8 @@ static void start(struct service *s, struct metric_request *m, struct ingest_req
     ingest_start(s, &r);
 }
 
-/* The server has unpacked gzip. */
+/* Parses Content-Encoding. gzip counts as plain, because the HTTP server has decompressed it
+ * already. */
 static bool read_encoding(const char *name, enum body_encoding *encoding)
 {
     static const struct {

@@ -40,23 +40,23 @@ enum lane {
 };
 
 struct job {
-    struct job *next; /* of the queue it is in */
+    struct job *next; /* the next job in the same queue */
     enum lane lane;
-    bool first; /* LANE_POOL: before those that are not */
-    /* The submitter adds another job to the lane at once. No thread is woken before that one, because
-     * it might take the loop's core and delay the rest. */
+    bool first; /* on LANE_POOL: runs before the jobs without this flag */
+    /* The submitter is about to add another job to the same lane, so this job wakes no thread. A
+     * woken thread might take the loop's core and delay the remaining submits. */
     bool followed;
-    /* LANE_APPLY: work takes less time than waking a thread, and never waits. A host may do it within
-     * the submit if the lane has no other job. */
+    /* For LANE_APPLY: work() takes less time than waking a thread, and never blocks. A host may run
+     * it inside submit() if the lane has no other job. */
     bool instant;
-    bool empty;                    /* work does nothing, so a host may skip the lane */
-    void (*work)(struct job *job); /* on the lane */
-    void (*done)(struct job *job); /* on the loop */
-    void *context;                 /* the submitter's */
+    bool empty;                    /* work() does nothing, so a host may skip the lane */
+    void (*work)(struct job *job); /* runs on the lane's thread */
+    void (*done)(struct job *job); /* runs on the event loop */
+    void *context;                 /* for the submitter's use */
 };
 
-/* For work that the loop can do without. The job's thread and the loop race for the flag, which
- * starts as false. True: the caller was first, so the job begins, or it is skipped. */
+/* Claims an optional job. The worker and the loop race for the flag, which starts as false. Returns
+ * true to the winner. If the worker wins, the job runs. If the loop wins, the job is skipped. */
 static inline bool job_take(atomic_bool *is_taken)
 {
     return !atomic_exchange(is_taken, true);

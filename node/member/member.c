@@ -78,7 +78,7 @@ struct open_job {
     struct job job;
     struct member *member;
     struct tsdb *db;
-    struct hash128 hash; /* of the manifest */
+    struct hash128 hash; /* hash of the checkpoint's manifest */
     enum err_code code;
     struct err err;
 };
@@ -99,7 +99,8 @@ static void work_open(struct job *job)
         .tier_weaken = m->options.weaken_tier,
     };
     if (options.cold != NULL) {
-        (void)!cold_download_clean(options.io, options.dir, NULL); /* a leftover only takes space */
+        /* Ignore errors: a leftover download only wastes space. */
+        (void)!cold_download_clean(options.io, options.dir, NULL);
     }
     o->code = tsdb_open(&options, &o->db, &o->err);
     struct err e;
@@ -112,8 +113,9 @@ static void work_open(struct job *job)
 
 static void open_state(struct member *m);
 
-/* A damaged manifest: a cluster's state is in the log from its beginning, or in the
- * checkpoint that the repair takes from another node. A node alone has nothing else. */
+/* Reopens the state without the checkpoint if its manifest is corrupt. A cluster node then recovers
+ * from a complete log, or from a peer's snapshot. Returns false if that is impossible, as on a
+ * standalone node. */
 static bool open_without(struct member *m, const struct open_job *o)
 {
     bool damaged = (o->code == ERR_CORRUPT || o->code == ERR_IO) && !member_is_sole_voter(m);
@@ -146,7 +148,7 @@ static void done_open(struct job *job)
     }
     mem_free(o);
     if (go && m->db != NULL) {
-        member_damage_seen(m); /* if a part could not be opened */
+        member_damage_seen(m); /* starts a repair if a part could not be opened */
         member_begin(m);
     }
 }
@@ -158,7 +160,8 @@ static void open_state(struct member *m)
     member_submit(m, &o->job, LANE_APPLY, work_open, done_open);
 }
 
-/* No entry is being applied yet: the loop may look into the tsdb. */
+/* Loads the member's own state, such as the configuration, from the tsdb. No entry is being applied
+ * yet, so the loop thread may read the tsdb. */
 void member_load_state(struct member *m)
 {
     m->formed = tsdb_cluster_formed(m->db) || member_hard(m)->cluster_formed;
@@ -201,7 +204,8 @@ void member_begin(struct member *m)
         return;
     }
     if (m->options.peer_count > 1 || member_hard(m)->cluster_id != 0) {
-        member_bootstrap_open(m); /* alone, it tells who asks that a cluster is here */
+        /* Even a standalone node must tell bootstrapping peers that a cluster exists. */
+        member_bootstrap_open(m);
     }
     if (member_is_ending(m)) {
         return;
@@ -351,8 +355,8 @@ static uint64_t earliest(uint64_t a, uint64_t b)
 
 uint64_t member_deadline_ms(const struct member *m)
 {
-    uint64_t at =
-        m->jobs.ticked_ms + MEMBER_PROGRESS_MS; /* from now, it would move with each event */
+    /* Counted from the last tick; counted from now, each event would postpone it. */
+    uint64_t at = m->jobs.ticked_ms + MEMBER_PROGRESS_MS;
     if (m->state == MEMBER_STOPPING || member_is_draining(m)) {
         return earliest(at, m->now_ms + 10);
     }

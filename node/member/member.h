@@ -38,23 +38,25 @@ struct member;
 struct request_list;
 struct storage;
 
-/* What a member needs from the world. All calls return at once. */
+/* The callbacks through which a member reaches threads, the network and the process. None of them
+ * blocks. */
 struct member_host {
     void *context;
-    /* Takes the job; runs work on its lane, then done on the loop. */
+    /* Takes the job, runs its work() on its lane, and then its done() on the loop. */
     void (*submit)(void *context, struct job *job);
-    /* A PeerMessage to a connected peer. False: it was dropped, since the peer is not connected
-     * or too much waits for it. */
+    /* Sends an encoded PeerMessage. Returns false if it was dropped, because the peer is not
+     * connected or its send queue is full. */
     bool (*send)(void *context, uint64_t peer_id, struct bytes message);
-    /* The peer addresses to keep links to (besides those that dial us). */
+    /* Sets the peer addresses to keep links to, in addition to the peers that connect to us. */
     void (*dial)(void *context, const char *const *addresses, size_t count);
-    /* The answer to an offered link (member_hello), one of three. */
+    /* The member answers each link offered by member_hello() with one of accept(), refuse() and
+     * ask(). */
     void (*accept)(void *context, uint64_t offer);
     void (*refuse)(void *context, uint64_t offer, const struct peer_refusal *refusal);
     void (*ask)(void *context, uint64_t offer, uint64_t start_counter);
     /* Our Hello changed: use member_make_hello() again. */
     void (*hello_changed)(void *context);
-    /* Cuts the link of a peer; the host tries again by itself. */
+    /* Closes the link to a peer. The host reconnects by itself. */
     void (*disconnect)(void *context, uint64_t peer_id, const char *reason);
     /* A peer asks for our status: member_answer_status() is called, now or later. */
     void (*status)(void *context, uint64_t peer_id, uint64_t token);
@@ -65,7 +67,8 @@ struct member_host {
     void (*sessions)(void *context, struct bytes request, struct buf *response);
     /* A setting was applied. */
     void (*settings_changed)(void *context);
-    /* Whether a client's call has no answer yet: a clean stop waits for it. NULL: never. */
+    /* Whether any client call is still unanswered, which delays a clean stop. NULL counts as
+     * false. */
     bool (*has_calls)(void *context);
     /* The member is done: end the process with this code. Called once. */
     void (*stopped)(void *context, int exit_code, const char *reason);
@@ -79,48 +82,60 @@ struct object_stores;
 struct member_tier_options {
     const char *url; /* without a final slash */
     const struct object_stores *stores;
-    struct cold_store *cold; /* for reads, with the cache; it has the same URL */
-    uint32_t object_size;    /* COLD_OBJECT_SIZE */
-    uint32_t claim_count;    /* claims between the release of a key and its deletion: 24 */
-    uint64_t claim_ms;       /* between two claims: an hour */
-    uint64_t listing_ms;     /* between two listings, and two scrubs of one part: a day */
-    uint64_t retry_ms;       /* after a failed request, doubled up to 16 times that: a second */
-    uint64_t look_ms;        /* between two searches for parts that are due: 10 s */
-    uint64_t gather_ms;      /* a step waits so long for a checkpoint before it causes one: 10 s */
-    bool is_thorough;        /* for tests: parts that compaction could still join are due too */
+    struct cold_store *cold; /* serves reads through the cache; it has the same URL */
+    uint32_t object_size;    /* bytes per object; default: COLD_OBJECT_SIZE */
+    /* Claim intervals between the release of an object key and its deletion; default: 24. */
+    uint32_t claim_count;
+    /* Interval between two writes of the cluster's claim object; default: an hour. */
+    uint64_t claim_ms;
+    /* Interval between two listings of the store, and two scrubs of one part; default: a day. */
+    uint64_t listing_ms;
+    /* Delay after a failed request, doubling up to 16 times this value; default: 1 s. */
+    uint64_t retry_ms;
+    uint64_t look_ms; /* interval between two searches for parts to move; default: 10 s */
+    /* How long a tiering step waits for a checkpoint before it triggers one; default: 10 s. */
+    uint64_t gather_ms;
+    bool is_thorough; /* for tests: also move parts that compaction could still combine */
 };
 
 struct member_options {
     const struct member_host *host;
     const struct log *log;
-    struct storage *storage;  /* open; the member's until STOPPED */
-    const char *peer_address; /* as others reach it */
+    struct storage *storage;  /* already open; the member uses it until STOPPED */
+    const char *peer_address; /* the address at which other nodes reach this one */
     const char *client_address;
-    const char *const *peers;   /* the sorted list of all founders' peer addresses, own included */
-    size_t peer_count;          /* 0: one node alone */
-    unsigned wal_level;         /* of a new directory that founds alone: 0..3 */
-    uint64_t log_keep;          /* entries kept below a checkpoint for slow followers, no more;
-                                 0: 1,024, and what max_slot_wal_keep_size allows */
-    size_t part_size;           /* of the pieces of a large write, and of an append; 0: 1 MiB */
-    size_t cache_size_max;      /* applied entries kept in memory for followers; 0: 32 MiB */
-    uint64_t rows_size_max;     /* caps ts.mem_segment_size.max_limit on this node; 0: no cap */
-    uint64_t series_budget;     /* bytes of memory that series may take here; 0: no limit */
-    uint64_t scrub_pause_ms;    /* from one round of the scrubber to the next; 0: by the settings */
-    uint64_t recovery_grace_ms; /* rule A11; UINT64_MAX: for ever */
-    size_t checkpoint_step;     /* bytes of a checkpoint written at a time; 0: 1 MiB */
-    uint64_t seed;              /* of election timeouts and random waits */
-    unsigned weaken;            /* rules that a test takes out (member_weaken.h); 0 in production */
-    unsigned weaken_state;      /* the same of the state: enum tsdb_weaken */
+    /* The sorted peer addresses of all initial members, including our own. */
+    const char *const *peers;
+    size_t peer_count;  /* 0: a standalone node */
+    unsigned wal_level; /* the initial WAL level of a new standalone node: 0..3 */
+    /* Exactly this many entries are kept below a checkpoint for slow followers. 0: 1,024, and more
+     * as far as max_slot_wal_keep_size allows. */
+    uint64_t log_keep;
+    /* Maximum bytes of a fragment of a large write, and of one append; 0: 1 MiB. */
+    size_t part_size;
+    size_t cache_size_max;   /* bytes of applied entries kept in memory for followers; 0: 32 MiB */
+    uint64_t rows_size_max;  /* caps ts.mem_segment_size.max_limit on this node; 0: no cap */
+    uint64_t series_budget;  /* bytes of memory that series may take here; 0: no limit */
+    uint64_t scrub_pause_ms; /* pause between two rounds of the scrubber; 0: as the settings say */
+    /* How long a node whose log may have lost its tail holds back elections (rule A11); UINT64_MAX:
+     * forever. */
+    uint64_t recovery_grace_ms;
+    size_t checkpoint_step; /* bytes of a checkpoint written at a time; 0: 1 MiB */
+    uint64_t seed;          /* random seed for election timeouts and delays */
+    unsigned weaken; /* safety rules that a test disables (member_weaken.h); 0 in production */
+    unsigned weaken_state; /* safety rules of the tsdb that a test disables: enum tsdb_weaken */
     /* A new cluster or standalone node starts at this cluster version, if all initial members
      * support it. 0: version 1. */
     uint32_t cluster_version_new;
-    /* The simulator plays an older program with this. 0: CLUSTER_VERSION_MAX. */
+    /* The highest supported cluster version. The simulator lowers it to imitate an older release.
+     * 0: CLUSTER_VERSION_MAX. */
     uint32_t cluster_version_max;
     const char *archive_dir;                    /* NULL or "": none */
     const struct object_stores *archive_stores; /* borrowed; set if archive_dir is a URL */
     bool archive_command_allowed;
     struct member_tier_options tier;
-    unsigned weaken_tier; /* enum tier_weaken, for the member and its state */
+    /* Tiering rules that a test disables in the member and the tsdb: enum tier_weaken. */
+    unsigned weaken_tier;
 };
 
 enum member_state {
@@ -134,56 +149,63 @@ enum member_state {
     MEMBER_STOPPED,
 };
 
-/* Exit code of host->stopped(): open storage and member again, as a newcomer. */
+/* With this exit code, host->stopped() asks the host to reopen the storage and the member as a new
+ * node. */
 enum { MEMBER_EXIT_AGAIN = 75 };
 
-/* Starts opening; the rest comes by jobs and events. */
+/* Creates the member and begins its startup, which continues asynchronously through jobs and
+ * events. */
 struct member *member_open(const struct member_options *options, uint64_t now_ms);
-/* As a crash would: takes part in nothing any more, and nothing is written.
- * Jobs that are out are still given back, then member_close(). */
+/* Stops the member as a crash would: it takes part in nothing and writes nothing more. The host
+ * must still complete the jobs in flight, and then call member_close(). */
 void member_abort(struct member *m);
-/* Only when STOPPED, or to drop a crashed node (simulator): no job may be out. */
+/* Frees the member. It must be STOPPED, or have crashed in the simulator. No job may be in
+ * flight. */
 void member_close(struct member *m);
 
 uint64_t member_deadline_ms(const struct member *m);
 void member_tick(struct member *m, uint64_t now_ms);
-/* The end of a round of events: proposes what has gathered, in one entry, and sends the
- * requests for locks. The host calls it once before it waits for new events. */
+/* Proposes the batched commands as one entry, and sends the pending lock requests. The host calls
+ * it once after each round of events, before it waits for new ones. */
 void member_flush(struct member *m, uint64_t now_ms);
-/* After job->done(job): the host passes the time in first. */
+/* Updates the member's clock. The host calls it before it runs the done() callbacks of jobs. */
 void member_time(struct member *m, uint64_t now_ms);
-/* Clean stop: hands leadership over, drains, syncs (alone: checkpoint), then
- * host->stopped(0). After deadline_ms it stops without waiting for what is open. */
+/* Begins a clean shutdown: transfers leadership, drains requests, syncs (a standalone node makes a
+ * checkpoint), and calls host->stopped(0). After deadline_ms it stops without waiting for open
+ * requests. */
 void member_stop(struct member *m, uint64_t deadline_ms);
 
 /* --- peers --- */
 
-/* Our own Hello; 'ask_nonce_of' != 0: with the nonce of that start of ours. */
+/* Builds this node's Hello. If 'ask_nonce_of' is not 0, the Hello includes the nonce of our start
+ * with that counter. */
 void member_make_hello(const struct member *m, uint64_t ask_nonce_of, struct peer_hello *out);
-/* The nonce of an earlier start of ours, 0: no longer kept. */
+/* Returns the nonce of an earlier start of this node, or 0 if it is no longer kept. */
 uint64_t member_nonce_of(const struct member *m, uint64_t start_counter);
-/* A node offers a link. host->accept, refuse or ask follows, now or after the
- * start is stored; nothing of the link is given to the member before that. */
+/* Handles a peer's offer of a link. The member calls host->accept, refuse or ask, either at once or
+ * after it has stored the peer's start. Until then the host must deliver no message from that
+ * link. */
 void member_hello(struct member *m, uint64_t offer, const struct peer_hello *hello);
-/* Our Hello was refused there ('peer_id' 0: it did not say who it is). */
+/* A peer has refused our Hello. 'peer_id' is 0 if it did not identify itself. */
 void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusal *refusal);
-/* Both sides have accepted each other. */
+/* The link to a peer is up: both sides have accepted each other. */
 void member_peer_up(struct member *m, const struct peer_hello *hello);
 void member_peer_down(struct member *m, uint64_t peer_id);
-/* After down: its address refuses connections, its process is dead (safety-rules.md I). */
+/* Follows member_peer_down() if the peer's address refuses connections, which means that its
+ * process is dead (safety-rules.md I). */
 void member_peer_dead(struct member *m, uint64_t peer_id);
 void member_peer_message(struct member *m, uint64_t peer_id, struct bytes message);
 
 /* --- requests --- */
 
 struct member_reply {
-    enum err_code code; /* ERR_OK, or why not; a command's own refusal too */
-    const char *text;   /* "" when OK, or what else is to be said; borrowed for the call */
+    enum err_code code; /* ERR_OK or the error, which may also come from applying the command */
+    const char *text; /* the error message, or on success a note or ""; valid only during done() */
     uint64_t index;
     uint64_t blocked_ms;       /* how long writes had to wait for a change of ts.wal.wal_level */
-    const char *leader;        /* client address of the leader, "" unknown */
-    struct tsdb_result result; /* of a command */
-    struct bytes data;         /* of a status; borrowed for the call */
+    const char *leader;        /* client address of the leader; "" if unknown */
+    struct tsdb_result result; /* the result, if the request was a command */
+    struct bytes data;         /* the response to a status request; valid only during done() */
 };
 
 /* Whether a standalone node syncs a change of rows before it replies. Raft always syncs. */
@@ -191,51 +213,59 @@ enum member_commit { MEMBER_COMMIT_BY_LEVEL, MEMBER_COMMIT_UNSYNCED, MEMBER_COMM
 
 struct parsed_write;
 
-/* One request; embedded in the requester's own struct, which lives until done.
- * done() may submit jobs and send answers, but not call the member: it can be in the middle of a step. */
+/* An asynchronous request to the member. The requester embeds it in its own struct, which must live
+ * until done() is called. done() may submit jobs and send responses. It must not call the member,
+ * which can be in the middle of a step. */
 struct member_request {
     void (*done)(struct member_request *r, const struct member_reply *reply);
-    struct member_request *next; /* the member's */
+    struct member_request *next; /* list links, private to the member */
     struct member_request *prev;
     uint64_t deadline_ms; /* 0: none */
     enum member_commit commit;
-    struct actor actor; /* who asks; the leader refuses with ERR_PERMISSION */
+    /* The requesting user; without the rights, the leader refuses with ERR_PERMISSION. */
+    struct actor actor;
     /* NULL, or the parsed write of the command. The member may take it, and then clears this. */
     struct parsed_write *parsed;
-    uint64_t token; /* the member's, as all that follows */
+    uint64_t token; /* this field and all following ones are private to the member */
     uint64_t index;
-    uint64_t peer;   /* that was asked; only_index: that asks */
-    bool only_index; /* a read of another node: it waits for the index itself */
+    /* The peer that the request was sent to; with only_index, the peer that sent it. */
+    uint64_t peer;
+    /* A read for another node, which needs only the read index and waits for it there. */
+    bool only_index;
     int phase;
-    struct buf held;        /* its command, while it waits to be proposed */
-    uint64_t held_ms;       /* since when it waits for memory */
-    unsigned cold_refusals; /* see member_recall.h */
+    struct buf held;  /* the request's command, while it waits to be proposed */
+    uint64_t held_ms; /* when the request began to wait for memory */
+    /* How often the write was refused because it needs rows of cold parts (member_recall.h). */
+    unsigned cold_refusals;
     struct member_request **slot;
     struct request_list *list;
     struct member *member;
 };
 
-/* Proposes a command here, or hands it to the leader. Replies once it is
- * applied here (or at the leader) and durable as the level promises.
- * ERR_UNKNOWN_OUTCOME: it may take effect, now or later. With anything else it has none and never
- * will: ERR_UNAVAILABLE: no leader, retry. ERR_FULL: too much is open. */
+/* Proposes a command, or forwards it to the leader. Replies once it is applied here (or at the
+ * leader) and is as durable as the WAL level promises.
+ *
+ * After ERR_UNKNOWN_OUTCOME the command may take effect, now or later. After any other error it
+ * never will. ERR_UNAVAILABLE: there is no leader; retry. ERR_FULL: too many requests are
+ * pending. */
 void member_propose(struct member *m, const struct command *command, struct member_request *r);
-/* The same for a command whose body lies in 'owner'. Takes the buffer and leaves it empty. This
- * spares the event loop a copy of a large write. */
+/* Like member_propose(), for a command whose body lies in 'owner'. Takes the buffer and leaves it
+ * empty. This spares the event loop a copy of a large write. */
 void member_propose_taking(struct member *m, const struct command *command, struct buf *owner,
                            struct member_request *r);
-/* The same for a command that command_put() has encoded. Takes the buffer and leaves it empty. This
- * spares the event loop a copy of a large transaction. */
+/* Like member_propose(), for a command that command_put() has encoded. Takes the buffer and leaves
+ * it empty. This spares the event loop a copy of a large transaction. */
 void member_propose_encoded(struct member *m, struct buf *encoded, struct member_request *r);
-/* Replies when a read may run on this node: reply->index is applied here.
- * 'stale': at once. 'index_min': also waits for that index. */
+/* The read barrier. Replies when a read may run on this node, with reply->index applied here. A
+ * 'stale' read does not wait for the leader. The reply also waits until 'index_min' is applied. */
 void member_read(struct member *m, bool stale, uint64_t index_min, struct member_request *r);
 /* Replies when all entries that this node has applied would survive a power failure. Only a
  * standalone node may have to sync for that. */
 void member_sync(struct member *m, struct member_request *r);
-/* How old the state is that a stale read finds, at most; see replica_age_ms(). */
+/* Returns an upper bound on the age of the state that a stale read sees. See replica_age_ms(). */
 uint64_t member_age_ms(const struct member *m);
-/* The requester no longer cares: done is never called (an open command may still take effect). */
+/* Cancels a request, so that its done() is never called. A pending command may still take
+ * effect. */
 void member_cancel(struct member *m, struct member_request *r);
 
 /* MEMBER_MARK makes a read replica. MEMBER_PROMOTE removes that mark first. */
@@ -244,21 +274,25 @@ enum member_change { MEMBER_ADD, MEMBER_PROMOTE, MEMBER_REMOVE, MEMBER_REPLACE, 
 struct member_change_request {
     enum member_change change;
     const char *name;
-    uint64_t id;              /* ADD, or REMOVE when a name has two; else 0 */
-    const char *peer_address; /* ADD */
+    /* The node id for MEMBER_ADD, or for MEMBER_REMOVE if two nodes share the name; else 0. */
+    uint64_t id;
+    const char *peer_address; /* only for MEMBER_ADD */
 };
 
-/* Leader only (ERR_NOT_LEADER names it): steps until the change is committed. */
+/* Carries out a membership change, and replies when it is committed. On a follower it fails with
+ * ERR_NOT_LEADER, which names the leader. */
 void member_change(struct member *m, const struct member_change_request *change,
                    struct member_request *r);
-/* Leader only. Replies once another node leads: the status names it. ERR_DEADLINE:
- * nobody took the lead in two election timeouts, this node leads on. ERR_UNKNOWN_OUTCOME: it
- * no longer does, and heard of no other leader. 'name' "": who is most up to date. */
+/* Transfers leadership to the node 'name', or with "" to the most up-to-date node. Leader only.
+ * Replies once another node leads, which the status then names. ERR_DEADLINE: no node took over
+ * within two election timeouts, and this node still leads. ERR_UNKNOWN_OUTCOME: this node has
+ * stepped down but knows no new leader. */
 void member_transfer(struct member *m, const char *name, struct member_request *r);
-/* Proposes a checkpoint; replies when this node has it durable. ERR_UNAVAILABLE: it does not
- * lead, or no longer. */
+/* Proposes a checkpoint, and replies when it is durable on this node. ERR_UNAVAILABLE: this node is
+ * not the leader, or has lost leadership. */
 void member_checkpoint(struct member *m, struct member_request *r);
-/* The same on any node. It replies when the leader has the checkpoint durable. */
+/* Like member_checkpoint(), but works on any node. Replies when the checkpoint is durable on the
+ * leader. */
 void member_checkpoint_at_leader(struct member *m, struct member_request *r);
 
 /* Raises the cluster version to the highest that this program supports. reply->index is 0 if this
@@ -266,15 +300,17 @@ void member_checkpoint_at_leader(struct member *m, struct member_request *r);
  * that are unreachable or run an older program. */
 void member_finalize(struct member *m, struct member_request *r);
 
-/* Clears the report of a contradiction (rule A12) on this node. */
+/* Clears this node's report that the cluster has contradicted its history (rule A12). */
 void member_acknowledge(struct member *m, struct member_request *r);
 
-/* 'status' is this node's encoded tidemark.v1.NodeStatusResponse. */
+/* Responds to a peer's status request. 'status' is this node's encoded
+ * tidemark.v1.NodeStatusResponse. */
 void member_answer_status(struct member *m, uint64_t peer_id, uint64_t token, struct bytes status);
-/* The status of a connected peer. done(): reply->data is its encoded
- * tidemark.v1.NodeStatusResponse. ERR_UNAVAILABLE: not connected. */
+/* Requests a peer's status. In done(), reply->data is the encoded tidemark.v1.NodeStatusResponse.
+ * ERR_UNAVAILABLE: the peer is not connected. */
 void member_ask_status(struct member *m, uint64_t peer_id, struct member_request *r);
-/* The same for a request about its SQL connections. ERR_UNSUPPORTED: its program is too old. */
+/* Like member_ask_status(), for a request about the peer's SQL connections. ERR_UNSUPPORTED: the
+ * peer runs too old a release. */
 void member_ask_sessions(struct member *m, uint64_t peer_id, struct bytes request,
                          struct member_request *r);
 /* Sends the cancel request of a SQL client to the connected peers. Replies when one of them has the
@@ -282,31 +318,32 @@ void member_ask_sessions(struct member *m, uint64_t peer_id, struct bytes reques
 void member_forward_cancel(struct member *m, uint32_t process_id, uint32_t secret,
                            struct member_request *r);
 
-/* --- looking --- */
+/* --- status and getters --- */
 
-/* Damage found while running, since the start. */
+/* Counters of corruption found and repaired since the node started. */
 struct member_damage {
     uint64_t parts_found, parts_refilled;
-    uint64_t parts_waiting;             /* for a node that has them */
-    uint64_t parts_dropped;             /* no longer needed before they were refilled */
-    uint64_t scrubbed;                  /* bytes of logs and parts read by the scrubber */
-    uint64_t rounds_parts, rounds_logs; /* times that it has read all of them */
+    uint64_t parts_waiting; /* corrupt parts that wait for a node with an intact copy */
+    uint64_t parts_dropped; /* corrupt parts that became obsolete before they were repaired */
+    uint64_t scrubbed;      /* bytes of logs and parts read by the scrubber */
+    /* Completed scrubber passes over all parts, and over all logs. */
+    uint64_t rounds_parts, rounds_logs;
 };
 
-/* A checkpoint that is taken from other nodes. */
+/* The progress of installing a snapshot from other nodes. */
 struct member_snapshot {
-    uint64_t index; /* 0: none is */
+    uint64_t index; /* the snapshot's log index; 0: none is being installed */
     struct tsdb_install_progress progress;
     uint64_t size_fetched;
-    uint64_t ms; /* since it began */
+    uint64_t ms; /* time since the installation began */
     char from[LIMIT_NAME_SIZE_MAX + 1];
 };
 
-/* What is wrong with the clocks, as this node sees it. Zeros: nothing. */
+/* The clock problems that this node sees. All fields are 0 if there is none. */
 struct member_clock_faults {
-    uint64_t held_ms;   /* the voters' clocks have jumped so far ahead, and are not trusted */
-    uint64_t future_ms; /* the commit time is so far ahead of the voters' clocks */
-    int64_t skew_ms;    /* this node's clock is so far ahead of the voters' clocks */
+    uint64_t held_ms;   /* size of an untrusted forward jump of the voters' clocks */
+    uint64_t future_ms; /* how far the commit time is ahead of the voters' clocks */
+    int64_t skew_ms;    /* how far this node's clock is ahead of the voters' clocks */
 };
 
 struct member_status {
@@ -316,70 +353,79 @@ struct member_status {
     char name[64];
     char peer_address[LIMIT_ADDRESS_SIZE_MAX + 1];
     char client_address[LIMIT_ADDRESS_SIZE_MAX + 1];
-    struct replica_status replica; /* RUNNING */
+    struct replica_status replica; /* valid in MEMBER_RUNNING */
     uint64_t applied_index, checkpoint_index;
-    uint64_t checkpoint_time_ms; /* since 1970; when the last one became durable, 0: not known */
-    uint64_t checkpoint_ms, checkpoint_bytes; /* how long it took and how much it wrote */
-    char raft_retained_by[200]; /* for whom the Raft log keeps what the checkpoint holds; "" */
+    /* When the last checkpoint became durable, since 1970; 0: not known. */
+    uint64_t checkpoint_time_ms;
+    /* Duration of the last checkpoint, and the bytes that it wrote. */
+    uint64_t checkpoint_ms, checkpoint_bytes;
+    /* Why the Raft log keeps entries that the checkpoint covers; may be "". */
+    char raft_retained_by[200];
     unsigned wal_level;
-    uint32_t cluster_version; /* as applied; 0: not known yet */
+    uint32_t cluster_version; /* the version in the applied state; 0: not known yet */
     bool formed;
     bool healthy;
-    bool disk_full;    /* writes are refused, or a checkpoint waits for room */
-    bool stalled;      /* a follower that stores nothing although its leader has committed more */
-    bool contradicted; /* a contradiction is not acknowledged yet; 'message' describes it */
+    bool disk_full; /* writes are refused, or a checkpoint waits for disk space */
+    bool stalled;   /* a follower that stores nothing although its leader has committed more */
+    /* The cluster has contradicted this node's history, and no operator has acknowledged it; see
+     * 'message'. */
+    bool contradicted;
     bool in_doubt;     /* the end of the Raft log may be lost (rule A11) */
-    char message[720]; /* for people; "" when all is well */
+    char message[720]; /* for the operator; "" when all is well */
     uint64_t writes, rows_written, reads;
-    struct write_losses losses;    /* of those writes */
-    struct repair_status repair;   /* REPAIRING */
-    struct repair_status repaired; /* all repairs that ended since the start */
+    struct write_losses losses;    /* rows lost by the writes counted in 'writes' */
+    struct repair_status repair;   /* valid in MEMBER_REPAIRING */
+    struct repair_status repaired; /* totals of the log repairs that have ended since startup */
     struct member_clock_faults clock;
     struct member_damage damage;
     struct member_snapshot snapshot;
-    struct recovery recovery;           /* of this start */
-    struct recovery_view recovery_view; /* ... now */
+    struct recovery recovery;           /* the recovery at this startup */
+    struct recovery_view recovery_view; /* the current progress of 'recovery' */
 };
 
 struct member_status member_status(const struct member *m);
-/* The same but for the texts, which stay as they are: for who looks after every event. */
+/* Like member_status(), but leaves the text fields unchanged. It is meant for callers that poll
+ * after every event. */
 void member_status_poll(const struct member *m, struct member_status *s);
 enum member_state member_state(const struct member *m);
 unsigned member_wal_level(const struct member *m);
-/* The start has read the checkpoint and the logs, and a standalone node has replayed its WAL.
+/* Whether startup has read the checkpoint and the logs, and a standalone node has replayed its WAL.
  * This never depends on a peer. False again once the member stops. */
 bool member_has_read_logs(const struct member *m);
-/* It ends, or has ended, because something failed. */
+/* Whether the member is stopping or has stopped because of a failure. */
 bool member_has_failed(const struct member *m);
 const struct configuration *member_configuration(const struct member *m);
-/* That member, which may be this node, has the mark in the configuration in force (rule B6). */
+/* Whether the current configuration marks member 'id', which may be this node, as a read replica
+ * (rule B6). */
 bool member_is_read_replica(const struct member *m, uint64_t id);
-/* Where a member started last, as far as the cluster has heard, else where it was added. Borrowed
- * until the next event; "": not known. */
+/* A member's addresses at its last known start, or else those with which it was added. The strings
+ * are borrowed until the next event, and are "" if unknown. */
 struct member_addresses {
     const char *peer, *client;
 };
 struct member_addresses member_addresses_of(const struct member *m, uint64_t id);
 const char *member_state_name(enum member_state state);
-/* Scans pin the state: between opened and closed (on the loop) the tsdb stays.
- * False: not now, a checkpoint of a peer is being put in its place. */
+/* Whether a scan may open a read view. False while a peer's snapshot is replacing the tsdb. The
+ * tsdb stays valid from member_view_opened() to member_view_closed(), both called on the loop. */
 bool member_may_view(const struct member *m);
 void member_view_opened(struct member *m);
-/* Old states, which only their readers keep, take too much memory. */
+/* Whether old versions of the state, which only read views keep alive, take too much memory. */
 bool member_views_are_large(const struct member *m);
 uint64_t member_applied_index(const struct member *m);
 void member_view_closed(struct member *m);
-/* A read of all rows takes a thread of the pool for minutes or hours: one is made at a time, by
- * the services or by the member. False: not now, another one is. */
+/* Reserves the right to read all rows. Such a read occupies a pool thread for minutes or hours, so
+ * the services and the member run only one at a time. Returns false if another is running. */
 bool member_long_read_begin(struct member *m);
 void member_long_read_end(struct member *m);
-/* A read of the tsdb found damage (ERR_CORRUPT, ERR_IO): parts are looked after. */
+/* Reports that a read of the tsdb failed with ERR_CORRUPT or ERR_IO, so that the member checks for
+ * parts to repair. */
 void member_damage_seen(struct member *m);
-/* There are nodes that a damaged part can be refilled from. */
+/* Whether there are other nodes from which a corrupt part can be repaired. */
 bool member_has_others(const struct member *m);
 /* The tsdb, for jobs that the services run on LANE_APPLY; NULL while there is none. */
 struct tsdb *member_tsdb(const struct member *m);
-/* The users and rights as applied here; one reference, the caller's. NULL while there is no tsdb. */
+/* Returns the users and rights in the applied state, or NULL while there is no tsdb. The caller
+ * owns one reference. */
 struct access *member_access(const struct member *m);
 struct storage *member_storage(const struct member *m);
 const struct member_tier_options *member_tier_options(const struct member *m);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Checks the rights of requests that reach the member, and writes the audit log. */
 #include "node/member/member_access.h"
 
 #include "node/member/member_internal.h"
@@ -17,7 +18,8 @@ static void log_action(const struct member *m, const struct access *a, struct ac
     if (action->size == 0) {
         return;
     }
-    for (size_t i = 0; i < action->size; i++) { /* a name must not end the quoted value */
+    /* Keep a name from breaking out of the quoted log value. */
+    for (size_t i = 0; i < action->size; i++) {
         uint8_t c = action->data[i];
         action->data[i] = c == '"' || c == '\\' || c == 0 ? (uint8_t)'?' : c;
     }
@@ -31,7 +33,8 @@ static void log_command(const struct member *m, const struct access *a, struct a
 {
     struct catalog *catalog = tsdb_catalog(m->db);
     struct buf action = {0};
-    struct buf last = {0}; /* one statement may have several steps for a table */
+    /* Suppresses repeated lines, since one statement may have several steps for a table. */
+    struct buf last = {0};
     for (size_t at = 0; command_rights_describe(catalog, command, &at, &action);) {
         if (!bytes_equal(buf_bytes(&action), buf_bytes(&last))) {
             buf_reset(&last);
@@ -51,7 +54,8 @@ bool member_admit_command(struct member *m, const struct command *command, struc
     struct err e;
     enum err_code code = ERR_OK;
     if (access_has_users(a) && r->actor.user != ACTOR_NODE && member_leadership_is_behind(m)) {
-        /* Those entries may hold a grant or a revocation that was acknowledged. */
+        /* The entries that the new leader has yet to apply may hold an acknowledged grant or
+         * revocation. */
         code = err_set(&e, ERR_UNAVAILABLE,
                        "the new leader is still applying earlier log entries; retry");
     } else {

@@ -8,15 +8,17 @@
 
 #include "node/member/member.h"
 
-/* On the leader or a standalone node, before it proposes a client's command. */
+/* Checks the rights for a client's command. The leader or a standalone node calls it before
+ * proposing. */
 bool member_admit_command(struct member *m, const struct command *command,
                           struct member_request *r);
-/* For what only an admin may ask. 'action' completes "may not ...". 'object' may be "". */
+/* Admits a request only from an admin. 'action' completes the message "may not ...". 'object' may
+ * be "". */
 bool member_admit_admin(struct member *m, const char *action, const char *object,
                         struct member_request *r);
-/* The same for what a backup needs. */
+/* Like member_admit_admin(), but also admits a user with the backup right. */
 bool member_admit_backup(struct member *m, const char *action, struct member_request *r);
-/* Logs a definition, a change of a setting or a change of users that is being proposed. */
+/* Writes an audit line for a proposed command that changes the schema, a setting or the users. */
 void member_audit_command(const struct member *m, const struct command *command,
                           const struct member_request *r);
 

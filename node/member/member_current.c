@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Determines whether the member has caught up with the cluster, or is cut off from it. */
 #include "node/member/member_current.h"
 
 #include "node/member/member_internal.h"

@@ -20,14 +20,16 @@ bool member_has_joined_before(const struct member *m);
  * MEMBER_CUT_OFF_MS. Or it cannot apply them, because it waits for the object store. */
 bool member_is_cut_off(const struct member *m);
 
-/* While the apply lane is busy with a large change: the state at the applied index, which is the one
- * before that change. It is borrowed until the loop goes on. Otherwise NULL. */
+/* While the apply lane is busy with a large change, returns a read view at the applied index, just
+ * before that change. Otherwise returns NULL. The view is borrowed until control returns to the
+ * event loop. */
 const struct tsdb_view *member_view_before_change(const struct member *m);
 
-/* The node has stopped applying, because its checkpoint needs a part that the store does not give. */
+/* Whether the node has stopped applying entries, because its checkpoint needs a part that it cannot
+ * download from the object store. */
 bool member_waits_for_store(const struct member *m);
-/* The store's error, if that peer's downloads fail and it has not applied this node's checkpoint.
- * Otherwise NULL. */
+/* Returns the object store error that peer 'id' reports, if its downloads fail and it has not
+ * applied this node's checkpoint. Otherwise returns NULL. */
 const char *member_peer_store_trouble(const struct member *m, uint64_t id);
 
 #endif

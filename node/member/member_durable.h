@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The owner of the member's hard state and control file.
  *
- * Other parts read both through const pointers and change them only through the
- * setters below. A setter stops the process on a change that would break a
- * safety rule, such as a term that falls or a second vote in one term.
+ * The member's other modules read both through const pointers and change them only through the
+ * setters below. A setter stops the process on a change that would break a safety rule, such as a
+ * term that falls or a second vote in one term.
  *
- * A setter changes memory only. The caller then calls member_put_hard() or
- * member_put_control(), or writes a copy in a job of its own on the log lane.
- * That lane runs jobs in order, so a later job sees the change on disk. */
+ * A setter changes memory only. The caller then calls member_put_hard() or member_put_control(), or
+ * writes a copy in a job of its own on the log lane. That lane runs jobs in order, so a later job
+ * sees the change on disk. */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBER_DURABLE_H
 #define TIDEMARK_NODE_MEMBER_MEMBER_DURABLE_H
 
@@ -24,7 +24,7 @@
 
 struct member_durable;
 
-/* Copies both from the storage. */
+/* Copies the hard state and the control file from the storage. */
 void member_durable_open(struct member *m);
 void member_durable_close(struct member *m);
 
@@ -41,7 +41,7 @@ void member_put_control(struct member *m);
 
 /* --- hard state --- */
 
-/* 'voted_for' 0: no vote in this term yet. */
+/* Sets the Raft term and vote. 'voted_for' is 0 if the node has not voted in this term. */
 void member_set_vote(struct member *m, uint64_t term, uint64_t voted_for);
 /* Raises the term and clears the vote. False: the term was at least that high,
  * and nothing changed. */
@@ -64,14 +64,15 @@ MUST_CHECK enum err_code member_set_pending_configuration(struct member *m, uint
 MUST_CHECK enum err_code member_set_committed_configuration(struct member *m, uint64_t index,
                                                             struct bytes configuration,
                                                             struct err *e);
-/* Takes over the start counter that the log lane raised. */
+/* Copies the starts from 'stored', after the log lane has raised the start counter. */
 void member_set_starts(struct member *m, const struct hard_state *stored);
-/* As identity_store(). */
+/* Records a peer's new start in the hard state. See identity_store(). */
 MUST_CHECK enum err_code member_store_peer_start(struct member *m,
                                                  const struct identity_judgement *judgement,
                                                  const uint64_t *members, size_t member_count,
                                                  struct err *e);
-/* A peer has stored this start of ours. True: the hard state changed. */
+/* Records that a peer has stored our start 'start_counter'. Returns true if the hard state has
+ * changed. */
 bool member_note_start_stored(struct member *m, uint64_t peer_id, uint64_t start_counter);
 
 /* --- control file --- */
@@ -82,18 +83,19 @@ struct durable_checkpoint {
     uint64_t time_ms; /* since 1970 */
     uint64_t duration_ms;
     uint64_t size;   /* bytes written */
-    bool standalone; /* made without Raft */
+    bool standalone; /* the checkpoint was made without Raft */
 };
 
 /* Bootstrap: records the cluster id, the level and the first era. */
 void member_set_first_era(struct member *m, enum control_log log, enum wal_level level);
-/* Takes over the control file that a level change has written. */
+/* Adopts the content of the control file that a change of the WAL level has written. */
 void member_set_era(struct member *m, const struct control *stored);
 /* The checkpoint index never falls, except by member_forget_checkpoint(). */
 void member_set_checkpoint(struct member *m, const struct durable_checkpoint *checkpoint);
-/* The checkpoint is lost. */
+/* Resets the recorded checkpoint, because it is lost. */
 void member_forget_checkpoint(struct member *m);
-/* The settings that a start needs before it can read the state (safety-rules.md D3). */
+/* Records the settings that startup needs before it can read the replicated state (safety-rules.md
+ * D3). */
 void member_set_startup_settings(struct member *m, enum wal_level level,
                                  enum wal_recovery_mode mode);
 

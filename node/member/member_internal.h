@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* struct member, for the files under node/member/ and their tests.
  *
- * Each part of the member is a module with its own header and its own struct,
- * which struct member holds. A part may read the other structs, and as a rule
- * changes them through their owners' functions, on the loop thread.
- * node/README.md lists the parts and the exceptions to that rule. */
+ * The member consists of modules, each with its own header and its own struct, which struct member
+ * holds. A module may read the other structs, and as a rule changes them through their owners'
+ * functions, on the loop thread. node/README.md lists the modules and the exceptions to that
+ * rule. */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBER_INTERNAL_H
 #define TIDEMARK_NODE_MEMBER_MEMBER_INTERNAL_H
 
@@ -68,7 +68,7 @@ struct member_config {
     char client_address[LIMIT_ADDRESS_SIZE_MAX + 1];
     char **peers; /* addresses of the initial members, sorted; owned */
     size_t peer_count;
-    unsigned wal_level; /* of a new directory */
+    unsigned wal_level; /* the initial WAL level of a new data directory */
     uint32_t cluster_version_new;
     uint32_t cluster_version_max;
     uint64_t log_keep;
@@ -79,9 +79,9 @@ struct member_config {
     uint64_t scrub_pause_ms;
     uint64_t recovery_grace_ms;
     size_t checkpoint_step;
-    unsigned weaken;       /* member_weaken.h */
-    unsigned weaken_state; /* enum tsdb_weaken */
-    unsigned weaken_tier;  /* enum tier_weaken */
+    unsigned weaken;       /* safety rules that a test disables (member_weaken.h) */
+    unsigned weaken_state; /* tsdb rules that a test disables: enum tsdb_weaken */
+    unsigned weaken_tier;  /* tiering rules that a test disables: enum tier_weaken */
     struct member_tier_options tier;
 };
 
@@ -93,14 +93,14 @@ struct member {
     const struct log *log;
     struct log_news news; /* keeps repeated refusals and waits out of the log */
     struct random random;
-    char message[400]; /* see member_set_message() */
+    char message[400]; /* the status text; see member_set_message() */
     struct member_jobs jobs;
     struct member_requests requests;
     struct member_peers peers;
     struct member_recovery recovery;
     struct member_stop stop;
 
-    /* On disk. */
+    /* The data directory. */
     struct storage *storage;
     struct member_durable *durable; /* hard state and control file */
 
@@ -108,16 +108,16 @@ struct member {
     struct tsdb *db;
     uint64_t applied_index;
     bool formed;                        /* all initial members have joined */
-    struct configuration configuration; /* in force, as far as known */
-    struct configuration committed;     /* as applied */
+    struct configuration configuration; /* the newest known Raft configuration, committed or not */
+    struct configuration committed;     /* the last applied Raft configuration */
     struct member_settings settings;
 
-    /* commit/ */
+    /* State of the modules in repair/. */
     struct replica *replica; /* NULL unless RUNNING */
     struct member_raft raft;
     struct member_loader loader;
     struct member_standalone standalone;
-    struct level_switch *level; /* NULL: the level is not being changed */
+    struct level_switch *level; /* NULL: the WAL level is not being changed */
     struct member_proposer proposer;
     struct member_clock clock;
     struct member_commit_time commit_time;
@@ -167,23 +167,23 @@ struct member {
 /* --- member.c --- */
 
 void member_set_state(struct member *m, enum member_state next);
-/* STOPPING or STOPPED. */
+/* Whether the state is MEMBER_STOPPING or MEMBER_STOPPED. */
 bool member_is_ending(const struct member *m);
 /* Sets the text of the status; "" clears it. A change is logged. */
 void member_set_message(struct member *m, const char *format, ...) ERR_FORMAT(2, 3);
-/* The tsdb is open: goes on to bootstrap, to the Raft log or to the local WAL. */
+/* Continues startup once the tsdb is open: bootstraps, loads the Raft log, or replays the local
+ * WAL. */
 void member_begin(struct member *m);
 /* Copies configuration, settings and nodes from the tsdb, which must be idle. */
 void member_load_state(struct member *m);
-/* Enters STANDALONE. */
 void member_enter_standalone(struct member *m);
 
 /* --- member_status.c --- */
 
 /* Peers refuse this node and it has no leader; m->peers.refused has the reason. */
 bool member_is_refused(const struct member *m);
-/* This node runs alone, but another cluster takes it for a lost member. That
- * cluster would never see what is written here. */
+/* Whether this node is standalone while another cluster takes it for a member that lost its data.
+ * That cluster would never see what is written here. */
 bool member_is_mistaken_for_peer(const struct member *m);
 /* The node runs Raft, or is standalone and has replayed its WAL. */
 bool member_is_active(const struct member *m);

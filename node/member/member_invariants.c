@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The relations that hold within and between the parts of the member. */
+/* Asserts the invariants within and between the member's modules. */
 #include "node/member/member_invariants.h"
 
 #include "node/member/member_internal.h"

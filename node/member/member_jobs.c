@@ -51,10 +51,10 @@ bool member_job_ended(struct member *m, const struct job *job)
     return !member_is_ending(m);
 }
 
-/* Only while others rely on us (safety-rules.md H2): a start reads the whole log in one job, a
- * change of the level makes new segments in one, and nothing is wrong. So does a checkpoint of
- * a peer while it is put in place: that may take longer, but not for ever. A slow disk with a
- * long queue does not hang: it finishes one sync after the other. */
+/* Stops the node if the log lane makes no progress (safety-rules.md H2). The check applies only
+ * while the node serves, because startup reads the whole log in one job, and a WAL level change
+ * creates segments in one job. Installing a snapshot gets a longer limit. A slow disk with a long
+ * queue does not count as hung, since each finished sync is progress. */
 static void check_disk(struct member *m)
 {
     unsigned pulse = storage_pulse(m->storage);
@@ -78,7 +78,7 @@ void member_jobs_tick(struct member *m)
 {
     if (m->now_ms > m->jobs.ticked_ms + MEMBER_STOPPED_MS) {
         m->jobs.log_progress_ms =
-            m->now_ms; /* we were stopped, not the disk: its time begins now */
+            m->now_ms; /* the process was suspended, so restart the hung-disk timer */
     }
     m->jobs.ticked_ms = m->now_ms;
     if (!member_is_ending(m)) {

@@ -13,27 +13,30 @@
 #include "node/member/member.h"
 
 enum {
-    MEMBER_STOPPED_MS = 1500,     /* a longer gap between ticks means a suspended process */
-    MEMBER_DISK_HANG_MS = 2000,   /* safety-rules.md H2 */
-    MEMBER_SWAP_HANG_MS = 300000, /* the same while one job resets the log for a snapshot */
+    MEMBER_STOPPED_MS = 1500, /* a longer gap between ticks means that the process was suspended */
+    /* The disk counts as hung after this long without progress (safety-rules.md H2). */
+    MEMBER_DISK_HANG_MS = 2000,
+    /* The hung-disk limit while a job resets the log to install a snapshot. */
+    MEMBER_SWAP_HANG_MS = 300000,
 };
 
 struct member_jobs {
-    size_t count;             /* in flight, on all lanes */
-    size_t log_count;         /* in flight on the log lane */
-    uint64_t log_progress_ms; /* when the log lane last made progress or left idle */
-    unsigned log_pulse;       /* storage_pulse() at the last check */
-    uint64_t ticked_ms;       /* the last tick; a long gap means a suspended process */
+    size_t count;     /* jobs in flight on all lanes */
+    size_t log_count; /* jobs in flight on the log lane */
+    /* When the log lane last made progress, or got a job after being idle. */
+    uint64_t log_progress_ms;
+    unsigned log_pulse; /* storage_pulse() at the last check */
+    uint64_t ticked_ms; /* the last tick; a long gap means a suspended process */
 };
 
 void member_submit(struct member *m, struct job *job, enum lane lane, void (*work)(struct job *),
                    void (*done)(struct job *));
-/* For a read of all rows. The pool runs it when no other job of the member
- * waits. */
+/* Submits a job that reads all rows. The pool runs it only when no other job of the member is
+ * waiting. */
 void member_submit_long(struct member *m, struct job *job, void (*work)(struct job *),
                         void (*done)(struct job *));
-/* The first call in every done(). False: the member is stopping or the disk
- * failed, so only free the job. */
+/* Every done() callback must call this first. False means that the member is stopping or the disk
+ * has failed, and the caller must only free the job. */
 bool member_job_ended(struct member *m, const struct job *job);
 /* Stops the node if its disk hangs. */
 void member_jobs_tick(struct member *m);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps the table of peers, verifies their hellos (node/cluster/identity.h),
- * and dispatches their messages to the other parts. */
+/* Keeps the table of peers, verifies their hellos (node/cluster/identity.h), and dispatches their
+ * messages to the member's other modules. */
 #include "node/member/member_peer.h"
 
 #include <inttypes.h>
@@ -17,10 +17,10 @@
 
 enum { HELLO_AGAIN_MS = 1000, TRANSFER_MS = 60000 };
 
-/* What unpacking a message takes beside its bytes. */
+/* Memory that decoding a protobuf message may take in addition to the message's size. */
 enum { UNPACKED_FIXED_SIZE = 64 * LIMIT_KIB };
 
-/* --- the book of peers --- */
+/* --- the peer table --- */
 
 static size_t position_of(const struct member *m, uint64_t id)
 {
@@ -73,7 +73,8 @@ struct peer *member_peer_add(struct member *m, uint64_t id)
         return p;
     }
     if (m->peers.count == MEMBER_PEERS_MAX) {
-        for (size_t i = 0; i < m->peers.count; i++) { /* a stranger that left gives way */
+        /* Reuse the slot of a disconnected non-member. */
+        for (size_t i = 0; i < m->peers.count; i++) {
             bool member = configuration_find(&m->configuration, m->peers.items[i].id) != NULL;
             if (!m->peers.items[i].connected && !member) {
                 m->peers.items[i] = (struct peer){.id = id, .met_ms = m->now_ms};
@@ -113,7 +114,8 @@ static void add_address(const struct member *m, struct addresses *a, const char 
     }
 }
 
-/* Members where they are now: somebody else may be where they were. And whom we were told of. */
+/* Connects to the addresses in --peers and to each member's current address. A member's former
+ * address may belong to another node by now. */
 void member_dial(struct member *m)
 {
     struct addresses a = {.count = 0};
@@ -166,7 +168,8 @@ static struct identity_view view_of(const struct member *m)
     return (struct identity_view){member_hard(m), m->peers.nodes.items, m->peers.nodes.count};
 }
 
-/* Of members alone: who never becomes one would keep a place among the known nodes for good. */
+/* On the leader, proposes a NodeStart command for a member's new start. Non-members are skipped,
+ * because one that never joins would stay in the node list forever. */
 static void propose_start(struct member *m, const struct peer_hello *hello)
 {
     struct identity_view view = view_of(m);
@@ -189,13 +192,14 @@ static void propose_start(struct member *m, const struct peer_hello *hello)
     buf_deinit(&body);
 }
 
-/* A hello from before the peer adopted its cluster, after the one that told us so. */
+/* Whether this hello was sent before the peer adopted its cluster, although a newer hello has
+ * already reported that cluster. */
 static bool is_outdated(const struct peer *p, const struct peer_hello *hello)
 {
     return p->nonce == hello->nonce && p->cluster_id != 0 && hello->cluster_id == 0;
 }
 
-/* The start is known and durable: its messages may be used from now on. */
+/* Accepts a hello whose start is durably recorded. The peer's messages may be used from now on. */
 static void accept_hello(struct member *m, uint64_t offer, const struct peer_hello *hello)
 {
     if (offer != 0) {
@@ -209,7 +213,7 @@ static void accept_hello(struct member *m, uint64_t offer, const struct peer_hel
     note_peer(p, hello);
     propose_start(m, hello);
     if (hello->cluster_id != member_hard(m)->cluster_id) {
-        return; /* not stored while founding: it is to be said again */
+        return; /* no start is stored during bootstrap, so the peer must repeat its hello */
     }
     Tidemark__Peer__V1__HelloStored stored;
     tidemark__peer__v1__hello_stored__init(&stored);
@@ -225,7 +229,7 @@ static void accept_hello(struct member *m, uint64_t offer, const struct peer_hel
 struct store_job {
     struct job job;
     struct member *member;
-    uint64_t offer; /* 0: said on an open link */
+    uint64_t offer; /* the offered link; 0: the hello came on an open link */
     struct hard_state hard;
     struct peer_hello hello;
 };
@@ -259,7 +263,7 @@ static size_t member_ids(const struct member *m, uint64_t ids[LIMIT_NODES_MAX])
     return m->configuration.count;
 }
 
-/* The current hard state is durable before the hello is answered. */
+/* Writes the current hard state, and accepts the hello once that is durable. */
 static void accept_when_durable(struct member *m, uint64_t offer, const struct peer_hello *hello)
 {
     struct store_job *s = mem_zalloc(sizeof *s);
@@ -302,7 +306,8 @@ static void refuse_hello(struct member *m, uint64_t offer, const struct peer_hel
         m->peers.refused_ms = m->now_ms;
     }
     if (judgement->verdict == IDENTITY_ROLLED_BACK) {
-        member_loader_peer_answered(m, hello->directory_id); /* it can't witness for us */
+        /* A rolled-back peer cannot vouch for our start, so stop waiting for it. */
+        member_loader_peer_answered(m, hello->directory_id);
     }
     if (offer == 0) {
         m->host.disconnect(m->host.context, hello->directory_id, judgement->text);
@@ -323,7 +328,8 @@ static void judge(struct member *m, uint64_t offer, const struct peer_hello *hel
     case IDENTITY_ACCEPT:
     case IDENTITY_BOOTSTRAP:
         if (m->peers.stores_out > 0) {
-            accept_when_durable(m, offer, hello); /* its start may be the one on its way */
+            /* The write in flight may be the one that records this peer's start. */
+            accept_when_durable(m, offer, hello);
         } else {
             accept_hello(m, offer, hello);
         }
@@ -361,13 +367,15 @@ void member_hello(struct member *m, uint64_t offer, const struct peer_hello *hel
     }
 }
 
-/* A member knows a start of ours from the log alone, whose nonce we no longer keep. Only the log can
- * tell it a newer one, and it takes no log from us: another leader has to send it. */
+/* Transfers leadership when a member demands the nonce of an old start of ours that we no longer
+ * keep. The member knows that start only from the log, and can learn a newer one only from the log.
+ * It accepts no entries from us, so another leader must send them. */
 static void let_another_vouch(struct member *m, uint64_t peer_id)
 {
     bool member = configuration_find(&m->configuration, peer_id) != NULL;
     if (member && member_is_leader(m) && m->now_ms >= m->peers.unproven_ms) {
-        m->peers.unproven_ms = m->now_ms + TRANSFER_MS; /* that one may be refused, too */
+        /* Limit the rate of transfers, because the next leader may be refused too. */
+        m->peers.unproven_ms = m->now_ms + TRANSFER_MS;
         member_leadership_transfer(m);
     }
 }
@@ -408,7 +416,8 @@ void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusa
     member_give_up_identity(m, text);
 }
 
-/* A message can be lost with a full queue: said again until it is answered. */
+/* Resends our hello to each peer until the peer confirms it, because a full send queue drops
+ * messages. */
 static void send_hello(struct member *m)
 {
     struct peer_hello hello;
@@ -492,7 +501,8 @@ void member_peer_down(struct member *m, uint64_t peer_id)
     p->unreachable = true;
     member_forwards_lost(m, peer_id);
     tier_mover_peer_down(m, peer_id);
-    if (member_peer_at(m, p->peer_address) == 0) { /* else a new directory is there already */
+    /* Unless a node with a new id is already connected at that address. */
+    if (member_peer_at(m, p->peer_address) == 0) {
         member_bootstrap_peer(m, p->peer_address, false);
     }
     member_repair_peers(m);
@@ -566,7 +576,8 @@ void member_response_lost(struct member *m, uint64_t peer_id)
     }
 }
 
-/* Not when it happens: that is in the middle of a step. */
+/* Closes the links on which a response was dropped. This is deferred to the tick, because the drop
+ * happens in the middle of a step. */
 static void end_links_with_lost_responses(struct member *m)
 {
     for (size_t i = 0; i < m->peers.count; i++) {
@@ -593,7 +604,9 @@ void member_peer_tick(struct member *m)
 static void take_raft(struct member *m, uint64_t peer_id, struct bytes body)
 {
     if (m->replica == NULL) {
-        return; /* forming, repairing or starting: no answer is the only safe one */
+        /* While forming, repairing or starting, the only safe reaction is to ignore Raft
+         * messages. */
+        return;
     }
     struct replica_room room = member_disk_space_for_appends(m);
     struct event ev = {.type = EVENT_MESSAGE, .id = peer_id, .message = body, .room = &room};
@@ -630,7 +643,8 @@ static void take_progress(struct member *m, uint64_t peer_id,
     }
 }
 
-/* Said again with each request: logged when it changes. */
+/* Records why the leader has refused our join request. The leader repeats the reason for each
+ * request, so it is logged only when it changes. */
 static void take_join_refused(struct member *m, const Tidemark__Peer__V1__JoinRefused *refused)
 {
     char text[sizeof m->peers.refused];
@@ -647,7 +661,8 @@ static struct bytes data_of(ProtobufCBinaryData field)
     return bytes_of(field.data, field.len);
 }
 
-/* What nodes of different clusters, or of none yet, may say to each other. */
+/* Handles the messages that are allowed even from a node of another cluster, or of no cluster
+ * yet. */
 static void take_greeting(struct member *m, uint64_t peer_id,
                           const Tidemark__Peer__V1__PeerMessage *p)
 {
@@ -723,7 +738,7 @@ static void take_message(struct member *m, uint64_t peer_id,
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY__NOT_SET:
     case _TIDEMARK__PEER__V1__PEER_MESSAGE__BODY__CASE_IS_INT_SIZE:
-        break; /* of a newer version */
+        break; /* ignore message types of a newer version */
     }
 }
 

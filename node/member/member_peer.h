@@ -18,8 +18,9 @@
 
 enum {
     MEMBER_PEERS_MAX = 2 * LIMIT_NODES_MAX,
-    MEMBER_PROGRESS_MS = 500, /* between two progress reports to the peers */
-    MEMBER_REFUSED_MS = 5000, /* how long a refusal shows in the status; we redial sooner */
+    MEMBER_PROGRESS_MS = 500, /* interval between progress reports to the peers */
+    /* How long a refusal stays in the status; longer than the reconnect interval. */
+    MEMBER_REFUSED_MS = 5000,
 };
 
 /* Fields of PeerMessage that carry another message's bytes. */
@@ -34,51 +35,53 @@ enum {
 };
 
 struct peer {
-    /* The link. */
+    /* The state of the link to the peer. */
     uint64_t id;
     uint64_t met_ms;    /* when we first heard of the peer */
     bool connected;     /* both sides have accepted each other */
-    bool unreachable;   /* its address refused a connection, or the link broke */
-    bool told;          /* it has stored our current hello */
+    bool unreachable;   /* the peer's address refused a connection, or the link broke */
+    bool told;          /* the peer has stored our current hello */
     uint64_t hello_ms;  /* when to send the hello again */
-    bool join_refused;  /* the refusal is logged already */
-    bool response_lost; /* a response to it was dropped from a full queue */
+    bool join_refused;  /* our refusal of the peer's join request is logged already */
+    bool response_lost; /* a response to the peer was dropped because the send queue was full */
 
-    /* From its hello. */
+    /* From the peer's hello. */
     uint64_t counter; /* start counter */
     uint64_t nonce;
-    uint64_t cluster_id; /* unless it is ours, only bootstrap messages count */
+    uint64_t cluster_id; /* if it differs from ours, only bootstrap messages are accepted */
     char client_address[LIMIT_ADDRESS_SIZE_MAX + 1];
     char peer_address[LIMIT_ADDRESS_SIZE_MAX + 1];
     char name[LIMIT_NAME_SIZE_MAX + 1];
-    char version[PEER_VERSION_SIZE_MAX + 1]; /* of its program */
+    char version[PEER_VERSION_SIZE_MAX + 1]; /* the release that the peer runs */
     uint32_t cluster_version_max;
 
-    /* From its last progress report. */
-    uint64_t checkpoint_index; /* its newest durable checkpoint */
+    /* From the peer's last progress report. */
+    uint64_t checkpoint_index; /* the peer's newest durable checkpoint */
     uint64_t applied_index;
-    bool disk_full;              /* its disk is full */
+    bool disk_full;
     uint64_t series_budget;      /* as in struct member_options */
-    bool compaction_blocked;     /* it lacks space for the current compaction */
-    uint64_t clock_ms;           /* its wall clock, since 1970; 0: no report yet */
+    bool compaction_blocked;     /* the peer lacks disk space for the current compaction */
+    uint64_t clock_ms;           /* the peer's wall clock, since 1970; 0: no report yet */
     uint64_t clock_at_ms;        /* when the report arrived */
-    uint64_t archive_check_term; /* in which it last checked its archive directory */
-    uint64_t archive_lost_id;    /* the archive_place_id() of the one that it misses; 0: none */
+    uint64_t archive_check_term; /* the term in which the peer last checked its archive directory */
+    /* archive_place_id() of the archive directory that the peer finds lost; 0: none. */
+    uint64_t archive_lost_id;
     struct erasure_report erasure;
 
     /* For the divergence check; see struct member_divergence. */
-    struct hash128 checkpoint_hash; /* of the manifest; 0: unknown */
+    struct hash128 checkpoint_hash; /* hash of the peer's manifest; 0: unknown */
     uint64_t read_index;
     struct hash128 content;
     uint64_t reading_index;
     uint64_t equal_index; /* the last checkpoint whose manifest equalled ours */
-    bool compared;        /* the manifests differ since, and contents were compared */
-    bool differs;         /* its checkpoint is known to differ from ours */
+    bool compared; /* the manifests differ after equal_index, and the contents were compared */
+    bool differs;  /* the peer's checkpoint is known to differ from ours */
 
-    /* Its last request for a file of our checkpoints. */
+    /* When the peer last requested a file of our checkpoints, and from which checkpoint. */
     uint64_t fetch_ms;
     uint64_t fetch_index;
-    uint64_t index_awaited; /* of a command that it forwarded, until the commit is announced */
+    /* Log index of a command that the peer forwarded, until its commit is announced to the peer. */
+    uint64_t index_awaited;
 };
 
 struct member_peers {
@@ -90,18 +93,18 @@ struct member_peers {
     struct buf send_buf;  /* reused for every message */
 
     char refused[IDENTITY_TEXT_SIZE + 240]; /* reason of the last refusal, by either side */
-    uint64_t refused_ms;                    /* when that was */
+    uint64_t refused_ms;                    /* when the last refusal happened */
     uint64_t mistaken_ms; /* when another cluster last took us for its member; 0: never */
     uint64_t followed_id; /* the last leader that this process has followed; 0: none */
-    uint64_t unproven_ms; /* a refusal causes no leadership transfer before this */
+    uint64_t unproven_ms; /* before this time, a refusal triggers no further leadership transfer */
 };
 
-/* NULL: unknown. */
+/* These return the peer with this id, or NULL if it is unknown. */
 struct peer *member_peer(struct member *m, uint64_t id);
 const struct peer *member_peer_find(const struct member *m, uint64_t id);
-/* It is connected, and is not a read replica (rule B6). */
+/* Whether this node waits for the peer: it is connected, and is not a read replica (rule B6). */
 bool member_peer_is_awaited(const struct member *m, const struct peer *p);
-/* It is connected, and has reported its progress just now. */
+/* Whether the peer is connected and has reported its progress recently. */
 bool member_peer_is_lively(const struct member *m, const struct peer *p);
 /* Finds or adds the peer. NULL: the table is full. */
 struct peer *member_peer_add(struct member *m, uint64_t id);
@@ -133,9 +136,9 @@ void member_response_lost(struct member *m, uint64_t peer_id);
 
 /* Copies the node list from the tsdb, which must be idle. */
 void member_nodes_load(struct member *m);
-/* The tsdb has applied this NODE_START command. */
+/* Updates the member's copy of the node list after a NODE_START command was applied. */
 void member_nodes_start(struct member *m, const struct command *command);
-/* The tsdb has applied this NODE_REMOVED command. */
+/* Updates the member's copy of the node list after a NODE_REMOVED command was applied. */
 void member_nodes_remove(struct member *m, const struct command *command);
 
 #endif

@@ -25,7 +25,7 @@ void member_nodes_start(struct member *m, const struct command *command)
 {
     struct tsdb_node start;
     enum err_code code = nodes_read_start(command->body, &start, NULL);
-    CHECK(code == ERR_OK); /* the state has applied it */
+    CHECK(code == ERR_OK); /* the tsdb has already accepted this command */
     const struct tsdb_node *known = nodes_find(&m->peers.nodes, start.directory_id);
     bool moved = known == NULL || strcmp(known->peer_address, start.peer_address) != 0;
     code = nodes_start(&m->peers.nodes, command->body, NULL);
@@ -39,12 +39,12 @@ void member_nodes_remove(struct member *m, const struct command *command)
 {
     uint64_t id = 0;
     enum err_code code = nodes_read_removal(command->body, &id, NULL);
-    CHECK(code == ERR_OK); /* the state has applied it */
+    CHECK(code == ERR_OK); /* the tsdb has already accepted this command */
     code = nodes_remove(&m->peers.nodes, command->body, NULL);
     CHECK(code == ERR_OK);
     member_forget_removed(m, id);
-    /* The peer may have been accepted before recovery reached its removal. Its next hello tells
-     * it of the removal, and it joins again. */
+    /* Disconnect a peer that was accepted before recovery replayed its removal. The response to its
+     * next hello tells it of the removal, and it joins again. */
     if (m->recovery.progress.phase != RECOVERY_DONE && member_peer_connected(m, id)) {
         m->host.disconnect(m->host.context, id, "was removed from the cluster");
     }

@@ -20,7 +20,7 @@ void member_recovery_step(struct member *m, const struct recovery_step *step)
     struct recovery *r = &m->recovery.progress;
     char lsn[WAL_LSN_TEXT_SIZE];
     if (r->phase != RECOVERY_LOAD && r->phase != RECOVERY_REDO) {
-        return; /* that of this start is over: the way to commit was changed, or a repair ended */
+        return; /* startup recovery is over; this load follows a WAL level change or a log repair */
     }
     recovery_advance(r, step);
     if (!recovery_line_due(r, m->now_ms)) {
@@ -54,7 +54,8 @@ void member_recovery_end(struct member *m)
 {
     struct recovery *r = &m->recovery.progress;
     m->recovery.times.end_us = io_wall_us(storage_io(m->storage));
-    /* Of an open change the other parts never came: it never took effect (safety-rules.md W2). */
+    /* A large change whose last fragments are missing never took effect, and counts as undone
+     * (safety-rules.md W2). */
     recovery_end(r, m->now_ms, m->state == MEMBER_STANDALONE && tsdb_has_open_change(m->db));
     log_info(m->log, "node", "recovered",
              "analysis_ms=%" PRIu64 " load_ms=%" PRIu64 " redo_ms=%" PRIu64 " entries=%" PRIu64
@@ -78,7 +79,7 @@ void member_recovery_read(struct member *m, struct recovery_steps *steps)
     }
 }
 
-/* Redo begins behind the checkpoint. */
+/* Skips the steps that the checkpoint covers, because redo begins after it. */
 void member_recovery_loaded(struct member *m, struct recovery_steps *steps)
 {
     recovery_steps_deinit(&m->recovery.redo);
@@ -111,7 +112,8 @@ void member_recovery_applied(struct member *m)
     while (redo->next < redo->count && redo->items[redo->next].index <= m->applied_index) {
         member_recovery_step(m, &redo->items[redo->next++]);
     }
-    /* Of what stood at the end another leader may have replaced some. */
+    /* A new leader may have replaced the tail of the loaded log, so reaching the current last index
+     * also ends recovery. */
     bool all =
         redo->next == redo->count || m->applied_index >= replica_status(m->replica).last_index;
     if (all) {

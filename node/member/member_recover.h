@@ -7,7 +7,7 @@
 #include "node/disk/recovery.h"
 #include "node/member/member.h"
 
-/* Since 1970; 0: not yet. */
+/* When recovery began and ended, in microseconds since 1970; 0: not yet. */
 struct recovery_times {
     int64_t start_us, end_us;
 };
@@ -15,23 +15,24 @@ struct recovery_times {
 struct member_recovery {
     struct recovery_times times;
     struct recovery progress;
-    struct recovery_steps redo; /* of the Raft log: loaded, not applied yet */
+    /* Progress steps of the Raft log that are loaded but not applied yet. */
+    struct recovery_steps redo;
 };
 
 void member_recovery_step(struct member *m, const struct recovery_step *step);
-/* The whole log is applied. */
+/* Ends recovery, once the whole log is applied. */
 void member_recovery_end(struct member *m);
 struct recovery_times member_recovery_times(const struct member *m);
 
-/* --- with a Raft log, in this order --- */
+/* --- recovery from a Raft log: call these in this order --- */
 
-/* Loading begins. */
+/* Reports that the loading of the Raft log begins. */
 void member_recovery_load(struct member *m);
-/* The log is read up to the last of these steps. */
+/* Reports that the log is read up to the last of these steps. */
 void member_recovery_read(struct member *m, struct recovery_steps *steps);
-/* Loading is complete. Takes the steps. */
+/* Reports that loading is complete. Takes ownership of the steps. */
 void member_recovery_loaded(struct member *m, struct recovery_steps *steps);
-/* More entries are applied. */
+/* Updates the progress after more entries were applied. */
 void member_recovery_applied(struct member *m);
 /* The replay of the local WAL begins. */
 void member_recovery_replay(struct member *m);

@@ -64,7 +64,8 @@ struct member_request *request_list_find(const struct request_list *list, uint64
 
 /* --- replies --- */
 
-/* A refusal for a limit on series names the largest table, which the requester may not know. */
+/* Delivers a series limit error. Its text names the largest table, so that name is hidden from a
+ * user who may not see the table. */
 static void reply_without_table(struct member_request *r, struct member_reply reply)
 {
     char text[ERR_TEXT_SIZE];
@@ -129,7 +130,7 @@ void member_reply_result(struct member_request *r, const struct tsdb_result *res
     member_reply_with(r, &reply);
 }
 
-/* --- from start to end --- */
+/* --- request lifecycle --- */
 
 void member_note_deadline(uint64_t *next, const struct member_request *r)
 {
@@ -150,7 +151,7 @@ void member_start_request(struct member *m, struct member_request *r)
 
 bool member_hold(struct request_list *list, const struct command *command, struct member_request *r)
 {
-    /* One transaction can be above the limit, and may wait alone. */
+    /* A single transaction may exceed the size limit, so an empty list accepts any size. */
     if (list->count >= LIMIT_HELD_COMMANDS ||
         (list->count > 0 && list->held_size + command->body.size > LIMIT_HELD_SIZE_MAX)) {
         return false;
@@ -171,7 +172,8 @@ static void propose_encoded(struct member *m, struct buf *encoded, bool is_new,
     struct command command;
     enum err_code code = command_next(&c, &command, NULL);
     CHECK(code == ERR_OK);
-    /* The request keeps a transaction wherever it waits, and its reply frees it. */
+    /* For a transaction, the request owns the encoded bytes in whichever queue it waits. The reply
+     * frees them. */
     if (command.kind == COMMAND_TRANSACTION) {
         r->held = held;
         held = (struct buf){0};
@@ -249,7 +251,7 @@ void member_expire_list(struct member *m, struct request_list *list, uint64_t *n
  * their requests in their own state. */
 static const struct {
     size_t offset;
-    bool may_take_effect; /* even if the node stops now */
+    bool may_take_effect; /* requests in this list may take effect even if the node stops now */
 } lists[] = {
     {offsetof(struct member, forwarder.commands), true},
     {offsetof(struct member, forwarder.held), false},
@@ -307,7 +309,8 @@ uint64_t member_next_token(struct member *m)
 
 void member_requests_open(struct member *m)
 {
-    /* A response to the previous process must not match a request of this one. */
+    /* Start with a random token, so that a response meant for the previous process matches no
+     * request of this one. */
     m->requests.token_next = random_u64(&m->random) >> 1 | 1;
 }
 
@@ -323,7 +326,8 @@ static void check_list(const struct member *m, const struct request_list *list)
         CHECK(r->list == list);
         CHECK(r->phase == REQUEST_LISTED);
         CHECK(r->prev == previous);
-        /* Otherwise member_expire() would miss it. */
+        /* The cached earliest deadline must cover this request, or member_expire() would miss
+         * it. */
         CHECK(r->deadline_ms == 0 || m->requests.deadline_ms != 0);
         CHECK(r->deadline_ms == 0 || m->requests.deadline_ms <= r->deadline_ms);
         previous = r;

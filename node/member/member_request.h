@@ -31,7 +31,7 @@ struct request_list {
 
 struct member_requests {
     uint64_t token_next;  /* identifies the next request to a peer or the replica */
-    uint64_t deadline_ms; /* the earliest deadline of a request; 0: none */
+    uint64_t deadline_ms; /* the earliest deadline among all requests; 0: none */
 };
 
 /* Every public call that takes a request begins with this. */
@@ -47,11 +47,11 @@ void member_reply_list(struct request_list *list, enum err_code code, const char
 void member_reply_all(struct member *m, enum err_code code, const char *text);
 /* Fails the requests that are past their deadline. */
 void member_expire(struct member *m);
-/* The same for one list. Lowers *next to the earliest remaining deadline. */
+/* Fails the expired requests of one list. Lowers *next to the earliest remaining deadline. */
 void member_expire_list(struct member *m, struct request_list *list, uint64_t *next);
 
 bool member_request_is_late(const struct member *m, const struct member_request *r);
-/* Lowers *next to the request's deadline. 0 means none in both. */
+/* Lowers *next to the request's deadline. For both values, 0 means no deadline. */
 void member_note_deadline(uint64_t *next, const struct member_request *r);
 
 void request_list_push(struct request_list *list, struct member_request *r);
@@ -67,7 +67,7 @@ void member_propose_held(struct member *m, struct request_list *list);
 uint64_t member_next_token(struct member *m);
 void member_requests_open(struct member *m);
 
-/* The invariants of all lists. */
+/* Asserts the invariants of all request lists. */
 void member_requests_check(const struct member *m);
 
 #endif

@@ -66,7 +66,8 @@ static void change_setting(struct member *m, const struct setting_change *c, uin
     m->settings.values = next;
 }
 
-/* As a whole: one by one they would be judged beside defaults that are not in force. */
+/* Copies all settings at once. Set one by one, they would be validated against defaults that are
+ * not in effect. */
 void member_load_settings(struct member *m)
 {
     settings_unref(m->settings.values);
@@ -74,7 +75,8 @@ void member_load_settings(struct member *m)
     follow_settings(m);
 }
 
-/* What a restart needs before it can read the state is mirrored (safety-rules.md D3). */
+/* Copies the WAL level and the recovery mode to the control file. A restart needs them before it
+ * can read the state (safety-rules.md D3). */
 static void mirror_settings(struct member *m)
 {
     bool unfinished = m->state == MEMBER_STANDALONE && m->settings.wal_level == WAL_LEVEL_BYRL;
@@ -98,7 +100,7 @@ void member_apply_setting(struct member *m, const struct command *command, uint6
 {
     struct setting_change change;
     enum err_code code = settings_read_change(command->body, &change, NULL);
-    CHECK(code == ERR_OK); /* the state has applied it */
+    CHECK(code == ERR_OK); /* the tsdb has already accepted this command */
     bool was_tiering = settings_value(m->settings.values, SETTING_KEY_TIER_COLD_AFTER) != 0;
     change_setting(m, &change, index);
     if (!was_tiering && settings_value(m->settings.values, SETTING_KEY_TIER_COLD_AFTER) != 0) {
@@ -164,7 +166,7 @@ enum err_code member_settings_allow(const struct member *m, const struct command
         settings_read_change(command->body, &c, NULL) != ERR_OK ||
         settings_change(m->settings.values, c.name, c.reset ? NULL : &c.value, 0, &next, NULL) !=
             ERR_OK) {
-        return ERR_OK; /* the state refuses an invalid change */
+        return ERR_OK; /* applying the command will reject an invalid change */
     }
     enum err_code code = check_change(m, c.key, next, e);
     settings_unref(next);

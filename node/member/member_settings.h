@@ -17,16 +17,19 @@ struct member_settings {
     unsigned heartbeat_ms;
     unsigned election_ms;
     uint64_t checkpoint_interval_ms;
-    unsigned completion_target; /* thousandths of the interval that a checkpoint may take */
+    /* Thousandths of the checkpoint interval that a checkpoint may take. */
+    unsigned completion_target;
     uint64_t wal_size_max;
-    uint64_t slot_size_max;   /* bytes of Raft log kept for slow replicas */
-    uint64_t segments_kept;   /* of the Raft log, kept in any case */
-    uint64_t memory_size_max; /* bytes of rows in memory; half of it starts a checkpoint */
-    unsigned wal_compression; /* enum packed_method of the entries made here */
+    uint64_t slot_size_max; /* bytes of Raft log kept for slow replicas */
+    uint64_t segments_kept; /* segments of the Raft log that are always kept */
+    /* Limit on the bytes of rows in memory; reaching half of it starts a checkpoint. */
+    uint64_t memory_size_max;
+    unsigned wal_compression; /* enum packed_method for the entries that this node proposes */
     uint64_t writer_delay_ms; /* an acknowledged write is synced after this long */
     uint64_t scrub_rate;      /* bytes per second; 0: off */
-    uint64_t scrub_period_ms; /* between the starts of two rounds; 0: only a short pause */
-    uint64_t snapshot_rate;   /* bytes per second sent; 0: no limit */
+    /* Time between the starts of two scrubber rounds; 0: only a short pause. */
+    uint64_t scrub_period_ms;
+    uint64_t snapshot_rate; /* bytes per second sent; 0: no limit */
 };
 
 /* Copies all settings from the tsdb, which must be idle. */
@@ -34,15 +37,15 @@ void member_load_settings(struct member *m);
 /* Settings changed, by an entry or a snapshot. Updates the control file and
  * notifies the host. */
 void member_settings_applied(struct member *m);
-/* Refuses what the way in which this node commits cannot honour: fsync = off with Raft, and a synced
- * commit without a log. ERR_STATE for a setting. ERR_INVALID for a
- * commit, because ERR_STATE would invite the client to retry. */
+/* Refuses requests that this node's commit path cannot honour. Returns ERR_STATE for setting fsync
+ * = off with Raft. Returns ERR_INVALID for a synced commit without a log, because ERR_STATE would
+ * invite the client to retry. */
 MUST_CHECK enum err_code member_settings_allow(const struct member *m,
                                                const struct command *command,
                                                const struct member_request *r, struct err *e);
 /* The node is standalone and does not sync its commits. */
 bool member_fsync_is_off(const struct member *m);
-/* The tsdb has applied this SET_SETTING command. */
+/* Updates the member's copy of the settings after a SET_SETTING command was applied. */
 void member_apply_setting(struct member *m, const struct command *command, uint64_t index);
 
 #endif

@@ -101,7 +101,8 @@ bool member_is_refused(const struct member *m)
            !is_healthy(m);
 }
 
-/* With fewer voters than are needed, someone has to start one, or mend the network. */
+/* Describes a missing leader for the status. The voter counts tell the operator whether a node must
+ * be started or the network repaired. */
 static void put_no_leader(const struct member *m, char *dst, size_t size)
 {
     if (m->replica == NULL || replica_status(m->replica).leader != 0) {

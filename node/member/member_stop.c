@@ -40,7 +40,7 @@ void member_end_if_idle(struct member *m)
 void member_fail(struct member *m, const char *format, ...)
 {
     if (member_is_ending(m) && m->stop.exit_code != 0) {
-        return; /* the first reason is the one that helps */
+        return; /* keep the first failure's reason, which is the useful one */
     }
     va_list args;
     va_start(args, format);
@@ -49,7 +49,7 @@ void member_fail(struct member *m, const char *format, ...)
     log_error(m->log, "node", "fail-stop", "reason=\"%s\"", m->stop.reason);
     m->stop.exit_code = 1;
     if (!member_is_ending(m)) {
-        member_raft_close(m); /* RUNNING has a replica, STOPPING has none */
+        member_raft_close(m); /* the replica must be closed before the state becomes STOPPING */
         member_set_state(m, MEMBER_STOPPING);
     }
     close_parts(m);
@@ -58,7 +58,7 @@ void member_fail(struct member *m, const char *format, ...)
 struct give_up_job {
     struct job job;
     struct member *member;
-    bool history; /* the checkpoints are given up too */
+    bool history; /* set the checkpoints aside too */
     char why[STORAGE_CONTRADICTION_WHY_SIZE];
 };
 
@@ -108,7 +108,8 @@ static void give_up(struct member *m, bool history, const char *why)
     g->member = m;
     g->history = history;
     (void)snprintf(g->why, sizeof g->why, "%s", why);
-    member_submit(m, &g->job, LANE_LOG, work_give_up, done_give_up); /* the last to use the logs */
+    /* This is the last job that uses the logs. */
+    member_submit(m, &g->job, LANE_LOG, work_give_up, done_give_up);
 }
 
 void member_give_up_identity(struct member *m, const char *why)
@@ -127,8 +128,9 @@ void member_give_up_history(struct member *m, const char *why)
     }
 }
 
-/* A node alone leaves nothing to replay (safety-rules.md E6), unless it is still replaying. What a
- * checkpoint brings with it is worth no second one, but for somebody who waits for that. */
+/* Whether a clean stop still needs a checkpoint. A standalone node or sole voter leaves nothing to
+ * replay (safety-rules.md E6), unless it is still replaying. Entries that a checkpoint itself
+ * causes do not justify a second one, but a client's request does. */
 static bool is_checkpoint_due(const struct member *m)
 {
     uint64_t index = m->stop.checkpoint_index == 0 ? m->applied_index : m->schedule.index_changed;
@@ -144,7 +146,8 @@ static bool must_transfer(const struct member *m)
            !is_weakened(m->options.weaken, WEAKEN_CLEAN_STOP);
 }
 
-/* Again if it was refused, as too much was open: then what is awaited is the last of that. */
+/* Proposes the shutdown checkpoint. If it is refused because too many proposals are pending, the
+ * stop waits for the last of them and then proposes it again. */
 static void propose_last_checkpoint(struct member *m)
 {
     if (m->level == NULL && !member_checkpoint_is_running(m) &&
@@ -175,7 +178,7 @@ static bool somebody_waits(const struct member *m)
            (m->host.has_calls != NULL && m->host.has_calls(m->host.context));
 }
 
-/* Nothing is open that a clean stop should wait for. */
+/* Whether no work is left that a clean stop should wait for. */
 static bool is_drained(const struct member *m)
 {
     return !must_transfer(m) && !somebody_waits(m) && !member_apply_is_busy(m) &&

@@ -15,10 +15,11 @@
 struct member_stop {
     int exit_code;
     char reason[ERR_TEXT_SIZE];
-    bool requested;            /* a clean shutdown has begun */
-    uint64_t deadline_ms;      /* when it stops waiting for open work */
-    uint64_t checkpoint_index; /* the last one proposed for it; 0: none yet */
-    atomic_bool closed;        /* the parts are closed; long jobs poll this */
+    bool requested;       /* a clean shutdown has begun */
+    uint64_t deadline_ms; /* when the shutdown stops waiting for open work */
+    /* Log index of the last checkpoint proposed for the shutdown; 0: none yet. */
+    uint64_t checkpoint_index;
+    atomic_bool closed; /* the member's modules are closed; long jobs poll this */
 };
 
 /* Fail-stop: the node leaves the cluster at once and exits with 1. */
@@ -28,7 +29,7 @@ void member_restart(struct member *m, const char *why);
 /* The node may no longer vote under its id (safety-rules.md B3). Its data is set
  * aside and it restarts as a new node. */
 void member_give_up_identity(struct member *m, const char *why);
-/* The same, and its checkpoints are set aside too (rule A12). */
+/* Like member_give_up_identity(), but the checkpoints are set aside too (rule A12). */
 void member_give_up_history(struct member *m, const char *why);
 /* The checkpoint is unusable. The node restarts without it and rebuilds its
  * state from the log or from a peer's snapshot. */

@@ -11,12 +11,12 @@
 #include <stdint.h>
 
 struct rate_limiter {
-    uint64_t owed; /* bytes */
+    uint64_t owed; /* bytes taken that the rate had not yet covered at at_ms */
     uint64_t at_ms;
 };
 
 void rate_limiter_take(struct rate_limiter *p, uint64_t now_ms, uint64_t size, uint64_t rate);
-/* How long to wait before more is taken. */
+/* Returns how long the caller must wait before it takes more bytes. */
 uint64_t rate_limiter_wait_ms(const struct rate_limiter *p, uint64_t now_ms, uint64_t rate);
 
 #endif

@@ -8,8 +8,11 @@
 enum {
     PAUSE_MIN_MS = 1000,
     PAUSE_MAX_MS = 600000,
-    SETTLED_MS = 5000, /* some file systems free the room of a removed file in the background */
-    SHARE = 8,         /* of what was free: others write and remove files, too */
+    /* Time for the free space to settle; some file systems release a deleted file in the
+     * background. */
+    SETTLED_MS = 5000,
+    /* Free space must grow by 1/SHARE to end a delay, because other writers make it fluctuate. */
+    SHARE = 8,
 };
 
 void space_backoff_failed(struct space_backoff *r, uint64_t now_ms)

@@ -14,15 +14,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* All 0: no try has failed yet. */
+/* A zeroed struct means that no attempt has failed yet. */
 struct space_backoff {
-    uint64_t failed_ms; /* the last one */
-    uint64_t pause_ms;  /* after it */
-    uint64_t free;      /* bytes of the file system, once what it had written was gone */
+    uint64_t failed_ms; /* when the last attempt failed */
+    uint64_t pause_ms;  /* the delay from failed_ms to the next attempt */
+    uint64_t free;      /* free bytes of the file system after the partial file was deleted */
 };
 
 void space_backoff_failed(struct space_backoff *r, uint64_t now_ms);
-/* Each second or more often. 'free': bytes of the file system, as found last. True: it is time. */
+/* Returns true when it is time for another attempt. Call it at least once a second. 'free' is the
+ * last measured free space in bytes. */
 bool space_backoff_look(struct space_backoff *r, uint64_t now_ms, uint64_t free);
 
 #endif

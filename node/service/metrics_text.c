@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats counters, gauges and histograms in the Prometheus text format. */
 #include "node/service/metrics_text.h"
 
 #include <inttypes.h>
@@ -29,7 +30,7 @@ static void put_value(struct buf *out, const char *value)
     }
 }
 
-/* The sample up to its value; 'le' is the bound of a bucket, or "". */
+/* Writes a sample's name and labels. 'le' is the upper bound of a histogram bucket, or "". */
 static void put_name(struct buf *out, const char *name, const char *suffix,
                      struct metrics_label label, const char *le)
 {

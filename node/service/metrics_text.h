@@ -16,25 +16,26 @@
 
 enum metrics_type { METRICS_GAUGE, METRICS_COUNTER, METRICS_HISTOGRAM };
 
-/* name NULL: no label. */
+/* The label of a sample. A NULL name means no label. */
 struct metrics_label {
     const char *name, *value;
 };
 
-/* Times in microseconds; bucket i counts those below 2^i, the last one all others. */
+/* A histogram of durations in microseconds. Bucket i counts those below 2^i, and the last bucket
+ * counts the rest. */
 struct metrics_times {
     const uint64_t *buckets;
     size_t bucket_count;
-    uint64_t us; /* of all together */
+    uint64_t us; /* sum of all durations */
 };
 
 void metrics_text_family(struct buf *out, const char *name, enum metrics_type type,
                          const char *help);
 void metrics_text_uint(struct buf *out, const char *name, struct metrics_label label, uint64_t v);
-/* The same with one or more labels. */
+/* Like metrics_text_uint(), with one or more labels. */
 void metrics_text_labelled(struct buf *out, const char *name, const struct metrics_label *labels,
                            size_t count, uint64_t v);
-/* In seconds. */
+/* Writes a sample given in microseconds as seconds. */
 void metrics_text_us(struct buf *out, const char *name, struct metrics_label label, uint64_t us);
 /* All samples of a histogram, in seconds. */
 void metrics_text_times(struct buf *out, const char *name, struct metrics_label label,

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses /proc and the cgroup files for the CPU time, memory usage and limits of this process. */
 #include "node/service/process_stats.h"
 
 #include <stdio.h>
@@ -12,7 +13,8 @@
 enum {
     TEXT_SIZE_MAX = 8 * 1024,
     TICK_US = 10 * 1000, /* USER_HZ is 100 for all programs */
-    /* Fields of stat behind the name, which may hold blanks: the state is 0. */
+    /* Field numbers in /proc/self/stat, counted after the process name, which may contain spaces.
+     * The process state is field 0. */
     FIELD_UTIME = 11,
     FIELD_STIME = 12,
     FIELD_VSIZE = 20,
@@ -48,7 +50,7 @@ void process_stats_take_limits(struct process_stats *f, const char *text)
     }
 }
 
-/* "" when it can't be read. */
+/* Returns the content of a small file, or "" if it cannot be read. */
 static const char *read_text(struct io *io, const char *path, struct buf *text)
 {
     buf_reset(text);
@@ -90,8 +92,9 @@ struct process_memory process_memory_read(struct io *io)
     return m;
 }
 
-/* Of the cgroup at 'path', which a line ends, and of those above it. In a container it may be as the
- * host sees it: then only the top is found, which is its own. */
+/* Returns the lowest limit of the cgroup at 'path', which ends at a newline, and of its ancestors.
+ * In a container, 'path' may be the host's path. Then only the root is found, which is the
+ * container's own cgroup. */
 static uint64_t least_limit(struct io *io, const char *root, const char *name, const char *path)
 {
     uint64_t least = UINT64_MAX;
@@ -102,7 +105,8 @@ static uint64_t least_limit(struct io *io, const char *root, const char *name, c
         char file[IO_PATH_MAX];
         *end = '\0';
         (void)snprintf(file, sizeof file, "%s%s/%s", root, at, name);
-        uint64_t limit = strtoull(read_text(io, file, &text), NULL, 10); /* "max" is none */
+        /* "max" parses as 0, which means no limit. */
+        uint64_t limit = strtoull(read_text(io, file, &text), NULL, 10);
         if (limit > 0 && limit < least) {
             least = limit;
         }
@@ -119,7 +123,8 @@ uint64_t process_address_space_size(struct io *io)
     uint64_t least = 0;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         const char *p = strstr(limits, names[i]);
-        uint64_t limit = p == NULL ? 0 : strtoull(p + strlen(names[i]), NULL, 10); /* "unlimited" */
+        /* "unlimited" parses as 0. */
+        uint64_t limit = p == NULL ? 0 : strtoull(p + strlen(names[i]), NULL, 10);
         if (limit > 0 && (least == 0 || limit < least)) {
             least = limit;
         }
@@ -128,8 +133,9 @@ uint64_t process_address_space_size(struct io *io)
     return least;
 }
 
-/* Code and thread stacks take a fixed share. Of the rest only half is counted, because blocks
- * that are partly used or freed take address space too. */
+/* Estimates the memory that fits into an address space. Code and thread stacks take a fixed share.
+ * Of the rest only half is counted, because blocks that are partly used or freed take address space
+ * too. */
 static uint64_t usable_size(uint64_t address_space_size)
 {
     enum { FIXED_SIZE = PROCESS_ADDRESS_SPACE_SIZE_MIN / 2 };

@@ -10,14 +10,14 @@ struct process_stats {
     uint64_t cpu_us;        /* user and system time of all threads */
     uint64_t resident_size; /* memory that is in RAM */
     uint64_t virtual_size;
-    uint64_t files, files_max; /* open descriptors, and how many there may be */
+    uint64_t files, files_max; /* open file descriptors, and their limit */
 };
 
 struct process_stats process_stats_read(struct io *io);
 
 struct process_memory {
-    uint64_t own_size;       /* in RAM, and not backed by a file */
-    uint64_t available_size; /* that the machine can still give without swapping */
+    uint64_t own_size;       /* bytes in RAM that are not backed by a file */
+    uint64_t available_size; /* bytes that the machine can still provide without swapping */
 };
 
 struct process_memory process_memory_read(struct io *io);
@@ -31,7 +31,7 @@ uint64_t process_address_space_size(struct io *io);
  * (v1, or memory.max and memory.high of v2) and what fits into its address space. 0: not known. */
 uint64_t process_memory_size(struct io *io);
 
-/* The texts of /proc/self/stat and /proc/self/limits; for process_stats_read(). */
+/* These parse the text of /proc/self/stat and /proc/self/limits for process_stats_read(). */
 void process_stats_take_stat(struct process_stats *f, const char *text);
 void process_stats_take_limits(struct process_stats *f, const char *text);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Evaluates the readiness checks from the member's status, and formats their results. */
 #include "node/service/readiness.h"
 
 #include <inttypes.h>

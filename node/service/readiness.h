@@ -18,17 +18,17 @@ enum { READINESS_LAG_MAX = 10000, READINESS_CHECKS = 3 };
 struct readiness_check {
     const char *name;
     bool passed;
-    char why[200]; /* not; "" when it passed */
+    char why[200]; /* why the check failed; "" if it passed */
 };
 
 struct readiness {
-    bool ready; /* all passed */
+    bool ready; /* all checks passed */
     struct readiness_check checks[READINESS_CHECKS];
 };
 
 void readiness_judge(const struct member_status *s, bool draining, struct readiness *out);
-/* What tidemark status --check asks: ready, and the disk has room. One that is full keeps no reader
- * away. */
+/* The verdict of `tidemark status --check`: the node is ready and its disk is not full. A full disk
+ * does not affect readiness itself, because reads still work. */
 bool readiness_is_healthy(const struct member_status *s, bool draining);
 /* "[+]leader ok" or "[-]leader failed: no leader is known", a line for each check. */
 void readiness_put_checks(const struct readiness *r, struct buf *out);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The state machine of scan tasks. It schedules their steps on the worker lanes, enforces the
+ * memory budget, and aborts stalled or old scans. */
 #include "node/service/scan_runner.h"
 
 #include <stdio.h>
@@ -9,11 +11,12 @@
 #include "tsdb/cold/cold_wait.h"
 
 enum {
-    /* A client that reads nothing holds its task's memory and view. The short timeout applies
-     * while others wait for either. */
+    /* Timeouts for a client that reads nothing, and so holds its task's memory and view. The short
+     * one applies while others wait for either. */
     BLOCKED_MS_MAX = 600 * 1000,
     CONTENDED_MS_MAX = 10 * 1000,
-    /* Without such messages, a waiting client gives up and asks another node. */
+    /* The interval of keep-alive messages. Without them, a waiting client gives up and asks another
+     * node. */
     KEEP_ALIVE_MS = 1000,
 };
 
@@ -37,7 +40,7 @@ static const unsigned allowed[] = {
 
 /* Reads ahead in one partition of a scan, in parallel with the other partitions. */
 struct partition_job {
-    struct job job; /* first */
+    struct job job; /* must be the first field */
     struct scan_task *task;
     size_t partition;
     struct err err;
@@ -93,20 +96,22 @@ static bool is_writable(struct scan_task *t)
 /* A send can end the call. Returns false if it did, and the task is then released. */
 static bool send_with(struct scan_task *t, void (*send)(struct scan_task *t))
 {
-    t->call.job_out = true; /* no release inside the send */
+    t->call.job_out = true; /* keeps the task from being freed inside the send */
     send(t);
     t->call.job_out = false;
     return !call_is_over(&t->call);
 }
 
-/* Another replica can answer while this node repairs a corrupt part. */
+/* Fails the task with t->err. Local corruption becomes a retryable error, because another replica
+ * can answer while this node repairs the part. */
 static void fail_with_error(struct scan_task *t)
 {
     struct member *m = t->call.member;
     enum err_code code = t->err.code;
     if (code == ERR_CORRUPT || code == ERR_IO) {
         member_damage_seen(m);
-        /* All replicas read the same objects. */
+        /* Another replica does not help with a damaged cold object, because all replicas read the
+         * same one. */
         if (member_has_others(m) && !t->has_cold_damage) {
             code = ERR_UNAVAILABLE;
             (void)err_wrap(
@@ -174,7 +179,7 @@ static enum err_code account_memory(struct scan_task *t, struct err *e)
 
 /* --- steps --- */
 
-/* The first statement of a job's done(). False: the task has ended, and may be released. */
+/* Every job's done() must call this first. False: the task has ended, and may have been freed. */
 static bool job_succeeded(struct scan_task *t)
 {
     if (!call_job_ended(&t->call)) {
@@ -212,13 +217,13 @@ static void run_work(struct scan_task *t, struct partition_job *partition)
     (void)cold_wait_set(before);
 }
 
-/* Of the steps that need no special lane. */
+/* Returns the lane for the task's ordinary steps. */
 static enum lane long_lane(const struct scan_task *t)
 {
     return t->lane == LANE_COLD ? LANE_COLD : LANE_POOL;
 }
 
-/* The client may have left while the job was queued. */
+/* Runs a step, unless the client has disconnected while the job was queued. */
 static void work_step(struct job *job)
 {
     struct scan_task *t = task_of_job(job);
@@ -282,7 +287,7 @@ static void read_partitions(struct scan_task *t, size_t count)
     }
     CHECK(t->partition_count == count);
     set_state(t, SCAN_TASK_READING_PARTITIONS);
-    t->call.job_out = true; /* until all are done */
+    t->call.job_out = true; /* until all partition jobs are done */
     t->partitions_pending = count;
     for (size_t i = 0; i < count; i++) {
         t->partitions[i] = (struct partition_job){
@@ -379,7 +384,8 @@ static void after_open(struct scan_task *t)
 
 static void done_open(struct job *job);
 
-/* Only a few at a time, so that a burst of reads does not delay the writes on the apply lane. */
+/* Opens queued scans, only a few at a time, so that a burst of reads does not delay writes on the
+ * apply lane. */
 static void feed_apply_lane(struct scan_runner *r)
 {
     while (!r->closing && !TAILQ_EMPTY(&r->open_queue) && r->opening_count < LIMIT_SCANS_OPENING) {
@@ -424,7 +430,7 @@ static void done_read_barrier(struct member_request *request, const struct membe
 
 /* --- eviction --- */
 
-/* Returns whether the client has read nothing for too long. The task has then failed. */
+/* Fails the task and returns true if its client has read nothing for too long. */
 static bool evict_if_stalled(struct scan_task *t)
 {
     const struct scan_runner *r = t->runner;
@@ -495,7 +501,7 @@ static bool is_install_overdue(struct scan_runner *r, const struct member *m)
     return now_ms(r) >= r->install_wait_ms + CONTENDED_MS_MAX;
 }
 
-/* Returns whether the task was cancelled or has used up its time. It has then failed. */
+/* Fails the task and returns true if it was cancelled or has exceeded its user's time limit. */
 static bool evict_for_user(struct scan_task *t)
 {
     struct err e;
@@ -578,7 +584,8 @@ void scan_runner_start(struct scan_runner *r, struct scan_task *t, const struct 
 {
     CHECK(t->state == SCAN_TASK_READ_BARRIER);
     CHECK(call_is_open(&t->call));
-    CHECK(!t->call.borrows_input); /* eviction ends a call while its job runs */
+    /* Eviction may end the call, and free its input, while its job runs. */
+    CHECK(!t->call.borrows_input);
     t->runner = r;
     t->ops = ops;
     t->release = t->call.release;
@@ -628,6 +635,6 @@ void scan_runner_close(struct scan_runner *r)
     struct scan_task *t;
     LIST_FOREACH(t, &r->tasks, entry)
     {
-        scan_usage_end(&t->usage); /* a job may outlive the SQL server */
+        scan_usage_end(&t->usage); /* release it now, because a job may outlive the SQL server */
     }
 }

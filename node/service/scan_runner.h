@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs reads of rows for any transport. It waits until the read may run, pins a view,
- * chooses a lane for each step, shares a memory budget between the reads, and evicts those
- * that are in the way. A task's owner supplies the work and the output (scan_task_ops).
+/* Runs reads of rows for any transport. It waits until the read may run, pins a view, chooses a
+ * lane for each step, shares a memory budget between the reads, and aborts reads that hold memory
+ * or a view that others need. A task's owner supplies the work and the output (scan_task_ops).
  *
  *   READ_BARRIER ─► OPEN_QUEUED ─► OPENING ─► READY ◄─► MEMORY_QUEUED, BLOCKED
  *                                             ▲ │ │
@@ -9,14 +9,14 @@
  *                                             │ ▼              │
  *                                           STEPPING ◄─────────┘
  *
- * OPENING runs on the apply lane, and includes the first step if its rows are in memory, so a
- * point read costs one job. A first step that needs a few blocks from disk runs on the read
- * lane, one task at a time. All other steps run on the pool while the client keeps up.
- * A scan that may read cold parts runs all its steps on the cold lane instead.
+ * OPENING runs on the apply lane, and includes the first step if its rows are in memory, so a point
+ * read costs one job. A first step that needs a few blocks from disk runs on the read lane, one
+ * task at a time. All other steps run on the pool while the client keeps up. A scan that may read
+ * cold parts runs all its steps on the cold lane instead.
  *
- * A task that buffers rows, to sort or group them, starts when LIMIT_SCAN_SIZE_BEGIN bytes are
- * free in the first half of the budget. When the whole budget is used, the next task that has
- * outgrown its reservation fails.
+ * A task that buffers rows, to sort or group them, starts when LIMIT_SCAN_SIZE_BEGIN bytes are free
+ * in the first half of the budget. When the whole budget is used, the next task that has outgrown
+ * its reservation fails.
  *
  * A task can end in any state (service_call.h). Loop thread only. */
 #ifndef TIDEMARK_NODE_SERVICE_SCAN_RUNNER_H
@@ -33,24 +33,27 @@ struct scan_task;
 struct partition_job;
 
 struct scan_task_ops {
-    /* Apply lane, with t->view pinned; must be quick. A task that is a single scan sets t->scan,
-     * from which the runner chooses lanes. Other tasks run on the pool, or on the cold lane if they
-     * set t->lane to it. May be NULL. */
+    /* Prepares the task. Runs on the apply lane with t->view pinned, and must be quick. A task that
+     * is a single scan sets t->scan, from which the runner chooses lanes. Other tasks run on the
+     * pool, or on the cold lane if they set t->lane to it. May be NULL. */
     enum err_code (*open)(struct scan_task *t, struct err *e);
-    /* Loop, before the first step that is not part of OPENING. May refuse it. May be NULL. */
+    /* Runs on the loop before the first step that is not part of OPENING, and may refuse the task.
+     * May be NULL. */
     enum err_code (*admit)(struct scan_task *t, struct err *e);
-    /* Any lane. Produces the next output, and sets t->done with the last. */
+    /* Produces the next output, and sets t->done with the last one. May run on any lane. */
     enum err_code (*step)(struct scan_task *t, struct err *e);
-    /* Loop. The bytes that the task buffers between steps. A task that reports 0 after open()
-     * is outside the memory budget. NULL: those of t->scan, or 0 without one. */
+    /* Returns the bytes that the task buffers between steps. Runs on the loop. A task that reports
+     * 0 after open() is outside the memory budget. If this is NULL, the size of t->scan counts, or
+     * 0 without a scan. */
     size_t (*size)(const struct scan_task *t);
 
-    /* Loop. Sends the output of a step. After the last one it also ends the call. */
+    /* Sends the output of a step, and ends the call after the last one. Runs on the loop. */
     void (*send)(struct scan_task *t);
-    /* Loop. After false, the transport must call t->call.writable() when the client has caught
-     * up. NULL: always true. */
+    /* Whether the client can take more output. Runs on the loop. After false, the transport must
+     * call t->call.writable() when the client has caught up. NULL counts as true. */
     bool (*is_writable)(struct scan_task *t);
-    /* Loop. Tells a client once a second that its task still waits for memory. May be NULL. */
+    /* Tells the client once a second that its task still waits for memory. Runs on the loop. May be
+     * NULL. */
     void (*keep_alive)(struct scan_task *t);
 
     /* A step reads the whole view and obeys tsdb_view_stop(). */
@@ -60,39 +63,40 @@ struct scan_task_ops {
 enum scan_task_state {
     SCAN_TASK_READ_BARRIER,       /* waits for member_read() */
     SCAN_TASK_OPEN_QUEUED,        /* waits for the apply lane */
-    SCAN_TASK_OPENING,            /* job */
-    SCAN_TASK_MEMORY_QUEUED,      /* waits for its reservation */
+    SCAN_TASK_OPENING,            /* the job that opens the scan is in flight */
+    SCAN_TASK_MEMORY_QUEUED,      /* waits for its memory reservation */
     SCAN_TASK_READY,              /* the loop thread is deciding or sending */
     SCAN_TASK_BLOCKED,            /* waits for the client */
     SCAN_TASK_READ_QUEUED,        /* waits for the read lane */
-    SCAN_TASK_READING_PARTITIONS, /* several jobs */
-    SCAN_TASK_STEPPING,           /* job */
+    SCAN_TASK_READING_PARTITIONS, /* one job per partition is in flight */
+    SCAN_TASK_STEPPING,           /* the job of a step is in flight */
     SCAN_TASK_RELEASED,
 };
 
-/* The first member of its owner's struct, zeroed. */
+/* One read in the scan runner. Its owner embeds it, zeroed, as the first field of its own
+ * struct. */
 struct scan_task {
-    struct call call; /* first */
+    struct call call; /* must be the first field */
 
-    /* For the ops. */
+    /* Fields for the callbacks in scan_task_ops. */
     struct tsdb_view *view; /* unpinned after call.release() */
     struct tsdb_scan *scan; /* closed by the runner, unless the last step has set it to NULL */
-    uint64_t age_ms;        /* of the view, as member_age_ms(); UINT64_MAX: unknown */
+    uint64_t age_ms;        /* age of the view, as from member_age_ms(); UINT64_MAX: unknown */
     bool done;
 
-    /* The runner's. */
+    /* Fields that are private to the scan runner. */
     enum scan_task_state state;
     struct scan_runner *runner;
     const struct scan_task_ops *ops;
-    void (*release)(struct call *c); /* the owner's */
+    void (*release)(struct call *c); /* the owner's original call.release */
     LIST_ENTRY(scan_task) entry;
-    TAILQ_ENTRY(scan_task) queue_entry; /* in the QUEUED states */
-    enum lane lane;                     /* of the next step */
-    uint64_t size;                      /* its part of the runner's size */
-    uint64_t keep_alive_ms;             /* MEMORY_QUEUED: when the next one is due */
-    uint64_t blocked_ms;                /* BLOCKED: since when */
-    struct err err;                     /* of the last job */
-    atomic_bool has_cold_damage;        /* a job has found a damaged object */
+    TAILQ_ENTRY(scan_task) queue_entry; /* links the task into a queue in the QUEUED states */
+    enum lane lane;                     /* where the next step runs */
+    uint64_t size;                      /* bytes that this task counts toward runner->size */
+    uint64_t keep_alive_ms;      /* in MEMORY_QUEUED: when the next keep-alive message is due */
+    uint64_t blocked_ms;         /* in BLOCKED: since when the task has waited for the client */
+    struct err err;              /* the result of the last job */
+    atomic_bool has_cold_damage; /* a job has found a damaged object */
     struct scan_usage usage;
     struct partition_job *partitions;
     size_t partition_count;
@@ -107,16 +111,17 @@ struct scan_runner {
     size_t memory_queue_count;
     size_t opening_count;
     bool read_lane_busy;
-    bool closing;             /* no queued task starts any more */
-    uint64_t size;            /* bytes that tasks buffer or have reserved */
-    uint64_t size_max;        /* the memory budget */
-    uint64_t eviction_index;  /* the applied index at the last eviction of an old view */
-    uint64_t install_wait_ms; /* since when a snapshot waits for views to close; 0: none does */
+    bool closing;            /* no queued task starts any more */
+    uint64_t size;           /* bytes that tasks buffer or have reserved */
+    uint64_t size_max;       /* the memory budget */
+    uint64_t eviction_index; /* the applied index at the last eviction of an old view */
+    /* Since when a snapshot install has waited for views to close; 0: none is waiting. */
+    uint64_t install_wait_ms;
 };
 
 void scan_runner_init(struct scan_runner *r, struct io *io, uint64_t size_max);
-/* The call must be initialized and own its input. 'stale' and 'index_min' are as for member_read(). The task
- * may be released on return. */
+/* Starts a task. Its call must be initialized and own its input. 'stale' and 'index_min' are as for
+ * member_read(). The task may be released on return. */
 void scan_runner_start(struct scan_runner *r, struct scan_task *t, const struct scan_task_ops *ops,
                        bool stale, uint64_t index_min);
 /* Calls keep_alive() and evicts tasks. Call it several times a second. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Charges a gRPC scan to its user's limits, and lists a long scan in pg_stat_activity. */
 #include "node/service/scan_usage.h"
 
 #include <inttypes.h>
@@ -11,7 +12,8 @@
 #include "sql/access/sql_usage.h"
 #include "tsdb/access/access_limits.h"
 
-enum { SHOWN_AFTER_MS = 50 }; /* so that a point read pays nothing for it */
+/* Delay before a scan appears in pg_stat_activity, so that point reads avoid that cost. */
+enum { SHOWN_AFTER_MS = 50 };
 
 static enum err_code count(struct scan_usage *u, const struct call *c, const struct access *a,
                            struct err *e)
@@ -45,10 +47,12 @@ enum err_code scan_usage_begin(struct scan_usage *u, const struct call *c, struc
     return code;
 }
 
-/* Scans have their own budget on the node, so this leaves the pool's parent alone. */
+/* Charges the scan's memory to its user only. The node-wide SQL pool is not charged, because scans
+ * have their own budget. */
 static void set_size(struct scan_usage *u, size_t size)
 {
-    atomic_fetch_add(&u->user->memory.used, size - u->size); /* wraps around if it shrinks */
+    /* Unsigned wrap-around makes this a subtraction if the size shrinks. */
+    atomic_fetch_add(&u->user->memory.used, size - u->size);
     u->size = size;
 }
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Opens the gRPC, HTTP and SQL servers, registers the gRPC methods, and handles health, draining
+ * and shutdown. */
 #include "node/service/service.h"
 
 #include <stdio.h>
@@ -19,7 +21,7 @@ bool service_is_ready(struct service *s, struct grpc_call *grpc)
     return true;
 }
 
-/* --- life --- */
+/* --- startup and shutdown --- */
 
 /* Probes name either the whole server, by an empty name, or one of its services. */
 static void set_health(struct service *s, bool healthy)
@@ -31,7 +33,7 @@ static void set_health(struct service *s, bool healthy)
 }
 
 struct service_route {
-    struct grpc_method grpc; /* its context is the route */
+    struct grpc_method grpc; /* grpc.context points to this route */
     const struct service_method *method;
     struct service *service;
 };
@@ -50,7 +52,8 @@ static void serve(struct grpc_call *grpc, struct bytes message, void *context)
     }
 }
 
-/* A limit on messages that the operator has lowered holds for batches too. */
+/* Registers all gRPC methods. Batch methods accept larger messages, unless the operator has lowered
+ * the message size limit. */
 static void add_methods(struct service *s, size_t message_size_max)
 {
     static const struct service_method *const lists[] = {
@@ -73,8 +76,8 @@ static void add_methods(struct service *s, size_t message_size_max)
     }
 }
 
-/* The limits are made for 4 GiB; where there is less they are in proportion, so that clients are
- * refused before the kernel ends the node. */
+/* Scales a limit to this machine. The limits assume 4 GiB of memory and shrink in proportion below
+ * that, so that clients are refused before the kernel kills the node. */
 size_t service_limit(const struct service *s, size_t limit)
 {
     enum { FULL_MIB = 4096, LEAST = 16 };
@@ -131,7 +134,7 @@ enum err_code service_open(const struct service_options *options, struct service
     set_health(s, false);
     code = grpc_reflection_open(
         s->server, bytes_of(proto_descriptor_set, proto_descriptor_set_size), &s->reflection, e);
-    CHECK(code == ERR_OK); /* the set is part of the program */
+    CHECK(code == ERR_OK); /* the descriptor set is compiled into the program */
     code = service_http_open(s, options, e);
     if (code == ERR_OK) {
         code = service_sql_open(s, options, e);
@@ -270,7 +273,7 @@ void service_close_server(struct service *s)
         s->sql = NULL;
         grpc_health_close(s->health);
         grpc_reflection_close(s->reflection);
-        CHECK(s->watchers == NULL); /* closing the server ended their calls */
+        CHECK(s->watchers == NULL); /* closing the server has ended all WatchSettings calls */
     }
 }
 

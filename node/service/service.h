@@ -31,39 +31,44 @@ struct service_options {
     struct io *io;
     const char *address;      /* "host:port" to listen on */
     struct tls_context *tls;  /* borrowed; NULL: no TLS */
-    size_t message_size_max;  /* of one request */
+    size_t message_size_max;  /* size limit of one request, in bytes */
     const char *http_address; /* NULL: no HTTP */
-    bool http_may_be_taken;   /* then there is none, and a warning */
+    bool http_may_be_taken;   /* if the HTTP port is in use, log a warning and run without HTTP */
     const char *http_hosts;   /* borrowed; the names for node/access/known_hosts.h */
     const char *sql_address;  /* NULL: no SQL */
-    const char *external_dir; /* of EXPORT and IMPORT; borrowed; may be NULL */
-    bool sql_may_be_taken;    /* then there is no SQL port, and a warning */
-    size_t sql_memory_size;   /* of all statements; 0: the default */
+    const char *external_dir; /* the directory for EXPORT and IMPORT; borrowed; may be NULL */
+    bool sql_may_be_taken;    /* if the SQL port is in use, log a warning and run without it */
+    /* Memory limit of all SQL statements together, in bytes; 0: the default. */
+    size_t sql_memory_size;
     bool sql_always_parallel; /* for tests: small queries use several threads too */
-    uint64_t spill_size_max;  /* of their files; 0: they do not spill */
-    const char *name;         /* of the node, as these two until service_start() */
+    /* Limit on the spill files of all SQL statements, in bytes; 0: no spilling. */
+    uint64_t spill_size_max;
+    /* The node's name; it and client_address are reported until service_start(). */
+    const char *name;
     const char *client_address;
     const char *data_dir; /* borrowed */
     bool exposed;         /* a port of the node listens beyond loopback */
     bool metrics_without_login;
-    bool without_console;                        /* and without queries over HTTP */
-    bool hides_metrics_names;                    /* --metrics-names off */
-    const struct scram_verifier *admin_verifier; /* as in node/access/first_admin.h; NULL: none */
+    bool without_console;     /* disables the web console and queries over HTTP */
+    bool hides_metrics_names; /* --metrics-names off */
+    /* The password verifier for node/access/first_admin.h; NULL: none. */
+    const struct scram_verifier *admin_verifier;
     bool reset_admin;
-    size_t core_count; /* that the process may use; 0: unknown */
+    size_t core_count; /* CPU cores that the process may use; 0: unknown */
 
-    const struct object_stores *buckets; /* of EXPORT and IMPORT; borrowed; may be NULL */
+    /* S3 access for EXPORT and IMPORT; borrowed; may be NULL. */
+    const struct object_stores *buckets;
 };
 
-/* Binds. ERR_EXISTS: the address is in use. */
+/* Creates the services and binds their ports. ERR_EXISTS: an address is in use. */
 MUST_CHECK enum err_code service_open(const struct service_options *options, struct service **out,
                                       struct err *e);
-/* The directory is being opened: until there is a member, the status tells how far that
- * is. NULL: no longer. */
+/* service_opening() makes the status report the progress of opening the data directory, until there
+ * is a member. Pass NULL when opening has ended. */
 struct storage_progress;
 void service_opening(struct service *s, const struct storage_progress *progress);
-void service_set_start_count(struct service *s, uint64_t count); /* node/disk/start_count.h */
-/* The member is there. */
+void service_set_start_count(struct service *s, uint64_t count); /* see node/disk/start_count.h */
+/* Begins to serve all requests, now that the member exists. */
 void service_start(struct service *s, struct member *m);
 uint16_t service_port(const struct service *s);
 uint16_t service_http_port(const struct service *s); /* 0: off */
@@ -77,17 +82,18 @@ void service_peer_up(struct service *s, uint64_t peer_id);
  * before their done(), so that nothing that was read after a revocation is sent. */
 void service_review_rights(struct service *s);
 void service_settings_changed(struct service *s);
-void service_tick(struct service *s); /* health; now and then */
+void service_tick(struct service *s); /* updates the health status; call it periodically */
 
-/* No new calls; open ones may end until grace_ms has passed. */
+/* Refuses new calls, and gives the open ones 'grace_ms' to finish. */
 void service_drain(struct service *s, unsigned grace_ms, void (*done)(void *context),
                    void *context);
 /* Whether a client waits for an answer. */
 bool service_has_calls(const struct service *s);
-/* Whether a SQL connection still has its thread. They end by themselves when the member stops. */
+/* Whether any SQL connection still has a thread. These threads end by themselves when the member
+ * stops. */
 bool service_has_threads(const struct service *s);
 void service_close_server(struct service *s); /* NULL is fine */
-/* After service_close_server(), when no job is out. */
+/* Frees the service. Call it after service_close_server(), when no job is in flight. */
 void service_close(struct service *s);
 
 #endif

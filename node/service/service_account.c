@@ -17,7 +17,7 @@ void service_account(const struct service *s, struct bytes database,
     }
 }
 
-/* --- whole requests --- */
+/* --- requests that fail as a whole --- */
 
 static void count_request(const struct service *s, struct bytes database, struct bytes table,
                           bool is_denied)
@@ -30,7 +30,8 @@ static void count_request(const struct service *s, struct bytes database, struct
     write_tally_deinit(&tally);
 }
 
-/* A client without rights must not fill the account with names, so only existing ones are kept. */
+/* Counts a refused request under its database and table only if they exist, so that a client
+ * without rights cannot fill the statistics with invented names. */
 static void count_unchecked_request(const struct service *s, struct bytes database,
                                     struct bytes table, bool is_denied)
 {

@@ -2,16 +2,18 @@
 /* Counts the write requests that fail as a whole, and shows the write account
  * (tsdb/account/write_account.h) as metrics. Loop only.
  *
- * The servers report each refusal through the guard, so a new entrance needs no code for that. A
+ * The servers report each refusal through the guard, so a new endpoint needs no code for that. A
  * handler that knows more, or answers a partial success with an error, takes the request over. */
 #ifndef TIDEMARK_NODE_SERVICE_SERVICE_ACCOUNT_H
 #define TIDEMARK_NODE_SERVICE_SERVICE_ACCOUNT_H
 
 #include "node/service/service_internal.h"
 
-void service_account_refusal(void *service, const struct guard_refusal *r); /* for the guard */
+/* The callback for struct request_guard. */
+void service_account_refusal(void *service, const struct guard_refusal *r);
 void service_account_take_over(struct call *c);
-/* Counts the failure of an open call that was taken over. False: a repeat can help, so it does not count. */
+/* Counts the failure of an open call that was passed to service_account_take_over(). Returns false,
+ * and counts nothing, if a retry may succeed. */
 bool service_account_failure(struct call *c, struct bytes database, struct bytes table,
                              enum err_code code);
 

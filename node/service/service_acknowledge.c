@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The Admin method Acknowledge, which clears this node's report of a contradiction. */
+/* The Admin method Acknowledge, which clears this node's report that the cluster has contradicted
+ * its committed history. */
 #include "node/service/service_internal.h"
 
 struct acknowledge_call {
-    struct call call; /* first: the request leads back to it */
+    /* Must be the first field, because the member request is cast to this struct. */
+    struct call call;
     struct member_status before;
 };
 

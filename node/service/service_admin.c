@@ -22,13 +22,13 @@
 enum { SETTING_NOTE_SIZE = 200 };
 
 struct admin_call {
-    struct call call; /* first */
+    struct call call; /* must be the first field */
     enum tsdb_question question;
     struct buf request;
     struct buf answer;
-    uint64_t index;        /* SetSetting: where it took effect ... */
-    uint64_t blocked_ms;   /* ... how long writes waited for it */
-    bool needs_checkpoint; /* ... whether it is in force only after one */
+    uint64_t index;        /* for SetSetting: the log index at which the change took effect */
+    uint64_t blocked_ms;   /* for SetSetting: how long writes waited for the change */
+    bool needs_checkpoint; /* for SetSetting: the change takes effect only after a checkpoint */
     char note[SETTING_NOTE_SIZE];
     char warning[PARAMETER_WARNING_SIZE];
     enum err_code code;
@@ -53,7 +53,7 @@ static struct admin_call *begin(struct service *s, struct grpc_call *grpc,
     return a;
 }
 
-/* --- questions --- */
+/* --- read-only requests --- */
 
 static void work_ask(struct job *job)
 {
@@ -101,7 +101,8 @@ static void ask(struct grpc_call *grpc, struct bytes message, struct service *s,
     member_read(s->member, stale, 0, &a->call.request);
 }
 
-/* All settings, or with ?changed those that are not at their default, as JSON. */
+/* Responds with all settings as JSON. With ?changed, only those that differ from their default are
+ * listed. */
 void service_http_settings(struct http_request *r, struct bytes body, void *context)
 {
     struct service *s = context;
@@ -325,13 +326,16 @@ static void done_set(struct member_request *r, const struct member_reply *reply)
     struct admin_call *a = (struct admin_call *)r;
     struct member_reply explained = *reply;
     if (reply->code == ERR_NOT_FOUND && a->code == ERR_NOT_FOUND) {
-        explained.text = a->err.text; /* an older leader cannot name the version that is needed */
+        /* Prefer our own message, because an older leader cannot name the required cluster
+         * version. */
+        explained.text = a->err.text;
     }
     if (!call_take_reply(&a->call, &explained)) {
         return;
     }
-    /* Shown from this node's own state, which may be behind the leader's: wait
-     * for the index, but not from within the member's step. */
+    /* The response shows the setting from this node's state, which may lag the leader's, so it must
+     * wait for the index. An empty job defers that, because this callback must not call the
+     * member. */
     a->index = reply->index;
     a->blocked_ms = reply->blocked_ms;
     (void)snprintf(a->note, sizeof a->note, "%s", reply->text);
@@ -391,11 +395,11 @@ static void on_reset_setting(struct grpc_call *grpc, struct bytes message, void 
 static const char stopping[] = "the node is stopping";
 
 struct watcher {
-    struct call call; /* first */
+    struct call call; /* must be the first field */
     struct watcher *next;
     bool first;     /* nothing was sent yet */
-    bool again;     /* something changed while a job was out */
-    uint64_t index; /* changes up to it were sent */
+    bool again;     /* a setting changed while a job was in flight */
+    uint64_t index; /* changes up to this log index were sent */
     struct buf answer;
     enum err_code code;
     struct err err;
@@ -467,7 +471,7 @@ static void done_watch(struct job *job)
         call_fail(&w->call, w->code, w->err.text, NULL);
         return;
     }
-    w->call.job_out = true; /* a call that ends in a send is released below, not in it */
+    w->call.job_out = true; /* if the send ends the call, free it below and not inside the send */
     send_changes(w);
     w->call.job_out = false;
     if (!call_is_over(&w->call) && w->again) {
@@ -517,7 +521,7 @@ void service_settings_changed(struct service *s)
     }
 }
 
-/* --- the table --- */
+/* --- the method table --- */
 
 const struct service_method service_admin_methods[] = {
     {"/tidemark.v1.Admin/ListSettings", .serve_variant = ask, .variant = TSDB_LIST_SETTINGS},

@@ -11,18 +11,19 @@
 #include "proto/backup_request.h"
 #include "proto/tidemark/v1/admin.fields.h"
 
-/* Short, because the client retries too, and scans wait for the same lane. */
+/* How long a failed object store request is retried. It is short, because the client retries too
+ * and scans wait for the same lane. */
 enum { STORE_RETRY_MS = 1000 };
 
 struct backup_call {
-    struct call call; /* first */
+    struct call call; /* must be the first field */
     struct backup_source_options options;
     Tidemark__V1__BackupRequest *request;
     struct backup_source *source; /* NULL: the manifest is not read yet */
 
-    size_t position; /* of the file that is sent next */
+    size_t position; /* index of the file that is sent next */
     uint64_t offset;
-    bool is_begun; /* the source is at that file */
+    bool is_begun; /* 'source' has been positioned at that file */
 
     struct buf response;
     enum err_code code;
@@ -70,7 +71,7 @@ static bool is_abandoned(void *context)
 
 /* --- on the loop --- */
 
-/* False: the client lacks no further file. */
+/* Advances to the next data that the client lacks. Returns false if there is none. */
 static bool find_piece(struct backup_call *b)
 {
     const Tidemark__V1__BackupDescription *d = backup_source_description(b->source);
@@ -116,10 +117,11 @@ static void fail(struct backup_call *b)
     }
     const Tidemark__V1__BackupDescription *d =
         b->source != NULL ? backup_source_description(b->source) : NULL;
-    if (d != NULL && b->position + 1 < d->n_files) { /* a part */
+    /* The file is a part, since the manifest comes last. */
+    if (d != NULL && b->position + 1 < d->n_files) {
         member_suspect(b->call.member, d->files[b->position]->name);
     }
-    /* A full disk or a snapshot removes a checkpoint although it is held. */
+    /* A full disk or a snapshot install may remove a checkpoint even while a backup holds it. */
     bool removed = b->code == ERR_NOT_FOUND;
     (void)err_wrap(&b->err, "node %s cannot read its checkpoint", node);
     call_fail(&b->call, removed ? ERR_UNAVAILABLE : ERR_CORRUPT, b->err.text, NULL);

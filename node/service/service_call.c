@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Tracks whether a client call is open and what it has pending, and frees it once it has ended and
+ * nothing is pending. */
 #include "node/service/service_call.h"
 
 #include "base/check.h"
@@ -54,7 +56,8 @@ void call_fail(struct call *c, enum err_code code, const char *text, const char 
 void call_abandon(struct call *c)
 {
     if (!set_ended(c)) {
-        return; /* reported from inside the transport's last send */
+        /* The call has ended already; the transport reports this from inside its last send. */
+        return;
     }
     if (c->asked) {
         member_cancel(c->member, &c->request);

@@ -21,7 +21,8 @@ struct grpc_call;
 struct http_request;
 struct service;
 
-/* At most one of the two is called, once. */
+/* How a call ends on its transport without a result. At most one of the two callbacks is called,
+ * and only once. */
 struct call_transport {
     /* Sends an error. 'leader' is the leader's client address, or NULL or "". */
     void (*fail)(struct call *c, enum err_code code, const char *text, const char *leader);
@@ -30,23 +31,24 @@ struct call_transport {
 };
 
 struct call {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first field */
     struct job job;
     struct service *service;
     struct member *member;
     const struct call_transport *transport;
-    struct actor actor; /* who has logged in */
+    struct actor actor; /* the authenticated user */
     atomic_bool open;
     bool drop_pending; /* the client has left, and drop() waits for the job */
 
-    /* Set by the handler. */
-    bool asked;                        /* the member has 'request' */
-    bool job_out;                      /* a job, or other work of the handler, is pending */
-    bool borrows_input;                /* jobs read the transport's copy of the request */
-    bool partial_effect;               /* an error does not imply that nothing was changed */
-    void (*cancelled)(struct call *c); /* the client has left; may be NULL */
-    void (*writable)(struct call *c);  /* a slow client can take more output; may be NULL */
-    void (*release)(struct call *c);   /* frees the handler's struct */
+    /* The handler sets the following fields. */
+    bool asked;          /* 'request' is submitted to the member and awaits its reply */
+    bool job_out;        /* a job, or other work of the handler, is pending */
+    bool borrows_input;  /* jobs read the transport's copy of the request */
+    bool partial_effect; /* an error does not imply that nothing was changed */
+    void (*cancelled)(struct call *c); /* called when the client has disconnected; may be NULL */
+    /* Called when a slow client can take more output; may be NULL. */
+    void (*writable)(struct call *c);
+    void (*release)(struct call *c); /* frees the handler's struct */
 
     /* For the gRPC and HTTP transports; NULL after the transport has finished the call. */
     struct grpc_call *grpc;
@@ -69,23 +71,23 @@ void call_abandon(struct call *c);
 
 /* --- pending work --- */
 
-/* Whether the call has ended. If so, it may be released on return. */
+/* Whether the call has ended. If so, this function may have freed it. */
 bool call_is_over(struct call *c);
 /* Makes 'request' ready to be passed to the member, in the name of the call's actor. */
 void call_prepare(struct call *c,
                   void (*done)(struct member_request *, const struct member_reply *));
-/* The first statement of the member request's done(). */
+/* The done() callback of the member request must call this first. */
 void call_answered(struct call *c);
-/* The same. False: the reply is an error, and the call has failed with it. */
+/* Like call_answered(), but if the reply is an error, it fails the call and returns false. */
 bool call_take_reply(struct call *c, const struct member_reply *reply);
 void call_submit(struct call *c, enum lane lane, void (*work)(struct job *),
                  void (*done)(struct job *));
-/* Runs 'done' as that of a job, on a later turn of the loop and without a thread. The done() of
- * a member request needs this to make another request. */
+/* Runs 'done' like a job's callback in a later loop iteration, without using a thread. The done()
+ * of a member request needs this to make another request. */
 void call_defer(struct call *c, void (*done)(struct job *));
 struct call *call_of_job(struct job *job);
-/* The first statement of a job's done(). False: the call has ended, and the caller must pass
- * it to call_is_over(). */
+/* A job's done() must call this first. False: the call has ended, and the caller must pass it to
+ * call_is_over(). */
 bool call_job_ended(struct call *c);
 
 #endif

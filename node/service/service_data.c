@@ -25,7 +25,8 @@ static unsigned durability_of(const struct member *m)
 
 void service_put_durability(const struct service *s, uint32_t field, struct buf *out)
 {
-    if (member_state(s->member) != MEMBER_STANDALONE) { /* Raft may start anew while it answers */
+    /* Not a test for RUNNING, because Raft may be restarting during the reply. */
+    if (member_state(s->member) != MEMBER_STANDALONE) {
         wire_put_uint(out, field, TIDEMARK__V1__DURABILITY__MAJORITY);
         return;
     }
@@ -33,7 +34,8 @@ void service_put_durability(const struct service *s, uint32_t field, struct buf 
     wire_put_fixed64(out, field + 1, s->start);
 }
 
-/* The answers to all changes number their fields alike, and a count of 0 is left out. */
+/* Responds to a Write, Delete or SetTags. Their response messages share field numbers, and a count
+ * of 0 is omitted. */
 static void done_change(struct member_request *r, const struct member_reply *reply)
 {
     struct call *c = (struct call *)r;
@@ -64,9 +66,10 @@ static void done_change(struct member_request *r, const struct member_reply *rep
     buf_deinit(&answer);
 }
 
-/* A call of Write. The member takes its message, so it keeps the names for the write account. */
+/* A Write call. The member takes over the request message, so the names are copied here for the
+ * statistics of lost writes. */
 struct write_call {
-    struct call call; /* first */
+    struct call call; /* must be the first field */
     char database[WRITE_NAME_SIZE];
     char table[WRITE_NAME_SIZE];
 };
@@ -107,7 +110,7 @@ static struct call *begin_write(struct service *s, struct grpc_call *grpc,
     return &w->call;
 }
 
-/* The id of a request for a change, without looking at the rest. */
+/* Reads only the request id of a change request into 'command'. */
 static bool read_id(struct bytes request, struct command *command)
 {
     const struct wire_target fields[] = {
@@ -157,9 +160,8 @@ static void done_open(struct member_request *r, const struct member_reply *reply
 static void on_open(struct grpc_call *grpc, struct bytes message, void *context)
 {
     struct service *s = context;
-    /* The id of a session that a power failure made the state forget must not
-     * come again for another client: the node's own nonce, behind what the
-     * client sent, decides. */
+    /* Append the node's own nonce, which overrides any that the client sent. A session id that was
+     * lost in a power failure must never be given to another client. */
     struct buf body = {0};
     buf_put_bytes(&body, message);
     wire_put_fixed64(&body, PB_OPEN_SESSION_NONCE,

@@ -50,36 +50,38 @@ struct write_account;
 
 enum { SERVICE_ADDRESS_SIZE = LIMIT_ADDRESS_SIZE_MAX + 9 };
 
-/* Log figures as they were when somebody last asked. */
+/* A snapshot of one log's statistics. */
 struct log_figures {
     bool has;
     uint64_t index_first, index_last, index_durable;
     uint64_t lsn_end, lsn_durable;
     size_t holes;
     struct wal_stats stats;
-    struct wal_position position; /* towards the last checkpoint */
+    /* The log's position and segment counts relative to the last checkpoint. */
+    struct wal_position position;
     uint64_t segment_size;
 };
 
 enum { SERVICE_DESCRIPTIONS_MAX = 16384 };
 
-/* What the requests of node/ingest/metric_request.h share. */
+/* State shared by all metrics ingest requests (node/ingest/metric_request.h). */
 struct metric_intake {
-    atomic_size_t held_size; /* of those that are decoded */
-    /* Hashes of rows of metadata that were stored, each at its remainder. */
+    atomic_size_t held_size; /* bytes held by decoded requests */
+    /* A cache of the hashes of stored metric metadata rows, indexed by the hash modulo the array
+     * size. */
     _Atomic uint64_t descriptions[SERVICE_DESCRIPTIONS_MAX];
     struct series_notes notes;
     uint64_t stored_count, dropped_count, duplicate_count, exemplar_count;
 };
 
-/* Of the unpacked body of a write that becomes several commands. */
+/* The limit on the decompressed body of a write request that is split into several commands. */
 enum { SERVICE_BATCH_SIZE_MAX = 8 * LIMIT_MESSAGE_SIZE_MAX };
 
-/* The owner's, for service_pause(). */
+/* A timer for service_pause(). The caller owns its memory. */
 struct service_pause {
     struct service_pause *next;
     struct call *call;
-    uint64_t until_us; /* monotonic */
+    uint64_t until_us; /* on the monotonic clock */
     void (*done)(struct call *c);
 };
 
@@ -90,48 +92,52 @@ struct service {
     struct member *member;   /* NULL until service_start() */
     char name[LIMIT_NAME_SIZE_MAX + 1];
     char client_address[LIMIT_ADDRESS_SIZE_MAX + 1];
-    const struct storage_progress *opening; /* of the directory; NULL: no longer */
+    /* The progress of opening the data directory; NULL once that has ended. */
+    const struct storage_progress *opening;
     struct grpc_server *server;
     struct grpc_health *health;
     struct grpc_reflection *reflection;
     struct service_route *methods;
     struct http_server *http; /* NULL: off */
     struct http_route *routes;
-    struct sql_server *sql;                 /* NULL: closed */
-    const char *http_query_refusal;         /* NULL: HTTP serves queries */
+    struct sql_server *sql;         /* NULL: closed */
+    const char *http_query_refusal; /* why queries over HTTP are disabled; NULL: they are allowed */
     char sql_address[SERVICE_ADDRESS_SIZE]; /* as clients reach it; "": there is no port */
     char console_url[SERVICE_ADDRESS_SIZE + sizeof "https:///console/"]; /* "": there is none */
-    struct sql_task_queue sql_calls;                                     /* of POST /api/v1/sql */
-    struct sql_task_queue ingest_tasks; /* apart, so that slow queries hold up no writes */
+    struct sql_task_queue sql_calls; /* the requests of POST /api/v1/sql */
+    /* A separate queue, so that slow queries do not delay writes. */
+    struct sql_task_queue ingest_tasks;
     struct watcher *watchers;
     struct service_access access;
     struct write_account *account;
     struct scan_runner scans;
-    size_t line_requests;            /* open writes in the line protocol */
-    uint64_t policy_warning_next_us; /* monotonic; until then policy-ignored is not logged */
+    size_t line_requests; /* open writes in the line protocol */
+    /* The earliest monotonic time to log the warning policy-ignored again. */
+    uint64_t policy_warning_next_us;
     struct metric_intake intake;
     struct service_pause *pauses;
     size_t core_count;
     bool hides_metrics_names; /* /metrics names no table, view or slot */
     bool hashing;             /* a state hash is being computed */
-    uint64_t memory_size;     /* that this process may use; 0: unknown */
+    uint64_t memory_size;     /* bytes of memory that this process may use; 0: unknown */
     uint64_t started_us, started_wall_us;
     uint64_t start_count;
-    uint64_t start; /* random, of this process; not 0 */
+    uint64_t start; /* a random id of this process run; never 0 */
     bool draining;
 };
 
-/* Read on the log lane; embedded first in what whoever asks needs besides. */
+/* A job that collects log, process and disk statistics on the log lane. The caller embeds it as the
+ * first field of its own struct. */
 struct figures {
     struct job job;
     struct service *service;
-    struct log_figures logs[2]; /* by enum storage_log */
+    struct log_figures logs[2]; /* indexed by enum storage_log */
     struct process_stats process;
-    uint64_t disk_free; /* bytes; 0 also where that can't be told */
+    uint64_t disk_free; /* free bytes; also 0 if unknown */
     void (*done)(struct figures *f);
 };
 
-/* tidemark.v1.Role */
+/* The values of tidemark.v1.Role. */
 enum service_role {
     ROLE_FOLLOWER = 1,
     ROLE_CANDIDATE = 2,
@@ -165,34 +171,39 @@ void call_fail_write(struct call *c, enum err_code code, const char *text, const
 
 /* --- shared by the handlers --- */
 
-/* Whether the member can serve a call. False: it has sent an error. */
+/* Whether the member can serve a call. If not, this function has already sent the client an
+ * error. */
 bool service_is_ready(struct service *s, struct grpc_call *grpc);
-/* Calls done() on the first tick from that time on, or when the service drains, unless the call has
- * ended by then. The service must not be draining. */
+/* Calls p->done() on the first tick at or after p->until_us, or when the service drains, unless the
+ * call has ended by then. The service must not be draining. */
 void service_pause(struct service *s, struct service_pause *p);
 /* Adds to the node's account of lost and doubtful records (tsdb/account/write_account.h). */
 void service_account(const struct service *s, struct bytes database,
                      const struct write_tally *tally);
-/* What a limit of memory for clients is on this machine. */
+/* Scales a limit on the resources of clients down to this machine's memory. */
 size_t service_limit(const struct service *s, size_t limit);
-/* "": this node knows none. */
+/* Copies the leader's name to 'dst', or "" if no leader is known. */
 void service_leader_name(const struct member *m, char dst[LIMIT_ADDRESS_SIZE_MAX + 1]);
 
-/* The fields 'durability' and, behind it, 'start' of what answers a write now. */
+/* Appends the current 'durability' of a write response as field number 'field'. A standalone node
+ * also appends 'start' as the next field. */
 void service_put_durability(const struct service *s, uint32_t field, struct buf *out);
 
 /* A gRPC method. Its rights are in node/access/request_rights.c. A row of zeros ends a list. */
 struct service_method {
     const char *path;
     enum grpc_kind kind;
-    /* One of the two. Methods that differ only in a constant share a function of the second type. */
+    /* Set either 'serve' or 'serve_variant'. Methods that differ only in a constant share one
+     * serve_variant function. */
     void (*serve)(struct grpc_call *grpc, struct bytes message, void *service);
     void (*serve_variant)(struct grpc_call *grpc, struct bytes message, struct service *s,
                           unsigned variant);
     unsigned variant;
-    /* Not NULL: the method takes batches as large as HTTP does, and says this about larger ones. */
+    /* If not NULL, the method accepts batches as large as HTTP does, and this text is the advice in
+     * the error for larger ones. */
     const char *batch_advice;
-    bool checks_readiness; /* false: the function is called only if service_is_ready() */
+    /* The handler checks readiness itself; otherwise it runs only if service_is_ready(). */
+    bool checks_readiness;
 };
 
 extern const struct service_method service_data_methods[];
@@ -212,18 +223,19 @@ void service_slots_metrics(const struct service *s, struct buf *out);
 void service_series_metrics(const struct service *s, struct buf *out);
 void service_intake_metrics(const struct service *s, struct buf *out);
 void service_rollup_metrics(const struct service *s, struct buf *out);
-/* False: the AlterTableRequest sets no retention of a view, and the call is left to the caller. */
+/* Handles an AlterTableRequest that sets a materialized view's retention. Returns false for any
+ * other request, which the caller must then handle. */
 bool service_take_view_retention(struct service *s, struct grpc_call *grpc, struct bytes message);
-/* Calls that would never end by themselves. */
+/* Ends the WatchSettings streams, which would never end by themselves. */
 void service_end_watches(struct service *s);
 
-/* 'done' gets them on the loop, and frees them. */
+/* Collects the statistics into 'f'. 'done' is then called on the loop, and must free 'f'. */
 void service_read_figures(struct service *s, struct figures *f, void (*done)(struct figures *f));
 enum service_role service_role_of(const struct member *m, const struct member_status *s);
 
 /* Status messages, allocated in the arena. */
 Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, struct arena *a);
-/* No more than who the node is and what it waits for. */
+/* Reduces a status to the node's identity and what it is waiting for. */
 Tidemark__V1__NodeStatusResponse *
 service_identity_status(const Tidemark__V1__NodeStatusResponse *of, struct arena *a);
 Tidemark__V1__NodeStatusResponse *service_opening_status(const struct service *s, struct arena *a);
@@ -239,13 +251,14 @@ void service_cluster_status(struct service *s, bool voters_only,
                             void (*done)(void *context, struct bytes status), void *context);
 enum err_code service_sql_open(struct service *s, const struct service_options *options,
                                struct err *e);
-/* The client of a task, as its session shows it. */
+/* These return the client address that a task's SQL session shows. */
 struct sql_endpoint service_sql_client(const char *peer);
 struct sql_endpoint service_http_client(const struct http_request *r);
 
 enum err_code service_http_open(struct service *s, const struct service_options *options,
                                 struct err *e);
-/* First statement of a handler that needs the member: false when it answered. */
+/* An HTTP handler that needs the member must call this first. False: an error response was already
+ * sent. */
 bool service_http_is_ready(struct service *s, struct http_request *r);
 /* Handlers for the table of routes in node/http/. */
 void service_http_write(struct http_request *r, struct bytes body, void *context);

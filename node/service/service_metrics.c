@@ -16,12 +16,12 @@
 #include "rpc/tls_context.h"
 #include "tsdb/state/last_backup.h"
 
-/* One number of a struct: a family of its own, or one sample of it. */
+/* Describes a struct field that is exported as a metric family, or as one sample of a family. */
 struct metric {
     const char *name;
     enum metrics_type type;
     const char *help;
-    size_t offset; /* of a uint64_t */
+    size_t offset; /* offset of the uint64_t field in its struct */
     bool is_us;    /* held in microseconds, shown in seconds */
 };
 
@@ -221,7 +221,7 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
     put_table(out, node_metrics, COUNT(node_metrics), &v);
 }
 
-/* One series for each role, 1 for the one that it has. */
+/* Writes one series per role. The node's current role has the value 1. */
 static void put_role(struct buf *out, enum service_role role)
 {
     static const char name[] = "tidemark_role";
@@ -662,7 +662,7 @@ static void put_tier(struct buf *out, const struct member *m)
 /* --- the request --- */
 
 struct scrape {
-    struct figures figures; /* first */
+    struct figures figures; /* must be the first field */
     struct http_request *request;
 };
 

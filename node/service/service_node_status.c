@@ -61,7 +61,7 @@ static const char *kind_of(const struct configuration *c, uint64_t id)
     return s == NULL ? "" : names[s->role];
 }
 
-/* The name is empty if the node is not a member. */
+/* Copies the name of node 'id' to 'dst', or "" if it is not a member. */
 static void member_name(const struct configuration *c, uint64_t id,
                         char dst[LIMIT_ADDRESS_SIZE_MAX + 1])
 {
@@ -269,7 +269,7 @@ static Tidemark__V1__StorageStatus *storage_status(struct arena *a, const struct
     const struct member *m = service->member;
     struct tsdb *db = member_tsdb(m);
     if (db == NULL) {
-        return NULL; /* it is not open yet, or a snapshot is replacing it */
+        return NULL; /* the tsdb is not open yet, or a snapshot is replacing it */
     }
     struct tsdb_storage s = tsdb_storage(db);
     Tidemark__V1__StorageStatus *r = arena_take(a, sizeof *r);
@@ -299,7 +299,7 @@ static char *archive_file_name(struct arena *a, const struct archive_status *s, 
 static Tidemark__V1__ArchiveStatus *archive_status(struct arena *a, const struct member *m)
 {
     struct archive_status s = archiver_status(m);
-    if (s.open.index_first == 0 || s.holds) { /* it was never on */
+    if (s.open.index_first == 0 || s.holds) { /* archiving was never turned on */
         return NULL;
     }
     Tidemark__V1__ArchiveStatus *r = arena_take(a, sizeof *r);

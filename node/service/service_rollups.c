@@ -12,7 +12,7 @@
 static const struct {
     const char *name;
     const char *help;
-    bool is_ms; /* shown in seconds */
+    bool is_ms; /* the value is in milliseconds, and is exported in seconds */
 } families[] = {
     {"tidemark_view_size_bytes", "The stored buckets, as of the last checkpoint.", false},
     {"tidemark_view_dirty_buckets", "Buckets that a read computes from rows for some series.",

@@ -11,11 +11,12 @@
 
 enum {
     BATCH_SIZE = 256 * 1024,
-    SMALL_RESPONSE_SIZE = 512, /* a point read then needs one allocation */
+    /* Initial buffer size, so that a point read needs only one allocation. */
+    SMALL_RESPONSE_SIZE = 512,
 };
 
 struct scan_call {
-    struct scan_task task; /* first */
+    struct scan_task task; /* must be the first field */
     bool stale;
     struct buf request;
     struct buf response;
@@ -33,8 +34,8 @@ static enum err_code encode_batch(struct scan_task *t, struct err *e)
     buf_reserve(&s->response, SMALL_RESPONSE_SIZE);
     enum err_code code = tsdb_scan_next(t->scan, BATCH_SIZE, &s->response, &t->done, e);
     if (t->done) {
-        /* A point read then frees its memory on the thread that took it. From the loop, each of
-         * its allocations would contend for the allocator's lock with the next reads. */
+        /* Close the scan here, so that a point read frees its memory on the thread that allocated
+         * it. Freeing on the loop would contend with the next reads for the allocator's lock. */
         tsdb_scan_close(t->scan);
         t->scan = NULL;
     }
@@ -106,7 +107,7 @@ static void on_scan(struct grpc_call *grpc, struct bytes message, void *context)
  * while the member reads all rows itself, so that one thread of the pool stays free. */
 
 struct hash_call {
-    struct scan_task task; /* first */
+    struct scan_task task; /* must be the first field */
     bool admitted;
     struct hash128 hash;
 };

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The metrics of series and their limits, and of the samples that Prometheus's protocols bring. */
+/* Exports metrics about series and their limits, and about the samples ingested through
+ * Prometheus's protocols. */
 #include "node/service/metrics_text.h"
 #include "node/service/service_internal.h"
 #include "tsdb/catalog/series.h"

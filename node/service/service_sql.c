@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Starts the SQL server, and gives it what only the other services know. */
+/* Starts the SQL server, and connects it to the other services, such as the cluster status. */
 #include <stdio.h>
 
 #include "node/service/service_internal.h"
@@ -27,7 +27,8 @@ void service_name_address(const struct service *s, const char *listen, uint16_t 
     (void)snprintf(dst, SERVICE_ADDRESS_SIZE, "%.*s:%u", (int)(colon - host), host, port);
 }
 
-/* Under 'ulimit -v', the stacks must leave most of the address space to allocations. */
+/* Returns the limit on SQL connections. Under 'ulimit -v', their thread stacks must leave most of
+ * the address space to allocations. */
 static size_t connections_max(const struct service *s)
 {
     enum { STACKS_SHARE = 8 };

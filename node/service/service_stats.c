@@ -3,8 +3,8 @@
  * as a job on the log lane, which owns the logs. */
 #include "node/service/service_internal.h"
 
-/* Those that are, or have to be, filled. One below the checkpoint whose identity is lost
- * leaves with the next cut: nobody needs it. */
+/* Counts the corrupt log entries that need repair. One that the checkpoint covers and whose term is
+ * lost does not count, because the next truncation removes it. */
 static size_t count_holes(const struct wal *w, uint64_t checkpoint_index)
 {
     size_t count = 0;

@@ -9,10 +9,11 @@
 
 enum {
     ASK_LIMIT_MS = 2000,
-    STATUS_SIZE_MAX = LIMIT_MIB, /* of a peer's decoded status, which takes a few KiB */
+    /* Memory limit for a peer's decoded status, which normally takes a few KiB. */
+    STATUS_SIZE_MAX = LIMIT_MIB,
 };
 
-/* There is no member yet while the data directory is being opened. */
+/* Answers a status request while the data directory is being opened and there is no member yet. */
 static void reply_opening(struct service *s, struct grpc_call *grpc, bool cluster)
 {
     struct arena arena = {0};
@@ -30,30 +31,32 @@ static void reply_opening(struct service *s, struct grpc_call *grpc, bool cluste
 /* --- this node's status, for a client or a peer --- */
 
 struct figures_job {
-    struct figures figures; /* first */
-    uint64_t peer_id;       /* a peer asked ... */
+    struct figures figures; /* must be the first field */
+    uint64_t peer_id;       /* the requesting peer, if the request came from one */
     uint64_t token;
-    struct node_call *call; /* ... or a client */
+    struct node_call *call; /* the client's call, if the request came from a client */
 };
 
 struct cluster_part {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first field */
     struct node_call *owner;
     uint64_t id;
     Tidemark__V1__NodeStatusResponse *status; /* in the owner's arena; NULL: no valid response */
 };
 
 struct node_call {
-    struct call call; /* first */
-    bool cluster;     /* ClusterStatus */
-    bool verdict;     /* CheckNode */
-    bool voters_only; /* no other peer is asked or listed */
+    struct call call; /* must be the first field */
+    bool cluster;     /* the method is ClusterStatus */
+    bool verdict;     /* the method is CheckNode */
+    bool voters_only; /* non-voting peers are neither asked nor listed */
     size_t parts_out;
     size_t part_count;
     struct cluster_part parts[LIMIT_NODES_MAX];
     struct arena arena;
-    Tidemark__V1__NodeStatusResponse *own;            /* in the arena; NULL until it is read */
-    void (*done)(void *context, struct bytes status); /* of service_cluster_status(); else NULL */
+    /* This node's status, in the arena; NULL until it is read. */
+    Tidemark__V1__NodeStatusResponse *own;
+    /* The callback passed to service_cluster_status(); else NULL. */
+    void (*done)(void *context, struct bytes status);
     void *context;
 };
 
@@ -148,7 +151,8 @@ static void reply_cluster(struct node_call *n)
     call_end(&n->call);
 }
 
-/* Whether a peer that demands a login would show its status to a client without one. */
+/* Whether the client has no login although some peer requires one. That peer's status must not be
+ * shown to it. */
 static bool lacks_login(const struct node_call *n)
 {
     bool demanded = false;
@@ -185,7 +189,7 @@ static void try_finish(struct node_call *n)
     }
 }
 
-/* Two bytes from a peer can decode to sixty, so the memory is limited. */
+/* Limits the memory for decoding a peer's status, because two encoded bytes can expand to sixty. */
 struct decoding {
     struct arena *arena;
     size_t size_left;
@@ -207,7 +211,8 @@ static void keep_memory(void *context, void *pointer)
     (void)pointer;
 }
 
-/* Keeps the fields that only a newer peer knows. NULL: the status is malformed. */
+/* Decodes a peer's status, and keeps the unknown fields of a newer release. Returns NULL if it is
+ * malformed. */
 static Tidemark__V1__NodeStatusResponse *decode_status(struct bytes b, struct arena *arena)
 {
     struct decoding decoding = {arena, STATUS_SIZE_MAX};
@@ -251,7 +256,7 @@ static void begin_status(struct node_call *n, bool cluster)
 {
     struct service *s = n->call.service;
     n->cluster = cluster;
-    n->call.job_out = true; /* until all parts are here */
+    n->call.job_out = true; /* until the status of every node has arrived */
     read_logs(s)->call = n;
     if (cluster) {
         ask_members(n);
@@ -262,7 +267,8 @@ void service_cluster_status(struct service *s, bool voters_only,
                             void (*done)(void *context, struct bytes status), void *context)
 {
     struct node_call *n = mem_zalloc(sizeof *n);
-    call_init(&n->call, s->member, NULL, release_node_call); /* it neither fails nor is dropped */
+    /* Needs no transport, because this call never fails and is never dropped. */
+    call_init(&n->call, s->member, NULL, release_node_call);
     n->call.service = s;
     n->voters_only = voters_only;
     n->done = done;
@@ -300,7 +306,7 @@ static void on_check_node(struct grpc_call *grpc, struct bytes message, void *co
     (void)message;
     struct service *s = context;
     if (s->opening != NULL) {
-        grpc_call_reply(grpc, (struct bytes){0}); /* not healthy */
+        grpc_call_reply(grpc, (struct bytes){0}); /* an empty response means "not healthy" */
     } else if (service_is_ready(s, grpc)) {
         struct node_call *n = mem_zalloc(sizeof *n);
         call_begin(&n->call, s, grpc, release_node_call);
@@ -316,7 +322,7 @@ const struct service_method service_status_methods[] = {
     {0},
 };
 
-/* --- the same as JSON --- */
+/* --- the status as JSON over HTTP --- */
 
 static void on_status_http(struct http_request *r, struct service *s, bool cluster)
 {

@@ -14,7 +14,8 @@ static bool has_no_effect(enum err_code code)
            code == ERR_NO_SPACE || code == ERR_PERMISSION;
 }
 
-/* Sending can cancel a call, so the call stops watching before it sends its last bytes. */
+/* Detaches the gRPC call before its last send. Sending can cancel a call, and the callback must not
+ * fire then. */
 static struct grpc_call *take_grpc(struct call *c)
 {
     struct grpc_call *grpc = c->grpc;
@@ -175,7 +176,7 @@ void call_reply(struct call *c, struct bytes message)
         return;
     }
     ProtobufCMessage *m = protobuf_c_message_unpack(c->json, NULL, message.size, message.data);
-    CHECK(m != NULL); /* this process encoded it */
+    CHECK(m != NULL); /* cannot fail, because this process encoded the message */
     reply_json(c, m);
     protobuf_c_message_free_unpacked(m, NULL);
 }

@@ -11,11 +11,11 @@
 #include "tsdb/catalog/catalog.h"
 
 struct retention_call {
-    struct call call; /* first */
+    struct call call; /* must be the first field */
     struct buf request;
     struct catalog *catalog; /* NULL until the read has ended */
     struct rollup_rest_drop plan;
-    struct cursor commands; /* of the plan, not proposed yet */
+    struct cursor commands; /* the plan's commands that are not proposed yet */
 };
 
 static void release(struct call *c)
@@ -50,7 +50,7 @@ static const struct table *find_view(const struct catalog *catalog, struct bytes
         catalog_find(catalog, database, name, &view, &e) != ERR_OK) {
         return NULL;
     }
-    /* A later version may be one that this node has not applied yet. */
+    /* Accept a later table version too, because this node may not have applied it yet. */
     return table_is_rollup(view) && (version == 0 || version >= view->version) ? view : NULL;
 }
 
@@ -71,8 +71,9 @@ static void done_alter(struct member_request *request, const struct member_reply
 
 static void propose_next(struct job *job);
 
-/* A bucket that has not ended or is dirty cannot be frozen, and a stacked view may be another
- * user's. The request then goes ahead, and the warning stays. */
+/* Handles the reply to a command of the plan. It may fail because an unfinished or dirty bucket
+ * cannot be frozen, or because a view on top of this one belongs to another user. The AlterTable
+ * request then goes ahead, and keeps its warning. */
 static void done_command(struct member_request *request, const struct member_reply *reply)
 {
     struct retention_call *r = (struct retention_call *)request;

@@ -17,21 +17,22 @@
 struct connection {
     LIST_ENTRY(connection) entry;
     struct sql_server *server;
-    int fd; /* -1 with a task */
+    int fd; /* the socket; -1 for a task */
     uint32_t process_id, secret;
-    struct sql_protocol *protocol; /* a connection has either this */
-    struct sql_task *task;         /* or this, borrowed */
+    /* Set for a client connection; exactly one of 'protocol' and 'task' is set. */
+    struct sql_protocol *protocol;
+    struct sql_task *task; /* set for work without a socket; borrowed */
     struct sql_channel channel;
     struct sql_node_backend backend;
-    bool admitted;                    /* counts toward the limit */
-    struct sql_usage *usage;          /* NULL: it counts for no user */
-    atomic_uint_least64_t spill_held; /* bytes */
+    bool admitted;           /* counts toward the connection limit */
+    struct sql_usage *usage; /* the user's resource counters; NULL: not charged to any user */
+    atomic_uint_least64_t spill_held; /* bytes in the connection's spill files */
 
     struct sql_thread *thread;
-    atomic_int thread_id; /* the kernel's; 0: not known yet */
+    atomic_int thread_id; /* the kernel's thread id; 0: not known yet */
     bool demoted;
     bool continues;          /* the thread has returned, and another is to take over */
-    struct connection *next; /* among those whose thread has returned */
+    struct connection *next; /* link in the server's list 'returned' */
 };
 
 struct sql_server {
@@ -53,7 +54,7 @@ struct sql_server {
     struct sql_id_pool ids;
     struct sql_protocol_counters counters;
 
-    pthread_mutex_t mutex; /* guards changes of 'connections', and 'returned' */
+    pthread_mutex_t mutex; /* guards 'returned', and changes of 'connections' */
     LIST_HEAD(, connection) connections;
     struct connection *returned;
     size_t connection_count;
@@ -62,9 +63,10 @@ struct sql_server {
     uint64_t process_count;
     atomic_uint_least64_t refused_count;
 
-    uint64_t drain_ms;        /* since when it drains; 0: it does not */
-    uint64_t install_wait_ms; /* since when a snapshot waits for views to close; 0: none does */
-    uint64_t eviction_index;  /* the applied index at the last eviction of an old view */
+    uint64_t drain_ms; /* when draining began; 0: not draining */
+    /* Since when a snapshot install has waited for views to close; 0: none is waiting. */
+    uint64_t install_wait_ms;
+    uint64_t eviction_index; /* the applied index at the last eviction of an old view */
 };
 
 extern const struct sql_ending sql_shutting_down;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes result rows as PostgreSQL DataRow messages, with a fast path for numbers and short
+ * texts. */
 #include "node/sql/sql_data_rows.h"
 
 #include "base/short_copy.h"
@@ -8,8 +10,9 @@
 #include "sql/types/sql_text.h"
 
 enum {
-    HEAD_SIZE = 7,                /* the type, the size and the number of columns */
-    PLAIN_SIZE = 4 + DIGITS_SIZE, /* the most that a plain value takes, with its size */
+    HEAD_SIZE = 7, /* bytes of a DataRow header: type, size and number of columns */
+    /* The most bytes of a fast-path value, including its length prefix. */
+    PLAIN_SIZE = 4 + DIGITS_SIZE,
 };
 
 void sql_data_rows_init(struct sql_data_rows *r, const struct sql_context *c,
@@ -20,7 +23,8 @@ void sql_data_rows_init(struct sql_data_rows *r, const struct sql_context *c,
     for (size_t i = 0; i < shape->column_count; i++) {
         float_count += shape->columns[i].type == SQL_FLOAT8 ? 1 : 0;
     }
-    /* Field by field, because a result of one row should not pay for clearing the array. */
+    /* Initialize field by field, so that a one-row result does not pay for zeroing the large array
+     * 'printed'. */
     r->context = c;
     r->shape = shape;
     r->columns = columns;
@@ -50,7 +54,8 @@ static void print_strip(struct sql_data_rows *r)
     r->strip_end = r->next + count;
 }
 
-/* Prints one of the most common values into DIGITS_SIZE bytes. Returns its size, or 0 for others. */
+/* Prints a short text, a simple double or an integer into DIGITS_SIZE bytes. Returns the size, or 0
+ * for any other value. */
 static inline size_t print_plain(enum sql_type type, union sql_value value, uint8_t *text)
 {
     if (type == SQL_TEXT) {
@@ -76,7 +81,7 @@ static bool put_value(const struct sql_data_rows *r, size_t column, size_t start
     size_t value_start = out->size;
     if (sql_type_storage(type) == SQL_AS_TEXT &&
         value_start - start + datum.value.text->size > SQL_LIMIT_ROW_SIZE) {
-        return false; /* before the buffer grows for it */
+        return false; /* fail before the buffer grows for the oversized value */
     }
     if (is_binary(r->shape, column)) {
         sql_binary_format(type, datum.value, out);
@@ -87,11 +92,13 @@ static bool put_value(const struct sql_data_rows *r, size_t column, size_t start
     return out->size - start <= SQL_LIMIT_ROW_SIZE;
 }
 
-/* Appends the values from 'column' on for as long as they are plain. Returns the next column. */
+/* Appends the values from 'column' on for as long as the fast path handles them. Returns the next
+ * column. */
 static size_t put_plain_values(const struct sql_data_rows *r, size_t column, size_t *printed_index,
                                struct buf *out)
 {
-    /* Local copies, because any byte that is written might otherwise change them. */
+    /* Use local copies, because the compiler must assume that every byte written aliases the
+     * struct's fields. */
     const struct sql_shape shape = *r->shape;
     const struct sql_vector *vectors = r->columns;
     const size_t row = r->next;

@@ -5,8 +5,9 @@
 
 #include "sql/session/sql_figures.h"
 
-/* Follows only the links that stand in the directory itself. Files that vanish meanwhile or cannot
- * be examined do not count. ERR_IO: the directory cannot be read. */
+/* Measures the disk usage. Symbolic links are followed only at the top level of the directory.
+ * Files that vanish meanwhile or cannot be examined do not count. ERR_IO: the directory cannot be
+ * read. */
 MUST_CHECK enum err_code sql_disk_usage_measure(const char *data_dir, struct sql_disk_figures *out,
                                                 struct err *e);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Queues the requests of SQL threads, runs them against the member on the event loop, and wakes
+ * each thread with its reply. */
 #include "node/sql/sql_gateway.h"
 
 #include <stdio.h>
@@ -20,7 +22,7 @@ enum { GIVE_UP_CHECK_MS = 50 };
 
 struct sql_release {
     struct sql_release *next;
-    bool gives_up; /* the whole lease */
+    bool gives_up; /* give up the whole lease, not just some locks */
     struct lock_release release;
     struct lock locks[];
 };
@@ -71,7 +73,7 @@ static void note_state(struct sql_gateway *g)
     }
 }
 
-/* The request belongs to its caller again afterwards. */
+/* Completes the request and wakes its thread. The loop must not touch the request afterwards. */
 static void answer(struct sql_channel *c, enum err_code code, const char *text)
 {
     c->request->reply.code = code;
@@ -89,7 +91,8 @@ bool sql_gateway_has_users(const struct sql_gateway *g)
     return access != NULL && access_has_users(access);
 }
 
-/* False: the request was refused. */
+/* Checks the access gate. If it is closed, this answers the request with the error and returns
+ * false. */
 static bool pass_gate(struct sql_channel *c, bool stale)
 {
     struct sql_gateway *g = c->gateway;
@@ -106,7 +109,8 @@ static void confirm(struct sql_channel *c)
 {
     enum sql_confirmation what = c->request->confirmation;
     if (what == SQL_CONFIRM_RIGHTS || pass_gate(c, what == SQL_CONFIRM_READ)) {
-        publish(c->gateway); /* last, so that it has all that the gate has seen */
+        /* Publish after the check, so that the published state is as new as the one checked. */
+        publish(c->gateway);
         answer(c, ERR_OK, "");
     }
 }
@@ -132,8 +136,9 @@ static void done_pin(struct job *job)
     hand_over_view(c);
 }
 
-/* The member has found the applied index recent enough for the read. Nobody is told of the change
- * before the loop has taken it from the lane, except through what is published. */
+/* Serves a read from the state before a large change that is still being applied. The member has
+ * found that applied index recent enough. Until the loop collects the change, clients can learn of
+ * it only through the published catalog, settings or users, so these must match the view. */
 static bool pin_before_change(struct sql_channel *c)
 {
     const struct sql_gateway *g = c->gateway;
@@ -174,13 +179,15 @@ static void done_member(struct member_request *member_request, const struct memb
     struct sql_request *r = c->request;
     note_state(c->gateway);
     if (c->gateway->cut_off) {
-        sql_gateway_watch(c->gateway); /* a statement that a new leader has served must see that */
+        /* Refresh 'cut_off', so that a statement served by a new leader sees it cleared. */
+        sql_gateway_watch(c->gateway);
     }
     r->index = reply->index;
     r->result = reply->result;
     bool is_read = r->kind == SQL_REQUEST_PIN || r->kind == SQL_REQUEST_CATCH_UP;
     if (is_read && reply->code == ERR_UNAVAILABLE && member_waits_for_store(c->gateway->member)) {
-        r->result.cold = true; /* no failover helps, so the read is not repeated */
+        /* A failover would not help, so mark the read as not to be retried. */
+        r->result.cold = true;
     }
     if (reply->code == ERR_OK && r->kind == SQL_REQUEST_PIN) {
         pin(c);
@@ -221,7 +228,8 @@ static void done_figures(struct job *job)
     answer(c, ERR_OK, "");
 }
 
-/* A job counts as a view, so that no snapshot replaces the state or the logs under it. */
+/* Collects statistics for a SQL function or view. Its job counts as an open read view, so that no
+ * snapshot replaces the state or the logs meanwhile. */
 static void read_figures(struct sql_channel *c)
 {
     struct member *m = c->gateway->member;
@@ -388,7 +396,8 @@ void sql_gateway_serve(struct sql_gateway *g)
         publish(g);
     }
     struct sql_channel *first = take_queue(g);
-    pass_releases(g); /* now, so that it has all that came before those requests */
+    /* After taking the queue, so that every lock release made before those requests goes first. */
+    pass_releases(g);
     for (struct sql_channel *c = first, *next; c != NULL; c = next) {
         next = c->next;
         ask(c);
@@ -521,7 +530,8 @@ static struct settings *published_settings(void *node)
     return settings;
 }
 
-/* The caller's reference to 'known' keeps its address from being used again. */
+/* Returns the published users and rights, or NULL if they are still 'known'. Comparing pointers is
+ * safe, because the caller's reference keeps that address from being reused. */
 static struct access *published_access(void *node, const struct access *known)
 {
     struct sql_gateway *g = ((struct sql_channel *)node)->gateway;
@@ -568,7 +578,8 @@ static void release_locks(void *node, const struct lock_release *release)
     enqueue_release(((struct sql_channel *)node)->gateway, release, false);
 }
 
-/* The caller's next statement must know, even if the loop has not run by then. */
+/* Also clears the published lease at once, so that the caller's next statement sees the loss even
+ * if the loop has not run. */
 static void give_up_lease(void *node, uint64_t lease)
 {
     struct sql_gateway *g = ((struct sql_channel *)node)->gateway;

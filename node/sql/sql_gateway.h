@@ -29,19 +29,19 @@ struct sql_release;
 enum sql_channel_state { CHANNEL_IDLE, CHANNEL_QUEUED, CHANNEL_ASKED, CHANNEL_WORKING };
 
 struct sql_channel {
-    struct member_request member_request; /* first */
+    struct member_request member_request; /* must be the first field */
     struct sql_gateway *gateway;
     struct job job;
     struct net_event answered;
 
-    struct sql_request *request; /* the caller's, until it is answered */
+    struct sql_request *request; /* borrowed from the caller until it is answered */
     _Atomic enum sql_channel_state state;
     atomic_bool abandoned;
-    atomic_uint request_count; /* so far; it may wrap around */
-    struct sql_channel *next;  /* QUEUED */
+    atomic_uint request_count; /* requests made so far; may wrap around */
+    struct sql_channel *next;  /* link in the gateway's queue, in CHANNEL_QUEUED */
 
-    atomic_size_t view_count; /* pinned now */
-    uint64_t view_index;      /* no pinned view is older */
+    atomic_size_t view_count; /* read views that are pinned now */
+    uint64_t view_index;      /* a lower bound on the log index of the pinned views */
 };
 
 /* Calls done() later, on the loop, with an encoded tidemark.v1.ClusterStatusResponse. */
@@ -49,20 +49,21 @@ typedef void sql_status_source(void *owner, bool voters_only,
                                void (*done)(void *context, struct bytes status), void *context);
 
 struct sql_gateway {
-    struct member *member;    /* NULL: not started yet */
-    struct net_wake *wake;    /* must lead to sql_gateway_serve(); NULL: the owner polls */
+    struct member *member; /* NULL: not started yet */
+    /* Wakes the loop, which must then call sql_gateway_serve(); NULL: the owner polls. */
+    struct net_wake *wake;
     struct access_gate *gate; /* set by the owner; NULL: always open */
     sql_status_source *cluster_status;
     void (*lease_lost)(void *lease_owner); /* set by the owner; must not call the member */
     void *lease_owner;
     void *owner;
     uint64_t published_index;
-    atomic_size_t views_closed; /* of which the member has not been told */
+    atomic_size_t views_closed; /* closed views that are not reported to the member yet */
     atomic_bool standalone;
-    atomic_bool cut_off;    /* member_is_cut_off() */
-    _Atomic uint64_t lease; /* the node's; 0: none */
+    atomic_bool cut_off;    /* the last result of member_is_cut_off() */
+    _Atomic uint64_t lease; /* the node's lock lease; 0: none */
 
-    pthread_mutex_t mutex; /* guards the rest */
+    pthread_mutex_t mutex; /* guards the following fields */
     bool closed;
     struct sql_channel *first, *last;
     struct sql_release *first_release, *last_release;
@@ -83,16 +84,16 @@ void sql_gateway_serve(struct sql_gateway *g);
 void sql_gateway_watch(struct sql_gateway *g);
 /* Refuses the queued requests and all later ones with ERR_CANCELLED. */
 void sql_gateway_close(struct sql_gateway *g);
-/* Any thread. Whether a catalog has been published. It then stays so. */
+/* Whether a catalog has been published. Once true, it stays true. Any thread may call it. */
 bool sql_gateway_is_ready(struct sql_gateway *g);
-bool sql_gateway_has_users(const struct sql_gateway *g); /* as published */
+bool sql_gateway_has_users(const struct sql_gateway *g); /* according to the last published state */
 
 void sql_channel_init(struct sql_channel *c, struct sql_gateway *g);
 void sql_channel_deinit(struct sql_channel *c);
 /* Answers the request if its caller has abandoned it. Call it several times a second. */
 void sql_channel_sweep(struct sql_channel *c);
 /* On the connection's thread. Queues the request, which has its answer when the channel is IDLE
- * again. False: the gateway is closed, and has answered so. */
+ * again. Returns false, with the error in the request's reply, if the gateway is closed. */
 bool sql_channel_submit(struct sql_channel *c, struct sql_request *r);
 
 /* For a backend whose node is a struct sql_channel. They run on the connection's thread. */

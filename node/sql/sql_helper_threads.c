@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs the parallel jobs of SQL statements on a shared pool of helper threads, at each statement's
+ * priority. */
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): gettid() */
 #include "node/sql/sql_helper_threads.h"
 
@@ -12,14 +14,15 @@
 #include "tsdb/cold/cold_wait.h"
 
 enum { EAGER_HELPER_COUNT = 3 };
-enum { PARALLEL_ROWS_MIN = 128 * 1024 }; /* take a few times as long as dividing a scan */
+/* Scanning this many rows takes a few times as long as setting up a parallel scan. */
+enum { PARALLEL_ROWS_MIN = 128 * 1024 };
 
 struct sql_round {
     void (*job)(void *argument, size_t index);
     void *argument;
     size_t count;
-    const char *statement; /* the kind, for the log of a crash */
-    struct cold_wait wait; /* of the statement's thread */
+    const char *statement; /* the kind of statement, for the crash log */
+    struct cold_wait wait; /* the statement thread's policy for waiting on the object store */
     id_t statement_thread;
     atomic_size_t next; /* the first job that nobody has taken */
 
@@ -43,12 +46,13 @@ static const unsigned allowed[] = {
 struct sql_helper {
     struct sql_helper_threads *pool;
     enum state state;
-    struct sql_round *round; /* ASKED, WORKING */
+    struct sql_round *round; /* set in the states ASKED and WORKING */
     pthread_t thread;
-    id_t id; /* the kernel's; known before it works */
+    id_t id; /* the kernel's thread id; set before the helper does any work */
     int niceness;
     pthread_cond_t woken;
-    struct sql_helper *predecessor; /* dismissed in its favour, and not joined yet */
+    /* The dismissed thread that this one replaces, until it is joined. */
+    struct sql_helper *predecessor;
 };
 
 static void set_state(struct sql_helper *h, enum state next)
@@ -162,7 +166,8 @@ static void *run_helper(void *argument)
     return NULL;
 }
 
-/* The thread inherits the caller's priority. NULL: the system refuses it. */
+/* Starts a helper thread, which inherits the caller's priority. Returns NULL if the thread cannot
+ * be created. */
 static struct sql_helper *start_helper(struct sql_helper_threads *t, int niceness)
 {
     struct sql_helper *h = mem_alloc(sizeof *h);
@@ -177,8 +182,8 @@ static struct sql_helper *start_helper(struct sql_helper_threads *t, int nicenes
     return h;
 }
 
-/* An idle thread with that priority, which is the caller's. In a full pool, a new thread replaces an
- * idle one. NULL: there is none. */
+/* Finds or starts an idle helper with this niceness, which must be the caller's. In a full pool, a
+ * new thread replaces an idle one. Returns NULL if no thread can be started. */
 static struct sql_helper *find_helper(struct sql_helper_threads *t, int niceness)
 {
     size_t place = t->thread_count;

@@ -22,11 +22,11 @@ struct sql_helper;
 struct sql_round;
 
 struct sql_helper_threads {
-    struct sql_helpers helpers;        /* for the sessions */
-    atomic_uint_least64_t asked_count; /* times that a thread was given a round */
+    struct sql_helpers helpers;        /* the interface that SQL sessions use */
+    atomic_uint_least64_t asked_count; /* how often a thread was assigned to a round of jobs */
 
-    pthread_mutex_t mutex; /* guards the rest, and the helpers and rounds */
-    size_t spare;          /* threads that may still be given a round */
+    pthread_mutex_t mutex; /* guards the following fields, and all helpers and rounds */
+    size_t spare;          /* how many more threads may be put to work now */
     size_t thread_count;
     size_t thread_count_max;
     struct sql_helper *threads[2 * SQL_HELPER_THREADS_MAX];

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs an HTTP query, in SQL or another language, in a temporary session, and builds its
+ * response. */
 #include "node/sql/sql_http_query.h"
 
 #include <stdio.h>
@@ -12,7 +14,7 @@
 #include "sql/session/sql_single_statement.h"
 
 struct sql_http_query {
-    struct sql_task task; /* first */
+    struct sql_task task; /* must be the first field */
     struct sql_http_query_options options;
     enum http_status status; /* 0: there is no response yet */
     struct buf response;
@@ -54,7 +56,7 @@ static struct sql_session *open_session(struct sql_http_query *q, struct sql_htt
     buf_put_u8(&request->database, 0);
     struct sql_startup_parameter parameters[4] = {
         {"database", (const char *)request->database.data}, {"application_name", "http"}};
-    size_t count = 2; /* what the request does not ask for is left to the defaults */
+    size_t count = 2; /* settings that the request does not ask for keep their defaults */
     if (request->stale) {
         parameters[count++] = (struct sql_startup_parameter){"stale_reads", "on"};
     }
@@ -98,7 +100,8 @@ static void run_statements(struct sql_http_query *q, struct sql_http_request *re
                                "Each request has its own session. Send BEGIN and COMMIT together.");
     } else if (!ok && why != NULL &&
                !sqlstate_is(response->state, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN)) {
-        /* The ending is the cause. But the client must learn that a change may have taken effect. */
+        /* Report why the task was terminated, instead of the statement's error. An unknown outcome
+         * is not replaced, because the client must learn that a change may have taken effect. */
         sql_http_response_fail(response, why->state, why->message, why->hint);
     }
     sql_task_close_session(&q->task);
@@ -136,10 +139,10 @@ struct sql_task *sql_http_query_open(const struct sql_http_query_options *option
 /* --- other languages --- */
 
 struct language_query {
-    struct sql_task task; /* first */
+    struct sql_task task; /* must be the first field */
     struct sql_http_language_options options;
     bool has_responded;
-    char state[SQLSTATE_SIZE]; /* of the last error that the session has reported */
+    char state[SQLSTATE_SIZE]; /* SQLSTATE of the last error that the session has reported */
     char message[SQL_ERROR_TEXT_SIZE];
 };
 
@@ -189,8 +192,9 @@ static void run_language(struct sql_task *task)
     }
     if (call->session != NULL || q->options.without_session) {
         q->options.language->respond(call);
-        /* If the task was ended, that is the cause of an error. But the client must learn that a
-         * change may have taken effect. */
+        /* If the task was terminated, that reason replaces the statement's error. An unknown
+         * outcome is not replaced, because the client must learn that a change may have taken
+         * effect. */
         q->has_responded = task->ending == NULL || q->state[0] == '\0' ||
                            sqlstate_is(q->state, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN);
     }

@@ -13,7 +13,8 @@ struct sql_http_query_options {
     struct bytes body; /* borrowed until done() */
     struct actor actor;
     struct sql_endpoint client;
-    /* Not NULL: the request has one statement without effects, whose rows all go here in pieces. */
+    /* If not NULL, all result rows are streamed here. The request must then be a single statement
+     * without side effects. */
     struct http_stream *stream;
     /* Called once, on the loop. The query and 'response' are freed when it returns. */
     void (*done)(void *owner, enum http_status status, struct bytes response);
@@ -30,8 +31,8 @@ struct sql_language_call;
 struct sql_http_language_options {
     const struct sql_language *language;
     struct sql_language_call *call;
-    bool without_session; /* the call gets only the backend */
-    const char *database; /* "": the default one */
+    bool without_session; /* the call gets the backend but no SQL session */
+    const char *database; /* "": the default database */
     struct actor actor;
     struct sql_endpoint client;
     void (*done)(void *owner); /* called once, on the loop, when the call has its response */

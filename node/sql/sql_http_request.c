@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses and validates the JSON body of POST /api/v1/sql. */
 #include "node/sql/sql_http_request.h"
 
 #include "base/mem.h"

@@ -17,16 +17,17 @@
 
 struct sql_http_request {
     struct buf sql, database;       /* UTF-8 without zero bytes */
-    struct sql_argument *arguments; /* they point into 'values' */
+    struct sql_argument *arguments; /* the values of $1, $2 and so on; they point into 'values' */
     size_t argument_count;
     struct buf values;
     uint64_t row_limit;
     bool has_row_limit;
     bool stale, read_only;
-    bool no_effects; /* it implies read_only */
+    bool no_effects; /* forbid all side effects; implies read_only */
 };
 
-/* ERR_INVALID, with a message for the client. '*out' needs its deinit in either case. */
+/* Parses the request body. ERR_INVALID comes with a message for the client. The caller must deinit
+ * *out even after an error. */
 MUST_CHECK enum err_code sql_http_request_read(struct bytes body, struct sql_http_request *out,
                                                struct err *e);
 void sql_http_request_deinit(struct sql_http_request *r);

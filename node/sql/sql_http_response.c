@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds the JSON response of POST /api/v1/sql from a session's results, notices and errors. */
 #include "node/sql/sql_http_response.h"
 
 #include <inttypes.h>
@@ -11,7 +12,7 @@
 
 enum { PIECE_SIZE = 256 * LIMIT_KIB };
 
-/* The first prefix of the SQLSTATE that fits counts. */
+/* Maps SQLSTATE prefixes to HTTP statuses. The first match wins. */
 static const struct {
     const char *prefix;
     enum http_status status;
@@ -68,7 +69,8 @@ static void put_notice(struct buf *list, const struct sql_report *notice)
     json_end(&j);
 }
 
-/* The first three keys are those of every error of the HTTP server. */
+/* Encodes the error. The keys "error", "code" and "message" are common to all errors of the HTTP
+ * server. */
 static void set_error(struct sql_http_response *r, const struct sql_report *error)
 {
     (void)snprintf(r->state, sizeof r->state, "%s", error->state);
@@ -112,7 +114,7 @@ static bool describe(void *self, const struct sql_shape *shape)
     return true;
 }
 
-/* False: the row does not fit. */
+/* Appends a row as a JSON array. Returns false if it would exceed SQL_LIMIT_HTTP_ROWS_SIZE. */
 static bool put_row(struct sql_http_response *r, const struct sql_context *c,
                     const struct sql_shape *shape, const struct sql_vector *columns, size_t row)
 {
@@ -201,7 +203,7 @@ static bool rows(void *self, const struct sql_context *c, const struct sql_shape
     struct adding job = {r, c, shape, columns, 0, count};
     while (job.next < count && !r->truncated) {
         if (!sql_guard_run((struct sql_context *)(uintptr_t)c, add_rows, &job)) {
-            buf_reset(&r->rows); /* it ends in the middle of a row */
+            buf_reset(&r->rows); /* the buffer ends in the middle of a row */
             r->row_count = 0;
             return false;
         }
@@ -233,7 +235,8 @@ static void complete(void *self, const char *tag)
     bool was_cut = r->in_result && r->truncated;
     r->in_result = false;
     if (tag != NULL) {
-        /* The session has also counted the rows that the response leaves out. */
+        /* Correct the row count in the command tag, because the session has also counted rows that
+         * the response omits. */
         if (was_cut && strncmp(tag, query_tag, sizeof query_tag - 1) == 0) {
             (void)snprintf(recounted, sizeof recounted, "%s%" PRIu64, query_tag, r->row_count);
             tag = recounted;
@@ -276,7 +279,7 @@ struct sql_client sql_http_response_client(struct sql_http_response *r)
 {
     return (struct sql_client){
         .self = r,
-        /* The extra row shows that the result goes on. */
+        /* Ask for one extra row, to detect that the result is truncated. */
         .row_limit = r->row_limit == UINT64_MAX ? 0 : r->row_limit + 1,
         .describe = describe,
         .rows = rows,
@@ -321,7 +324,7 @@ enum http_status sql_http_response_put(const struct sql_http_response *r, struct
     }
     put_list(out, "commands", &r->commands);
     put_list(out, "notices", &notices);
-    out->size--; /* the last comma */
+    out->size--; /* remove the trailing comma */
     buf_put_bytes(out, bytes_str("}\n"));
     buf_deinit(&notices);
     return failed ? sql_http_response_status(r->state) : HTTP_OK;

@@ -10,7 +10,8 @@
 
 enum {
     MESSAGE_SIZE_MAX = 2 * SCRAM_MESSAGE_SIZE_MAX,
-    GATE_WAIT_MS = 1000, /* for a client that comes together with the node */
+    /* How long a login waits for the node to catch up, for clients that start together with it. */
+    GATE_WAIT_MS = 1000,
     PAUSE_MS = 50,
 };
 
@@ -20,7 +21,7 @@ static const struct sql_ending malformed = {
     "TLS, it needs channel_binding=disable."};
 static const struct sql_ending throttled = {SQLSTATE_TOO_MANY_CONNECTIONS, LOGIN_THROTTLED_TEXT,
                                             NULL};
-/* libpq tries its next host after this code, and after no other. */
+/* Uses SQLSTATE 57P03, the only error after which libpq tries its next host. */
 static const struct sql_ending unconfirmed = {
     SQLSTATE_CANNOT_CONNECT_NOW,
     "the login failed, but this node lags or has no contact with the leader",
@@ -30,7 +31,7 @@ static const struct sql_ending unconfirmed = {
 struct login {
     struct sql_protocol *protocol;
     struct access *access;
-    const char *user; /* as the client names it */
+    const char *user; /* the user name that the client sent */
     struct actor actor;
     char peer[SQL_ACTIVITY_ADDRESS_SIZE + sizeof "[]:65535"];
 };
@@ -41,7 +42,8 @@ static bool refuse(struct sql_protocol *p, const struct sql_ending *why)
     return false;
 }
 
-/* A node that is cut off cannot tell a wrong login from one that it has not heard of. */
+/* Refuses a login. A node that is cut off sends a different error, because it cannot tell wrong
+ * credentials from new ones that it has missed. */
 static bool refuse_login(struct sql_protocol *p, const struct sql_ending *why)
 {
     const struct sql_backend *b = &p->options.backend;
@@ -62,7 +64,8 @@ static bool await_gate(struct sql_protocol *p)
     return true;
 }
 
-/* Comes before each check of a secret. */
+/* Waits until the login throttle allows this address an attempt. Call it before each check of a
+ * password or token. */
 static bool await_turn(struct login *l)
 {
     struct sql_protocol *p = l->protocol;
@@ -96,7 +99,8 @@ static void put_request(struct login *l, enum pg_authentication kind, struct byt
     pg_end(out, mark);
 }
 
-/* A client that has no password closes the connection here, which is no failed login. */
+/* Sends an authentication request and reads the response. A client without a password disconnects
+ * here, which does not count as a failed login. */
 static bool ask(struct login *l, enum pg_authentication kind, struct bytes data,
                 struct cursor *response)
 {
@@ -117,7 +121,7 @@ static bool ask(struct login *l, enum pg_authentication kind, struct bytes data,
 
 static bool exchange(struct login *l, struct scram *scram, struct buf *out)
 {
-    /* The last zero ends the list. */
+    /* The literal's implicit terminator ends the list of mechanisms. */
     static const char mechanisms[] = SCRAM_MECHANISM_PLUS "\0" SCRAM_MECHANISM "\0";
     size_t skipped = scram->end_point.size > 0 ? 0 : sizeof SCRAM_MECHANISM_PLUS;
     struct scram_verifier verifier = access_verifier(l->access, bytes_str(l->user), &l->actor);

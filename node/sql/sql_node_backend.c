@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements a SQL session's reads, changes and locks as requests to the node, and retries them
+ * across leader changes. */
 #include "node/sql/sql_node_backend.h"
 
 #include "node/sql/sql_disk_usage.h"
@@ -10,19 +12,21 @@
 #include "tsdb/catalog/catalog.h"
 
 enum {
-    PAUSE_MS_FIRST = 2, /* a new leader is there within tens of milliseconds */
+    PAUSE_MS_FIRST = 2, /* short, because a new leader is elected within tens of milliseconds */
     PAUSE_MS_MAX = 50,
-    /* ERR_FULL is either a queue that empties soon, or a limit that stays. */
+    /* How long ERR_FULL is retried. It is short, because the cause is either a queue that empties
+     * soon or a permanent limit. */
     FULL_MS_MAX = 1000,
     TIER_ATTEMPTS_MAX = 3,
-    SLOWEST_BYTES_PER_MS = LIMIT_MIB / 1000, /* a large change has more time */
+    /* The deadline of a large change is extended at this rate. */
+    SLOWEST_BYTES_PER_MS = LIMIT_MIB / 1000,
 };
 
 /* The attempts of one request. */
 struct attempts {
     uint64_t pause_ms;
     uint64_t full_since_ms;
-    bool in_doubt; /* an earlier one may take effect */
+    bool in_doubt; /* an earlier attempt may still take effect */
 };
 
 static uint64_t monotonic_ms(void *self)
@@ -76,7 +80,8 @@ static void attempt(struct sql_node_backend *b, struct sql_request *r)
     }
     uint64_t deadline_ms = b->deadline_ms;
     if (r->kind == SQL_REQUEST_PROPOSE && command_adds_rows(r->command.kind) && uses_tiering(b)) {
-        b->deadline_ms += SQL_LIMIT_RECALL_MS; /* for this answer, not for another attempt */
+        /* Extends only the wait for this response, not the time for retries. */
+        b->deadline_ms += SQL_LIMIT_RECALL_MS;
     }
     b->ops->call(b->node, r);
     b->deadline_ms = deadline_ms;
@@ -107,7 +112,8 @@ static bool may_retry(struct sql_node_backend *b, struct attempts *a, const stru
     return true;
 }
 
-/* The outcome of a request whose attempts have had no effect, or whose last one was answered. */
+/* Converts the last reply into the caller's error. The outcome must be certain: no attempt had an
+ * effect, or the last one was answered. */
 static enum err_code conclude(struct sql_node_backend *b, const struct sql_request *r,
                               struct err *e)
 {
@@ -170,8 +176,9 @@ static void unpin(void *self, struct tsdb_view *view)
     b->ops->unpin(b->node, view);
 }
 
-/* The leader answers before a follower has applied the command. The outcome is known by then, so a
- * failure to catch up changes nothing. Index 0 waits for all that the leader has. */
+/* Waits until this node has applied 'index', because the leader responds before its followers
+ * apply. A failure is ignored, since the command's outcome is known by then. Index 0 waits for all
+ * that the leader has. */
 static void catch_up(struct sql_node_backend *b, uint64_t index)
 {
     struct sql_request r = {.kind = SQL_REQUEST_CATCH_UP, .stale = index != 0, .index_min = index};
@@ -294,8 +301,9 @@ static bool send_command(struct sql_node_backend *b, struct sql_request *r, bool
     return in_doubt;
 }
 
-/* The answer has all that a draw yields. A follower that waited to apply it before its next view
- * would wait for the leader's next heartbeat. */
+/* Whether the command only allocates row ids or sequence values. Its response has the whole result.
+ * Waiting to apply it before the next read would stall a follower until the leader's next
+ * heartbeat. */
 static bool is_draw(const struct command *command)
 {
     struct table_control k;
@@ -319,15 +327,16 @@ static enum err_code conclude_change(struct sql_node_backend *b, const struct sq
         !b->ops->is_standalone(b->node)) {
         b->index_awaited = b->index_written;
     }
-    /* After a refusal the session compares its catalog with the one that the leader had. */
+    /* Catch up after a refusal too, because the session then compares its catalog with the one that
+     * the leader had. */
     if (code == ERR_OK ? command_is_metadata(r->command.kind) : !is_failover(r->reply.code)) {
         catch_up(b, r->index);
     }
     return code;
 }
 
-/* Returns whether the outcome is in doubt. The state forgets the sessions that are used least, and
- * a command of such a session has no effect. */
+/* Sends the command with a request id, and returns whether its outcome is in doubt. The cluster
+ * evicts the least used client sessions, and a command of an evicted session has no effect. */
 static bool send_with_id(struct sql_node_backend *b, struct sql_request *r,
                          struct sql_request_id *id)
 {
@@ -341,8 +350,9 @@ static bool send_with_id(struct sql_node_backend *b, struct sql_request *r,
     return in_doubt;
 }
 
-/* A standalone node has no failover. At WAL level 0 it logs no sessions either, so recovery would
- * refuse a definition that names one. The node may become standalone while a session is opened. */
+/* Proposes a change, with a request id for safe retries. A standalone node uses none, because it
+ * has no failover. At WAL level 0 it also logs no sessions, so recovery would refuse a definition
+ * that names one. The node may become standalone while a session is being opened. */
 static enum err_code propose(void *self, enum command_kind kind, struct bytes body,
                              struct tsdb_result *out, struct err *e)
 {
@@ -378,7 +388,8 @@ static enum err_code checkpoint(void *self, struct err *e)
     struct sql_request barrier = {.kind = SQL_REQUEST_CATCH_UP};
     struct sql_request r = {.kind = SQL_REQUEST_CHECKPOINT};
     start_deadline(b);
-    enum err_code code = repeat(b, &barrier, e); /* fails in good time if there is no leader */
+    /* A read barrier first, which fails early if there is no leader. */
+    enum err_code code = repeat(b, &barrier, e);
     b->deadline_ms += SQL_LIMIT_CHECKPOINT_MS;
     if (code == ERR_OK) {
         code = repeat(b, &r, e);
@@ -390,8 +401,10 @@ static enum err_code checkpoint(void *self, struct err *e)
     return code;
 }
 
-/* An attempt may take hours. Few follow, because each waits for a store that may be down. */
-/* The leader has already waited for a store that fails. */
+/* A tiering request may take hours. It is retried only a few times, because each attempt waits for
+ * a store that may be down. */
+/* A failure of the object store is not retried, because the leader has already waited for the
+ * store. */
 static bool may_repeat_tier(const struct sql_request *r)
 {
     return is_failover(r->reply.code) && !r->result.cold;
@@ -419,7 +432,7 @@ static enum err_code tier(void *self, struct sql_tier_call *call, struct err *e)
     }
     call->count = r.result.rows;
     start_deadline(b);
-    catch_up(b, 0); /* so that pg_stat_tier shows it */
+    catch_up(b, 0); /* so that pg_stat_tier on this node shows the result */
     return ERR_OK;
 }
 
@@ -441,7 +454,8 @@ static enum err_code set_setting(void *self, const char *name, const char *value
     b->deadline_ms = monotonic_ms(b) + (slow ? SQL_LIMIT_CHECKPOINT_MS : SQL_LIMIT_FAILOVER_MS);
     enum err_code code = conclude_change(b, &r, send_command(b, &r, true), e);
     buf_deinit(&body);
-    if (code == ERR_NOT_FOUND) { /* an older leader cannot name the version that is needed */
+    /* Prefer our own message, because an older leader cannot name the required cluster version. */
+    if (code == ERR_NOT_FOUND) {
         struct catalog *catalog = b->ops->catalog(b->node);
         size_t place = 0;
         enum err_code own =
@@ -462,7 +476,8 @@ static enum err_code set_setting(void *self, const char *name, const char *value
 
 /* --- locks --- */
 
-/* Only the time without a leader is limited. The wait in a queue is not. */
+/* Acquires locks. SQL_LIMIT_FAILOVER_MS limits only the time without a leader, not the wait in a
+ * lock queue. */
 static enum err_code acquire_locks(void *self, struct sql_lock_call *call, struct err *e)
 {
     struct sql_node_backend *b = self;
@@ -533,7 +548,7 @@ static const struct sql_lock_backend lock_calls = {
     .list = list_locks,
 };
 
-/* --- the rest --- */
+/* --- status and other calls --- */
 
 static enum err_code cluster_status(void *self, struct buf *answer, struct err *e)
 {
@@ -553,7 +568,8 @@ static bool voters_have_applied(struct bytes status, uint64_t index)
     return true;
 }
 
-/* As in PostgreSQL, only an interruption ends the wait for a voter that answers and stays behind. */
+/* Waits until the voters have applied the connection's change. As in PostgreSQL, only an
+ * interruption ends the wait for a voter that responds but keeps lagging. */
 static enum err_code await_apply(void *self, struct err *e)
 {
     struct sql_node_backend *b = self;
@@ -561,7 +577,8 @@ static enum err_code await_apply(void *self, struct err *e)
     struct buf status = {0};
     enum err_code code = ERR_OK;
     if (b->index_awaited != 0) {
-        /* This node catches up first, because each status may wait for a silent peer. */
+        /* Let this node catch up first, to save status requests, each of which may wait for a
+         * silent peer. */
         start_deadline(b);
         catch_up(b, 0);
     }

@@ -26,23 +26,25 @@
 #include "tsdb/settings/settings.h"
 
 enum sql_request_kind {
-    SQL_REQUEST_PIN,          /* member_read(), then a view */
-    SQL_REQUEST_CATCH_UP,     /* member_read(), then the catalog and the settings are published */
-    SQL_REQUEST_PROPOSE,      /* member_propose() */
-    SQL_REQUEST_CHECKPOINT,   /* answered when the leader has one */
-    SQL_REQUEST_CHECKPOINTED, /* ERR_UNAVAILABLE unless this node has one of 'index_min' */
+    SQL_REQUEST_PIN,        /* member_read(), then pin a read view */
+    SQL_REQUEST_CATCH_UP,   /* member_read(), then the catalog and the settings are published */
+    SQL_REQUEST_PROPOSE,    /* member_propose() */
+    SQL_REQUEST_CHECKPOINT, /* answered when the leader has made a checkpoint */
+    /* Fails with ERR_UNAVAILABLE unless this node's checkpoint covers 'index_min'. */
+    SQL_REQUEST_CHECKPOINTED,
     SQL_REQUEST_STATUS,
     SQL_REQUEST_SYNC,
-    SQL_REQUEST_CONFIRM,   /* publishes the users, and may ask the access gate */
-    SQL_REQUEST_FIGURES,   /* sql_node_figures.h */
-    SQL_REQUEST_CANCEL,    /* member_forward_cancel() */
-    SQL_REQUEST_PEERS,     /* sql_peer_survey.h, appended to 'status' */
+    SQL_REQUEST_CONFIRM, /* publishes the users, and may ask the access gate */
+    SQL_REQUEST_FIGURES, /* reads statistics (sql_node_figures.h) */
+    SQL_REQUEST_CANCEL,  /* member_forward_cancel() */
+    /* Asks the peers about their connections (sql_peer_survey.h); appends to 'status'. */
+    SQL_REQUEST_PEERS,
     SQL_REQUEST_LOCK,      /* member_lock() */
     SQL_REQUEST_LOCK_LIST, /* member_list_locks(), appended to 'status' */
     SQL_REQUEST_TIER,      /* member_tier_now() or member_tier_dismiss() */
 };
 
-/* One attempt. */
+/* One attempt at a request from a SQL thread to the node, and its reply. */
 struct sql_request {
     enum sql_request_kind kind;
     bool stale;
@@ -51,9 +53,10 @@ struct sql_request {
     struct actor actor;
     enum sql_confirmation confirmation;
     enum setting_commit commit;
-    struct buf encoded; /* of a large command; the node may take it in place of a copy */
+    /* A large command, already encoded; the node may take this buffer instead of copying. */
+    struct buf encoded;
     struct buf *status;
-    bool voters_only; /* the status waits for no other peer, and lists none */
+    bool voters_only; /* a status request neither waits for non-voting peers nor lists them */
     unsigned figures_kind;
     void *figures;
     uint32_t process_id, secret;
@@ -61,18 +64,19 @@ struct sql_request {
     uint64_t peers_deadline_ms;
     struct sql_tier_call tier;
     struct lock_call lock;          /* the node sets its done() and its context */
-    bool (*gives_up)(void *caller); /* asked while there is no answer */
+    bool (*gives_up)(void *caller); /* polled while waiting; true abandons the request */
     void *caller;
 
-    struct err reply; /* as struct member_reply; ERR_DEADLINE: the caller has given up */
+    /* Code and text as in struct member_reply; ERR_DEADLINE: the caller has given up. */
+    struct err reply;
     uint64_t index;   /* 0: the command was not applied */
-    bool gate_closed; /* the access gate has refused it */
+    bool gate_closed; /* the access gate has refused the request */
     struct tsdb_result result;
     struct tsdb_view *view;
 };
 
 struct sql_node_ops {
-    void (*call)(void *node, struct sql_request *r); /* blocks until it is answered */
+    void (*call)(void *node, struct sql_request *r); /* blocks until the request is answered */
     void (*pause)(void *node, uint64_t ms);
     void (*unpin)(void *node, struct tsdb_view *view);
     struct catalog *(*catalog)(void *node);
@@ -80,10 +84,11 @@ struct sql_node_ops {
     bool (*is_standalone)(void *node);
     bool (*is_cut_off)(void *node);                                   /* may be NULL */
     struct access *(*access)(void *node, const struct access *known); /* may be NULL */
-    /* These three do not wait. The node passes a release on before any later request. */
+    /* The three lock callbacks do not block. The node handles a release before any later
+     * request. */
     void (*release)(void *node, const struct lock_release *release);
     void (*give_up_lease)(void *node, uint64_t lease);
-    uint64_t (*lease)(void *node); /* 0: the node has none */
+    uint64_t (*lease)(void *node); /* returns the node's lock lease; 0: none */
 };
 
 struct sql_request_id {
@@ -91,7 +96,8 @@ struct sql_request_id {
     uint64_t sequence;
 };
 
-/* The client sessions that no connection uses now. Any thread. */
+/* The idle client sessions, which provide request ids for safe retries. Any thread may use the
+ * pool. */
 struct sql_id_pool {
     pthread_mutex_t mutex;
     size_t count;
@@ -99,7 +105,7 @@ struct sql_id_pool {
 };
 
 struct sql_node_backend {
-    /* Set by the owner. */
+    /* The backend's owner sets the following fields. */
     const struct sql_node_ops *ops;
     void *node;
     struct io *io;
@@ -107,22 +113,26 @@ struct sql_node_backend {
     const char *data_dir;                     /* may be NULL */
     const char *(*interruption)(void *owner); /* why the statement must stop, or NULL */
     void *owner;
-    struct actor actor;  /* after the login */
-    uint32_t process_id; /* the owner of its locks */
+    struct actor actor;  /* the user; set after the login */
+    uint32_t process_id; /* identifies the connection as the owner of its locks */
 
-    uint64_t deadline_ms;       /* of the running call */
-    uint64_t index_written;     /* even a stale read sees the connection's own changes */
+    uint64_t deadline_ms; /* the deadline of the running call */
+    /* Index of the connection's last change, which even its stale reads must see. */
+    uint64_t index_written;
     enum setting_commit commit; /* the connection's own synchronous_commit */
-    uint64_t index_awaited;     /* of a change that the voters still have to apply; 0: none */
+    uint64_t index_awaited;     /* index of a change that the voters still have to apply; 0: none */
 
-    uint64_t lease;               /* that its changes name; 0: none */
-    _Atomic uint64_t bound_lease; /* any thread: the connection must end with it; 0: none */
-    uint64_t index_granted;       /* even a stale read sees what earlier lock holders committed */
-    bool defers_interruption;     /* a change that names a lease may take effect */
-    uint64_t interrupted_ms;      /* when that change first saw an interruption; 0: not yet */
+    uint64_t lease; /* the lock lease that the connection's changes carry; 0: none */
+    /* The connection must end if this lease is lost; 0: none; any thread may read it. */
+    _Atomic uint64_t bound_lease;
+    /* Log index at the last lock grant, so that even stale reads see earlier holders' commits. */
+    uint64_t index_granted;
+    /* A change under a lease is in flight, so an interruption is delayed. */
+    bool defers_interruption;
+    uint64_t interrupted_ms; /* when the change in flight first saw an interruption; 0: not yet */
 };
 
-/* The calls of 'b', which the result borrows. */
+/* Returns the sql_backend interface of 'b'. The result borrows 'b'. */
 struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql_memory_pool *pool);
 /* Passes a cancel request to the other nodes, and waits for them for up to SQL_LIMIT_CANCEL_MS. */
 void sql_node_backend_forward_cancel(struct sql_node_backend *b, uint32_t process_id,

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Copies the member's statistics on logs, archive, clocks, slots, tiering and erasure into the
+ * structs that SQL functions and views read. */
 #include "node/sql/sql_node_figures.h"
 
 #include <stdio.h>
@@ -67,7 +69,7 @@ static void locate(struct storage *storage, const struct wal *w, struct sql_log_
     f->offset = wal_lsn_offset(&layout, position);
 }
 
-/* The local WAL skips entries at level 0, so only the loop knows the last index. */
+/* Takes the last index from the member, because at WAL level 0 the local WAL omits entries. */
 static void begin_log(struct member *m, void *figures)
 {
     struct sql_log_figures *f = figures;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Fills the figures that SQL functions and views ask for (sql/session/sql_figures.h).
+/* Collects the node statistics that SQL functions and views ask for (sql/session/sql_figures.h).
  *
  * The connection's thread waits meanwhile, so a source may write to the struct without a lock. */
 #ifndef TIDEMARK_NODE_SQL_SQL_NODE_FIGURES_H

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Asks every peer about its SQL connections, and merges the responses and failures into one
+ * result. */
 #include "node/sql/sql_peer_survey.h"
 
 #include <stdio.h>
@@ -6,14 +8,14 @@
 #include "base/mem.h"
 
 struct question {
-    struct member_request request; /* first */
+    struct member_request request; /* must be the first field */
     struct survey *survey;
     char name[LIMIT_NAME_SIZE_MAX + 1];
 };
 
 struct survey {
     struct question questions[LIMIT_NODES_MAX];
-    size_t open_count; /* one more while questions are being sent */
+    size_t open_count; /* unanswered requests, plus one while requests are still being sent */
     struct buf result;
     void (*done)(void *context, struct bytes result);
     void *context;

@@ -6,8 +6,9 @@
 
 #include "node/member/member.h"
 
-/* Calls done() once: at the deadline or the member's stop at the latest, and possibly before it
- * returns. done() borrows the result, and must not call the member. */
+/* Sends the request to all other members. done() is called once, at the latest at the deadline or
+ * when the member stops, and possibly before this function returns. done() borrows the result, and
+ * must not call the member. */
 void sql_peer_survey_run(struct member *m, struct bytes request, uint64_t deadline_ms,
                          void (*done)(void *context, struct bytes result), void *context);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The message loop of a PostgreSQL connection: dispatches simple and extended queries, and handles
+ * timeouts and termination. */
 #include "node/sql/sql_protocol.h"
 
 #include <stdio.h>
@@ -102,7 +104,8 @@ bool sql_protocol_flush(struct sql_protocol *p)
     p->output_closed = p->output_closed || !pg_stream_flush(&p->stream);
     buf_reset(&p->stream.out);
     if (p->stream.out.capacity > LIMIT_MIB) {
-        buf_deinit(&p->stream.out); /* no limit counts what an idle connection holds */
+        /* Free a large buffer, because no memory limit covers an idle connection. */
+        buf_deinit(&p->stream.out);
     }
     return !p->output_closed;
 }
@@ -143,7 +146,7 @@ static bool acknowledge(struct sql_protocol *p, uint8_t type)
     return true;
 }
 
-/* Valid until the next call. */
+/* Returns scratch memory that is valid until the next call. */
 static void *take_scratch(struct sql_protocol *p, size_t size)
 {
     buf_reset(&p->scratch);
@@ -240,7 +243,7 @@ static bool on_execute(struct sql_protocol *p, struct bytes body)
     if (!cursor_done(&in)) {
         return fail_malformed(p, "Execute");
     }
-    /* COPY reads further messages into the buffer that holds the name. */
+    /* Copy the portal name, because COPY reads further messages into the buffer that holds it. */
     size_t size = strlen(name) + 1;
     name = memcpy(take_scratch(p, size), name, size);
     bool suspended = false;
@@ -281,7 +284,8 @@ static bool on_function_call(struct sql_protocol *p, struct bytes body)
 }
 
 static const struct request {
-    bool (*handle)(struct sql_protocol *p, struct bytes body); /* NULL: what is left of a COPY */
+    /* NULL: a leftover COPY message, which is ignored. */
+    bool (*handle)(struct sql_protocol *p, struct bytes body);
     uint8_t type;
     bool ends_query; /* ReadyForQuery follows, also after an error */
 } requests[] = {
@@ -299,7 +303,7 @@ static const struct request {
     {NULL, PG_COPY_FAIL, false},
 };
 
-/* 'skipped': the message was too large to be read. */
+/* Dispatches one message. 'skipped': it was too large to be read. */
 static void handle(struct sql_protocol *p, struct pg_message message, bool skipped)
 {
     const struct request *r = requests;
@@ -401,7 +405,8 @@ bool sql_protocol_run(struct sql_protocol *p)
     }
     set_state(p, PROTOCOL_ENDED);
     p->busy_since_ms = 0;
-    p->interrupted = true; /* the last message does not wait for a client that reads nothing */
+    /* Sending the final message must not wait for a client that reads nothing. */
+    p->interrupted = true;
     const struct sql_ending *ending = p->ending;
     if (ending != NULL) {
         sql_protocol_refuse(p, ending);
@@ -468,7 +473,8 @@ void sql_protocol_yield(struct sql_protocol *p)
 
 void sql_protocol_shorten_deadline(struct sql_protocol *p, uint64_t now_ms)
 {
-    /* The startup's deadline is cleared before another reason is set. */
+    /* Read the deadline before when_late. The startup deadline is cleared before when_late
+     * changes. */
     uint64_t deadline_ms = p->deadline_ms;
     if (deadline_ms != 0 && p->when_late == &slow_startup &&
         now_ms + SQL_LIMIT_STARTUP_MS >= deadline_ms + SQL_LIMIT_CROWDED_STARTUP_MS) {

@@ -40,15 +40,17 @@ struct sql_protocol_options {
     struct sql_protocol_counters *counters;
     struct login_throttle *throttle; /* may be NULL */
     struct actor *actor;             /* set by the login; may be NULL */
-    uint32_t process_id, secret;     /* with which the client can cancel */
+    uint32_t process_id, secret;     /* the key that the client needs for a cancel request */
 
     void *owner;
     /* Waits until the backend can be called. Returns why it cannot, or NULL. May be NULL. */
     const struct sql_ending *(*await_node)(void *owner);
-    void (*pause)(void *owner, uint64_t ms); /* needed with 'throttle' */
-    /* A client that has logged in wants a session. Returns why it gets none, or NULL. */
+    void (*pause)(void *owner, uint64_t ms); /* required if 'throttle' is set */
+    /* Decides whether a client that has logged in gets a session. Returns the refusal, or NULL to
+     * admit it. */
     const struct sql_ending *(*admit)(void *owner);
-    /* Then it is counted for its user, which may change 'usage' and 'pool'. May be NULL. */
+    /* Charges an admitted connection to its user, which may change backend->usage and
+     * backend->pool. May be NULL. */
     enum err_code (*count_user)(void *owner, struct sql_backend *backend, struct err *e);
     /* A client asks to cancel the statement of another connection. */
     void (*cancel)(void *owner, uint32_t process_id, uint32_t secret);
@@ -80,6 +82,7 @@ uint64_t sql_protocol_watch(struct sql_protocol *p, uint64_t now_ms);
 /* --- sql_socket.c --- */
 
 void sql_socket_refuse(int fd, const struct sql_ending *why);
-struct sql_endpoint sql_socket_endpoint(int fd, bool of_peer); /* empty: it is unknown */
+/* The address of either end of a socket; empty if unknown. */
+struct sql_endpoint sql_socket_endpoint(int fd, bool of_peer);
 
 #endif

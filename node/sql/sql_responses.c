@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The callbacks of a session (struct sql_client), as messages of the protocol. */
+/* Encodes a session's results, reports and COPY data (struct sql_client) as messages of the
+ * PostgreSQL protocol. */
 #include <stdio.h>
 
 #include "base/check.h"
@@ -10,8 +11,8 @@
 #include "sql/types/sql_encoding.h"
 
 enum {
-    HEADER_SIZE = 5, /* of a message: its type and its size */
-    /* Rows leave in larger pieces than other output, which wakes the client less often. */
+    HEADER_SIZE = 5, /* bytes of a message header: type and length */
+    /* Rows are flushed in larger chunks than other output, which wakes the client less often. */
     ROWS_FLUSH_SIZE = 4 * PG_STREAM_BUFFER_SIZE,
 };
 
@@ -27,7 +28,8 @@ static bool flush_if_full(struct sql_protocol *p)
 
 /* --- the client's encoding --- */
 
-/* NULL: texts need no conversion. That is so until the session has started. */
+/* Returns the client's encoding, or NULL if text needs no conversion, as before the session has
+ * started. */
 static const struct sql_encoding *encoding_of(const struct sql_protocol *p)
 {
     return p->session != NULL ? sql_session_encoding(p->session) : NULL;
@@ -50,7 +52,8 @@ static bool refuse_character(struct sql_protocol *p, size_t message_start, const
     return false;
 }
 
-/* Converts the last message, which begins at 'start' and holds nothing but texts. */
+/* Converts the last message to the client's encoding. It begins at 'start' and must hold only
+ * text. */
 static void convert_message(struct sql_protocol *p, size_t start)
 {
     if (encoding_of(p) == NULL) {
@@ -66,7 +69,7 @@ static void convert_message(struct sql_protocol *p, size_t start)
     buf_deinit(&body);
 }
 
-/* Converts the last message, which is a DataRow that begins at 'start'. */
+/* Converts the last message, a DataRow that begins at 'start', to the client's encoding. */
 static bool convert_row(struct sql_protocol *p, const struct sql_shape *shape, size_t start)
 {
     struct buf *out = &p->stream.out;
@@ -167,7 +170,7 @@ struct sending {
     const struct sql_shape *shape;
     const struct sql_vector *columns;
     size_t count;
-    size_t whole_size; /* of the output, without the row that is being written */
+    size_t whole_size; /* size of the output up to the last complete row */
     bool sent;
 };
 
@@ -229,7 +232,8 @@ void sql_protocol_count_error(struct sql_protocol_counters *counters, const char
     }
 }
 
-/* A report leaves at once: the client may be waiting after a Flush that an error makes us skip. */
+/* Sends an error or notice, and flushes at once. The client may be waiting after a Flush message
+ * that the error makes us skip. */
 static void report(void *self, const struct sql_report *r)
 {
     struct sql_protocol *p = self;
@@ -250,7 +254,9 @@ static void report(void *self, const struct sql_report *r)
         (void)sql_protocol_flush(p);
         return;
     }
-    /* The ending is the cause. But the client must learn that a change may have taken effect. */
+    /* If the connection was terminated, report that reason instead of the statement's error. An
+     * unknown outcome is not replaced, because the client must learn that a change may have taken
+     * effect. */
     const struct sql_ending *ending = p->ending;
     if (ending != NULL && !sqlstate_is(r->state, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN)) {
         sql_protocol_refuse(p, ending);
@@ -301,7 +307,8 @@ static enum sql_copy_input copy_read(void *self, struct bytes *data)
                                                  "unexpected message during COPY", NULL};
     struct sql_protocol *p = self;
     struct pg_message message;
-    do { /* drivers send these behind Execute, before they know that it is a COPY */
+    /* Skip Flush and Sync, which drivers send after Execute before they know that it is a COPY. */
+    do {
         if (sql_protocol_read(p, &message) != ERR_OK) {
             *data = bytes_str("the input has ended");
             return SQL_COPY_FAILED;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Accepts SQL connections and tasks within the limits, gives each a thread, and routes cancel
+ * requests. */
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): gettid() */
 #include "node/sql/sql_server.h"
 
@@ -18,7 +20,8 @@
 enum {
     SWEEP_MS = 50,
     SPARE_SHARE = 8,
-    STARTING_WAIT_MS = 1000, /* for a client that comes together with the node */
+    /* How long a connection waits for a starting node, for clients that start together with it. */
+    STARTING_WAIT_MS = 1000,
 };
 
 const struct sql_ending sql_shutting_down = {
@@ -119,8 +122,9 @@ bool sql_server_cancel(struct sql_server *s, uint32_t process_id, uint32_t secre
     return found;
 }
 
-/* A load balancer may send the request to any node. The client waits for this connection to close
- * before its next statement, so the connection stays open until the request has arrived. */
+/* Handles a cancel request, and forwards it if needed, since a load balancer may send it to any
+ * node. The client waits for this connection to close before its next statement, so it stays open
+ * until the request is delivered. */
 static void cancel(void *owner, uint32_t process_id, uint32_t secret)
 {
     struct connection *c = owner;
@@ -229,7 +233,7 @@ static void on_wake(void *owner)
     pthread_mutex_unlock(&s->mutex);
     for (struct connection *c = first, *next; c != NULL; c = next) {
         next = c->next;
-        if (c->demoted) { /* a thread cannot get its priority back */
+        if (c->demoted) { /* do not reuse a demoted thread, because it cannot regain its priority */
             sql_thread_join(c->thread);
         } else {
             sql_threads_keep(&s->threads, c->thread);
@@ -313,10 +317,11 @@ static void open_protocol(struct connection *c)
 /* Why the server takes no further connection, or NULL. */
 static const struct sql_ending *judge_newcomer(struct sql_server *s, const struct sql_task *task)
 {
-    /* Some connections beyond the limit are read far enough to cancel, or to be told why not. */
+    /* Accept a few connections beyond the limit, so that they can deliver a cancel request or get a
+     * proper error. */
     size_t spare = (s->options.connections_max / SPARE_SHARE) + 1;
     if (task != NULL && task->options.actor.user != 0) {
-        spare /= 2; /* the rest is for an admin who logs in */
+        spare /= 2; /* leave the other half for an admin's login */
     }
     if ((task == NULL || !task->is_of_admin) &&
         s->connection_count >= s->options.connections_max + spare) {

@@ -32,33 +32,37 @@ struct sql_server_options {
     struct uv_loop_s *loop;
     const struct log *log;
     struct io *io;
-    struct tls_context *tls;             /* borrowed; NULL: no TLS */
-    const char *external_dir;            /* borrowed; NULL: EXPORT and IMPORT may use no files */
-    const struct object_stores *buckets; /* borrowed; NULL: they may use no buckets */
-    struct write_account *account;       /* borrowed; may be NULL */
+    struct tls_context *tls;  /* borrowed; NULL: no TLS */
+    const char *external_dir; /* borrowed; NULL: EXPORT and IMPORT may use no files */
+    /* borrowed; NULL: EXPORT and IMPORT may use no S3 buckets. */
+    const struct object_stores *buckets;
+    struct write_account *account; /* borrowed; may be NULL */
     size_t connections_max;
-    /* Connections are numbered from here on. A random value keeps the nodes' numbers apart. */
+    /* The first process id for connections. A random value keeps the ids of different nodes
+     * apart. */
     uint32_t process_id_base;
-    size_t memory_size_max;  /* of all statements */
-    const char *data_dir;    /* spill files are in its subdirectory "spill" */
-    uint64_t spill_size_max; /* of all statements; 0: they do not spill */
+    size_t memory_size_max; /* memory limit of all statements together, in bytes */
+    const char *data_dir;   /* spill files are in its subdirectory "spill" */
+    /* Limit on the spill files of all statements, in bytes; 0: no spilling. */
+    uint64_t spill_size_max;
     bool is_always_parallel; /* for tests: small queries use several threads too */
     /* Calls done() later with an encoded tidemark.v1.ClusterStatusResponse. */
     void (*cluster_status)(void *owner, bool voters_only,
                            void (*done)(void *context, struct bytes status), void *context);
     void *owner;
-    struct login_throttle *throttle; /* borrowed, as is the gate */
+    struct login_throttle *throttle; /* 'throttle' and 'gate' are borrowed */
     struct access_gate *gate;
 };
 
 struct sql_server_stats {
-    uint64_t connections, memory;                       /* now */
-    uint64_t accepted, refused, statements, errors;     /* since the start */
-    uint64_t locks_held, locks_awaited;                 /* now, in the cluster; 0 unless it leads */
-    uint64_t lock_requests, deadlocks, leases_lost;     /* since the start */
-    uint64_t spill_size;                                /* now */
-    uint64_t spill_written, spill_files, spill_refused; /* since the start */
-    uint64_t helper_threads;                            /* since the start */
+    uint64_t connections, memory;                   /* current values */
+    uint64_t accepted, refused, statements, errors; /* totals since the node started */
+    /* Current values for the whole cluster; 0 unless this node leads. */
+    uint64_t locks_held, locks_awaited;
+    uint64_t lock_requests, deadlocks, leases_lost;     /* totals since the node started */
+    uint64_t spill_size;                                /* bytes currently in spill files */
+    uint64_t spill_written, spill_files, spill_refused; /* totals since the node started */
+    uint64_t helper_threads;                            /* total since the node started */
 };
 
 struct sql_server *sql_server_open(const struct sql_server_options *options);
@@ -74,9 +78,11 @@ void sql_server_run(struct sql_server *s, struct sql_task *task);
 
 /* Whether the actor has logged in as an admin. False in a cluster without users. */
 bool sql_server_is_admin(struct sql_server *s, struct actor actor);
-/* For queries that need no session. Both results must be given up before the close. */
+/* Returns the per-user resource counters, for queries that run without a session. Whatever is taken
+ * from them or from sql_server_show() must be released before the server closes. */
 struct sql_usages *sql_server_usages(struct sql_server *s);
-/* Shows one in pg_stat_activity under a new process id. A cancel marks the activity. */
+/* Lists a query without a session in pg_stat_activity, under a new process id. Cancelling it only
+ * sets a flag in the activity. */
 struct sql_activity *sql_server_show(struct sql_server *s, struct sql_activity_record *record);
 
 /* Cancels the statement of the connection with that key. False: this node has no such connection. */
@@ -90,8 +96,8 @@ struct sql_server_stats sql_server_stats(const struct sql_server *s);
  * SQL_LIMIT_DRAIN_MS to finish. */
 void sql_server_drain(struct sql_server *s);
 bool sql_server_has_threads(const struct sql_server *s);
-/* If the server was started, it must have no threads. NULL is fine. The memory goes on a later
- * turn of the loop. */
+/* Closes the server. If it was started, it must have no threads left. Accepts NULL. The memory is
+ * freed in a later loop iteration. */
 void sql_server_close(struct sql_server *s);
 
 #endif

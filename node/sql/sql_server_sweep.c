@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The periodic look at all SQL connections. It lowers the priority of long statements, and ends the
- * connections that hold something which the node needs. */
+/* The periodic check of all SQL connections. It lowers the priority of long statements, and ends
+ * the connections that hold something which the node needs. */
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): POLLRDHUP */
 #include <poll.h>
 #include <sys/resource.h>
@@ -11,7 +11,7 @@
 
 enum {
     LONG_STATEMENT_MS = 200,
-    LONG_STATEMENT_NICENESS = 10, /* a tenth of the processor time of another thread */
+    LONG_STATEMENT_NICENESS = 10, /* gives about a tenth of a normal thread's CPU time */
 };
 
 static const struct sql_ending blocks_snapshot = {
@@ -60,8 +60,10 @@ static void watch_long_statement(struct connection *c)
     }
 }
 
-/* A view keeps the rows that were in memory when it was pinned, even after a checkpoint has written
- * them. That memory is counted again with the next entry, so each index has one eviction. */
+/* Ends the connection with the oldest read view if views take too much memory. A view keeps the
+ * rows that were in memory when it was pinned, even after a checkpoint has written them. That
+ * memory is recounted only with the next entry, so there is at most one eviction per applied
+ * index. */
 static void evict_oldest_view(struct sql_server *s, struct member *m)
 {
     if (!member_views_are_large(m) || member_applied_index(m) == s->eviction_index) {
@@ -83,7 +85,8 @@ static void evict_oldest_view(struct sql_server *s, struct member *m)
     }
 }
 
-/* The node acknowledges nothing until a snapshot that it has received is installed. */
+/* Whether open views have delayed a snapshot install for too long. The node acknowledges nothing
+ * until the snapshot is installed. */
 static bool is_install_overdue(struct sql_server *s, uint64_t now)
 {
     if (s->gateway.member == NULL || member_may_view(s->gateway.member)) {
@@ -96,7 +99,8 @@ static bool is_install_overdue(struct sql_server *s, uint64_t now)
     return now >= s->install_wait_ms + SQL_LIMIT_INSTALL_MS;
 }
 
-/* The client must not go on in the belief that it is alone. */
+/* Ends the connections whose locks were lost with their lease, so that no client continues as if it
+ * still held them. */
 void sql_server_end_lock_holders(void *owner)
 {
     struct sql_server *s = owner;
@@ -110,7 +114,8 @@ void sql_server_end_lock_holders(void *owner)
     }
 }
 
-/* A statement stops spilling at the reserve. But it may hold its files while writes fill the disk. */
+/* Ends the connections that hold spill files when the disk is nearly full. Spilling stops at the
+ * reserve, but the existing files stay while writes fill the disk. */
 static void keep_space_for_log(struct sql_server *s, const struct member *m)
 {
     s->spill.reserve = member_disk_space_reserve(m);
@@ -135,12 +140,14 @@ static bool watch_member(struct sql_server *s, struct member *m)
     }
     evict_oldest_view(s, m);
     keep_space_for_log(s, m);
-    sql_server_end_lock_holders(s); /* one that got its grant just before the loss */
+    /* Catches a connection that got its lock just before the lease was lost. */
+    sql_server_end_lock_holders(s);
     return true;
 }
 
-/* The next refresh of a dashboard should find its blocks, because page faults delay writes. The
- * column cache has the better use for scarce memory. */
+/* Returns how long freed query memory is kept for reuse. A dashboard's next refresh should find it,
+ * because page faults delay writes. Scarce memory is released sooner, in favour of the column
+ * cache. */
 static uint64_t spare_age_ms(void)
 {
     enum { AMPLE_MS = 30 * 1000, SCARCE_MS = 2000 };
@@ -156,7 +163,8 @@ void sql_server_sweep(void *owner)
     uint64_t now = sql_server_now_ms(s);
     sql_writes_note(&s->writes, s->gateway.published_index, now);
     bool overdue = is_install_overdue(s, now);
-    /* Clients without a login must not keep the users out. */
+    /* When all slots are taken, logins get less time, so that unauthenticated clients cannot lock
+     * out the users. */
     bool crowded =
         s->connection_count >= s->options.connections_max && sql_gateway_has_users(&s->gateway);
     struct connection *c;

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the server does with a socket that has no protocol (sql_protocol.h). */
+/* Helpers for a bare SQL socket that has no struct sql_protocol: sending a refusal, and reading its
+ * addresses. */
 #include <netdb.h>
 #include <stdlib.h>
 
 #include "node/sql/sql_protocol.h"
 #include "rpc/pg_message.h"
 
-/* Without waiting: the socket's buffer has room, unless the client has stopped reading. */
+/* Sends a FATAL error without blocking. The socket buffer has space unless the client has stopped
+ * reading. */
 void sql_socket_refuse(int fd, const struct sql_ending *why)
 {
     struct buf out = {0};

@@ -5,7 +5,7 @@
 #include "base/utf8.h"
 #include "node/sql/sql_protocol_state.h"
 
-enum { ENCRYPTION_REQUESTS_MAX = 2 }; /* GSSAPI, then TLS */
+enum { ENCRYPTION_REQUESTS_MAX = 2 }; /* a client may ask for GSSAPI and then for TLS */
 
 static const char extension_prefix[] = "_pq_.";
 
@@ -26,7 +26,8 @@ static bool is_extension(const char *name)
     return strncmp(name, extension_prefix, sizeof extension_prefix - 1) == 0;
 }
 
-/* Says that the server has version 3.0 and none of the extensions, if the client wants more. */
+/* Sends NegotiateProtocolVersion if the client wants more than version 3.0 or any protocol
+ * extension. */
 static void negotiate(struct buf *out, uint32_t version, struct cursor parameters)
 {
     struct buf names = {0};
@@ -63,7 +64,7 @@ open_session(struct sql_protocol *p, const struct sql_startup_parameter *paramet
     return session;
 }
 
-/* False: the connection must end. */
+/* Sends the refusal, if there is one. Returns false if so, and the connection must end. */
 static bool accept_unless(struct sql_protocol *p, const struct sql_ending *refusal)
 {
     if (refusal != NULL) {
@@ -83,7 +84,7 @@ static bool admit(struct sql_protocol *p)
 
 static struct sql_session *start(struct sql_protocol *p, uint32_t version, struct cursor message)
 {
-    /* The login reads further messages into the buffer that holds this one. */
+    /* Copy the startup message, because the login reads further messages into its buffer. */
     struct buf copy = {0};
     buf_put(&copy, message.data, message.size);
     struct cursor body = cursor_of(buf_bytes(&copy));
@@ -143,7 +144,8 @@ static bool answer_encryption(struct sql_protocol *p, uint32_t request)
     return !agreed || start_tls(p);
 }
 
-/* sslnegotiation=direct. ALPN is required, so that no client of another protocol is led here. */
+/* Handles sslnegotiation=direct. ALPN is required, so that a TLS client of another protocol cannot
+ * be redirected here. */
 static bool start_direct_tls(struct sql_protocol *p)
 {
     if (p->options.tls == NULL || !pg_stream_begins_with_tls(&p->stream)) {
@@ -184,7 +186,8 @@ struct sql_session *sql_startup_run(struct sql_protocol *p)
             sql_protocol_refuse(p, &old_version);
             return NULL;
         }
-        /* Bytes behind the request would escape the encryption that the client expects. */
+        /* Refuse plaintext that follows the encryption request, because it would bypass the
+         * encryption that the client expects. */
         if (pg_stream_has_input(&p->stream)) {
             break;
         }

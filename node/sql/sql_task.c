@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Queues SQL work that has no connection, within per-user limits, and manages its session and
+ * cancellation. */
 #include "node/sql/sql_task.h"
 
 #include "base/check.h"
@@ -27,7 +29,8 @@ static void leave_queue(struct sql_task *t)
     t->is_waiting = false;
 }
 
-/* A cluster without users has only one, so 'total' is the answer. */
+/* Counts the tasks of one user in the list. In a cluster without users, all tasks count as one
+ * user's. */
 static size_t count_of_user(const struct sql_task_list *list, size_t total, uint64_t user)
 {
     size_t count = 0;
@@ -63,7 +66,8 @@ static struct sql_task *find_next(const struct sql_task_queue *q)
     return NULL;
 }
 
-/* A task that the server refuses is finished at once, which leads here again. */
+/* Starts the waiting tasks that fit the limits. 'is_starting' prevents recursion, because a task
+ * that the server refuses finishes at once and calls this again. */
 static void start_waiting(struct sql_task_queue *q)
 {
     if (q->is_starting) {
@@ -166,8 +170,9 @@ static void set_session(struct sql_task *t, struct sql_session *session)
     sql_session_close(old);
 }
 
-/* A cluster without users accepts any name. So does the session, before it refuses a user that has
- * been dropped since the login. */
+/* Returns the user name for the session, or "root" as a placeholder. A cluster without users
+ * accepts any name. For a user dropped since the login, the session accepts the name too, and then
+ * refuses the user. */
 static const char *name_user(const struct access *a, struct actor actor)
 {
     const struct access_user *user = a != NULL ? access_user_by_id(a, actor.user) : NULL;
@@ -186,7 +191,8 @@ struct sql_session *sql_task_open_session(struct sql_task *t, const struct sql_c
     memcpy(all + 1, parameters, count * sizeof *parameters);
     set_session(t, sql_session_open(b, client, all, count + 1));
     access_unref(access);
-    return t->ending == NULL ? t->session : NULL; /* a later end finds the session */
+    /* A later sql_task_end() sees the session and interrupts it. */
+    return t->ending == NULL ? t->session : NULL;
 }
 
 void sql_task_close_session(struct sql_task *t)

@@ -19,7 +19,7 @@ struct sql_server;
 struct sql_task;
 
 /* Runs up to SQL_LIMIT_HTTP_THREADS tasks of each user at once, oldest first. Only the tasks of
- * admins go beyond SQL_LIMIT_HTTP_SHARES times as many. A queue of zeros is ready. */
+ * admins go beyond SQL_LIMIT_HTTP_SHARES times as many. A zeroed queue is ready for use. */
 struct sql_task_queue {
     struct sql_server *server;
     TAILQ_HEAD(sql_task_list, sql_task) waiting, running;
@@ -39,12 +39,12 @@ struct sql_task {
     struct sql_task_options options;
     struct sql_backend backend;
     struct sql_protocol_counters *counters;
-    _Atomic(const struct sql_ending *) ending; /* NULL: nobody has ended it */
-    /* It stores the rows of a writer, which is bound by no cap and waits however long the queue is.
-     * Set it after the init. */
+    _Atomic(const struct sql_ending *) ending; /* why the task was terminated; NULL: it was not */
+    /* The task stores ingested rows. It is exempt from the user's limits, and is queued however
+     * long the queue is. Set this after sql_task_init(). */
     bool is_ingest;
 
-    /* The task's own. */
+    /* The following fields are private. */
     TAILQ_ENTRY(sql_task) entry;
     struct sql_task_queue *queue;
     bool is_waiting;
@@ -56,17 +56,17 @@ struct sql_task {
     struct sql_session *session;
 };
 
-/* --- the loop --- */
+/* --- on the event loop --- */
 
 void sql_task_init(struct sql_task *t, const struct sql_task_options *options);
-/* Whether sql_task_enqueue() would end a further task of the actor with 53300. */
+/* Whether sql_task_enqueue() would refuse another task of this user with SQLSTATE 53300. */
 bool sql_task_queue_is_full(const struct sql_task_queue *q, struct sql_server *server,
                             struct actor actor);
-/* Both may call done() before they return. */
+/* sql_task_enqueue() and sql_task_abandon() may call done() before they return. */
 void sql_task_enqueue(struct sql_task *t, struct sql_task_queue *q, struct sql_server *server);
 void sql_task_abandon(struct sql_task *t);
 
-/* For the server. Copies 'backend', and returns who has logged in. */
+/* Called by the server before the task runs. Copies 'backend', and returns the task's user. */
 struct actor sql_task_attach(struct sql_task *t, const struct sql_backend *backend,
                              struct sql_protocol_counters *counters);
 /* Ends a task that has no thread, and finishes it. The message is copied. */
@@ -79,15 +79,17 @@ void sql_task_finish(struct sql_task *t);
 
 enum { SQL_TASK_PARAMETERS_MAX = 8 };
 
-/* Opens a session of the task's user. NULL: the client has got a report, or the task was ended. */
+/* Opens a session as the task's user. Returns NULL if an error was reported to 'client', or the
+ * task was terminated. */
 struct sql_session *sql_task_open_session(struct sql_task *t, const struct sql_client *client,
                                           const struct sql_startup_parameter *parameters,
                                           size_t count);
-void sql_task_close_session(struct sql_task *t); /* also if the opening has failed */
+/* Call it even if opening the session has failed. */
+void sql_task_close_session(struct sql_task *t);
 /* For the backend: why the statement must stop, or NULL. */
 const char *sql_task_interruption(struct sql_task *t);
 
-/* --- any thread, until the finish --- */
+/* --- any thread, until sql_task_finish() --- */
 
 void sql_task_cancel(struct sql_task *t);
 /* Stops the task with this error. The first reason counts. */

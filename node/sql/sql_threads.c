@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Starts the threads of SQL connections, and keeps a few idle ones for reuse. */
 #include "node/sql/sql_threads.h"
 
 #include "base/check.h"
@@ -10,8 +11,8 @@ struct sql_thread {
     pthread_t thread;
     void (*work)(void *argument);
     pthread_cond_t changed;
-    pthread_mutex_t mutex; /* guards the rest */
-    void *argument;        /* of work that has not begun; may be NULL */
+    pthread_mutex_t mutex; /* guards the following fields */
+    void *argument;        /* the argument of work that has not begun yet; may be NULL */
     bool is_ending;
 };
 
@@ -26,7 +27,7 @@ bool sql_thread_create(pthread_t *thread, void *(*run)(void *argument), void *ar
     return rv == 0;
 }
 
-/* NULL: the thread ends. */
+/* Waits for the next work argument. Returns NULL if the thread must exit. */
 static void *await_work(struct sql_thread *t)
 {
     pthread_mutex_lock(&t->mutex);

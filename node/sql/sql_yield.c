@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decides when the thread of a long statement yields the CPU in favour of writes. */
 #include "node/sql/sql_yield.h"
 
 #include <sched.h>
@@ -12,7 +13,8 @@ void sql_writes_note(struct sql_writes *w, uint64_t applied_index, uint64_t now_
         w->index_ms = now_ms;
     }
     bool are_expected = now_ms - w->index_ms < SQL_YIELD_WRITES_MS;
-    if (w->are_expected != are_expected) { /* all statements read it, so it is seldom stored */
+    /* Store only on a change, because all statement threads read this flag. */
+    if (w->are_expected != are_expected) {
         w->are_expected = are_expected;
     }
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Splits InfluxQL text into words, symbols, quoted tokens and durations. */
 #include "proto/influx/influx_lexer.h"
 
 #include "base/text/ascii.h"
@@ -20,7 +21,8 @@ static struct bytes take(struct bytes *text, size_t size)
     return taken;
 }
 
-/* Of the blank or comment at the front. A block comment without an end is none. */
+/* Returns the size of the space or comment at the front of 'text', or 0. An unterminated block
+ * comment does not count. */
 static size_t blank_size(struct bytes text)
 {
     if (text.size > 0 && ascii_is_space(text.data[0])) {
@@ -75,7 +77,8 @@ bool influx_take_symbol(struct bytes *text, const char *symbol)
     return true;
 }
 
-/* What a backslash and 'c' stand for. 0: both stay, as in the escapes of a pattern. */
+/* Returns the character that a backslash followed by 'c' stands for. 0: keep both, as for the
+ * escapes of a regular expression. */
 static uint8_t unescape(uint8_t quote, uint8_t c)
 {
     if (quote == '/') {
@@ -125,7 +128,7 @@ bool influx_take_text(struct bytes *text, uint8_t quote, char *dst, size_t dst_s
     return good;
 }
 
-/* 0: no unit comes next. */
+/* Takes a duration unit and returns its nanoseconds, or 0 if no unit comes next. */
 static int64_t take_unit(struct bytes *text)
 {
     static const struct {

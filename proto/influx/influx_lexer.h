@@ -10,17 +10,20 @@
 #include "base/bytes.h"
 
 void influx_skip_blanks(struct bytes *text);
-/* Letters, digits and underscores. The result may be empty. */
+/* Takes a run of letters, digits and underscores, which may be empty. */
 struct bytes influx_take_plain(struct bytes *text);
-bool influx_take_word(struct bytes *text, const char *word); /* in any letter case */
+bool influx_take_word(struct bytes *text, const char *word); /* matches 'word' ignoring case */
 bool influx_take_symbol(struct bytes *text, const char *symbol);
-/* The text begins with a single quote, a double quote or a slash. Appends what is between that
- * character and its partner. False: the partner is missing, or a zero byte comes first. */
+/* Takes a token in single quotes, double quotes or slashes, with which the text must begin, and
+ * appends its content to 'out'. Returns false if the closing delimiter is missing or a zero byte
+ * comes first. */
 bool influx_take_quoted(struct bytes *text, struct buf *out);
-/* A string if 'quote' is the single quote. Otherwise a name, which is not empty and may lack its
- * double quotes. False also if 'dst' has no room for the text and a zero. */
+/* Takes a string literal if 'quote' is the single quote. Otherwise takes a non-empty name, with or
+ * without double quotes. Also returns false if the result and its terminator do not fit in
+ * 'dst'. */
 bool influx_take_text(struct bytes *text, uint8_t quote, char *dst, size_t dst_size);
-/* Integers with the units ns u ms s m h d w, as in 1h30m. False also if the sum is too large. */
+/* Takes a duration: integers with the units ns u ms s m h d w, as in 1h30m. Also returns false on
+ * overflow. */
 bool influx_take_duration(struct bytes *text, int64_t *ns);
 
 #endif

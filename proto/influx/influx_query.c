@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses the InfluxQL statements that manage databases and retention policies. */
 #include "proto/influx/influx_query.h"
 
 #include <inttypes.h>

@@ -31,8 +31,9 @@ enum influx_statement {
 
 struct influx_query {
     enum influx_statement statement;
-    char database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1]; /* empty: not named */
-    char policy[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];   /* likewise */
+    char database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1]; /* empty if the statement names no database */
+    /* Empty if the statement names no retention policy. */
+    char policy[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
     bool has_duration;
     uint64_t duration_ms; /* rounded up; 0: infinite */
     bool is_default;
@@ -40,7 +41,8 @@ struct influx_query {
 
 /* Skips blanks and semicolons. False: no statement follows. */
 bool influx_query_has_more(struct bytes *text);
-/* Whether the next statement begins as one of these. influxql/ reads the others. */
+/* Whether the next statement is one of enum influx_statement, judged by its first words. influxql/
+ * parses all others. */
 bool influx_query_is_next(struct bytes text);
 /* Takes one statement off the front of 'text'. ERR_INVALID: malformed, or another statement. */
 MUST_CHECK enum err_code influx_query_read(struct bytes *text, struct influx_query *out,

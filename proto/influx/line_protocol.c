@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses InfluxDB's line protocol in place. A fast path compares the expected field names and
+ * converts digits eight bytes at a time. */
 #include "proto/influx/line_protocol.h"
 
 #include "base/check.h"
@@ -30,7 +32,7 @@ static const uint8_t *find(const uint8_t *from, const uint8_t *end, uint8_t byte
     return found == NULL ? end : found;
 }
 
-/* The line goes on to the next newline behind 'at'. */
+/* Sets the end of the line to the next newline from r->at on. */
 static void set_limit(struct line_reader *r)
 {
     r->newline = find(r->at, r->end, '\n');
@@ -44,7 +46,7 @@ static void skip_blanks(struct line_reader *r)
     }
 }
 
-/* The quote that closes a text, NULL: none does. */
+/* Returns the quote that closes a string, or NULL if there is none. */
 static const uint8_t *find_quote(const uint8_t *p, const uint8_t *end)
 {
     for (; p < end && *p != '"'; p++) {
@@ -55,9 +57,9 @@ static const uint8_t *find_quote(const uint8_t *p, const uint8_t *end)
     return p < end ? p : NULL;
 }
 
-/* To the newline that ends the line, over texts in quotes: their content must not
- * be taken for lines. A quote that nothing closes is none (and false is returned); no other
- * can follow it, so that the rest of the text is searched in vain only once. */
+/* Moves r->newline to the real end of the line, past newlines inside quoted strings. An unclosed
+ * quote is ignored, and makes the result false. No other quote can follow it, so the rest of the
+ * text is searched in vain only once. */
 static bool skip_rest(struct line_reader *r)
 {
     const uint8_t *p = find(r->at, r->newline, '"');
@@ -95,7 +97,7 @@ const uint8_t *line_end(struct line_reader *r)
 static void leave_line(struct line_reader *r)
 {
     if (r->newline == NULL) {
-        return; /* before the first */
+        return; /* no line has been read yet */
     }
     r->number += line_swallowed(r) + 1;
     r->at = r->newline < r->end ? r->newline + 1 : r->end;
@@ -119,7 +121,7 @@ void line_reader_go_to(struct line_reader *r, const uint8_t *at, uint64_t number
     r->number = number;
 }
 
-/* The end of what stands before the first blank that is not escaped. */
+/* Returns the first unescaped space, or the end of the line. */
 static const uint8_t *find_blank(const struct line_reader *r)
 {
     const uint8_t *p = find(r->at, r->limit, ' ');
@@ -137,7 +139,7 @@ bool line_next(struct line_reader *r)
         r->first = r->newline;
         skip_blanks(r);
         if (r->at < r->limit && *r->at == '#') {
-            r->at = r->newline; /* quotes mean nothing here */
+            r->at = r->newline; /* quotes have no meaning in a comment line */
         }
     } while (r->at >= r->limit && r->newline < r->end);
     if (r->at >= r->limit) {
@@ -172,10 +174,10 @@ static struct bytes written_time(const struct line_reader *r)
 size_t line_whole(struct bytes text, size_t lines_max, bool more)
 {
     struct line_reader r;
-    struct bytes series = {0}; /* of the last row */
+    struct bytes series = {0}; /* the series of the last row */
     struct bytes time = {0};
     size_t size = 0;
-    size_t begin = 0; /* of it */
+    size_t begin = 0; /* offset at which the last row begins */
     line_reader_init(&r, text);
     for (size_t i = 0; line_next(&r) && skip_rest(&r) && r.newline < r.end; i++) {
         struct bytes now = written_time(&r);
@@ -190,7 +192,8 @@ size_t line_whole(struct bytes text, size_t lines_max, bool more)
         time = now;
         size = (size_t)(r.newline + 1 - text.data);
     }
-    return more && time.size > 0 ? begin : size; /* without a time it has that of its request */
+    /* A row without a time is not held back, since it gets its request's time. */
+    return more && time.size > 0 ? begin : size;
 }
 
 /* --- fields --- */
@@ -201,7 +204,8 @@ static enum line_step bad(struct line_reader *r, const char *why)
     return LINE_BAD;
 }
 
-/* Such a name ends where it ended before: what is escaped in it, is so here. */
+/* Whether the next field has the name r->expected. Equal bytes have equal escapes, so the name ends
+ * where it did in the earlier line. */
 static bool is_expected(const struct line_reader *r)
 {
     size_t size = r->expected.size;
@@ -300,14 +304,15 @@ static const char *read_value(struct line_reader *r, struct line_field *f)
     return read_bool(r, f) ? NULL : "a field's value is neither number, boolean nor text in quotes";
 }
 
-/* Whether all eight bytes of the word are from 0x30 to 0x39. */
+/* Whether all eight bytes of the word are ASCII digits. */
 static bool are_digits(uint64_t word)
 {
     const uint64_t each = UINT64_C(0x0101010101010101);
     return (word & 0xf0 * each) == 0x30 * each && ((word + 6 * each) & 0xf0 * each) == 0x30 * each;
 }
 
-/* Joins neighbours into numbers of two, four and eight digits. The first digit is the low byte. */
+/* Converts eight ASCII digits to their value, by combining neighbours into numbers of two, four and
+ * eight digits. The first digit is the low byte. */
 static uint64_t value_of_digits(uint64_t word)
 {
     word &= UINT64_C(0x0f0f0f0f0f0f0f0f);
@@ -328,7 +333,7 @@ static enum line_step read_time(struct line_reader *r)
     uint64_t sum = 0;
     uint64_t max = (uint64_t)INT64_MAX + (negative ? 1 : 0);
     for (int i = 0; i < 2 && r->limit - p >= 8 && are_digits(bytes_get_u64(p)); i++, p += 8) {
-        sum = sum * 100000000 + value_of_digits(bytes_get_u64(p)); /* 16 digits always fit */
+        sum = sum * 100000000 + value_of_digits(bytes_get_u64(p)); /* 16 digits cannot overflow */
     }
     for (; p < r->limit && ascii_is_digit(*p); p++) {
         uint64_t digit = (uint64_t)(*p - '0');
@@ -371,16 +376,16 @@ enum line_step line_step(struct line_reader *r, struct line_field *field)
     return LINE_FIELD;
 }
 
-/* --- the usual fields ---
+/* --- the fast path for expected fields ---
  *
- * These functions read eight bytes at a time, up to eight behind the limit of the line. */
+ * These functions read eight bytes at a time, up to eight past the end of the line. */
 
 enum { USUAL_MISSING_MAX = 2, EXACT_DIGITS_MAX = 15 };
 
 static const uint64_t powers_of_ten[] = {1,      10,      100,      1000,     10000,
                                          100000, 1000000, 10000000, 100000000};
 
-/* Whether "name=" stands at p. */
+/* Whether the text at p begins with 'name' followed by '='. */
 static inline bool is_named(const uint8_t *p, const uint8_t *limit, struct bytes name)
 {
     size_t size = name.size;
@@ -413,7 +418,8 @@ static inline size_t take_eight(const uint8_t *p, uint64_t *number)
     return count;
 }
 
-/* The size of a number with few digits and no exponent, or 0. It may be the start of another. */
+/* Parses a number with few digits and no exponent, and returns its size or 0. The caller must check
+ * that it is not just the start of a longer number. */
 static inline size_t read_short_number(const uint8_t *start, enum line_type type, uint64_t *word)
 {
     bool negative = *start == '-';
@@ -434,7 +440,8 @@ static inline size_t read_short_number(const uint8_t *start, enum line_type type
     if (count == 0 || count + decimals > EXACT_DIGITS_MAX) {
         return 0;
     }
-    /* Both are exact, so the quotient is the nearest double, as in number_text.h. */
+    /* Both operands are exact doubles, so the quotient is correctly rounded, as in
+     * number_text.h. */
     double v = (double)(int64_t)number / (double)(int64_t)powers_of_ten[decimals];
     if (negative) {
         v = -v;
@@ -448,7 +455,7 @@ static inline bool ends_value(const uint8_t *p, const uint8_t *limit)
     return *p == ',' || *p == ' ' || p == limit;
 }
 
-/* The end of a whole value of that type, or NULL. */
+/* Parses a complete field value of that type. Returns its end, or NULL on failure. */
 static inline const uint8_t *read_usual_value(const uint8_t *p, const uint8_t *limit,
                                               enum line_type type, uint64_t *word)
 {
@@ -490,9 +497,9 @@ size_t line_take_usual(struct line_reader *r, const struct line_usual *usual, si
     return 0;
 }
 
-/* --- a series --- */
+/* --- the measurement and tags --- */
 
-/* Up to the first of two bytes that is not escaped, or the end. */
+/* Returns the offset of the first unescaped 'a' or 'b', or the size of the text. */
 static size_t find_stop(struct bytes text, uint8_t a, uint8_t b)
 {
     size_t i = 0;
@@ -542,7 +549,7 @@ enum err_code line_take_tag(struct bytes *left, struct bytes *name, struct bytes
 static bool is_escaped(enum line_part part, uint8_t c)
 {
     switch (part) {
-    case LINE_MEASUREMENT: /* some clients escape '=' there, too */
+    case LINE_MEASUREMENT: /* some clients escape '=' in a measurement too */
     case LINE_FIELD_NAME:
         return c == ',' || c == ' ' || c == '=' || c == '"';
     case LINE_TAG:

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements Snappy's block format in both directions, and decompresses zstd bodies within a size
+ * limit. */
 #include "proto/ingest/body_encoding.h"
 
 #include <zstd.h>
@@ -10,9 +12,11 @@ enum { LITERAL, COPY_1, COPY_2, COPY_4 };
 enum {
     COPY_SIZE_MIN = 4,
     COPY_SIZE_MAX = 64,
-    RATIO_MAX = 22, /* a copy of three bytes gives 64 */
+    RATIO_MAX = 22, /* Snappy's highest compression ratio: a 3-byte copy element yields 64 bytes */
     SHORT_LITERAL_SIZE_MAX = 60,
-    STEP = 16, /* short pieces are copied in whole steps, so the output has room to spare */
+    /* Short pieces are copied in chunks of this size, so the output buffer needs that much
+     * slack. */
+    STEP = 16,
     HASH_BITS = 12,
     ZSTD_PIECE_SIZE = 128 * 1024,
     ZSTD_WINDOW_BITS_MAX = 25,
@@ -139,7 +143,8 @@ static void put_literal(struct buf *out, const uint8_t *data, size_t size)
 void body_encoding_put_snappy(struct buf *out, struct bytes plain)
 {
     CHECK(plain.size <= UINT32_MAX);
-    uint32_t seen[1 << HASH_BITS] = {0}; /* the last offset of four bytes with that hash */
+    /* For each hash of four bytes, the offset at which they last occurred. */
+    uint32_t seen[1 << HASH_BITS] = {0};
     const uint8_t *p = plain.data;
     size_t done = 0;
     buf_put_varint(out, plain.size);

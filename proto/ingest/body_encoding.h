@@ -16,8 +16,8 @@
 
 enum body_encoding { BODY_PLAIN, BODY_SNAPPY, BODY_ZSTD };
 
-/* Replaces the content of 'out'. ERR_INVALID: the body is malformed. ERR_RANGE: it unpacks to more
- * than 'size_max' bytes. The encoding is not BODY_PLAIN. */
+/* Decompresses 'body', replacing the content of 'out'. The encoding must not be BODY_PLAIN.
+ * ERR_INVALID: the body is malformed. ERR_RANGE: the result would exceed 'size_max' bytes. */
 MUST_CHECK enum err_code body_encoding_unpack(enum body_encoding encoding, struct bytes body,
                                               size_t size_max, struct buf *out, struct err *e);
 /* Appends a Snappy block. 'plain' has less than 4 GiB. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Heuristics that tell JSON, line protocol, Parquet, gzip and UTF-16 apart by their first bytes. */
 #include "proto/ingest/data_format.h"
 
 #include "base/limits.h"
@@ -23,7 +24,8 @@ static bool take_token(struct bytes *text, const char *token)
     return take(text, token);
 }
 
-/* JSON has no comments, but its reader says so better than that of CSV. */
+/* Skips leading comments. JSON allows none, but the JSON parser explains that better than the CSV
+ * parser would. */
 static void skip_comments(struct bytes *text)
 {
     for (;;) {
@@ -37,7 +39,8 @@ static void skip_comments(struct bytes *text)
     }
 }
 
-/* A header of CSV may start with a bracket too, as in "[time],[value]". */
+/* Whether the text begins like JSON. A bracket is not enough, because a CSV header may look like
+ * "[time],[value]". */
 static bool is_json(struct bytes text)
 {
     (void)take(&text, "\xef\xbb\xbf");
@@ -75,7 +78,8 @@ enum data_format data_format_guess(struct bytes start)
 {
     struct bytes text = bytes_of(start.data, start.size < SAMPLE_SIZE ? start.size : SAMPLE_SIZE);
     struct bytes rest = text;
-    /* A page header of Thrift follows the magic number, or the footer of a file without rows. */
+    /* In Parquet, the magic number is followed by a Thrift struct that begins with 0x15: a page
+     * header, or the footer of a file without rows. */
     if (take(&rest, "PAR1\x15")) {
         return DATA_FORMAT_PARQUET;
     }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes a WriteJsonRequest into its documents, tags and options. */
 #include "proto/ingest/json_request.h"
 
 #include "base/limits.h"
@@ -124,7 +125,8 @@ static enum err_code decode_document(struct json_request *r, struct bytes messag
         } else if (f.number == PB_JSON_DOCUMENT_UNTYPED) {
             d.is_untyped = wire_bool(&c, &f);
         } else if (f.number == PB_JSON_DOCUMENT_TAGS && d.tag_count <= LIMIT_TAGS_MAX) {
-            /* One tag too many is enough to refuse the document's records. */
+            /* Keep at most one tag beyond the limit. That is enough to refuse the document's
+             * records later. */
             bool is_valid = decode_tag(r, wire_bytes(&c, &f));
             c.bad |= !is_valid;
             d.tag_count++;

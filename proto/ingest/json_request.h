@@ -8,7 +8,8 @@
 
 enum { JSON_DOCUMENTS_MAX = 5000 };
 
-/* docs/json.md describes them. Every entrance passes them on as text. */
+/* The options of JSON ingest, which docs/json.md describes. Every interface passes them on as
+ * text. */
 enum json_option {
     JSON_OPTION_MISSING,
     JSON_OPTION_SKIP,
@@ -27,20 +28,20 @@ struct json_tag {
 
 struct json_document {
     struct bytes text;
-    size_t tag_first; /* in the request's tags */
+    size_t tag_first; /* index of the document's first tag in json_request.tags */
     size_t tag_count;
     int64_t arrival_ns;
     bool is_untyped;
 };
 
-/* It owns its arrays. */
+/* A decoded request to store JSON. It owns its arrays. */
 struct json_request {
     struct bytes database;
     struct bytes table;
     struct bytes time_field;
     struct bytes time_unit;
     struct bytes time_zone;
-    struct bytes options[JSON_OPTION_COUNT]; /* without data: it is not given */
+    struct bytes options[JSON_OPTION_COUNT]; /* an option that is not given has NULL data */
     bool is_repeated;
     bool wants_keys;
     uint32_t rejected_messages;
@@ -56,12 +57,14 @@ struct json_request {
     size_t tag_capacity;
 };
 
-/* ERR_INVALID, ERR_RANGE. The request needs json_request_deinit() after a failure too. */
+/* ERR_INVALID: the message is malformed. ERR_RANGE: it exceeds a limit. Call json_request_deinit()
+ * even after an error. */
 MUST_CHECK enum err_code json_request_decode(struct json_request *r, struct bytes message,
                                              struct err *e);
 void json_request_deinit(struct json_request *r);
 
-/* For a request that starts as zeros. ERR_RANGE: there are too many. */
+/* These build up a zero-initialized request. ERR_RANGE: there are too many tag names or
+ * documents. */
 MUST_CHECK enum err_code json_request_add_tag_name(struct json_request *r, struct bytes name,
                                                    struct err *e);
 MUST_CHECK enum err_code json_request_add_document(struct json_request *r,

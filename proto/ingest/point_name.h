@@ -13,18 +13,20 @@ enum point_part { POINT_NOTHING, POINT_TIME, POINT_TAG, POINT_FIELD };
 struct point_table {
     enum point_part (*holder_of)(const void *self, struct bytes name);
     const void *self;
-    /* The write cannot add a name to the table. In place of a free name with a suffix, a tag then
-     * fills a column, and a field fills a tag or the time. */
+    /* The write cannot add columns or tags to the table. Instead of taking a new suffixed name, a
+     * tag then fills the column of its name, and a field fills the tag or the time of its name. */
     bool is_closed;
 };
 
 /* In all functions, 'part' is POINT_TAG or POINT_FIELD. */
 
-/* Returns 'name', or a longer name in 'scratch'. */
+/* Returns the name under which the table stores a tag or field: 'name' itself, or a suffixed name
+ * in 'scratch'. */
 struct bytes point_name_resolve(const struct point_table *t, enum point_part part,
                                 struct bytes name, struct buf *scratch);
 const char *point_name_suffix(enum point_part part);
-/* A stored name without its last suffix. Empty: it has none. */
+/* Returns a stored name without its last "_tag" or "_field" suffix. The result is empty if there is
+ * no such suffix. */
 struct bytes point_name_stem(enum point_part part, struct bytes stored);
 
 #endif

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads a repeated number of a protobuf message, whether it is packed, unpacked or both. */
+/* Iterates over a repeated numeric field of a protobuf message, whether it is packed, unpacked or
+ * both. */
 #ifndef TIDEMARK_PROTO_INGEST_WIRE_LIST_H
 #define TIDEMARK_PROTO_INGEST_WIRE_LIST_H
 
 #include "proto/wire.h"
 
 struct wire_list {
-    struct cursor message; /* bad: the message is malformed */
+    struct cursor message; /* message.bad is set if the message is malformed */
     struct cursor packed;
     uint32_t number;
     enum wire_type type; /* WIRE_VARINT or WIRE_FIXED64 */
@@ -18,7 +19,7 @@ static inline struct wire_list wire_list_of(struct bytes message, uint32_t numbe
     return (struct wire_list){.message = cursor_of(message), .number = number, .type = type};
 }
 
-/* False: there are no more, or the message is malformed. */
+/* Reads the next value. Returns false at the end, or if the message is malformed. */
 static inline bool wire_list_next(struct wire_list *l, uint64_t *value)
 {
     struct wire_field f;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Checks InfluxQL statements on databases and retention policies, and translates them into log
+ * commands. */
 #include "influxql/influx_plan.h"
 
 #include "base/check.h"
@@ -34,7 +36,8 @@ enum err_code influx_plan_check(const struct access *a, struct actor actor,
     }
     switch (q->statement) {
     case INFLUX_CREATE_DATABASE:
-        /* Telegraf sends it at every start. A database with a grant exists, so nothing changes. */
+        /* Telegraf sends CREATE DATABASE at every start. If the user has a grant on the database,
+         * it already exists and the statement changes nothing, so no admin right is needed. */
         return may_see(a, actor, q->database) ? ERR_OK
                                               : access_need_admin(a, actor, "create databases", e);
     case INFLUX_DROP_DATABASE:
@@ -92,7 +95,7 @@ static enum err_code check_retention(const struct catalog *c, uint64_t retention
     return table_check_retention(retention_ms, e);
 }
 
-/* 'name' is that of the command, and is valid. */
+/* Plans the creation of a database. 'name' goes into the command as it is, and must be valid. */
 static enum err_code create_database(const struct catalog *c, const char *name,
                                      const struct influx_query *q, struct influx_plan *plan,
                                      struct err *e)
@@ -124,7 +127,8 @@ static void drop_database(const struct influx_query *q, struct influx_plan *plan
     add_command(plan, COMMAND_DROP_DATABASE, &body);
 }
 
-/* The other kinds never take the retention of their database. */
+/* Whether 't' is a replacing table of database 'd'. Other kinds of table never inherit the
+ * database's retention. */
 static bool follows_policy(const struct table *t, const struct database *d)
 {
     return table_traits(t)->replaces_duplicates && table_is_base_table(t) &&
@@ -161,7 +165,8 @@ static enum err_code adopt_database(const struct database *d, const struct influ
     struct buf body = {0};
     alter_database(plan, d, q);
     policy_put_link(&body, d->name, link_of(q));
-    add_command(plan, COMMAND_DATABASE_SETTING, &body); /* last, so that a retry does it all */
+    /* The link is proposed last, so that a retry after a partial failure repeats every step. */
+    add_command(plan, COMMAND_DATABASE_SETTING, &body);
     plan->warning =
         "an existing database now holds the policy, shares the rights of its parent and "
         "is dropped with it; its tables keep their retention";
@@ -276,7 +281,9 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
         plan->warning = "rows that were written to other policies share these tables, and expire "
                         "too; " POLICY_ADVICE;
     }
-    alter_database(plan, d, q); /* last, so that a retry finds the tables that are left */
+    /* The database is altered last, so that a retry still finds the tables that have its old
+     * retention. */
+    alter_database(plan, d, q);
     return ERR_OK;
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a statement of InfluxQL (proto/influx/influx_query.h) means here: the commands to propose, and
- * the warning to send once they are applied.
+/* Translates an InfluxQL statement on databases or retention policies (proto/influx/influx_query.h)
+ * into log commands to propose, and a warning to send once they are applied.
  *
  * A database has one retention, which InfluxDB's clients see as its default retention policy.
  *
@@ -21,13 +21,15 @@
 #include "tsdb/catalog/catalog.h"
 
 struct influx_plan {
-    const struct access *access; /* set by the caller, as is the actor; NULL: there are no users */
+    /* Users and their rights, or NULL if there are no users; the caller sets this and 'actor'. */
+    const struct access *access;
     struct actor actor;
     struct buf commands; /* encoded as in a log entry (proto/command.h), to be proposed in order */
-    const char *warning; /* static; NULL: there is none */
+    const char *warning; /* static text for the client, or NULL */
 };
 
-/* Appends the commands. A SHOW statement is only checked. No error is one that a retry could fix. */
+/* Appends the statement's commands to the plan. A SHOW statement is only checked. All errors are
+ * permanent, so a retry does not help. */
 MUST_CHECK enum err_code influx_plan_make(const struct catalog *c, const struct influx_query *q,
                                           struct influx_plan *plan, struct err *e);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs the statements of a request, and chooses its status. */
+/* Runs the statements of an InfluxQL request, and chooses the HTTP status of the response. */
 #include "influxql/influxql.h"
 
 #include <stdio.h>
@@ -14,7 +14,7 @@
 
 enum {
     CHUNK_ROWS = 10000,
-    INDENTED_SIZE_MAX = 1024 * 1024, /* a larger response stays compact */
+    INDENTED_SIZE_MAX = 1024 * 1024, /* bytes; a larger response is not pretty-printed */
     MESSAGE_SIZE = 2 * SQL_ERROR_TEXT_SIZE,
     BAD_REQUEST = 400,
     FORBIDDEN = 403,
@@ -23,21 +23,22 @@ enum {
 
 struct request {
     struct sql_language_call *call;
-    struct sql_context context; /* of the trees and of the SQL that deletes */
+    /* Owns the memory of the syntax trees and of the SQL in 'deletes'. */
+    struct sql_context context;
     struct sql_arena arena;
     struct sql_list statements;
     struct influxql_answer answer;
     bool may_have_changed;
-    bool only_lists_databases; /* which needs no leader */
+    bool only_lists_databases; /* the request has only SHOW DATABASES, which needs no leader */
 
-    /* Of the running statement: */
+    /* State of the running statement: */
     const struct influxql_statement *statement;
-    struct sql_list deletes; /* texts of SQL */
+    struct sql_list deletes; /* texts of the SQL statements that perform its deletes */
     struct write_losses losses;
     char warning[MESSAGE_SIZE];
 };
 
-/* Gives the answer the series of one measurement. */
+/* A sink that writes the series of one measurement to the response. */
 struct writer {
     struct influxql_answer *answer;
     struct influxql_heading heading;
@@ -126,7 +127,8 @@ static void describe_losses(struct sql_execution *x, void *request)
     (void)snprintf(r->warning, sizeof r->warning, "%s", sql_keep_buf(x->arena, &text));
 }
 
-/* Each table is a transaction of its own, as each shard is in InfluxDB. */
+/* Runs the planned SQL deletes. Each table gets its own transaction, as each shard does in
+ * InfluxDB. */
 static bool run_deletes(struct request *r, struct sql_error *error)
 {
     bool ok = true;
@@ -142,7 +144,7 @@ static bool run_deletes(struct request *r, struct sql_error *error)
         }
     }
     if (ok && write_losses_any(&r->losses)) {
-        struct sql_error ignored; /* the rows are deleted in any case */
+        struct sql_error ignored; /* the delete has succeeded even if building its warning fails */
         (void)snprintf(r->warning, sizeof r->warning,
                        "old buckets of a materialized view are affected");
         (void)!sql_language_run(
@@ -156,7 +158,9 @@ static bool run_management(struct request *r, struct sql_error *error)
 {
     struct sql_language_call *call = r->call;
     const struct influx_query *q = r->statement->management;
-    bool stale = call->session != NULL || r->only_lists_databases; /* a session has caught up */
+    /* With a session, the node has already caught up for this statement, so the local catalog is
+     * enough. */
+    bool stale = call->session != NULL || r->only_lists_databases;
     struct influxql_outcome outcome = {.warning = NULL};
     struct err e;
     enum err_code code = influx_plan_changes(q)
@@ -177,7 +181,8 @@ static bool run_management(struct request *r, struct sql_error *error)
     return false;
 }
 
-/* A session counts each statement and applies its limits, also if the backend then does the work. */
+/* Runs one statement. If there is a session, even a management statement passes through it, so that
+ * it is counted and the session's limits apply. */
 static bool run_statement(struct request *r, struct sql_error *error)
 {
     const struct influxql_answer before = r->answer;
@@ -206,7 +211,8 @@ static bool is_set(const struct sql_language_call *call, const char *name)
     return value != NULL && strcmp(value, "true") == 0;
 }
 
-/* An unknown unit counts as nanoseconds. */
+/* Returns the nanoseconds per unit of the 'epoch' parameter, or 0 for times as text. An unknown
+ * unit means nanoseconds. */
 static int64_t epoch_of(const char *name)
 {
     static const struct {
@@ -222,7 +228,8 @@ static int64_t epoch_of(const char *name)
     return 1;
 }
 
-/* A client that asks for MessagePack gets JSON, and still expects floats to stay floats. */
+/* Chooses the response format. A client that asks for MessagePack gets JSON, with 1.0 instead of 1
+ * so that it still decodes floats as floats. */
 static struct influxql_answer answer_of(struct sql_language_call *call)
 {
     struct influxql_answer a = {.out = &call->body,
@@ -319,8 +326,8 @@ static bool admit(struct request *r)
     return true;
 }
 
-/* Whether an error is the status of the response, so that a client can log in or try another node.
- * The others are the result of their statement. */
+/* Whether an error fails the whole request with an HTTP status, so that the client can log in or
+ * try another node. Other errors are reported in the result of their statement. */
 static bool fails_request(const struct request *r, const char *state)
 {
     int status = r->call->status_of(state);
@@ -364,7 +371,7 @@ static void respond(struct sql_language_call *call)
 {
     const struct sql_settings defaults = {.database = NULL};
     struct request r = {.call = call, .answer = {.out = &call->body}};
-    if (call->session != NULL) { /* otherwise the response is one JSON object */
+    if (call->session != NULL) { /* without a session, the response is always one JSON object */
         r.answer = answer_of(call);
     }
     sql_context_init(&r.context,

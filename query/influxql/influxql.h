@@ -4,14 +4,16 @@
  *   text ──► statements ──► plan ──► SQL queries ──► series ──► answer
  *
  * No statement runs unless all were parsed. Each then runs by itself, up to the first that fails.
- * The statements that manage databases and policies (proto/influx/influx_query.h) need only the call's
- * backend. A call with no others may lack a session, and then each error fails the whole request. */
+ * The statements that manage databases and policies (proto/influx/influx_query.h) need only the
+ * call's backend. A request with only such statements may run without a session, and then each
+ * error fails the whole request. */
 #ifndef TIDEMARK_SQL_INFLUXQL_INFLUXQL_H
 #define TIDEMARK_SQL_INFLUXQL_INFLUXQL_H
 
 #include "sql/session/sql_language.h"
 
-/* The argument of a call. Only the last may delete rows. */
+/* How the request was sent, passed as sql_language_call.argument. DELETE, DROP SERIES and DROP
+ * MEASUREMENT require INFLUXQL_WITH_POST. */
 enum influxql_sender {
     INFLUXQL_FROM_BROWSER,
     INFLUXQL_FROM_BROWSER_WITH_POST,
@@ -35,14 +37,16 @@ bool influxql_wants_csv(const char *accept);
 struct influx_query;
 
 struct influxql_outcome {
-    bool has_proposed;   /* something may have changed, also after a failure */
-    const char *warning; /* static; NULL: there is none */
+    /* A command was proposed, so the state may have changed even if the statement failed. */
+    bool has_proposed;
+    const char *warning; /* static text for the client, or NULL */
 };
 
 /* ERR_PERMISSION, ERR_INVALID: the call's user or sender may not run the statement. */
 MUST_CHECK enum err_code influxql_admit_management(const struct sql_language_call *call,
                                                    const struct influx_query *q, struct err *e);
-/* Runs a statement that changes something (influx_plan.h), on a current catalog. */
+/* Runs a statement that changes a database or retention policy (influx_plan.h), against an
+ * up-to-date catalog. */
 MUST_CHECK enum err_code influxql_manage(const struct sql_backend *b, const struct influx_query *q,
                                          struct influxql_outcome *out, struct err *e);
 
@@ -51,7 +55,8 @@ MUST_CHECK enum err_code influxql_manage(const struct sql_backend *b, const stru
 struct influxql_answer;
 struct influxql_run;
 
-/* SHOW DATABASES and SHOW RETENTION POLICIES. With 'stale', they ask no other node. */
+/* Runs SHOW DATABASES or SHOW RETENTION POLICIES. With 'stale', it reads the local catalog without
+ * contacting another node. */
 MUST_CHECK enum err_code influxql_list(const struct sql_backend *b, const struct influx_query *q,
                                        bool stale, struct influxql_answer *answer, struct err *e);
 void influxql_show(struct influxql_run *run, struct influxql_answer *answer);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats InfluxQL results as JSON, chunked JSON or CSV. */
 #include "influxql/influxql_answer.h"
 
 #include <math.h>
@@ -18,7 +19,8 @@ static void put(struct buf *out, const char *text)
 
 /* --- values --- */
 
-/* JSON has no infinity. */
+/* Whether the value is printed as null. That includes infinity and NaN, which JSON cannot
+ * represent. */
 static bool is_absent(struct influxql_value v)
 {
     return v.type == INFLUXQL_NULL || (v.type == INFLUXQL_FLOAT && !isfinite(v.real));
@@ -29,7 +31,7 @@ static bool is_printed_as_integer(struct influxql_value v)
     return v.type == INFLUXQL_FLOAT && fabs(v.real) < 1e15 && v.real == trunc(v.real);
 }
 
-/* A number or a boolean. */
+/* Appends a number or a boolean as text. */
 static void put_plain(struct buf *out, struct influxql_value v)
 {
     if (v.type == INFLUXQL_BOOLEAN) {
@@ -55,7 +57,7 @@ static void put_time_text(struct buf *out, int64_t time, const struct time_zone 
     int32_t offset = zone != NULL ? time_zone_offset(zone, second) : 0;
     put(out, "\"");
     put(out, utc_text_print(second + offset, 0, text));
-    out->size--; /* the Z */
+    out->size--; /* remove the trailing Z */
     if (fraction > 0) {
         put(out, ".");
         digits_put_fixed(buf_extend(out, 9), (uint64_t)fraction, 9);
@@ -142,7 +144,8 @@ static void put_csv_row(struct influxql_answer *a, int64_t time,
                         const struct influxql_value *values)
 {
     const struct influxql_heading *h = &a->heading;
-    if (!a->has_series) { /* the series of a result have the same columns */
+    /* One header is enough, because all series of a result have the same columns. */
+    if (!a->has_series) {
         put_csv_header(a);
         a->has_series = true;
     }
@@ -201,7 +204,8 @@ static void end_series(struct influxql_answer *a)
     a->row_count = 0;
 }
 
-/* A chunk has one series. It says whether that series goes on, and that its result does. */
+/* Ends the current chunk and starts the next. A chunk holds one series. Its result is marked
+ * "partial", and so is the series if it continues. */
 static void break_chunk(struct influxql_answer *a)
 {
     put(a->out, a->row_count > 0 ? "],\"partial\":true}" : "");
@@ -252,7 +256,9 @@ static bool is_one_object(const struct influxql_answer *a)
 
 void influxql_answer_begin(struct influxql_answer *a)
 {
-    buf_reserve(a->out, 1); /* a buffer that begins under a guard would end with it */
+    /* Allocate the buffer now. A buffer first allocated under sql_guard_run() is freed if the
+     * statement is aborted. */
+    buf_reserve(a->out, 1);
     put(a->out, is_one_object(a) ? "{\"results\":[" : "");
 }
 

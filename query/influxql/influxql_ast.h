@@ -9,21 +9,24 @@
 #include "sql/core/sql_strings.h"
 
 enum {
-    INFLUXQL_LIMIT_STATEMENTS = LIMIT_DATABASES_MAX, /* of a request: one for each database */
-    INFLUXQL_LIMIT_DEPTH = 100,                      /* of parentheses, calls and subqueries */
-    INFLUXQL_LIMIT_HEIGHT = 2000, /* of an expression, in which each operator of a row counts */
+    /* Per request; allows one statement for each database. */
+    INFLUXQL_LIMIT_STATEMENTS = LIMIT_DATABASES_MAX,
+    INFLUXQL_LIMIT_DEPTH = 100, /* nesting of parentheses, calls and subqueries */
+    /* Height of an expression tree; each operator of a chain such as a + b + c adds a level. */
+    INFLUXQL_LIMIT_HEIGHT = 2000,
 };
 
-/* If measurements give a name several types, the first one after NULL wins. */
+/* If a name has different types in different measurements, the type listed first here wins, not
+ * counting INFLUXQL_NULL. */
 enum influxql_type {
-    INFLUXQL_NULL, /* of a name: it is unknown, or has no cast */
+    INFLUXQL_NULL, /* as the type of a name: the name is unknown, or has no cast */
     INFLUXQL_FLOAT,
     INFLUXQL_INTEGER,
     INFLUXQL_UNSIGNED,
     INFLUXQL_STRING,
     INFLUXQL_BOOLEAN,
-    INFLUXQL_TAG,   /* only of a name, whose values are strings */
-    INFLUXQL_FIELD, /* only of a cast */
+    INFLUXQL_TAG,   /* only as the type of a name; the values of a tag are strings */
+    INFLUXQL_FIELD, /* only in the cast ::field */
 };
 
 struct influxql_value {
@@ -39,7 +42,7 @@ struct influxql_value {
 enum influxql_expr_kind {
     INFLUXQL_LITERAL,
     INFLUXQL_DURATION, /* 'value' has the nanoseconds */
-    INFLUXQL_PATTERN,  /* 'name' has its text */
+    INFLUXQL_PATTERN,  /* a regular expression, whose text is in 'name' */
     INFLUXQL_WILDCARD,
     INFLUXQL_NAME,
     INFLUXQL_CALL, /* 'name' is in lower case */
@@ -79,8 +82,8 @@ struct influxql_expr {
     struct sql_list args; /* struct influxql_expr; an operation has two */
     uint32_t height;
 
-    /* Only in a plan: */
-    uint32_t slot; /* of a name or an aggregate, in the row from which it is evaluated */
+    /* Set only by the planner: */
+    uint32_t slot; /* for a name or an aggregate: the index of its value in the input row */
     const struct influxql_function *function;
     struct sql_regex *regex;
 };
@@ -114,14 +117,14 @@ static inline bool influxql_is_constant(const struct influxql_expr *e)
 }
 
 const char *influxql_operator_symbol(enum influxql_operator op);
-const char *influxql_type_name(enum influxql_type type); /* as in a cast */
+const char *influxql_type_name(enum influxql_type type); /* the name as written in a cast */
 
 struct influxql_field {
     struct influxql_expr *expr;
     const char *alias; /* may be NULL */
 };
 
-/* One of the last three is set. */
+/* An item of FROM. One of 'name', 'pattern' and 'subquery' is set. */
 struct influxql_source {
     const char *database; /* may be NULL, as may the policy */
     const char *policy;
@@ -140,7 +143,7 @@ enum influxql_fill {
 
 enum influxql_statement_kind {
     INFLUXQL_SELECT,
-    INFLUXQL_MANAGEMENT, /* of databases and retention policies */
+    INFLUXQL_MANAGEMENT, /* a statement on databases or retention policies */
     INFLUXQL_SHOW_SUBSCRIPTIONS,
     INFLUXQL_SHOW_MEASUREMENTS,
     INFLUXQL_SHOW_SERIES,
@@ -159,7 +162,7 @@ static inline bool influxql_deletes(enum influxql_statement_kind kind)
 }
 
 struct influxql_page {
-    uint64_t limit; /* 0: none */
+    uint64_t limit; /* 0: no limit */
     uint64_t offset;
 };
 
@@ -167,12 +170,12 @@ struct influxql_statement {
     enum influxql_statement_kind kind;
     struct bytes text;               /* points into the parsed text */
     const char *database;            /* after ON; may be NULL */
-    struct sql_list sources;         /* struct influxql_source; none: all measurements */
+    struct sql_list sources;         /* struct influxql_source; empty means all measurements */
     struct influxql_expr *condition; /* may be NULL */
     struct influxql_page rows;
     struct influxql_page series;
 
-    struct influx_query *management; /* NULL for the other kinds */
+    struct influx_query *management; /* NULL unless 'kind' is INFLUXQL_MANAGEMENT */
 
     /* SELECT: */
     struct sql_list fields;     /* struct influxql_field */
@@ -188,7 +191,7 @@ struct influxql_statement {
     /* SHOW: */
     struct sql_list keys; /* struct influxql_expr: the names or the pattern of WITH KEY */
     bool excludes_keys;
-    bool counts; /* CARDINALITY */
+    bool counts; /* SHOW ... CARDINALITY */
     bool is_exact;
 };
 

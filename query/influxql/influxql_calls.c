@@ -8,13 +8,13 @@
 struct leaf {
     struct influxql_expr *expr;
     struct influxql_range range;
-    uint64_t limit; /* of the points of a series that are needed; 0: all */
+    uint64_t limit; /* points needed per series; 0: all */
     bool is_for_sql;
     bool is_done;
     struct influxql_stream *stream;
 };
 
-/* Takes the rows of influxql_table_aggregate(). */
+/* A sink for the rows of influxql_table_aggregate(), for the leaves that share one query. */
 struct batch {
     const struct influxql_select *select;
     struct sql_list leaves;
@@ -23,7 +23,8 @@ struct batch {
     bool has_nulls;
 };
 
-/* The first change in the range needs the bucket before it. */
+/* Returns the time range that a transformation must read. It starts one bucket early, because the
+ * first difference needs the preceding bucket. */
 static struct influxql_range input_range(const struct influxql_plan *plan,
                                          const struct influxql_expr *call,
                                          struct influxql_range range)
@@ -120,7 +121,7 @@ static void run_batch(struct batch *b, const struct influxql_read *read)
     }
 }
 
-/* Computes the first of the leaves, and the others with its range. */
+/* Computes leaves[0] and all other SQL leaves with the same time range in one query. */
 static void aggregate_in_sql(const struct influxql_select *s, struct leaf *leaves, size_t count)
 {
     struct sql_arena *a = s->run->arena;
@@ -138,7 +139,8 @@ static void aggregate_in_sql(const struct influxql_select *s, struct leaf *leave
     }
     run_batch(&b, &read);
     if (read.limit > 0 && b.row_count == read.limit && b.has_nulls) {
-        /* Buckets without a field have taken the place of some with it. */
+        /* Buckets in which a field is null used up part of the limit, so points may be missing. Run
+         * the query again without a limit. */
         read.limit = 0;
         run_batch(&b, &read);
     }
@@ -177,9 +179,10 @@ static void reduce_rows(const struct influxql_select *s, const struct leaf *leaf
     }
 }
 
-/* --- after the leaves --- */
+/* --- fill and transformations --- */
 
-/* A subquery leaves out the buckets that would be null. */
+/* Whether fill() adds the empty buckets to the result of call 'e'. A subquery omits the buckets
+ * that would be null. */
 static bool is_filled(const struct influxql_select *s, const struct influxql_expr *e)
 {
     enum influxql_fill fill = s->plan->statement->fill;

@@ -13,11 +13,12 @@ struct planner {
     struct sql_list schema;
     bool has_own_interval;
 
-    /* What the check has seen: */
+    /* Collected while the select list is checked: */
     uint32_t call_count;
     bool has_names;
-    bool has_aggregates;   /* other than selectors */
-    const char *lone_call; /* one that allows no other call */
+    bool has_aggregates; /* selectors do not count as aggregates here */
+    /* The name of a called function that cannot be combined with other calls. */
+    const char *lone_call;
 
     struct sql_list aliases; /* for each column; an item may be NULL */
 };
@@ -119,7 +120,7 @@ static void check_series_call(struct planner *p, const struct influxql_expr *e)
     }
 }
 
-/* Returns whether it has a name or a wildcard. */
+/* Checks an expression of the select list. Returns whether it contains a name or a wildcard. */
 static bool check_expr(struct planner *p, const struct influxql_expr *e)
 {
     if (e->kind == INFLUXQL_NAME || is_wild(e)) {
@@ -195,7 +196,8 @@ static void type_operation(struct planner *p, struct influxql_expr *e)
     }
 }
 
-/* Copies an expression. 'match' takes the place of the wildcard that is its innermost input. */
+/* Copies an expression and assigns its types. The column 'match' replaces the wildcard that is its
+ * innermost input. */
 static struct influxql_expr *type_expr(struct planner *p, const struct influxql_expr *written,
                                        const struct influxql_column *match)
 {
@@ -265,7 +267,8 @@ static bool groups_by_wildcard(const struct influxql_statement *s)
     return false;
 }
 
-/* 'call' has the wildcard as its input; NULL: the wildcard stands alone. */
+/* Whether the wildcard may expand to 'column'. 'call' is the call whose argument is the wildcard,
+ * or NULL for a bare wildcard. */
 static bool fits(struct planner *p, const struct influxql_expr *wild,
                  const struct influxql_expr *call, const struct influxql_column *column)
 {
@@ -305,7 +308,8 @@ static void add_field(struct planner *p, const struct influxql_field *field)
     }
 }
 
-/* A name that an alias or an earlier column has gets a number. */
+/* Names the output columns. A name already used by an alias or an earlier column gets a numeric
+ * suffix. */
 static void name_columns(struct planner *p)
 {
     struct sql_arena *a = p->run->arena;
@@ -343,7 +347,8 @@ static bool is_same(const struct influxql_expr *a, const struct influxql_expr *b
     return same;
 }
 
-/* Gives slots to the calls, or else to the names. */
+/* Assigns a slot (an index in the input row) to each call or each name in 'e', depending on 'kind'.
+ * Equal expressions share a slot. */
 static void give_slots(struct planner *p, struct influxql_expr *e, enum influxql_expr_kind kind)
 {
     if (e->kind != INFLUXQL_NAME &&
@@ -398,7 +403,7 @@ void influxql_plan_columns(struct influxql_run *run, struct influxql_plan *plan,
     for (uint32_t i = 0; i < plan->columns.count; i++) {
         give_slots(&p, plan->columns.items[i], INFLUXQL_NAME);
     }
-    p.call_count = plan->calls.count; /* a wildcard may have become several */
+    p.call_count = plan->calls.count; /* a call on a wildcard may have expanded to several calls */
     if (p.call_count > 1) {
         check_combination(&p);
     }

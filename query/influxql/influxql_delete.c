@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* DELETE, DROP SERIES and DROP MEASUREMENT as statements of SQL. */
+/* Translates DELETE, DROP SERIES and DROP MEASUREMENT into SQL statements. */
 #include "influxql/influxql.h"
 #include "influxql/influxql_filter.h"
 #include "sql/access/sql_rights.h"
@@ -32,7 +32,7 @@ static void print_delete(struct influxql_run *run, const struct influxql_measure
     }
 }
 
-/* A statement that does not name a view or an ordinary table leaves it alone. */
+/* A view or an ordinary table is affected only if the statement names it explicitly. */
 void influxql_plan_deletes(struct influxql_run *run, struct sql_arena *a, struct sql_list *out)
 {
     bool drops = run->statement->kind == INFLUXQL_DROP_MEASUREMENT;

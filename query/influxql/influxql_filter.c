@@ -16,7 +16,7 @@ struct splitter {
     struct influxql_filter filter;
 };
 
-/* The first column of that name; with the cast FIELD, the first that is no tag. */
+/* Returns the first column called 'name'. The cast ::field skips tags. */
 static const struct influxql_column *find_in(struct sql_list schema, const char *name,
                                              enum influxql_type cast)
 {
@@ -52,7 +52,8 @@ struct influxql_expr *influxql_copy_node(struct sql_arena *a, const struct influ
     return copy;
 }
 
-/* Forecasts, and the indicators of technical analysis. */
+/* Whether 'name' is an InfluxDB function that Tidemark does not implement: forecasts and technical
+ * analysis indicators. */
 static bool is_lacking(const char *name)
 {
     static const char *const names[] = {"holt_winters",
@@ -111,7 +112,7 @@ static int64_t narrow_time(struct sql_context *c, sql_wide ns)
     return (int64_t)ns;
 }
 
-/* A date, a date with a local time, or the form of RFC 3339. */
+/* Parses a date, a date with a local time, or an RFC 3339 timestamp into nanoseconds since 1970. */
 static int64_t read_time_text(struct sql_context *c, struct bytes text,
                               const struct time_zone *zone)
 {
@@ -236,7 +237,7 @@ static void resolve_call(struct splitter *s, struct influxql_expr *e,
     }
 }
 
-/* Copies an expression. A part without names becomes its value. */
+/* Copies an expression, resolves its names and folds its constant subexpressions. */
 static struct influxql_expr *resolve(struct splitter *s, const struct influxql_expr *written)
 {
     struct sql_context *c = s->run->context;
@@ -263,8 +264,9 @@ static struct influxql_expr *resolve(struct splitter *s, const struct influxql_e
     return e;
 }
 
-/* The tags of a SQL table may be integers, and its other columns may serve as tags. So that such a
- * comparison does not just match nothing, both its sides become text. */
+/* Rewrites a comparison on a tag that is not stored as text. A SQL table may have integer tags, and
+ * its other columns may serve as tags. Both sides become text, because otherwise the comparison
+ * would silently match nothing. */
 static const struct influxql_expr *with_sql_tags(struct splitter *s,
                                                  const struct influxql_expr *written)
 {
@@ -292,7 +294,8 @@ static const struct influxql_expr *with_sql_tags(struct splitter *s,
     return e;
 }
 
-/* NULL: it only narrows the range. A comparison gets its literal on the right. */
+/* Moves the time comparisons of a condition into the filter's range. Returns the remaining
+ * condition, or NULL if nothing remains. Literals are moved to the right side of comparisons. */
 static struct influxql_expr *split(struct splitter *s, const struct influxql_expr *written)
 {
     if (written->kind != INFLUXQL_OPERATION || !influxql_gives_boolean(written->op)) {
@@ -340,8 +343,9 @@ struct influxql_filter influxql_filter_make(struct influxql_run *run,
     return s.filter;
 }
 
-/* The columns that a condition of the running statement can name. SHOW does not see a field that a
- * tag hides, or any field if it names no measurement: another measurement may have such a tag. */
+/* Returns the columns that the running statement's condition can refer to. For SHOW, a tag hides a
+ * field of the same name. Unless SHOW names exactly one measurement, all fields are hidden, because
+ * another measurement may have a tag of that name. */
 static struct sql_list visible_columns(struct influxql_run *run,
                                        const struct influxql_measurement *m)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Prints a filter as SQL, in the forms that a scan can take over. Every name and value is quoted.
+/* Prints a filter as SQL, in the forms that can be pushed down to a scan. Every name and value is
+ * quoted.
  *
  * InfluxQL has no NOT. A comparison that is null in SQL therefore acts as false, and one that is
  * replaced by TRUE only lets more rows pass. */
@@ -16,7 +17,7 @@
 struct printer {
     struct sql_arena *arena;
     const struct influxql_measurement *measurement;
-    const struct influxql_value *nulls; /* a row of the filter's names */
+    const struct influxql_value *nulls; /* a row with a null for each name in the filter */
     bool of_series;
     bool is_exact;
     struct buf *out;
@@ -49,8 +50,9 @@ static void print_literal(struct influxql_value v, struct buf *out)
     }
 }
 
-/* Grafana writes a variable as ^a$ or ^(a|b)$. Appends those texts as a list, so that the tag index
- * finds them. False: the pattern has another form, or matches the empty text. */
+/* Turns a pattern of the form ^a$ or ^(a|b)$, which Grafana writes for variables, into a SQL list
+ * of strings that the tag index can look up. Returns false if the pattern has another form or
+ * matches the empty string. */
 static bool print_choices(const char *pattern, struct buf *out)
 {
     bool is_list = strncmp(pattern, "^(", 2) == 0;
@@ -106,7 +108,7 @@ static void print_match(struct printer *p, const struct influxql_expr *e,
     buf_printf(p->out, ")");
 }
 
-/* Whether such a comparison can be true. */
+/* Whether 'op' can ever be true for operands of these types. */
 static bool is_comparable(enum influxql_operator op, enum influxql_type left,
                           enum influxql_type right)
 {
@@ -124,7 +126,7 @@ static const struct influxql_column *column_of(struct printer *p, const struct i
     return influxql_find_column(p->measurement, name->name, name->type == INFLUXQL_TAG);
 }
 
-/* Whether the name stands for the column's own values. */
+/* Whether 'name' reads the column's values without a type conversion. */
 static bool is_uncast(const struct influxql_expr *name, const struct influxql_column *column)
 {
     return column != NULL && (name->type == INFLUXQL_TAG || name->type == column->type);
@@ -146,7 +148,7 @@ static bool print_two_names(struct printer *p, const struct influxql_expr *e)
     return true;
 }
 
-/* False, with nothing appended: SQL has no form with the same result. */
+/* Appends a comparison as SQL. Returns false and appends nothing if SQL has no equivalent. */
 static bool print_comparison(struct printer *p, const struct influxql_expr *e)
 {
     const struct influxql_expr *name = influxql_arg(e, 0);
@@ -193,7 +195,7 @@ static void print_condition(struct printer *p, const struct influxql_expr *e,
     }
 }
 
-/* The first time of the column that is not before 'ns'. */
+/* Appends a comparison of the time column with 'ns', rounded up to the column's unit. */
 static void print_bound(const struct influxql_measurement *m, const char *op, int64_t ns,
                         struct buf *out)
 {

@@ -14,7 +14,7 @@ struct planned {
     struct influx_plan plan;
 };
 
-/* One reference, the caller's. May be NULL. */
+/* Returns the users and their rights, or NULL. The caller must release the reference. */
 static struct access *access_of(const struct sql_backend *b)
 {
     return b->access != NULL ? b->access(b->self, NULL) : NULL;
@@ -39,7 +39,7 @@ enum err_code influxql_admit_management(const struct sql_language_call *call,
     return code;
 }
 
-/* 'out' needs deinit_planned() in any case. */
+/* The caller must call deinit_planned() on 'out', even after an error. */
 static enum err_code make_plan(const struct sql_backend *b, const struct influx_query *q,
                                bool stale, struct planned *out, struct err *e)
 {
@@ -100,7 +100,8 @@ enum err_code influxql_manage(const struct sql_backend *b, const struct influx_q
 
 /* --- lists --- */
 
-/* Clients expect all five columns of a policy. A database has only the first. */
+/* Starts the series of SHOW RETENTION POLICIES, with all five columns that clients expect, or of
+ * SHOW DATABASES, with only "name". */
 static void begin_list(struct influxql_answer *answer, const char *name, bool of_policies)
 {
     static const char *const columns[] = {"name", "duration", "shardGroupDuration", "replicaN",

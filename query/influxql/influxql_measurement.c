@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the tables and views that an InfluxQL source refers to, and classifies their columns as
+ * time, tags and fields. */
 #include "influxql/influxql_measurement.h"
 
 #include <stdlib.h>
@@ -129,7 +131,8 @@ static enum influxql_type field_type(enum sql_type type)
     return type == SQL_BOOL ? INFLUXQL_BOOLEAN : INFLUXQL_STRING;
 }
 
-/* Undoes the suffix with which line protocol avoids a name that is taken. */
+/* Returns a column's name as the client wrote it, without the suffix that line protocol ingest adds
+ * when names clash. */
 static const char *written_name(struct sql_arena *a, const struct table *t, struct table_field f)
 {
     struct bytes stem = point_name_stem(f.is_tag ? POINT_TAG : POINT_FIELD, bytes_str(f.name));
@@ -151,7 +154,8 @@ static struct influxql_column *new_column(struct sql_arena *a, struct sql_column
     return column;
 }
 
-/* In the declared order, but a table that is stored by time has its time first. */
+/* Adds the table's columns in declared order, except that a time-series table has its time column
+ * first. */
 static void add_table_columns(struct sql_arena *a, struct influxql_measurement *m)
 {
     const struct table *t = m->table;
@@ -171,7 +175,8 @@ static void add_table_columns(struct sql_arena *a, struct influxql_measurement *
     }
 }
 
-/* Only its query knows the types, and binding it needs the right to read it. */
+/* Adds the columns of a view. Their types come from binding its query, so a user without the SELECT
+ * right sees no columns. */
 static void add_view_columns(struct sql_arena *a, struct influxql_measurement *m)
 {
     const struct table *t = m->table;
@@ -190,7 +195,8 @@ static void add_view_columns(struct sql_arena *a, struct influxql_measurement *m
     }
 }
 
-/* As for line protocol. SIZE_MAX: there is none. */
+/* Returns the index of the time column, chosen as for line protocol writes, or SIZE_MAX if there is
+ * none. */
 static size_t find_time(const struct influxql_measurement *m)
 {
     size_t found = SIZE_MAX;
@@ -236,8 +242,8 @@ static struct influxql_measurement *describe(struct sql_arena *a, const struct t
 
 /* --- sources --- */
 
-/* The database that a statement means if it names 'database', which may be NULL. Returns NULL after
- * an error. */
+/* Looks up 'database', or the request's default database if it is NULL. Returns NULL after an
+ * error. */
 static const struct database *find_database(struct influxql_run *run, const char *database)
 {
     struct sql_context *c = run->context;
@@ -273,9 +279,12 @@ static void add_measurements(struct influxql_run *run, const struct influxql_sou
     }
 }
 
-/* Returns NULL if the source names no policy of 'd', or after an error. Writes to an unknown policy
- * share the default's tables, so reading those would show rows that were not written to it. But as
- * in InfluxDB, SHOW ignores an unknown policy, and that of the request. */
+/* Returns the database that stores a retention policy of 'd'. Returns NULL if no policy of 'd' is
+ * named, or after an error.
+ *
+ * An unknown policy is an error: writes to it go to the default policy's tables, so reading those
+ * would also show other rows. As in InfluxDB, SHOW ignores an unknown policy and the request's
+ * default policy. */
 static const struct database *find_policy(struct influxql_run *run, const struct database *d,
                                           const char *policy)
 {

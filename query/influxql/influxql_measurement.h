@@ -9,52 +9,55 @@
 
 struct table;
 
-/* One running statement. All its work is under a guard, and fails through the context. */
+/* One running statement. All its work runs under a guard (sql_guard.h), and errors are reported
+ * through the context. */
 struct influxql_run {
     struct sql_context *context;
     struct sql_arena *arena;
     struct tsdb_view *view;
-    const char *database; /* of the request; may be NULL, as may the policy */
+    const char *database; /* the request's default database; it and 'policy' may be NULL */
     const char *policy;
     const struct influxql_statement *statement;
-    struct sql_list explanation; /* of an EXPLAIN: the lines so far */
+    struct sql_list explanation; /* the output lines of EXPLAIN so far */
 };
 
 struct influxql_column {
     const char *name;
     enum influxql_type type;
-    bool can_group; /* it is a tag, or may be used as one */
+    bool can_group; /* the column is a tag, or may be used as a tag */
     bool not_null;
-    const char *sql; /* its quoted name in the table */
+    const char *sql; /* the quoted SQL name of the column */
     enum sql_type sql_type;
 };
 
 struct influxql_measurement {
     const struct table *table;
     const char *name;
-    const char *sql;                    /* its qualified name */
-    struct sql_list columns;            /* struct influxql_column, without the time, by name */
+    const char *sql;         /* the qualified SQL name of the table */
+    struct sql_list columns; /* struct influxql_column, sorted by name, without the time column */
     const struct influxql_column *time; /* NULL: all rows have the time 0 */
-    int64_t unit_ns;                    /* of a time that is a date or an integer; else 0 */
+    int64_t unit_ns; /* nanoseconds per unit of a date or integer time column; otherwise 0 */
 };
 
-/* Adds the measurements of a source other than a subquery, and keeps the list sorted by name and
- * without duplicates. A source without a name and a pattern has all. A pattern skips those that
- * the user has none of 'rights' on, and a name fails for them. Without a retention policy, a
- * SELECT means the default one, and the other statements mean all. */
+/* Adds the measurements of a source other than a subquery to 'out', which stays sorted by name and
+ * free of duplicates. A source with neither name nor pattern matches all measurements. If the user
+ * has none of 'rights' on a measurement, a pattern skips it and an explicit name fails. If no
+ * retention policy is given, SELECT uses the default policy and other statements use all
+ * policies. */
 void influxql_find_measurements(struct influxql_run *run, const struct influxql_source *source,
                                 unsigned rights, struct sql_list *out);
-/* The same for all sources of the running statement, which is no SELECT. */
+/* Calls influxql_find_measurements() for all sources of the running statement, which must not be a
+ * SELECT. */
 struct sql_list influxql_statement_measurements(struct influxql_run *run, unsigned rights);
-/* NULL: there is none. */
+/* Returns NULL if there is no such column. */
 const struct influxql_column *influxql_find_column(const struct influxql_measurement *m,
                                                    const char *name, bool as_tag);
 
-/* Sorts columns by name and type. Of the fields of one name, and of the tags, only the first stays. */
+/* Sorts columns by name and type. Keeps only the first field and the first tag of each name. */
 void influxql_sort_columns(struct sql_list *columns);
 /* Sorts texts, and drops repeated ones. */
 void influxql_sort_names(struct sql_list *names);
-/* NULL after an error. */
+/* Compiles a regular expression. Returns NULL after an error. */
 struct sql_regex *influxql_compile(struct sql_context *c, const char *pattern);
 bool influxql_matches(struct sql_regex *regex, const char *name); /* false for NULL */
 

@@ -15,7 +15,7 @@
 
 enum { SHOWN_SIZE_MAX = 40 };
 
-/* A symbol comes before those that it begins with. */
+/* A symbol must be listed before its own prefixes, such as <= before <. */
 static const struct {
     const char *symbol;
     int precedence;
@@ -145,7 +145,7 @@ static bool is_reserved(struct bytes word)
     return false;
 }
 
-/* NULL: no name comes next. */
+/* Consumes an identifier. Returns NULL if none comes next. */
 static const char *take_name(struct influxql_parser *p)
 {
     if (influxql_parser_is_at(p, '"')) {
@@ -247,9 +247,9 @@ static struct influxql_expr *parse_number(struct influxql_parser *p, bool is_neg
     return new_number(p, digits, is_negative);
 }
 
-/* --- bound values. Each becomes one node, so none can add syntax. --- */
+/* --- bound parameters: each becomes one tree node, so it cannot inject syntax --- */
 
-/* NULL: it is no string that a statement can hold. */
+/* Decodes a JSON string. Returns NULL if the value is not a string or its text is invalid. */
 static const char *read_string(struct influxql_parser *p, struct bytes json)
 {
     struct buf text = {0};
@@ -273,7 +273,7 @@ static struct influxql_expr *read_scalar(struct influxql_parser *p, struct bytes
     return text != NULL ? new_string(p, text) : NULL;
 }
 
-/* An object names the kind of its value, as in {"duration": "1h"}. */
+/* Reads a parameter given as a JSON object whose key names the type, as in {"duration": "1h"}. */
 static struct influxql_expr *read_typed(struct influxql_parser *p, struct bytes json)
 {
     struct json_members m = {.text = json};
@@ -461,7 +461,7 @@ struct influxql_expr *influxql_parse_operand(struct influxql_parser *p)
     return e;
 }
 
-/* Takes an operator of at least that precedence. */
+/* Consumes the next operator if its precedence is at least 'precedence'. */
 static bool take_operator(struct influxql_parser *p, int precedence, enum influxql_operator *out)
 {
     struct bytes rest = p->rest;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the parsers of statements and of expressions share. After an error no text is left, so every
- * loop ends, and the functions return harmless values. */
+/* State and helpers shared by the statement parser and the expression parser. An error discards the
+ * remaining input, so every loop ends, and the functions return harmless values. */
 #ifndef TIDEMARK_SQL_INFLUXQL_INFLUXQL_PARSER_H
 #define TIDEMARK_SQL_INFLUXQL_INFLUXQL_PARSER_H
 
@@ -18,12 +18,14 @@ struct influxql_parser {
 void influxql_parser_fail(struct influxql_parser *p, const char *state, const char *format, ...)
     ERR_FORMAT(3, 4);
 void influxql_parser_expected(struct influxql_parser *p, const char *what);
-/* Takes keywords with one blank between them, or none of them. */
+/* Consumes the space-separated keywords in 'words' if all of them come next. Otherwise consumes
+ * nothing. */
 bool influxql_parser_accept(struct influxql_parser *p, const char *words);
-/* Takes a keyword or a symbol, or fails. */
+/* Consumes the given keyword or symbol, or fails. */
 void influxql_parser_expect(struct influxql_parser *p, const char *token);
 bool influxql_parser_is_at(const struct influxql_parser *p, char c);
-/* Counts one more level. False: there are too many. The caller takes it off in both cases. */
+/* Increments the nesting depth. Returns false if it exceeds the limit. The caller decrements it in
+ * both cases. */
 bool influxql_parser_descend(struct influxql_parser *p);
 
 const char *influxql_parse_name(struct influxql_parser *p);

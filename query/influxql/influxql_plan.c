@@ -42,7 +42,8 @@ static void read_interval(struct influxql_run *run, const struct influxql_expr *
     }
 }
 
-/* A subquery takes the order of the outer query, and its zone and interval unless it has its own. */
+/* Sets the time zone, sort direction and GROUP BY interval. A subquery inherits the outer query's
+ * direction, and also its zone and interval unless it specifies them. */
 static bool plan_time(struct influxql_run *run, struct influxql_plan *plan,
                       const struct influxql_plan *outer)
 {
@@ -80,8 +81,8 @@ static void add_column(struct sql_arena *a, struct sql_list *schema, const char 
     }
 }
 
-/* Adds its columns and tags to the schema. Those of its tags that an outer query can group by go to
- * 'tags' too. */
+/* Adds the columns and tags of the subquery 'inner' to 'schema'. The tags that the outer query can
+ * group by are also added to 'tags'. */
 static void add_subquery(struct influxql_run *run, struct influxql_plan *plan,
                          struct influxql_plan *inner, struct sql_list *schema,
                          struct sql_list *tags)
@@ -99,7 +100,7 @@ static void add_subquery(struct influxql_run *run, struct influxql_plan *plan,
     }
 }
 
-/* Returns the schema. */
+/* Resolves the FROM clause, and returns the columns of all its sources. */
 static struct sql_list plan_sources(struct influxql_run *run, struct influxql_plan *plan,
                                     struct sql_list *tags)
 {

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Aggregates and selectors over rows, for the calls and sources that SQL does not aggregate.
- * Its rules for NaN and overflow hold for tables too, whose rows come here if SQL meets either.
+/* The reducer computes aggregates and selectors from rows, for the calls and sources that SQL does
+ * not aggregate. Its rules for NaN and overflow also apply to tables, because their rows are sent
+ * here if the SQL aggregate meets either.
  *
- * The reducer holds the points of the current bucket. When they are many, it drops those that
- * cannot be part of the result. */
+ * The reducer buffers the points of the current bucket. When the buffer grows large, it drops the
+ * points that cannot be part of the result. */
 #include <math.h>
 #include <stdlib.h>
 
@@ -12,9 +13,9 @@
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 
-enum { HELD_MIN = 4096 }; /* points before the first are dropped */
+enum { HELD_MIN = 4096 }; /* points buffered before unneeded ones are first dropped */
 
-/* A sum, whose integers are exact. */
+/* A running sum. Integers are added separately, so that they stay exact. */
 struct total {
     sql_wide integers;
     double floats;
@@ -24,18 +25,19 @@ struct total {
 struct reducer {
     struct influxql_run *run;
     struct influxql_reduction of;
-    const struct influxql_expr *call; /* of count(distinct(x)): the inner one */
+    const struct influxql_expr *call; /* for count(distinct(x)), this is the inner call */
     const struct bytes *tags;
     struct influxql_range bucket;
     struct influxql_points held;
-    struct sql_arena held_arena; /* their texts and other values */
-    uint64_t compact_at;         /* the next seen_count at which points are dropped */
-    uint64_t seen_count;         /* in this bucket */
+    /* Owns the strings and other column values of the points in 'held'. */
+    struct sql_arena held_arena;
+    uint64_t compact_at; /* the next seen_count at which points are dropped */
+    uint64_t seen_count; /* points seen in the current bucket */
     struct total total;
     struct random random;
 };
 
-/* A point of top() or bottom() with tags, for sorting by those. */
+/* A point of a top() or bottom() call with tag arguments, wrapped for sorting by those tags. */
 struct tagged {
     struct influxql_point point;
     const struct influxql_expr *call;
@@ -58,7 +60,7 @@ static struct influxql_point keep_point(const struct reducer *r, struct sql_aren
     return p;
 }
 
-/* --- orders --- */
+/* --- sort orders --- */
 
 static int compare_times(const struct influxql_point *a, const struct influxql_point *b)
 {
@@ -104,7 +106,7 @@ static int by_falling_time_and_rising_value(const void *a, const void *b)
 
 typedef int point_order(const void *a, const void *b);
 
-/* The order in which a selector takes its points. */
+/* Returns the comparator that sorts a selector's preferred points first. */
 static point_order *order_of(const struct influxql_expr *call)
 {
     enum influxql_function_id id = call->function->id;
@@ -138,7 +140,8 @@ static uint64_t count_of(const struct influxql_expr *call)
     return call->args.count > 1 ? influxql_arg(call, call->args.count - 1)->value.natural : 1;
 }
 
-/* The tags of the call are the last of a point's other values. */
+/* Compares two points by the tag arguments of top() or bottom(), which are the last items of
+ * 'others'. */
 static int compare_call_tags(const struct tagged *a, const struct tagged *b)
 {
     size_t other_count = a->other_count;
@@ -177,7 +180,7 @@ static void keep_best_of_each_tag(struct reducer *r)
     sql_free(r->run->context, all);
 }
 
-/* Each value stays with the point that came first. */
+/* Removes the points with duplicate values, keeping the first of each in query order. */
 static void keep_distinct(struct reducer *r)
 {
     sort_held(r, by_value);
@@ -264,7 +267,7 @@ static double median_of(struct reducer *r)
     return isfinite(y - x) ? x + ((y - x) / 2) : (x / 2) + (y / 2);
 }
 
-/* Of values that are equally frequent, the least. Between booleans, true. */
+/* Returns the most frequent value. A tie goes to the smallest value, or for booleans to true. */
 static struct influxql_value mode_of(struct reducer *r)
 {
     sort_held(r, r->call->type == INFLUXQL_BOOLEAN ? by_falling_value : by_value);
@@ -281,7 +284,8 @@ static struct influxql_value mode_of(struct reducer *r)
     return points[best].value;
 }
 
-/* NaN for a single point. That is shown as null, but fill() does not replace it. */
+/* Returns the sample standard deviation. For a single point it is NaN, which is shown as null but
+ * not replaced by fill(). */
 static double deviation_of(const struct reducer *r)
 {
     double mean = 0;

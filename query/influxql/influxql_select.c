@@ -1,31 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Executes an InfluxQL SELECT: joins the results of its calls by series and time, applies the
+ * limits and offsets, and evaluates the output columns. */
 #include "influxql/influxql_select.h"
 
 #include "influxql/influxql_stream.h"
 #include "sql/core/sql_guard.h"
 
-/* Turns slots into columns, for the series and rows within the limits. */
+/* A sink that evaluates the output columns for the series and rows that pass SLIMIT, LIMIT and
+ * their offsets. */
 struct projection {
     const struct influxql_select *select;
     struct influxql_sink sink;
     struct influxql_value *columns;
     struct influxql_page rows;
-    uint64_t row_count; /* of the current series */
+    uint64_t row_count; /* rows of the current series so far */
     bool shows_series;
 
     /* SLIMIT counts the series of a table whether or not they have rows in the range. The series of
      * subqueries are counted as they come. */
     bool has_bounds;
-    const struct bytes *lowest; /* NULL: no series is shown */
+    /* The lowest tag values within SLIMIT and SOFFSET; NULL: no series is shown. */
+    const struct bytes *lowest;
     const struct bytes *highest;
     uint64_t series_count;
 };
 
-/* A stream while the streams are joined. */
+/* The read position in one call's stream while the streams are joined. */
 struct input {
     const struct influxql_stream *stream;
     uint32_t next_series;
-    const struct influxql_point *at; /* up to 'end': what is left of the current series */
+    /* The unread points of the current series, from here to 'end'. */
+    const struct influxql_point *at;
     const struct influxql_point *end;
 };
 
@@ -80,7 +85,8 @@ static void project_row(void *projection, int64_t time, const struct influxql_va
     for (uint32_t i = 0; i < columns.count; i++) {
         const struct influxql_expr *column = columns.items[i];
         struct influxql_value v = influxql_evaluate(column, slots);
-        /* A stored NaN reaches an outer query as it would from the table. */
+        /* A computed NaN becomes null. A stored NaN is kept, so that an outer query sees the same
+         * value as when it reads the table. */
         if (influxql_is_nan(v) && column->kind != INFLUXQL_NAME) {
             v.type = INFLUXQL_NULL;
         }
@@ -97,8 +103,8 @@ static const struct influxql_series *next_series(const struct input *in)
     return in->next_series < series.count ? series.items[in->next_series] : NULL;
 }
 
-/* Moves the inputs to the next series, and returns its tags. NULL: there is none. LIMIT and OFFSET
- * count the points of each call by themselves. */
+/* Advances the inputs to the next series and returns its tags, or NULL at the end. LIMIT and OFFSET
+ * apply to the points of each call separately. */
 static const struct bytes *begin_series(const struct influxql_select *s, struct input *inputs)
 {
     const struct bytes *tags = NULL;
@@ -125,7 +131,8 @@ static const struct bytes *begin_series(const struct influxql_select *s, struct 
     return tags;
 }
 
-/* False: the series has no more rows. */
+/* Sets *time to the next timestamp among all inputs. Returns false if the series has no more
+ * rows. */
 static bool find_time(const struct influxql_plan *plan, const struct input *inputs, int64_t *time)
 {
     bool is_found = false;
@@ -139,7 +146,8 @@ static bool find_time(const struct influxql_plan *plan, const struct input *inpu
     return is_found;
 }
 
-/* A value that is missing follows fill(), even without GROUP BY time(). */
+/* Stores 'value' in the slot of 'e'. A missing value is replaced as fill() specifies, even without
+ * GROUP BY time(). */
 static void set_slot(const struct influxql_plan *plan, const struct influxql_expr *e,
                      const struct influxql_value *value, struct influxql_value *slots)
 {

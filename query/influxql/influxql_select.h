@@ -4,8 +4,8 @@
  *   table or subqueries ──► rows ─────────────────────────────► columns ──► sink
  *             └───────────► a stream for each call ──► rows ──────▲
  *
- * The rows of a table pass through without being held. Streams and the rows of subqueries are held
- * in the statement's memory. */
+ * The rows of a table pass through without being buffered. Streams and the rows of subqueries are
+ * held in the statement's memory. */
 #ifndef TIDEMARK_SQL_INFLUXQL_INFLUXQL_SELECT_H
 #define TIDEMARK_SQL_INFLUXQL_INFLUXQL_SELECT_H
 
@@ -14,11 +14,12 @@
 struct influxql_select {
     struct influxql_run *run;
     const struct influxql_plan *plan;
-    const char *source; /* one of the plan's */
-    /* Those of the plan, with what the outer queries add: */
+    const char *source; /* the measurement name being read, one of plan->sources */
+    /* The plan's time range and GROUP BY tags, combined with those of the outer queries: */
     struct influxql_range range;
     struct sql_list tags;
-    /* Of a subquery: the range that the outermost query reads, which no read exceeds. Else NULL. */
+    /* In a subquery, the time range of the outermost query, which bounds every read. Otherwise
+     * NULL. */
     const struct influxql_range *outermost;
 };
 
@@ -27,9 +28,9 @@ void influxql_select_run(const struct influxql_select *s, struct influxql_sink s
 
 /* --- influxql_source.c --- */
 
-/* NULL: the source is not just one table. */
+/* Returns the table that the SELECT reads, or NULL if its source is not a single table. */
 const struct influxql_measurement *influxql_source_table(const struct influxql_select *s);
-/* Reads the tables and subqueries of that name as one. */
+/* Reads all tables and subqueries for the measurement name s->source as one merged input. */
 void influxql_source_read(const struct influxql_select *s, const struct influxql_read *read,
                           struct influxql_sink sink);
 

@@ -12,9 +12,9 @@ struct listing {
     struct influxql_answer *answer;
     struct influxql_heading heading;
     struct influxql_filter filter; /* for the current measurement */
-    uint64_t row_count;            /* since the heading */
+    uint64_t row_count;            /* rows since the last heading */
     bool merges; /* several tables have the current name, as in several retention policies */
-    struct sql_list merged; /* their rows, each two struct bytes */
+    struct sql_list merged; /* the rows of those tables, each an array of two struct bytes */
 };
 
 static void begin(struct listing *l, const char *name, const char *column, const char *second)
@@ -80,7 +80,7 @@ static void add_name(struct listing *l, const char *name)
     add(l, bytes_str(name), bytes_str(""));
 }
 
-/* In place of the rows since the heading. */
+/* For CARDINALITY: outputs the number of rows since the last heading instead of the rows. */
 static void put_count(struct listing *l, const char *name, const char *column)
 {
     struct influxql_value count = influxql_integer((int64_t)l->row_count);
@@ -197,7 +197,7 @@ static void list_measurement(struct listing *l, const struct influxql_measuremen
     }
 }
 
-/* The number of tables from 'first' on that have one name. */
+/* Counts the consecutive tables, starting at 'first', that have the same measurement name. */
 static uint32_t count_namesakes(struct sql_list all, uint32_t first)
 {
     const struct influxql_measurement *m = all.items[first];
@@ -248,7 +248,8 @@ static void show_measurements(struct listing *l)
 void influxql_show(struct influxql_run *run, struct influxql_answer *answer)
 {
     struct listing l = {.run = run, .answer = answer};
-    if (run->statement->kind != INFLUXQL_SHOW_SUBSCRIPTIONS) { /* there are none */
+    /* Tidemark has no subscriptions, so that list is empty. */
+    if (run->statement->kind != INFLUXQL_SHOW_SUBSCRIPTIONS) {
         show_measurements(&l);
     }
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads subqueries, and several sources of one name. Their rows are gathered and sorted. */
+/* Reads subqueries, and merges several sources with the same measurement name. Their rows are
+ * buffered and sorted. */
 #include <stdlib.h>
 
 #include "influxql/influxql_select.h"
@@ -13,7 +14,7 @@ struct group {
 struct row {
     const struct group *group;
     int64_t time;
-    uint32_t number; /* keeps the order of rows with one time */
+    uint32_t number; /* arrival order, which keeps the sort stable for equal times */
     struct influxql_value values[];
 };
 
@@ -24,12 +25,13 @@ struct gathering {
     struct sql_list rows;
 };
 
-/* Turns the rows of a subquery into those of a read. */
+/* A sink that converts a subquery's rows into the values that the outer query reads. */
 struct adapter {
     struct gathering *gathering;
     const struct influxql_select *inner;
-    struct sql_list names; /* the values of the read, then the names of its filter */
-    /* For each: a column of the subquery, or after those one of its tags, or else SIZE_MAX. */
+    struct sql_list names; /* the values that the outer query reads, then the names in its filter */
+    /* For each item of 'names', its index among the subquery's columns followed by its tags, or
+     * SIZE_MAX if it is absent. */
     size_t *places;
     struct influxql_value *values;
     struct bytes *inner_tags;
@@ -134,7 +136,8 @@ static void adapt_row(void *adapter, int64_t time, const struct influxql_value *
         size_t place = a->places[i];
         a->values[i] = (struct influxql_value){INFLUXQL_NULL, .integer = 0};
         if (place < column_count) {
-            /* A column of integers may hold a float, which stands for a sum that is too large. */
+            /* An integer column may hold a float if a sum overflowed. That float is not cast
+             * back. */
             const struct influxql_expr *column = a->inner->plan->columns.items[place];
             bool stays = column->type == name->type && influxql_is_number(name->type) &&
                          values[place].type == INFLUXQL_FLOAT;

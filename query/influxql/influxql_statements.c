@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Parses statements, and refuses those that Tidemark lacks. */
+/* Parses InfluxQL statements, and rejects those that Tidemark does not support. */
 #include "base/text/ascii.h"
 #include "base/text/json_reader.h"
 #include "base/utf8.h"
@@ -369,7 +369,8 @@ static void check_inputs(struct influxql_parser *p)
     }
     if (json_reader_check(p->parameters, &offset) == JSON_FINE) {
         p->parameters = json_reader_trim(p->parameters);
-        if (bytes_equal(p->parameters, bytes_str("null"))) { /* from InfluxDB's Go client */
+        /* InfluxDB's Go client sends null for no parameters. */
+        if (bytes_equal(p->parameters, bytes_str("null"))) {
             p->parameters = bytes_str("{}");
         }
         if (p->parameters.data[0] == '{') {

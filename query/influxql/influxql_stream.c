@@ -5,7 +5,7 @@
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 
-/* Rewrites one series. */
+/* The state of fill() or a transformation while it rewrites one series. */
 struct step {
     struct influxql_run *run;
     const struct influxql_plan *plan;
@@ -107,7 +107,8 @@ static struct influxql_value fill_number(const struct influxql_statement *s,
                                     : influxql_cast(s->fill_value, type);
 }
 
-/* The line goes by the numbers of the buckets, and an integer is rounded toward zero. */
+/* Interpolates linearly for fill(linear), over bucket numbers rather than timestamps. An integer
+ * result is rounded toward zero. */
 static struct influxql_value interpolate(const struct step *s, size_t next, int64_t time)
 {
     const struct influxql_point *a = &s->points[next - 1];
@@ -123,7 +124,7 @@ static struct influxql_value interpolate(const struct step *s, size_t next, int6
                                            : influxql_cast(influxql_float(value), a->value.type);
 }
 
-/* For an empty bucket before the point 'next'. */
+/* Returns the value of an empty bucket that precedes s->points[next]. */
 static struct influxql_value fill_value(const struct step *s, size_t next, int64_t time)
 {
     const struct influxql_statement *statement = s->plan->statement;
@@ -142,8 +143,9 @@ static struct influxql_value fill_value(const struct step *s, size_t next, int64
                : (struct influxql_value){INFLUXQL_NULL, .integer = 0};
 }
 
-/* A range without a start begins at the oldest point of the series. So does one that begins after
- * it, which happens if the point is a longer bucket of a subquery. */
+/* Fills the empty buckets of one series. Filling starts at the oldest point if the range has no
+ * lower bound or starts after that point. The latter happens when the point is a wider bucket of a
+ * subquery. */
 static void fill_series(struct step *s)
 {
     bool descends = s->plan->descends;
@@ -255,8 +257,8 @@ static void accumulate(struct step *s)
     }
 }
 
-/* The line between two points is cut where the first one's bucket ends. The rest counts in the
- * bucket of the second. */
+/* Computes integral() by the trapezoidal rule. A segment that crosses buckets is split at the end
+ * of its first point's bucket. The rest counts toward its second point's bucket. */
 static void integrate(struct step *s)
 {
     bool descends = s->plan->descends;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The points of one call, series by series in the order of the query, and the steps that make them:
+/* A stream holds the result points of one function call, series by series in query order. These
+ * steps produce it:
  *
  *   rows ──► reducer ──► fill ──► transformations
  *
@@ -9,15 +10,18 @@
 
 #include "influxql/influxql_table.h"
 
-enum { INFLUXQL_LIMIT_BUCKETS = 10 * 1000 * 1000 }; /* that fill() gives one series */
+/* The most buckets that fill() may produce for one series. */
+enum { INFLUXQL_LIMIT_BUCKETS = 10 * 1000 * 1000 };
 
 struct influxql_point {
     int64_t time;
     struct influxql_value value;
-    const struct influxql_value *others; /* of a selector: the plan's names in its row; or NULL */
+    /* For a selector, the values of plan->names in the selected row; or NULL. */
+    const struct influxql_value *others;
 };
 
-/* Starts as {.context = c}. The texts, tags and other values of its points live in the run's arena. */
+/* A growable array of points. Initialize it as {.context = c}. The strings, tags and other values
+ * of the points live in the run's arena. */
 struct influxql_points {
     struct sql_context *context;
     struct influxql_point *items;
@@ -30,21 +34,23 @@ void influxql_points_deinit(struct influxql_points *points);
 
 struct influxql_series {
     const struct bytes *tags;
-    size_t first; /* in the points of the stream */
+    size_t first; /* index of the series' first point in the stream */
     size_t end;
 };
 
-/* Starts as {.points.context = c}. */
+/* Initialize it as {.points.context = c}. */
 struct influxql_stream {
     struct influxql_points points;
     struct sql_list series; /* struct influxql_series; none is empty */
 };
 
-/* Begins a series if 'tags' is not the pointer that the last point had. */
+/* Appends a point. Starts a new series if the pointer 'tags' differs from that of the previous
+ * point. */
 void influxql_stream_add(struct sql_arena *a, struct influxql_stream *stream,
                          const struct bytes *tags, struct influxql_point point);
 
-/* The bucket of a time. Without GROUP BY time() it is the range, and an open one starts at 0. */
+/* Returns the bucket that contains 'time'. Without GROUP BY time(), the bucket is all of 'range',
+ * and starts at 0 if the range has no lower bound. */
 struct influxql_range influxql_bucket_of(const struct influxql_plan *plan,
                                          struct influxql_range range, int64_t time);
 
@@ -53,17 +59,18 @@ struct influxql_range influxql_bucket_of(const struct influxql_plan *plan,
 void influxql_fill(struct influxql_run *run, const struct influxql_plan *plan,
                    const struct influxql_expr *call, struct influxql_range range, uint64_t limit,
                    struct influxql_stream *stream);
-/* Also for integral(). */
+/* Applies a transformation, such as derivative(), to each series of the stream. Also computes
+ * integral(). */
 void influxql_transform(struct influxql_run *run, const struct influxql_plan *plan,
                         const struct influxql_expr *call, struct influxql_range range,
                         struct influxql_stream *stream);
 
 struct influxql_reduction {
     const struct influxql_plan *plan;
-    const struct influxql_expr *call; /* NULL: every point stays */
+    const struct influxql_expr *call; /* NULL: all points are passed through */
     struct influxql_range range;
     size_t tag_count;
-    size_t other_count; /* of the values of a row after the input */
+    size_t other_count; /* the number of values in a row after the call's input */
     struct influxql_stream *out;
 };
 

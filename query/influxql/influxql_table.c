@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Every query has the same columns: the time, the tags that the table has, and the values. */
+/* Generates and runs the SQL queries that read a measurement. Each query selects the time, then the
+ * requested tags that the table has, then the values. */
 #include "influxql/influxql_table.h"
 
 #include <inttypes.h>
@@ -11,10 +12,10 @@
 
 /* Where a value is in a row of the query. */
 struct output {
-    size_t column; /* 0: it is always null */
+    size_t column; /* index in the select list; 0: the value is always null */
     enum influxql_type type;
     enum influxql_type wanted;
-    bool is_tag; /* the empty text is null */
+    bool is_tag; /* an empty string is read as null */
 };
 
 struct query {
@@ -22,16 +23,17 @@ struct query {
     const struct influxql_measurement *measurement;
     const struct influxql_read *read;
     struct influxql_sink sink;
-    struct sql_list items;  /* the select list as texts */
-    size_t key_count;       /* of the items after the time, which are tags */
-    size_t *tag_columns;    /* for each tag of the read; 0: the table lacks it */
+    struct sql_list items; /* the select list as texts */
+    size_t key_count;      /* the number of tag items, which follow the time item */
+    /* The select list index of each requested tag; 0: the table lacks the tag. */
+    size_t *tag_columns;
     struct output *outputs; /* the values, then the names of the filter if it is tested here */
     size_t output_count;
-    int64_t unit_ns; /* of the first column; 0: it is a timestamp */
+    int64_t unit_ns; /* nanoseconds per unit of the time column; 0: it is a timestamp */
     bool tests_rows;
 
     struct sql_arena series_arena;
-    struct bytes *tags; /* of the current series; NULL before the first */
+    struct bytes *tags; /* tag values of the current series; NULL before the first series */
     struct bytes *row_tags;
     struct influxql_value *values;
 };
@@ -134,7 +136,7 @@ static void take_batch(struct query *q, struct sql_batch batch)
     }
 }
 
-/* Releases the text. */
+/* Runs the SQL in 'text', and frees 'text'. */
 static void run_query(struct query *q, struct buf *text)
 {
     struct influxql_run *run = q->run;
@@ -241,7 +243,8 @@ static void print_items(const struct query *q, size_t first, size_t end, struct 
     }
 }
 
-/* The positions of the tags, and then of the time. */
+/* Appends a GROUP BY or ORDER BY clause with the select list positions of the tags, and then of the
+ * time. */
 static void print_keys(const struct query *q, const char *clause, bool has_time,
                        const char *direction, struct buf *out)
 {
@@ -257,8 +260,9 @@ static const char *direction_of(const struct influxql_read *read)
 
 /* --- rows --- */
 
-/* The SQL that leaves out rows without a required field. NULL: no row has one. A row of a replacing
- * table came with a field, so a read of all its fields needs no test. */
+/* Returns a SQL condition that rejects rows in which all required fields are null, or NULL if no
+ * row can pass. Every row of a replacing table was written with a field, so a read of all its
+ * fields needs no test. */
 static const char *required_sql(struct query *q)
 {
     const struct influxql_measurement *m = q->measurement;

@@ -6,21 +6,24 @@
 
 #include "influxql/influxql_plan.h"
 
-/* Takes rows series by series, and by time within each. What it gets is valid for the call. */
+/* Receives rows series by series, in time order within each series. The arguments of a callback are
+ * valid only during the call. */
 struct influxql_sink {
     void *self;
-    void (*series)(void *self, const struct bytes *tags); /* perhaps no row follows */
+    /* Starts a series, which may have no rows. */
+    void (*series)(void *self, const struct bytes *tags);
     void (*row)(void *self, int64_t time, const struct influxql_value *values);
 };
 
 struct influxql_read {
     struct influxql_filter filter;
     struct sql_list tags; /* the names that divide the rows into series */
-    bool descends;        /* both the series and the times */
+    bool descends;        /* descending order of both series and times */
     /* struct influxql_expr. Each is a name, or for influxql_table_aggregate() a call. */
     struct sql_list values;
-    uint32_t required_count; /* a row has a field among that many first values */
-    uint64_t limit;          /* more rows of a series may be left out; 0: none */
+    /* A row is returned only if it has a non-null field among this many leading 'values'. */
+    uint32_t required_count;
+    uint64_t limit; /* rows needed per series, beyond which rows may be omitted; 0: no limit */
 };
 
 void influxql_table_read(struct influxql_run *run, const struct influxql_measurement *m,
@@ -30,14 +33,16 @@ void influxql_table_read(struct influxql_run *run, const struct influxql_measure
 bool influxql_table_can_aggregate(struct influxql_run *run, const struct influxql_measurement *m,
                                   const struct influxql_plan *plan,
                                   const struct influxql_expr *call);
-/* Gives a row for each bucket that has rows. A call without input is null. Without buckets the time
- * is 0, or that of the point which the plan selects with first() or last(). */
+/* Aggregates in SQL, and sends the sink one row for each non-empty bucket. A call without input
+ * values is null. Without GROUP BY time(), the row's time is 0, or the time of the point that
+ * first() or last() selects. */
 void influxql_table_aggregate(struct influxql_run *run, const struct influxql_measurement *m,
                               const struct influxql_plan *plan, const struct influxql_read *read,
                               struct influxql_sink sink);
 
-/* The distinct values of the tags in ascending order, each an array of struct bytes. 'of_series' is
- * as for influxql_filter_print(). Without it, a filter that SQL cannot express fails. */
+/* Returns the distinct combinations of tag values in ascending order, each an array of struct
+ * bytes. 'of_series' is as for influxql_filter_print(). If it is false, a filter that SQL cannot
+ * express is an error. */
 struct sql_list influxql_table_series(struct influxql_run *run,
                                       const struct influxql_measurement *m,
                                       const struct influxql_filter *filter, struct sql_list tags,

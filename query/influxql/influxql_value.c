@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The table of InfluxQL functions, and the evaluation of casts, operators and expressions on single
+ * values. */
 #include "influxql/influxql_value.h"
 
 #include <math.h>
@@ -175,7 +177,7 @@ bool influxql_is_nan(struct influxql_value v)
     return v.type == INFLUXQL_FLOAT && isnan(v.real);
 }
 
-/* Strings and booleans have no order. */
+/* Evaluates a comparison. Strings and booleans support only = and !=. */
 static bool compare(enum influxql_operator op, struct influxql_value a, struct influxql_value b)
 {
     bool are_numbers = influxql_is_number(a.type) && influxql_is_number(b.type);
@@ -237,7 +239,8 @@ struct influxql_value influxql_operate(enum influxql_operator op, struct influxq
     if (influxql_is_comparison(op)) {
         return boolean(compare(op, a, b));
     }
-    if (is_bitwise(op) && a.type != b.type) { /* beside a boolean, null is false */
+    /* Null counts as false if the other operand is a boolean. */
+    if (is_bitwise(op) && a.type != b.type) {
         a = a.type == INFLUXQL_NULL && b.type == INFLUXQL_BOOLEAN ? boolean(false) : a;
         b = b.type == INFLUXQL_NULL && a.type == INFLUXQL_BOOLEAN ? boolean(false) : b;
     }
@@ -275,7 +278,8 @@ static struct influxql_value call_math(const struct influxql_expr *e,
     return x;
 }
 
-/* A comparison takes a missing tag, and an unknown name, for the empty string. */
+/* Evaluates one operand of 'e'. In a comparison, a missing tag or an unknown name counts as the
+ * empty string. */
 static struct influxql_value evaluate_operand(const struct influxql_expr *e, size_t index,
                                               const struct influxql_value *row)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* InfluxQL's functions, and its arithmetic on single values.
  *
- * No operation fails. One on a null or on the wrong type gives null, and such a comparison is false.
- * Integers wrap around and divide as floats. Division by zero gives 0. */
+ * No operation fails. An operation on a null or on the wrong type gives null, and such a comparison
+ * is false. Integers wrap around and divide as floats. Division by zero gives 0. */
 #ifndef TIDEMARK_SQL_INFLUXQL_INFLUXQL_VALUE_H
 #define TIDEMARK_SQL_INFLUXQL_INFLUXQL_VALUE_H
 
@@ -10,7 +10,7 @@
 #include "sql/types/sql_numeric.h"
 
 enum influxql_function_id {
-    INFLUXQL_COUNT, /* up to LAST, SQL can compute them */
+    INFLUXQL_COUNT, /* from here to LAST: functions that SQL can compute */
     INFLUXQL_SUM,
     INFLUXQL_MEAN,
     INFLUXQL_SPREAD,
@@ -38,16 +38,17 @@ enum influxql_function_id {
 struct influxql_function {
     const char *name;
     enum influxql_function_id id;
-    enum influxql_type result; /* NULL: that of the first argument */
+    enum influxql_type result; /* INFLUXQL_NULL: the type of the first argument */
     uint32_t args_min;
     uint32_t args_max;
-    unsigned types; /* that it takes, as a bit for each enum influxql_type */
+    unsigned types; /* accepted argument types, one bit for each enum influxql_type */
     bool drops_negative;
     double (*of_one)(double x);
     double (*of_two)(double x, double y);
 };
 
-const struct influxql_function *influxql_function_named(const char *name); /* NULL: none */
+/* NULL if the name is unknown. */
+const struct influxql_function *influxql_function_named(const char *name);
 
 static inline bool influxql_is_selector(const struct influxql_function *f)
 {
@@ -102,22 +103,22 @@ static inline struct influxql_value influxql_integer(int64_t integer)
     return (struct influxql_value){INFLUXQL_INTEGER, .integer = integer};
 }
 
-struct influxql_value influxql_string(struct sql_arena *a, const char *text); /* borrows it */
+struct influxql_value influxql_string(struct sql_arena *a, const char *text); /* borrows 'text' */
 double influxql_real(struct influxql_value number);
-sql_wide influxql_wide(struct influxql_value v); /* of a signed or unsigned integer */
+sql_wide influxql_wide(struct influxql_value v); /* widens a signed or unsigned integer */
 bool influxql_is_nan(struct influxql_value v);
 /* Numbers convert to each other. Any other change of the type gives null. */
 struct influxql_value influxql_cast(struct influxql_value v, enum influxql_type type);
-/* Of two numbers, or two values of one type. */
+/* Three-way comparison of two numbers, or of two values of the same type. */
 int influxql_compare(struct influxql_value a, struct influxql_value b);
 struct influxql_value influxql_keep(struct sql_arena *a, struct influxql_value v); /* a deep copy */
 
-/* NULL: the operator does not take these types. */
+/* Returns the result type, or INFLUXQL_NULL if the operator does not accept these types. */
 enum influxql_type influxql_operation_type(enum influxql_operator op, enum influxql_type left,
                                            enum influxql_type right);
 struct influxql_value influxql_operate(enum influxql_operator op, struct influxql_value a,
                                        struct influxql_value b);
-/* Of an expression of a plan. 'row' has the values of its slots. */
+/* Evaluates a planned expression. 'row' holds the input values, indexed by slot. */
 struct influxql_value influxql_evaluate(const struct influxql_expr *e,
                                         const struct influxql_value *row);
 bool influxql_holds(const struct influxql_expr *condition, const struct influxql_value *row);

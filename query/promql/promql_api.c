@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Routes requests of Prometheus's HTTP API to their endpoints, and writes the JSON envelope of
+ * results and errors. */
 #include "promql/promql_api.h"
 
 #include <inttypes.h>
@@ -9,7 +11,8 @@
 #include "sql/core/sql_strings.h"
 #include "sql/session/sql_session.h"
 
-#define PROMETHEUS_VERSION "3.16.0" /* whose language and API these follow */
+/* The Prometheus release whose language and API are implemented. */
+#define PROMETHEUS_VERSION "3.16.0"
 
 enum {
     BAD_REQUEST = 400,
@@ -21,9 +24,9 @@ enum {
 };
 
 struct endpoint {
-    const char *path; /* a star stands for a name */
+    const char *path; /* * matches a label name */
     void (*serve)(struct promql_exchange *x);
-    const char *data; /* in place of 'serve' */
+    const char *data; /* a fixed JSON result, used if 'serve' is NULL */
 };
 
 static const struct endpoint endpoints[] = {
@@ -122,7 +125,7 @@ static void run(struct sql_execution *execution, void *argument)
     execution->row_count = x->row_count;
 }
 
-/* The parameter 'timeout' is the session's statement_timeout. */
+/* Sets the session's statement_timeout from the request parameter 'timeout'. */
 static bool set_timeout(struct sql_language_call *call)
 {
     const char *text = sql_language_parameter(call, "timeout");

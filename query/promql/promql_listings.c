@@ -15,7 +15,7 @@ enum listed { LABEL_SETS, NAMES, VALUES };
 struct lister {
     struct promql_exchange *exchange;
     enum listed listed;
-    struct bytes name; /* whose values are listed */
+    struct bytes name; /* the label whose values are listed */
     struct promql_period period;
     struct promql_history history;
     size_t limit;
@@ -26,7 +26,8 @@ struct lister {
     struct series_probe *probes[PROMQL_TABLE_COUNT]; /* NULL until they are needed */
 };
 
-/* Whether the series has an item that is not listed yet. With 'adds' they are listed first. */
+/* Whether 'labels' contributes an item (label set, name or value) that is not listed yet. With
+ * 'adds', it lists the items instead and returns false. */
 static bool find_news(struct lister *l, struct bytes labels, bool adds)
 {
     struct metric_label label = {0};
@@ -116,7 +117,7 @@ static bool lacks(void *lister, struct bytes item)
     return l->items.entries.count <= l->limit && promql_map_get(&l->items, item) == NULL;
 }
 
-/* Each item is a list of matchers. */
+/* Parses the match[] parameters. Returns one list of matchers for each. */
 static struct sql_list read_selectors(struct promql_exchange *x, bool is_required)
 {
     struct sql_list selectors = {0};
@@ -169,7 +170,8 @@ static void serve_list(struct promql_exchange *x, enum listed listed, struct byt
     l.period.to_ms = promql_time_parameter(x, "end", PROMQL_LIMIT_TIME_MS);
     l.limit = promql_limit_parameter(x, "limit");
     if (listed == LABEL_SETS && l.limit >= PENDING_MAX) {
-        l.pending_max = PENDING_MAX; /* no series spares the reading of another */
+        /* Every series is a separate item and must be read, so use the largest batch. */
+        l.pending_max = PENDING_MAX;
     }
     struct sql_list selectors = read_selectors(x, listed == LABEL_SETS);
     x->parameter = NULL;
@@ -210,8 +212,8 @@ void promql_serve_labels(struct promql_exchange *x)
     serve_list(x, NAMES, (struct bytes){0});
 }
 
-/* In a name that begins with U__, __ is an underscore and _2e_ the character of that code. A name
- * that breaks these rules stands for itself. */
+/* Decodes Prometheus's name escaping. After the prefix U__, __ is an underscore and _2e_ is the
+ * character with hex code 2e. A malformed name is returned unchanged. */
 static struct bytes unescape_name(struct sql_arena *a, struct bytes name)
 {
     if (name.size < 3 || memcmp(name.data, "U__", 3) != 0) {
@@ -253,7 +255,8 @@ enum { NAME, TYPE, UNIT, HELP, FIELD_COUNT };
 static const char *const fields[FIELD_COUNT] = {METRIC_METADATA_NAME_TAG, METRIC_METADATA_TYPE_TAG,
                                                 METRIC_METADATA_UNIT_TAG, METRIC_METADATA_HELP_TAG};
 
-/* Each value of the map is a list of descriptions, which are arrays of the fields. */
+/* Fills 'metrics', which maps each metric name to a list of descriptions. A description is an array
+ * of FIELD_COUNT texts. */
 static void read_metadata(struct promql_map *metrics, const struct table *t, const char *wanted)
 {
     struct sql_arena *a = metrics->arena;
@@ -284,7 +287,7 @@ static void read_metadata(struct promql_map *metrics, const struct table *t, con
     promql_scan_close(&scan);
 }
 
-/* The newest comes first. */
+/* Writes up to 'limit' descriptions of a metric, newest first. */
 static void put_descriptions(struct json_writer *j, const struct sql_list *all, size_t limit)
 {
     json_begin_array(j);
@@ -308,7 +311,8 @@ void promql_serve_metadata(struct promql_exchange *x)
     const char *wanted = promql_parameter(x, "metric");
     x->parameter = NULL;
     struct promql_map metrics = {.arena = x->arena};
-    promql_find_samples(x->arena->context, PROMQL_FLOATS); /* for the right, if no table exists */
+    /* Called only to check the user's rights, even if no metadata table exists. */
+    promql_find_samples(x->arena->context, PROMQL_FLOATS);
     const struct table *t = promql_find_table(x->arena->context, METRIC_METADATA_TABLE);
     if (t != NULL) {
         read_metadata(&metrics, t, wanted);

@@ -20,7 +20,7 @@ void promql_refuse_parameter(struct promql_exchange *x, const char *expected)
                 expected, value != NULL ? promql_quote(x->arena, bytes_str(value)) : "nothing");
 }
 
-/* Clients write the far past and future for "always". */
+/* Clamps a time instead of rejecting it, because clients send extreme times to mean "unbounded". */
 static int64_t clamp_time(double ms)
 {
     return llround(fmax(-(double)PROMQL_LIMIT_TIME_MS, fmin(ms, (double)PROMQL_LIMIT_TIME_MS)));
@@ -45,7 +45,8 @@ int64_t promql_time_parameter(struct promql_exchange *x, const char *name, int64
     if (promql_read_number(bytes_str(text), &seconds) && isfinite(seconds)) {
         return clamp_time(seconds * 1000);
     }
-    /* Prometheus's clients print its least and its greatest time, which are not RFC 3339. */
+    /* Prometheus's clients send these texts for the minimum and maximum time. They are not valid
+     * RFC 3339. */
     if (strcmp(text, "-292273086-05-16T16:47:06Z") == 0 ||
         strcmp(text, "292277025-08-18T07:12:54.999999999Z") == 0) {
         return text[0] == '-' ? -PROMQL_LIMIT_TIME_MS : PROMQL_LIMIT_TIME_MS;

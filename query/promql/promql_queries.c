@@ -25,8 +25,8 @@ static void put_time(struct json_writer *j, int64_t ms)
     buf_put(json_value(j), text, print_time(ms, text));
 }
 
-/* Most of a response is floats after the first one of a list. This appends such a float in place.
- * False: its value needs another form. */
+/* Fast path that appends a float sample other than the first of its list, which is most of a
+ * response. Returns false if the value needs the general formatter. */
 static bool put_further_float(struct buf *out, int64_t ms, double value)
 {
     if (out->capacity - out->size < POINT_SIZE) {

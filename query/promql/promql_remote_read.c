@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Serves Prometheus's remote read: decodes the request, selects the matching series and encodes
+ * their samples. */
 #include "promql/promql_remote_read.h"
 
 #include "ingest/metrics/metric_options.h"
@@ -53,8 +55,9 @@ static int64_t within_limit(int64_t ms)
     return ms > -PROMQL_LIMIT_TIME_MS ? ms : -PROMQL_LIMIT_TIME_MS;
 }
 
-/* Prometheus adds a matcher for each of its external labels, but the series of a pair are stored
- * without the label of the replica. They still have the label of the cluster. */
+/* Selects the series of one query. Prometheus adds a matcher for each external label. The replica
+ * label needs special handling, because the series of a high-availability pair are stored without
+ * it. They keep the cluster label. */
 static struct sql_list select_series(const struct exchange *x, struct remote_query *q,
                                      struct promql_period period)
 {

@@ -6,7 +6,8 @@
 
 #include "sql/session/sql_language.h"
 
-enum { PROMQL_REMOTE_READ_SIZE_MAX = 1024 * 1024 }; /* of a request, also when it is unpacked */
+/* Bytes of a request, both before and after decompression. */
+enum { PROMQL_REMOTE_READ_SIZE_MAX = 1024 * 1024 };
 
 extern const struct sql_language promql_remote_read;
 

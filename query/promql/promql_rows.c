@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The set-returning function promql(). It evaluates its query at the first row. */
+/* The set-returning SQL function promql(). It evaluates the whole query when its first row is
+ * requested. */
 #include "promql/promql_api.h"
 #include "promql/promql_endpoints.h"
 #include "sql/functions/sql_function.h"
@@ -15,7 +16,8 @@ struct rows {
     struct sql_list series;
     size_t next_series;
     size_t next_sample;
-    struct sql_datum labels; /* of the next series; null: not made yet */
+    /* The jsonb labels of series 'next_series'; null until they are built. */
+    struct sql_datum labels;
 };
 
 static void release(void *rows)
@@ -79,7 +81,7 @@ static void begin(struct sql_call *call, struct rows *r)
     sql_guard_resume(was_paused);
 }
 
-/* Releases the text. */
+/* Converts JSON text to jsonb, and frees 'text'. */
 static struct sql_datum to_jsonb(struct sql_arena *a, struct buf *text)
 {
     struct sql_datum datum = {0};
@@ -99,7 +101,7 @@ static void fill_row(struct sql_call *call, struct rows *r, const struct promql_
     }
     int64_t time = sql_time_make(call->context, (sql_wide)s->times[i] * NANOS_PER_MS);
     call->row[TIME] = (struct sql_datum){.value = sql_integer(time)};
-    /* A copy, because the rows of one batch may come from several calls. */
+    /* Copy the labels, because one batch may hold rows from several calls of promql(). */
     call->row[LABELS] = (struct sql_datum){.value = sql_text(call->arena, *r->labels.value.text)};
     call->row[VALUE] = (struct sql_datum){{.real = s->values[i]}, !promql_has_float(s, i)};
     call->row[HISTOGRAM] = (struct sql_datum){.null = true};

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The entry points for a single query: parsing, binding with optimization, and the cursor that
+ * returns its rows or its EXPLAIN output. */
 #include "sql/sql.h"
 
 #include "base/mem.h"
@@ -12,7 +14,7 @@
 #include "sql/states/state_views.h"
 #include "tsdb/view.h"
 
-/* The value of an option in parentheses. */
+/* Parses the boolean value of an EXPLAIN option. A missing value means true. */
 static bool parse_switch(struct sql_parser *p)
 {
     if (sql_accept(p, "false") || sql_accept(p, "off")) {
@@ -147,7 +149,8 @@ static struct sql_result bind_statement(struct sql_binder *b, const struct sql_s
     return result;
 }
 
-/* Starts the binder anew, with a new program. Returns whether the query rounds its times. */
+/* Resets the binder and binds the statement into a new program. Returns whether the query rounds
+ * its time values to microseconds. */
 static bool bind_by_rules(struct sql_binder *b, const struct sql_statement *statement,
                           const struct sql_bind_options *options, struct sql_rules rules)
 {
@@ -166,7 +169,8 @@ static bool bind_by_rules(struct sql_binder *b, const struct sql_statement *stat
     return sql_round_time_literals(b);
 }
 
-/* Release 0.3.0 filled the gaps of dates with timestamps. A query that is valid only so gets them. */
+/* Whether the query must be bound again so that gap filling over dates yields timestamps. This
+ * keeps queries working that rely on the result type of release 0.3.0. */
 static bool needs_timestamps(const struct sql_binder *b)
 {
     const char *state = b->context->error.state;
@@ -299,7 +303,7 @@ struct sql_cursor {
     struct sql_run run;
     struct sql_operator *root;
     struct sql_vector *vectors;
-    struct sql_rows plan_lines; /* of EXPLAIN */
+    struct sql_rows plan_lines; /* output lines of EXPLAIN */
     size_t lines_sent;
 };
 
@@ -385,7 +389,8 @@ bool sql_cursor_next(struct sql_cursor *cursor, struct sql_batch *out)
 {
     struct sql_context *c = cursor->run.context;
     struct fetching job = {cursor, out, false};
-    /* Operators that were left in the middle can only be closed. */
+    /* After an error the operators may have been interrupted midway, so they must not run again.
+     * They can only be closed. */
     if (sql_failed(c) || !sql_guard_run(c, run_fetching, &job)) {
         *out = (struct sql_batch){0, cursor->vectors};
     }

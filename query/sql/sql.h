@@ -19,16 +19,16 @@ struct sql_statistics;
 struct tsdb_view;
 
 struct sql_statement {
-    uint32_t start; /* its bytes in the text, without the semicolon */
+    uint32_t start; /* byte range [start, end) in the query text, without the semicolon */
     uint32_t end;
-    struct sql_select *select; /* also of an EXPLAIN */
+    struct sql_select *select; /* the query; for EXPLAIN, the explained query */
     struct sql_list appended;  /* struct sql_node: further columns, computed after each row */
     bool explain;
     bool analyze;
     unsigned explain_flags; /* enum sql_explain_flag */
 };
 
-/* Parses EXPLAIN and its options, if the text goes on so. */
+/* Parses EXPLAIN and its options, if they come next in the text. */
 void sql_parse_explain(struct sql_parser *p, struct sql_statement *s);
 /* Parses a query, or EXPLAIN and a query. */
 struct sql_statement *sql_parse_query(struct sql_parser *p);
@@ -42,14 +42,17 @@ struct sql_bind_options {
     const enum sql_type *parameter_types;
     size_t parameter_count;
     /* For INSERT and UPDATE: the first columns of the result get these types by assignment casts,
-     * and DEFAULT in VALUES is null. Modifiers are not applied, but that of a time tells its precision. An integer that is assigned to a
-     * timestamp stays a bigint. The caller checks the number of columns. */
+     * and DEFAULT in VALUES is null. Type modifiers are not applied, but the modifier of a time
+     * column gives its precision. An integer that is assigned to a timestamp stays a bigint. The
+     * caller checks the number of columns. */
     const struct sql_column *targets;
     size_t target_count;
     bool may_define; /* functions such as create_hypertable() are allowed */
-    /* More queries of the statement follow, so a parameter that this one lacks stays SQL_NONE. */
+    /* More queries of the same statement follow, so a parameter that this query does not use stays
+     * SQL_NONE. */
     bool is_part;
-    struct sql_outer_with *outer_with; /* the last item that the query can read; may be NULL */
+    /* Last item of an enclosing WITH that the query can read; may be NULL. */
+    struct sql_outer_with *outer_with;
     struct sql_statistics *statistics; /* NULL: the sizes of tables are guessed */
 };
 
@@ -57,17 +60,20 @@ struct sql_program;
 
 struct sql_query {
     const struct sql_column *columns;
-    const struct sql_origin *origins; /* for each column; NULL: none has one */
+    /* Source table column of each result column; NULL if no column has a source. */
+    const struct sql_origin *origins;
     size_t column_count;
     const enum sql_type *parameter_types; /* a parameter that nothing constrains is text */
     size_t parameter_count;
-    bool reads_tables; /* stored ones, or their descriptions: the cursor needs a view */
-    bool is_volatile;  /* it calls a function such as random() */
-    /* It calls a function such as nextval() or currval(), so it matters when a row is computed. */
+    /* Reads stored tables or their descriptions, so the cursor needs a read view. */
+    bool reads_tables;
+    bool is_volatile; /* the query calls a function such as random() */
+    /* The query calls a function such as nextval() or currval(), so it matters when a row is
+     * computed. */
     bool depends_on_order;
-    bool locks_rows;   /* it must run to its end within its statement */
-    bool defines;      /* it calls a function such as create_hypertable() */
-    bool rounds_times; /* its parameters to microseconds (binder/bind_times.c) */
+    bool locks_rows;   /* if set, the query must run to its end within its statement */
+    bool defines;      /* the query calls a DDL function such as create_hypertable() */
+    bool rounds_times; /* time parameters are rounded to microseconds (binder/bind_times.c) */
     const struct sql_program *program;
 };
 
@@ -78,7 +84,8 @@ const struct sql_query *sql_bind(struct sql_arena *a, const struct sql_statement
  * of the session's database or time zone calls for that too. */
 bool sql_query_is_current(const struct sql_query *query, const struct catalog *catalog);
 
-bool sql_query_reads_replacing(const struct sql_query *query); /* a table of that kind */
+/* Whether the query reads a time-series table whose duplicate rows replace each other. */
+bool sql_query_reads_replacing(const struct sql_query *query);
 /* The catalog of a view, borrowed from it. */
 const struct catalog *sql_view_catalog(const struct tsdb_view *view);
 
@@ -93,11 +100,12 @@ struct sql_batch {
  * query must be current in the view's catalog. Errors appear at the first sql_cursor_next(). */
 struct sql_cursor *sql_cursor_open(struct sql_context *c, const struct sql_query *query,
                                    struct tsdb_view *view, const struct sql_datum *parameters);
-/* Before the first batch: the rows of the query's SQL_FROM_SUPPLIED, with a vector for each field
- * of its table in storage order. Borrowed until the close. */
+/* Supplies the rows of the query's SQL_FROM_SUPPLIED item, with one vector for each field of its
+ * table in storage order. Call it before the first batch. The rows are borrowed until the cursor
+ * closes. */
 void sql_cursor_supply(struct sql_cursor *cursor, struct sql_batch rows);
-/* The caller will read at least 'count' more rows, and functions with effects may run for those.
- * At first that is SIZE_MAX. */
+/* Promises that the caller will read at least 'count' more rows, so functions with side effects may
+ * run for those rows. The initial count is SIZE_MAX. */
 void sql_cursor_expect(struct sql_cursor *cursor, size_t count);
 /* The batch is valid until the next call. False: the end, or an error if sql_failed(c). */
 MUST_CHECK bool sql_cursor_next(struct sql_cursor *cursor, struct sql_batch *out);

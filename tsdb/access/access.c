@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Looks up users, grants and tokens, and checks logins and permissions against them. */
 #include "tsdb/access/access.h"
 
 #include <stdlib.h>
@@ -49,7 +50,7 @@ void access_unref(struct access *a)
     }
 }
 
-/* --- looking --- */
+/* --- lookups --- */
 
 bool access_has_users(const struct access *a)
 {
@@ -124,7 +125,8 @@ unsigned access_right_named(struct bytes word)
 struct scram_verifier access_verifier(const struct access *a, struct bytes name,
                                       struct actor *actor)
 {
-    struct scram_verifier mock = scram_verifier_mock(&a->seed, name); /* the same work for all */
+    /* Always computed, so that timing does not reveal whether the user exists. */
+    struct scram_verifier mock = scram_verifier_mock(&a->seed, name);
     const struct access_user *u = access_find_user(a, name);
     *actor = (struct actor){.user = u != NULL ? u->id : 0};
     return u != NULL ? u->verifier : mock;
@@ -132,7 +134,8 @@ struct scram_verifier access_verifier(const struct access *a, struct bytes name,
 
 bool access_login_token(const struct access *a, struct bytes token, struct actor *actor)
 {
-    /* The time of a comparison tells something about a hash at most, and nothing about a token. */
+    /* The comparison need not be constant-time. Its timing can leak only information about a hash,
+     * not about a token. */
     struct secret_hash hash = secret_sha256(token);
     *actor = (struct actor){0};
     for (size_t i = 0; i < a->token_count; i++) {
@@ -146,7 +149,8 @@ bool access_login_token(const struct access *a, struct bytes token, struct actor
 
 /* --- rights --- */
 
-/* NULL: the actor has no login, or it has ended. */
+/* Returns the actor's user, or NULL if the actor is not logged in or its user or token was
+ * dropped. */
 static const struct access_user *user_of(const struct access *a, struct actor actor)
 {
     if (actor.token != 0 &&
@@ -188,7 +192,7 @@ static int compare_link(const void *database, const void *link)
                          bytes_str(((const struct access_link *)link)->database));
 }
 
-/* NULL: the database is linked to no other. */
+/* Returns the name of the parent of a linked database, or NULL if the database is not linked. */
 static const char *parent_of(const struct access *a, struct bytes database)
 {
     const struct access_link *link =

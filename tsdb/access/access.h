@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Users, their grants and the hashes of their tokens: replicated state of cluster version 2.
  *
- * A struct access is immutable and counted, like the catalog. Any thread. tsdb_access() gives the
- * current one, and access_change.h makes the next one.
+ * A struct access is immutable and reference-counted, like the catalog. Any thread. tsdb_access()
+ * gives the current one, and access_change.h makes the next one.
  *
  * A cluster without users allows everything to everyone. Once there is a user, there is always an
  * admin, and an admin has all rights. A grant on a database covers all its tables, including later
@@ -16,7 +16,7 @@
 #include "base/scram.h"
 #include "proto/actor.h"
 
-/* These limits decide the result of a command, so every node must have the same. */
+/* These limits affect the result of a command, so they must be equal on all nodes. */
 enum { ACCESS_USERS_MAX = 1024, ACCESS_GRANTS_MAX = 8192, ACCESS_TOKENS_MAX = 4096 };
 
 enum access_right {
@@ -28,7 +28,7 @@ enum access_right {
     ACCESS_ALL = 31,
 };
 
-/* When a user may log in (access_limits.h). Zeros: always. */
+/* Restrictions on a user's logins (access_limits.h). All zero means no restriction. */
 struct access_login {
     bool is_off;
     bool limits_connections;
@@ -42,15 +42,16 @@ struct access_user {
     uint64_t id;
     bool admin;
     struct access_login login;
-    uint64_t caps[ACCESS_CAP_COUNT]; /* in force, as the defaults give them; 0: none */
-    bool backs_up;                   /* has the right backup (cluster version 4) */
+    /* Effective resource limits, derived from the stored defaults; 0: no limit. */
+    uint64_t caps[ACCESS_CAP_COUNT];
+    bool backs_up; /* has the "backup" right (cluster version 4) */
     struct scram_verifier verifier;
     char name[LIMIT_NAME_SIZE_MAX + 1];
 };
 
 struct access_grant {
     uint64_t user;
-    unsigned rights; /* of enum access_right; never none */
+    unsigned rights; /* bit mask of enum access_right; never 0 */
     char database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
     char table[LIMIT_SCHEMA_NAME_SIZE_MAX + 1]; /* empty: the whole database */
 };
@@ -59,36 +60,40 @@ struct access_token {
     uint64_t id;
     uint64_t user;
     uint64_t created_ms;     /* since 1970 */
-    uint64_t valid_until_ms; /* the same; 0: for ever */
+    uint64_t valid_until_ms; /* since 1970; 0: never expires */
     struct secret_hash hash;
     char name[LIMIT_NAME_SIZE_MAX + 1]; /* unique among the tokens of its user */
 };
 
 struct access;
 
-struct access *access_new(void);             /* without users; one reference, the caller's */
+struct access *access_new(void);             /* has no users; the caller owns one reference */
 struct access *access_ref(struct access *a); /* NULL is fine */
 void access_unref(struct access *a);         /* NULL is fine */
 
-/* --- looking. All results are borrowed from 'a' --- */
+/* --- lookups. All results are borrowed from 'a' --- */
 
 bool access_has_users(const struct access *a);
-const struct access_user *access_users(const struct access *a, size_t *count); /* by id */
-/* By user, database and table. */
+const struct access_user *access_users(const struct access *a, size_t *count); /* sorted by id */
+/* Returns all grants, sorted by user, database and table. */
 const struct access_grant *access_grants(const struct access *a, size_t *count);
-const struct access_token *access_tokens(const struct access *a, size_t *count);       /* by id */
-const struct access_user *access_find_user(const struct access *a, struct bytes name); /* or NULL */
-const struct access_user *access_user_by_id(const struct access *a, uint64_t id);      /* or NULL */
+const struct access_token *access_tokens(const struct access *a, size_t *count); /* sorted by id */
+/* NULL if not found. */
+const struct access_user *access_find_user(const struct access *a, struct bytes name);
+/* NULL if not found. */
+const struct access_user *access_user_by_id(const struct access *a, uint64_t id);
 
-/* "SELECT, INSERT", or "ALL". */
+/* Appends the names of the rights, such as "SELECT, INSERT" or "ALL". */
 void access_put_rights(struct buf *text, unsigned rights);
-/* The bits of "select", "insert", "update", "delete" or "all", in any case; 0: another word. */
+/* Returns the rights mask for "select", "insert", "update", "delete" or "all", ignoring case.
+ * Returns 0 for any other word. */
 unsigned access_right_named(struct bytes word);
 
 /* --- logging in --- */
 
-/* The verifier to check a password against, and the actor if it accepts the password. An unknown
- * user gets a mock verifier that is the same on every node, and an actor without a login. */
+/* Returns the SCRAM verifier of a user, and sets *actor to the identity to use if the password
+ * matches. An unknown user gets a mock verifier that is the same on every node, and an actor
+ * without a login. */
 struct scram_verifier access_verifier(const struct access *a, struct bytes name,
                                       struct actor *actor);
 /* False: no user has this token. Fast enough for the event loop. */
@@ -96,9 +101,10 @@ bool access_login_token(const struct access *a, struct bytes token, struct actor
 
 /* --- rights. In all of these an empty 'table' means the database as a whole --- */
 
-/* There are no users, or the actor's user and token still exist. */
+/* Returns true if the actor's user and token still exist, or if the cluster has no users. */
 bool access_knows(const struct access *a, struct actor actor);
-bool access_is_admin(const struct access *a, struct actor actor); /* true without users */
+/* Always true if the cluster has no users. */
+bool access_is_admin(const struct access *a, struct actor actor);
 unsigned access_rights(const struct access *a, struct actor actor, struct bytes database,
                        struct bytes table);
 /* Whether listings show the object: the actor has a right on the table, or for a database on the
@@ -115,10 +121,11 @@ MUST_CHECK enum err_code access_need_login(const struct access *a, struct actor 
 /* 'action' completes "may not ...", as in "change settings". */
 MUST_CHECK enum err_code access_need_admin(const struct access *a, struct actor actor,
                                            const char *action, struct err *e);
-/* The same, but the right backup is enough. */
+/* Like access_need_admin(), but the "backup" right also suffices. */
 MUST_CHECK enum err_code access_need_backup(const struct access *a, struct actor actor,
                                             const char *action, struct err *e);
-/* One of 'rights' is enough. The message names the lowest. */
+/* Requires at least one of 'rights' on the object. The error message names the right with the
+ * lowest bit. */
 MUST_CHECK enum err_code access_need(const struct access *a, struct actor actor, unsigned rights,
                                      struct bytes database, struct bytes table, struct err *e);
 

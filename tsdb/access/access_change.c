@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes, authorizes and applies changes to users, grants and tokens. */
 #include "tsdb/access/access_change.h"
 
 #include "base/check.h"
@@ -18,12 +19,12 @@ struct run {
     struct access *a;
     const struct catalog *catalog;
     const struct access_change *change;
-    struct access_user *user; /* that the change names; NULL: there is none */
+    struct access_user *user; /* the user that the change names, or NULL if it does not exist */
 };
 
 /* --- arrays --- */
 
-/* Returns the array with a cleared item at 'place'. */
+/* Inserts a zeroed item at position 'place', and returns the reallocated array. */
 static void *insert_item(void *items, size_t *count, size_t size, size_t place)
 {
     uint8_t *all = mem_resize(items, (*count + 1) * size);
@@ -52,7 +53,7 @@ static void sweep_grants(struct access *a)
     a->grant_count = kept;
 }
 
-/* 'dst' is cleared. */
+/* 'dst' must already be zeroed, because no terminator is written. */
 static void copy_name(char *dst, size_t dst_size, struct bytes name)
 {
     CHECK(name.size < dst_size);
@@ -241,7 +242,8 @@ static enum err_code revoke_rights(struct run *r, struct err *e)
     return ERR_OK;
 }
 
-/* NULL: no default belongs to a dropped database. */
+/* Returns a copy of 'a' without the defaults of dropped databases, or NULL if it has no such
+ * defaults. */
 static struct access *without_dropped_defaults(const struct access *a,
                                                const struct catalog *catalog)
 {
@@ -304,7 +306,8 @@ struct access *access_with_renamed(const struct access *a, const char *database,
 
 /* --- tokens --- */
 
-/* The token count if the user has no such token. */
+/* Returns the position of the token that the change names, or token_count if the user has no such
+ * token. */
 static size_t find_token(const struct run *r)
 {
     size_t i = 0;
@@ -318,7 +321,8 @@ static size_t find_token(const struct run *r)
 
 static enum err_code create_token(struct run *r, struct err *e)
 {
-    enum { TOKENS_OF_USER_MAX = ACCESS_TOKENS_MAX / 16 }; /* so that one user cannot take all */
+    /* So that one user cannot exhaust the cluster's token limit. */
+    enum { TOKENS_OF_USER_MAX = ACCESS_TOKENS_MAX / 16 };
     struct access *a = r->a;
     const struct access_change *c = r->change;
     enum err_code code = access_check_name(c->token, "token", e);
@@ -389,7 +393,7 @@ static const struct operation {
     const char *name;   /* for logs; the user's name follows */
     const char *action; /* for access_need_admin() */
     bool creates;       /* the user need not exist */
-    bool own;           /* a user may do it for itself */
+    bool own;           /* users may do this to their own account */
 } operations[ACCESS_OPERATION_END] = {
     [ACCESS_CREATE_USER] = {create_user, "create user", "create users", true, false},
     [ACCESS_SET_PASSWORD] = {set_password, "set password of", "change this password", false, true},
@@ -529,7 +533,8 @@ void access_change_describe(const struct access_change *c, struct buf *text)
 enum err_code access_change_check(const struct access *a, struct actor actor,
                                   const struct access_change *c, struct err *e)
 {
-    /* Otherwise a stolen token could outlive its revocation by making a password or a token. */
+    /* Users must have logged in with a password to change their own account. Otherwise a stolen
+     * token could outlive its revocation by setting a password or creating a token. */
     const struct access_user *u = access_find_user(a, c->user);
     if (operations[c->operation].own && u != NULL && u->id == actor.user && actor.token == 0) {
         return ERR_OK;
@@ -537,7 +542,7 @@ enum err_code access_change_check(const struct access *a, struct actor actor,
     return access_need_admin(a, actor, operations[c->operation].action, e);
 }
 
-/* See scram_verifier_mock(). */
+/* A verifier without a password has an all-zero stored key (see scram_verifier_mock()). */
 static bool has_password(const struct scram_verifier *v)
 {
     static const struct secret_hash none;
@@ -550,7 +555,8 @@ enum err_code access_change_check_new_admin(const struct access *a, const struct
     const struct access_user *u = access_find_user(a, c->user);
     bool creates = c->operation == ACCESS_CREATE_USER && c->admin && u == NULL;
     bool promotes = c->operation == ACCESS_GRANT_ADMIN && u != NULL && !has_password(&u->verifier);
-    /* Other actors are denied the change, and must not learn who has a password. */
+    /* Only admins get this error. Other actors are denied the change anyway, and must not learn who
+     * has a password. */
     if ((creates || promotes) && !has_password(&c->verifier) && access_is_admin(a, c->actor)) {
         return err_set(e, ERR_STATE, "user \"%.*s\" needs a password to be an admin",
                        TEXT(c->user));

@@ -22,29 +22,31 @@
 struct catalog;
 
 enum access_operation {
-    ACCESS_CREATE_USER = 1,  /* verifier, admin, lenient. The first user is always an admin */
-    ACCESS_SET_PASSWORD = 2, /* verifier */
-    ACCESS_DROP_USER = 3,    /* lenient. Also drops the user's grants and tokens */
-    ACCESS_GRANT = 4,        /* rights, database, table */
-    ACCESS_REVOKE = 5,       /* the same. On a database it also takes the rights on its tables */
+    /* Uses verifier, admin and lenient. The first user is always an admin. */
+    ACCESS_CREATE_USER = 1,
+    ACCESS_SET_PASSWORD = 2, /* uses verifier */
+    ACCESS_DROP_USER = 3,    /* uses lenient. Also drops the user's grants and tokens */
+    ACCESS_GRANT = 4,        /* uses rights, database and table */
+    /* Uses rights, database and table. Revoking on a database also revokes on its tables. */
+    ACCESS_REVOKE = 5,
     ACCESS_GRANT_ADMIN = 6,
     ACCESS_REVOKE_ADMIN = 7,
-    ACCESS_CREATE_TOKEN = 8, /* token, hash, time_ms */
-    ACCESS_DROP_TOKEN = 9,   /* token, lenient */
-    ACCESS_FIRST_ADMIN = 10, /* verifier. Creates the user, or does nothing if there is any user */
+    ACCESS_CREATE_TOKEN = 8, /* uses token, hash and time_ms */
+    ACCESS_DROP_TOKEN = 9,   /* uses token and lenient */
+    ACCESS_FIRST_ADMIN = 10, /* uses verifier. Creates the user only if there are no users yet */
     ACCESS_RESET_ADMIN =
-        11, /* verifier. Creates the user or sets its password; makes it an admin */
-    ACCESS_GRANT_BACKUP = 12, /* this and the next need cluster version 4 */
+        11, /* uses verifier. Creates the user or sets its password, and makes it an admin */
+    ACCESS_GRANT_BACKUP = 12, /* granting and revoking "backup" need cluster version 4 */
     ACCESS_REVOKE_BACKUP = 13,
-    /* The limits, of cluster version 4 (access_limits.h). */
+    /* Operations on limits (access_limits.h). They need cluster version 4. */
     ACCESS_SET_LOGIN = 16,        /* number: 1 if the user may log in */
-    ACCESS_SET_CONNECTIONS = 17,  /* number: 1 + their limit, or 0 */
-    ACCESS_SET_EXPIRY = 18,       /* time_ms */
-    ACCESS_SET_TOKEN_EXPIRY = 19, /* token, time_ms */
-    /* An empty user means the whole cluster. These two remove the entry unless 'sets'. An empty
-     * name then means all. */
-    ACCESS_SET_DEFAULT = 20, /* database, name, value, sets */
-    ACCESS_SET_CAP = 21,     /* name, value, number, sets */
+    ACCESS_SET_CONNECTIONS = 17,  /* number: the connection limit plus 1, or 0 for no limit */
+    ACCESS_SET_EXPIRY = 18,       /* uses time_ms */
+    ACCESS_SET_TOKEN_EXPIRY = 19, /* uses token and time_ms */
+    /* For the next two operations, an empty user means the whole cluster. If 'sets' is false they
+     * remove the named entry, or all entries if the name is empty. */
+    ACCESS_SET_DEFAULT = 20, /* uses database, name, value and sets */
+    ACCESS_SET_CAP = 21,     /* uses name, value, number and sets */
     ACCESS_OPERATION_END
 };
 
@@ -59,7 +61,7 @@ struct access_change {
     unsigned rights;
     struct bytes database;
     struct bytes table; /* empty: the whole database */
-    struct bytes token; /* its name */
+    struct bytes token; /* the token's name, not its secret */
     struct secret_hash hash;
     uint64_t time_ms; /* since 1970 */
     uint64_t number;
@@ -69,7 +71,7 @@ struct access_change {
 
 /* Appends a change to a body. The changes of one body take effect in order, all or none. */
 void access_change_put(struct buf *body, const struct access_change *change);
-/* Reads the next change of a body. ERR_INVALID. */
+/* Reads the next change of a command body. ERR_INVALID: it is malformed. */
 MUST_CHECK enum err_code access_change_next(struct cursor *body, struct access_change *out,
                                             struct err *e);
 /* For logs, without secrets: "grant SELECT on plant.power to ann". */
@@ -84,13 +86,16 @@ MUST_CHECK enum err_code access_change_check(const struct access *a, struct acto
 MUST_CHECK enum err_code access_change_check_new_admin(const struct access *a,
                                                        const struct access_change *change,
                                                        struct err *e);
-/* The state after all changes of a body; one reference, the caller's. ERR_PERMISSION, ERR_INVALID,
- * ERR_EXISTS, ERR_NOT_FOUND, ERR_RANGE: a limit. ERR_STATE: no admin would be left. */
+/* Applies all changes of a command body and returns the new state in *out. The caller owns one
+ * reference. Fails with ERR_PERMISSION, ERR_INVALID, ERR_EXISTS, ERR_NOT_FOUND, ERR_RANGE (a limit
+ * is exceeded) or ERR_STATE (no admin would be left). */
 MUST_CHECK enum err_code access_change_apply(const struct access *a, const struct catalog *catalog,
                                              struct bytes body, struct access **out, struct err *e);
-/* Without the grants and defaults of objects that 'catalog' lacks; the caller's. NULL: there are none. */
+/* Returns a copy of 'a' without the grants and defaults of objects that are not in 'catalog'. The
+ * caller owns it. Returns NULL if there is nothing to remove. */
 struct access *access_without_dropped(const struct access *a, const struct catalog *catalog);
-/* With the grants on a table under its new name; the caller's. No grant names that yet. */
+/* Returns a copy of 'a' in which the grants on a table use its new name. The caller owns it. No
+ * existing grant may refer to 'new_name'. */
 struct access *access_with_renamed(const struct access *a, const char *database, const char *table,
                                    const char *new_name);
 

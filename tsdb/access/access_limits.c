@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Looks up, changes and encodes login restrictions, default session settings and per-user resource
+ * caps. */
 #include "tsdb/access/access_limits.h"
 
 #include <inttypes.h>
@@ -18,7 +20,7 @@ static const char *const cap_names[ACCESS_CAP_COUNT] = {
     [ACCESS_CAP_RUNNING] = "max_running_statements",
 };
 
-/* --- looking --- */
+/* --- lookups --- */
 
 const struct access_default *access_defaults(const struct access *a, size_t *count)
 {
@@ -142,7 +144,8 @@ static void remove_defaults(struct access *a, uint64_t user, const struct access
     a->default_count = kept;
 }
 
-/* Caps do not count, so that a user cannot keep them away with defaults of its own. */
+/* Checks that another default fits within the limits. Caps are not counted, so that users cannot
+ * block a cap by filling their quota with defaults. */
 static enum err_code check_room(const struct access *a, uint64_t user, struct err *e)
 {
     size_t count = 0;
@@ -274,7 +277,7 @@ static void resolve_caps(struct access *a)
     }
 }
 
-/* Removes those of dropped users, and hashes those of the cluster. */
+/* Removes the defaults of dropped users, and recomputes the hash of the cluster-wide defaults. */
 static void sweep_defaults(struct access *a)
 {
     struct buf texts = {0};

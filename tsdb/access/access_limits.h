@@ -3,8 +3,8 @@
  * It is part of struct access, and all results are borrowed from that. Any thread.
  *
  * A default belongs to the whole cluster, to a user, or to a user in one database. Only SQL knows
- * what it means. A cap is a default that only an admin sets and no session can change. That of a
- * user replaces that of the cluster. Neither caps nor a limit on connections bind an admin.
+ * what it means. A cap is a default that only an admin sets and no session can change. A user's cap
+ * overrides the cluster's cap. Neither caps nor a limit on connections bind an admin.
  *
  * One admin can always log in: it has neither NOLOGIN nor an expiry. */
 #ifndef TIDEMARK_TSDB_ACCESS_ACCESS_LIMITS_H
@@ -21,27 +21,31 @@ struct access_default {
     char database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1]; /* empty: any */
     char name[LIMIT_NAME_SIZE_MAX + 1];
     char value[ACCESS_VALUE_SIZE_MAX + 1];
-    uint64_t number; /* of a cap; 0: no limit */
+    uint64_t number; /* numeric value of a cap; 0: no limit */
 };
 
-/* With the caps, in the order in which they were first set. */
+/* Returns all defaults, including caps, in the order in which they were first set. */
 const struct access_default *access_defaults(const struct access *a, size_t *count);
-/* It changes with the defaults of the whole cluster. 0: there are none. */
+/* Returns a hash of the cluster-wide defaults, or 0 if there are none. */
 uint64_t access_cluster_defaults_hash(const struct access *a);
 
 const char *access_cap_name(enum access_cap cap);
-enum access_cap access_cap_named(struct bytes name); /* in any case; ACCESS_CAP_COUNT: none */
-/* 0: the actor has no such cap. 'a' may be NULL here and in the next. */
+/* Ignores case; returns ACCESS_CAP_COUNT for an unknown name. */
+enum access_cap access_cap_named(struct bytes name);
+/* Returns the actor's resource limit of this kind, or 0 if it has none. 'a' may be NULL, here and
+ * in access_cap_entry(). */
 uint64_t access_cap(const struct access *a, struct actor actor, enum access_cap cap);
 /* The entry that caps the actor, or NULL. */
 const struct access_default *access_cap_entry(const struct access *a, struct actor actor,
                                               enum access_cap cap);
 
-/* After a correct password or token. ERR_PERMISSION: the login is turned off, or has expired. */
+/* Checks the login restrictions after a password or token was accepted. ERR_PERMISSION: the login
+ * is disabled or has expired. */
 MUST_CHECK enum err_code access_check_login(const struct access *a, struct actor actor,
                                             int64_t now_us, struct err *e);
 
-/* The start of access_change_describe(). It leaves out values, which may be secret. */
+/* Writes the first part of the text of access_change_describe() for a change of limits. It omits
+ * values, which may be secret. */
 void access_limits_describe(const struct access_change *change, struct buf *text);
 
 #endif

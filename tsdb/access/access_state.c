@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Copies, encodes and decodes the state of users, grants and tokens, and validates their names. */
 #include "tsdb/access/access_state.h"
 
 #include "base/mem.h"
@@ -90,7 +91,8 @@ bool access_grant_is_in(const struct access *a, size_t place, uint64_t user, str
            bytes_equal(bytes_str(a->grants[place].database), database);
 }
 
-/* A colon would end the name in HTTP's Basic scheme. Quotes and blanks would blur log lines. */
+/* A colon would end the name in HTTP's Basic scheme. Quotes and blanks would make log lines
+ * ambiguous. */
 static bool is_name_byte(uint8_t c)
 {
     return ascii_is_alnum(c) || c == '_' || c == '-' || c == '.' || c == '@' || c == '+' ||

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The struct behind access.h and its encoding, for the code that makes a new one.
+/* The definition and encoding of struct access, for the code that builds a new state.
  *
  *   encoded:  next id varint | seed[32]
  *             | users varint | (id varint, roles u8, name str, verifier as text blob) ...
@@ -22,8 +22,8 @@ struct access_link {
 
 struct access {
     atomic_uint references;
-    uint64_t id_next;        /* of users and tokens */
-    struct secret_hash seed; /* of mock verifiers */
+    uint64_t id_next;        /* next id for a user or token */
+    struct secret_hash seed; /* seeds the mock SCRAM verifiers of unknown users */
     struct access_user *users;
     struct access_grant *grants;
     struct access_token *tokens;
@@ -40,14 +40,15 @@ struct access {
 /* A copy that the caller owns, and may change until it shares it. */
 struct access *access_copy(const struct access *a);
 struct catalog;
-/* Takes the reference to 'a'. The result has the links of the catalog, and is the caller's. */
+/* Returns 'a' updated with the catalog's database links. Takes over the reference to 'a'. The
+ * caller owns the result. */
 struct access *access_follow_links(struct access *a, const struct catalog *catalog);
-/* The place of the first grant that does not sort before the given one. */
+/* Returns the position of the first grant that does not sort before (user, database, table). */
 size_t access_grant_place(const struct access *a, uint64_t user, struct bytes database,
                           struct bytes table);
 /* Whether there is a grant at 'place', of that user and in that database. */
 bool access_grant_is_in(const struct access *a, size_t place, uint64_t user, struct bytes database);
-/* 'what' is "user" or "token". ERR_INVALID. */
+/* Validates a name, or returns ERR_INVALID. 'what' is "user" or "token", for the message. */
 MUST_CHECK enum err_code access_check_name(struct bytes name, const char *what, struct err *e);
 
 void access_encode(const struct access *a, struct buf *out);
@@ -58,10 +59,12 @@ struct access *access_decode(struct cursor *in);
 
 struct access_change;
 
-/* One of the operations from ACCESS_SET_LOGIN on. 'user' is NULL for the whole cluster. */
+/* Applies an operation on limits (ACCESS_SET_LOGIN or later). 'user' is NULL for the whole
+ * cluster. */
 MUST_CHECK enum err_code access_limits_apply(struct access *a, struct access_user *user,
                                              const struct access_change *change, struct err *e);
-/* After all changes of a body. ERR_STATE: no admin could log in for ever. */
+/* Updates the derived limits after all changes of a command body were applied. ERR_STATE: every
+ * admin's login would be disabled or have an expiry. */
 MUST_CHECK enum err_code access_limits_settle(struct access *a, struct err *e);
 
 /* The limits are stored apart from the rest, and encode to nothing if there are none.
@@ -70,7 +73,8 @@ MUST_CHECK enum err_code access_limits_settle(struct access *a, struct err *e);
  *   | tokens varint | (token varint, time varint) ...
  *   | defaults varint | (user varint, database str, name str, value str, number varint) ... */
 void access_limits_encode(const struct access *a, struct buf *out);
-/* A copy of 'a' with the limits; the caller's. Marks the cursor as bad if they are not valid. */
+/* Returns a copy of 'a' with the decoded limits. The caller owns it. Marks the cursor as bad if the
+ * limits are invalid. */
 struct access *access_limits_decode(const struct access *a, struct cursor *in);
 
 #endif

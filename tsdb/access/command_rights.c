@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Checks an actor's permission to run a log command, and describes commands for the audit log. */
 #include "tsdb/access/command_rights.h"
 
 #include "proto/rollup_change.h"
@@ -19,8 +20,9 @@ enum need {
 struct rule {
     enum need need;
     unsigned rights;
-    unsigned rights_for_lines; /* in their place if the line protocol has caused it; 0: the same */
-    const char *action;        /* for the audit log; NULL: it is not logged */
+    /* Replaces 'rights' for a command caused by a line protocol write; 0: use 'rights'. */
+    unsigned rights_for_lines;
+    const char *action; /* for the audit log; NULL: it is not logged */
 };
 
 #define RULE(kind, number, name, version, traits, object, rights, ...)                             \
@@ -67,8 +69,9 @@ static enum err_code check_definition(const struct access *a, struct actor actor
     return access_need(a, actor, keeps ? ACCESS_DELETE : ACCESS_DEFINE, d.database, d.table, e);
 }
 
-/* Reservations, counters and the end of a closure come with steps that need rights. A step that follows
- * from a change of another table, such as a cascade, needs the right on that one. */
+/* Checks the rights for one step of a transaction. Steps that reserve keys, set counters or reopen
+ * a table need none, because they accompany steps that do. A step caused by a change to another
+ * table, such as a cascade, needs the right on that other table. */
 static enum err_code check_step(const struct access *a, struct actor actor, const struct step *step,
                                 const struct basis *basis, struct err *e)
 {
@@ -119,7 +122,8 @@ enum err_code command_rights_check(const struct access *a, struct actor actor,
     }
     struct policy_link link;
     if (policy_link_of_command(command, &link)) {
-        /* A link needs ALL on its parent, and on the linked database unless that is new. */
+        /* Linking a database needs the right ALL on the parent, and also on the linked database
+         * unless the command creates it. */
         enum err_code code = access_need(a, actor, ACCESS_DEFINE, link.parent, bytes_str(""), e);
         if (code != ERR_OK || command->kind == COMMAND_CREATE_DATABASE) {
             return code;
@@ -173,7 +177,7 @@ static void describe_exchange(const struct catalog *catalog, const struct defini
     struct table *added = NULL;
     const struct table *removed = catalog_table_of_id(catalog, d->removed_id);
     const struct table *t = table_decode(&in, &added, NULL) == ERR_OK ? added : removed;
-    if (t != NULL) { /* else the transaction drops what it has created */
+    if (t != NULL) { /* NULL if the transaction drops a table that it created itself */
         const char *verb = d->removed_id == 0 ? "create" : "alter";
         bool renames = removed != NULL && strcmp(removed->name, t->name) != 0;
         buf_printf(text, "%s %s %s.%s%s%s", added == NULL ? "drop" : verb, table_traits(t)->noun,

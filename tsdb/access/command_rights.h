@@ -12,7 +12,8 @@
 
 struct catalog;
 
-/* ERR_PERMISSION. ERR_INVALID: the command is malformed. */
+/* Returns ERR_PERMISSION if the actor may not run the command, or ERR_INVALID if the command is
+ * malformed. */
 MUST_CHECK enum err_code command_rights_check(const struct access *a, struct actor actor,
                                               const struct command *command, struct err *e);
 /* Fills an empty text with the next action of a command, for the audit log: "drop table

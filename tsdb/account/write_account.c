@@ -15,7 +15,7 @@ enum { SECOND_US = 1000 * 1000, MINUTE_US = 60 * SECOND_US };
 
 struct slot {
     struct write_entry entry;
-    uint64_t used_us; /* monotonic, like the next */
+    uint64_t used_us; /* monotonic clock, as is 'quiet_until_us' */
     uint64_t quiet_until_us;
     uint64_t logged_count; /* the total in the entry's last log line */
 };
@@ -28,9 +28,9 @@ struct write_account {
     size_t named_count;
     size_t named_capacity;
     uint64_t minute_end_us; /* monotonic */
-    unsigned line_count;    /* logged in the minute that ends then */
+    unsigned line_count;    /* lines logged in the minute that ends at 'minute_end_us' */
     uint64_t sweep_next_us; /* monotonic */
-    size_t sweep_index;     /* of the slot after the last one that a sweep has logged */
+    size_t sweep_index;     /* the next sweep starts at this slot, after the last one logged */
 };
 
 struct write_account *write_account_open(const struct log *log)
@@ -123,7 +123,8 @@ static bool take_turn_to_log(struct write_account *a, struct slot *s, uint64_t n
     return true;
 }
 
-/* A name must not end its field of the log line. */
+/* Replaces quotes and backslashes, so that a name cannot break out of its quoted field in a log
+ * line. */
 static const char *replace_quotes(char *name)
 {
     for (char *p = strpbrk(name, "\"\\"); p != NULL; p = strpbrk(p, "\"\\")) {
@@ -172,7 +173,8 @@ static struct slot *slot_at(struct write_account *a, size_t index)
     return index < WRITE_REASON_COUNT ? &a->unnamed[index] : &a->named[index - WRITE_REASON_COUNT];
 }
 
-/* A sweep continues where the last one has ended, so that busy entries cannot take all its lines. */
+/* Logs the totals that the rate limit held back. Each sweep resumes where the previous one ended,
+ * so that busy entries cannot starve the others. */
 static void sweep(struct write_account *a, uint64_t now_us)
 {
     size_t count = WRITE_REASON_COUNT + a->named_count;
@@ -225,7 +227,7 @@ struct write_entry *write_account_list(struct write_account *a, size_t *count)
     return entries;
 }
 
-/* --- between nodes --- */
+/* --- encoding for other nodes --- */
 
 void write_account_encode(struct write_account *a, struct buf *out)
 {

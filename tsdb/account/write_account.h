@@ -3,8 +3,8 @@
  * by table and reason (write_reason.h). It holds names and counts, but no values. It is neither
  * stored nor replicated.
  *
- * When it is full, the entry that has been quiet for longest moves into the entry of its reason that
- * has no names. So the total of a reason never falls.
+ * When it is full, the least recently updated entry is merged into the unnamed entry for its
+ * reason. So the total of a reason never falls.
  *
  * It logs each entry at a limited rate, except duplicates. Any thread. */
 #ifndef TIDEMARK_TSDB_ACCOUNT_WRITE_ACCOUNT_H
@@ -15,14 +15,14 @@
 enum {
     WRITE_ACCOUNT_NAMED_MAX = 1000,      /* entries that name a database */
     WRITE_ACCOUNT_QUIET_MINUTES = 10,    /* between two log lines of one entry */
-    WRITE_ACCOUNT_LINES_PER_MINUTE = 20, /* of all entries */
+    WRITE_ACCOUNT_LINES_PER_MINUTE = 20, /* log lines, for all entries together */
 };
 
 struct log;
 struct write_account;
 
 struct write_entry {
-    char database[WRITE_NAME_SIZE]; /* "": not known, and neither is the table */
+    char database[WRITE_NAME_SIZE]; /* empty if the database and table are unknown */
     struct write_count sum;
     int64_t first_us; /* since 1970 UTC */
     int64_t last_us;
@@ -42,14 +42,16 @@ void write_account_add(struct write_account *a, struct bytes database,
 void write_account_tick(struct write_account *a, uint64_t monotonic_us);
 /* Logs all totals that the rate limit has held back. A node calls it when it stops. */
 void write_account_flush_log(struct write_account *a);
-/* Returns a copy of the entries, which the caller frees. It must check the reader's rights. */
+/* Returns a copy of the entries, which the caller frees. The caller must check the reader's
+ * rights. */
 struct write_entry *write_account_list(struct write_account *a, size_t *count);
 
-/* For another node. An entry is:
+/* Encodes the entries for another node. An entry is:
  *
  *   reason, database, table, column: strs | count: varint | first, last: u64 */
 void write_account_encode(struct write_account *a, struct buf *out);
-/* Skips the reasons of later releases. False: there is no further entry, or in->bad is set. */
+/* Decodes the next entry, skipping entries whose reason this release does not know. Returns false
+ * at the end, or if in->bad is set. */
 bool write_account_decode_next(struct cursor *in, struct write_entry *out);
 
 #endif

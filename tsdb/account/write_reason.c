@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The name, the outcome and the cure of each reason. */
+/* The name, outcome and advice text of each reason for a lost or doubtful record. */
 #include "tsdb/account/write_reason.h"
 
 #include "base/check.h"

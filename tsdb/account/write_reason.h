@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The reasons under which the write account (write_account.h) counts records, and their cures.
+/* The reasons under which the write account (write_account.h) counts records, and the advice shown
+ * for each.
  *
- * A record is a line, a JSON record, a sample or a row. It is either stored, or counted under exactly
- * one reason whose outcome is "lost" or "duplicate". A record that is not refused may also be counted
- * under any number of "doubtful" reasons. The names are public: SQL, metrics and logs show them. */
+ * A record is a line, a JSON record, a sample or a row. It is either stored, or counted under
+ * exactly one reason whose outcome is "lost" or "duplicate". A record that is not refused may also
+ * be counted under any number of "doubtful" reasons. The names are public: SQL, metrics and logs
+ * show them. */
 #ifndef TIDEMARK_TSDB_ACCOUNT_WRITE_REASON_H
 #define TIDEMARK_TSDB_ACCOUNT_WRITE_REASON_H
 
@@ -11,8 +13,8 @@
 
 enum write_outcome {
     WRITE_OUTCOME_LOST,      /* the record is not stored */
-    WRITE_OUTCOME_DUPLICATE, /* it is not stored, because another sender's copy is */
-    WRITE_OUTCOME_DOUBTFUL,  /* it is stored, but perhaps not as its writer meant it */
+    WRITE_OUTCOME_DUPLICATE, /* the record is dropped, because another sender's copy is stored */
+    WRITE_OUTCOME_DOUBTFUL,  /* the record is stored, but perhaps not as the writer intended */
     WRITE_OUTCOME_FAILED,    /* the count is of whole requests, whose records are not known */
 };
 
@@ -21,11 +23,13 @@ enum write_reason {
     WRITE_REASON_TYPE_CONFLICT,
     WRITE_REASON_SERIES_LIMIT,
     WRITE_REASON_EXPIRED,
-    WRITE_REASON_REPLACED,        /* by a different record of the same request */
-    WRITE_REASON_TAG_OUTSIDE_KEY, /* the same, and the two differ in a tag that is not in the key */
-    WRITE_REASON_INVALID_SAMPLE,  /* a decoder of metrics has dropped it */
+    WRITE_REASON_REPLACED, /* replaced by a different record of the same request */
+    /* Replaced by a record of the same request that differs in a non-key tag. */
+    WRITE_REASON_TAG_OUTSIDE_KEY,
+    WRITE_REASON_INVALID_SAMPLE, /* a metrics decoder dropped the sample */
     WRITE_REASON_DELTA_TEMPORALITY,
-    WRITE_REASON_MESSAGE_REJECTED, /* by an MQTT subscriber; it counts as one record */
+    /* An MQTT subscriber rejected a message, which counts as one record. */
+    WRITE_REASON_MESSAGE_REJECTED,
 
     WRITE_REASON_PAIR_DUPLICATE,
 

@@ -16,7 +16,7 @@ struct write_count {
     enum write_reason reason;
     uint64_t count;
     char table[WRITE_NAME_SIZE];  /* "": not known */
-    char column[WRITE_NAME_SIZE]; /* the last one that was named; "": none */
+    char column[WRITE_NAME_SIZE]; /* the most recently reported column, or "" */
 };
 
 /* A struct of zeros is empty and ready. */
@@ -28,8 +28,8 @@ struct write_tally {
 
 /* What a decoder finds doubtful about one record. It is counted once, unless the record is refused. */
 struct write_doubts {
-    uint32_t reasons;    /* of write_reason_bit() */
-    struct bytes column; /* that they are about; may be empty */
+    uint32_t reasons;    /* mask of write_reason_bit() values */
+    struct bytes column; /* the column that the reasons concern; may be empty */
 };
 
 void write_tally_deinit(struct write_tally *t); /* leaves it empty and ready */
@@ -40,7 +40,8 @@ void write_tally_add_doubts(struct write_tally *t, struct bytes table, struct wr
                             uint64_t count);
 void write_tally_merge(struct write_tally *sum, const struct write_tally *more);
 uint64_t write_tally_total(const struct write_tally *t, enum write_reason reason);
-/* The records that have given way to a different one of their request, for any reason. */
+/* Returns how many records were replaced by a different record of the same request, for any
+ * reason. */
 uint64_t write_tally_replaced(const struct write_tally *t);
 
 /* Copies a name. Text that cannot be a name becomes "". */

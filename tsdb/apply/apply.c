@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Applies the entries of the log. command_handlers.c has the effect of each kind of command.
- * Nothing here reads a clock, draws a number or depends on memory at hand. */
+ * Applying is deterministic: it uses no clock or random number, and does not depend on the
+ * available memory. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -50,7 +51,8 @@ static struct tsdb_result *add_result(struct tsdb_results *r, enum command_kind 
 
 /* --- commands --- */
 
-/* Opening a session is not itself a request of one. */
+/* Whether a client session records the command's result for retries. Opening a session is not
+ * itself a request within one. */
 static bool has_answer(const struct command *c)
 {
     return c->kind != COMMAND_OPEN_SESSION && c->kind != COMMAND_CHECKPOINT;
@@ -101,7 +103,8 @@ static void apply_command(struct tsdb *db, const struct command *command,
     if (verdict == SESSION_ANSWERED) {
         return;
     }
-    /* Only now: a repeat gets its first answer, even if its lease has ended since (L3). */
+    /* Check the lease only after the session, so that a retry gets its original result even if its
+     * lease has ended since (L3). */
     if (!is_fenced(db, command, result)) {
         gap_recall_run(&(struct command_run){db, command, result, parsed}, run_command);
     }
@@ -134,7 +137,8 @@ static void note_applied(struct tsdb *db, uint64_t index, uint64_t term)
     CHECK(index > tsdb_applied_index(db));
     CHECK(term >= tsdb_applied_term(db));
     if (db->large.next != 0 && index != db->large.index) {
-        large_change_drop(&db->large); /* this entry was no part of it: it is void */
+        /* Another entry has interrupted the fragments of a large change. */
+        large_change_drop(&db->large);
     }
     atomic_store_explicit(&db->applied_term, term, memory_order_relaxed);
     atomic_store_explicit(&db->applied_index, index, memory_order_release);
@@ -181,7 +185,8 @@ static enum err_code apply_part(struct tsdb *db, uint64_t index, uint64_t term, 
     return ERR_OK;
 }
 
-/* A node that cannot follow the cluster to a version stops, instead of refusing the command. */
+/* Fails if the command raises the cluster version beyond what this program supports. The node then
+ * stops, instead of refusing the command. */
 static enum err_code check_supported(const struct command *command, struct err *e)
 {
     uint32_t version = 0;
@@ -196,7 +201,8 @@ static enum err_code check_supported(const struct command *command, struct err *
     return ERR_OK;
 }
 
-/* 'packed': the entry was, and can't hold what others look for in its first byte. */
+/* Applies the commands of an entry. If it was compressed ('packed'), it must hold no metadata,
+ * because other code recognizes metadata by an entry's first byte. */
 static enum err_code apply_commands(struct tsdb *db, const struct tsdb_entry *entry, bool packed,
                                     struct tsdb_results *results, struct err *e)
 {
@@ -238,7 +244,7 @@ static void read_lost(struct cursor *c, const struct wire_field *f, struct lost_
     }
 }
 
-/* A log.v1.Checkpoint; one that is malformed says nothing. */
+/* Decodes a log.v1.Checkpoint. A malformed one counts as empty. */
 static struct checkpoint_order read_order(struct bytes checkpoint)
 {
     struct checkpoint_order order = {0};

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The functions that validate and apply each kind of log command, and the table that dispatches to
+ * them. */
 #include "tsdb/apply/command_handlers.h"
 
 #include <stdio.h>
@@ -33,7 +35,8 @@
 
 /* --- rows --- */
 
-/* Sets the series from 'at' on while they are in the order of the table. Returns where that ends. */
+/* Resolves the batch's series from 'at' on, for as long as they follow the table's own order.
+ * Returns the index of the first unresolved one. */
 static size_t find_run(struct write_batch *w, size_t at)
 {
     const struct series_set *set = w->table->series;
@@ -54,11 +57,12 @@ static size_t find_run(struct write_batch *w, size_t at)
     return at;
 }
 
-/* A collector mostly repeats its series in the order in which it has created them, and those need
- * no hash table. Returns how many of the first series it has set. */
+/* Resolves the batch's leading series without hash lookups, and returns their number. This works
+ * because a collector usually repeats its series in the order in which it created them. */
 static size_t find_runs(struct write_batch *w)
 {
-    enum { RUN_SERIES_MIN = 256 }; /* pay for the search of a position */
+    /* A run must average this many series to pay for finding its start. */
+    enum { RUN_SERIES_MIN = 256 };
     size_t at = 0;
     for (size_t due = 0; due <= at + RUN_SERIES_MIN && at + RUN_SERIES_MIN < w->series_count;
          due += RUN_SERIES_MIN) {
@@ -67,8 +71,7 @@ static size_t find_runs(struct write_batch *w)
     return at;
 }
 
-/* How much the series that the batch would make add to the dictionary. Which of
- * them are new is found here. */
+/* Looks up the batch's series, and checks that the new ones fit within the limits on series. */
 static enum err_code find_series(struct tsdb *db, struct write_batch *w, struct err *e)
 {
     uint64_t count = 0;
@@ -89,8 +92,9 @@ static enum err_code find_series(struct tsdb *db, struct write_batch *w, struct 
     return count == 0 ? ERR_OK : row_insert_check_room(db, count, size, e);
 }
 
-/* No constraint depends on the rows of a time-series table, so any client may delete them. A table
- * that is missing is left to the command. */
+/* Checks that the table accepts this command from outside SQL. Any client may delete from a
+ * time-series table, because no constraint depends on its rows. A missing table is left for the
+ * command itself to report. */
 static enum err_code admit(const struct catalog *catalog, const struct command *command,
                            struct err *e)
 {
@@ -103,7 +107,8 @@ static enum err_code admit(const struct catalog *catalog, const struct command *
                                                                     : table_need_plain(t, e);
 }
 
-/* 'code' is that of reading the write. That its table needs SQL matters more than its columns. */
+/* 'code' is the result of parsing the write. The error that the table must be written through SQL
+ * takes precedence over an error about its columns. */
 static enum err_code admit_write(const struct catalog *catalog, const struct command *command,
                                  enum err_code code, struct err *e)
 {
@@ -226,7 +231,7 @@ static enum err_code apply_open_session(struct command_run *r, struct err *e)
     return ERR_OK;
 }
 
-/* The settings after a log.v1.SetSetting. */
+/* Computes the settings that result from a log.v1.SetSetting. */
 static enum err_code change_setting(const struct version *v, struct bytes request, uint64_t index,
                                     struct settings **out, struct err *e)
 {
@@ -242,7 +247,8 @@ static enum err_code change_setting(const struct version *v, struct bytes reques
                : code;
 }
 
-/* Also if tiering was on already, because the first answer may have been lost. */
+/* Adds a warning to the result when tiering is turned on. It does so even if tiering was on
+ * already, because the first response may have been lost. */
 static void note_setting(const struct command_run *r, const struct settings *changed)
 {
     struct setting_change c;
@@ -298,7 +304,7 @@ static enum err_code apply_access(struct command_run *r, struct err *e)
     return code;
 }
 
-/* What has expired is gone for all readers that come, at once; its bytes go with checkpoints. */
+/* Expired rows are hidden from new readers at once. Later checkpoints reclaim their disk space. */
 static enum err_code apply_expire(struct command_run *r, struct err *e)
 {
     uint64_t now_ms = 0;
@@ -366,7 +372,7 @@ static enum err_code apply_record_backup(struct command_run *r, struct err *e)
     return last_backup_apply(r->db, r->command->body, e);
 }
 
-/* clock_state_note_entry() has already carried out a valid command. */
+/* Only validates the command, because clock_state_note_entry() has already applied it. */
 static enum err_code apply_hold_clock(struct command_run *r, struct err *e)
 {
     uint64_t ahead_ms = 0;
@@ -500,14 +506,15 @@ static enum err_code validate_rollup(const struct command_check *k, struct err *
     return rollup_check_change(k->version->catalog, k->command->body, &count, &size, e);
 }
 
-/* Only the proposer makes them. Among other commands they would stop every node. */
+/* Refuses PART and PACKED commands, which only the proposer may create. Batched with other
+ * commands, they would stop every node. */
 static enum err_code refuse_proposal(const struct command_check *k, struct err *e)
 {
     (void)k;
     return err_set(e, ERR_INVALID, "parts and packed commands can't be proposed");
 }
 
-/* --- by kind --- */
+/* --- dispatch by command kind --- */
 
 struct handlers {
     enum err_code (*validate)(const struct command_check *k, struct err *e);
@@ -526,7 +533,8 @@ enum err_code command_handlers_validate(const struct command_check *k, struct er
 
 enum err_code command_handlers_apply(struct command_run *r, struct err *e)
 {
-    /* Only a replay that has skipped corrupt records can lack the entry that raised it. */
+    /* The cluster version can be too low only in a replay that has skipped the corrupt entry which
+     * raised it. */
     uint32_t needed = command_cluster_version(r->command->kind);
     if (needed > tsdb_cluster_version(r->db)) {
         return cluster_version_refuse(e, ERR_STATE, needed, "this command");

@@ -10,11 +10,11 @@ struct command_run {
     struct tsdb *db;
     const struct command *command;
     struct tsdb_result *result;
-    struct parsed_write *parsed; /* NULL: none */
+    struct parsed_write *parsed; /* the write, if it was parsed in advance; else NULL */
 };
 
-/* Apply lane. The outcome depends only on the state and the command. After an error, the state is
- * unchanged. The kind must not be one that stands alone. */
+/* Applies a command, on the apply lane. The outcome depends only on the state and the command.
+ * After an error, the state is unchanged. The kind must not have COMMAND_STANDS_ALONE. */
 MUST_CHECK enum err_code command_handlers_apply(struct command_run *r, struct err *e);
 
 struct command_check {
@@ -24,7 +24,8 @@ struct command_check {
     struct tsdb_load *load; /* set for a command that adds rows */
 };
 
-/* Any thread. Refuses what command_handlers_apply() would refuse for certain in that version. */
+/* Refuses a command that command_handlers_apply() would certainly refuse in the state k->version.
+ * Any thread may call it. */
 MUST_CHECK enum err_code command_handlers_validate(const struct command_check *k, struct err *e);
 
 #endif

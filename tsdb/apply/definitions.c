@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Applies schema changes and TABLE_CONTROL commands, and keeps tombstones, counters, views and
+ * grants consistent with the new catalog. */
 #include "tsdb/apply/definitions.h"
 
 #include "base/check.h"
@@ -59,7 +61,7 @@ enum err_code definitions_install(struct tsdb *db, struct catalog *catalog, uint
 {
     const struct version *now = db->versions.current;
     const struct table *t = find_expired_rows(now->catalog, catalog);
-    struct tombstones *expired = NULL; /* NULL: as before */
+    struct tombstones *expired = NULL; /* NULL: the tombstones are unchanged */
     enum err_code code =
         t != NULL ? tombstones_add_expired(now->tombstones, t, index, &expired, e) : ERR_OK;
     if (code != ERR_OK) {
@@ -76,7 +78,8 @@ enum err_code definitions_install(struct tsdb *db, struct catalog *catalog, uint
     counters_keep_existing(&v.counters, catalog);
     size_t rollup_count = rollups_count(v.rollups);
     rollup_follow_catalog(db, &v);
-    if (rollups_count(v.rollups) < rollup_count) { /* its twins may have kept empty series */
+    /* A dropped materialized view may have kept empty series of its source alive. */
+    if (rollups_count(v.rollups) < rollup_count) {
         atomic_store_explicit(&db->emptied_index, index, memory_order_relaxed);
     }
     struct access *remaining = access_without_dropped(v.access, catalog);
@@ -182,5 +185,5 @@ void definitions_end_lease(struct tsdb *db, uint64_t lease, uint64_t index)
         return;
     }
     enum err_code code = definitions_install(db, after, index, NULL);
-    CHECK(code == ERR_OK); /* no retention has changed */
+    CHECK(code == ERR_OK); /* cannot fail, because no retention has changed */
 }

@@ -10,28 +10,32 @@
  *   REOPEN              ends a closure, if it still stands
  *   DOUBT_CONSTRAINTS   see loss_recovery.h                         the constraints marked
  *
- * A closure has the index of its entry, and ends with its lease at the latest. Apply lane only,
- * except for the check. */
+ * A closure, the write ban that CLOSE sets, is identified by the index of its entry, and ends with
+ * its lease at the latest. Apply lane only, except for the check. */
 #ifndef TIDEMARK_TSDB_DEFINITIONS_H
 #define TIDEMARK_TSDB_DEFINITIONS_H
 
 #include "tsdb/state/db.h"
 
-/* Any thread. Refuses what definitions_apply() would refuse under that version. */
+/* Refuses a command that definitions_apply() would refuse in the state 'v'. Any thread may call
+ * it. */
 MUST_CHECK enum err_code definitions_check(const struct version *v, const struct command *command,
                                            struct err *e);
-/* A command of catalog_change(). ERR_STATE also if it would break a reference (references.h). */
+/* Applies a catalog command through catalog_change(). Also returns ERR_STATE if it would break a
+ * reference (references.h). */
 MUST_CHECK enum err_code definitions_apply(struct tsdb *db, const struct command *command,
                                            uint64_t index, struct err *e);
 /* Makes a catalog current, and takes the reference. Rows that have expired stay hidden, and the
- * grants and counters of dropped tables end. ERR_FULL, as of tombstones_add_expired(). */
+ * grants and counters of dropped tables end. ERR_FULL comes from tombstones_add_expired(). */
 MUST_CHECK enum err_code definitions_install(struct tsdb *db, struct catalog *catalog,
                                              uint64_t index, struct err *e);
 
-/* At result->index. ERR_STATE: the table has changed. ERR_RANGE: the counter is at its end. */
+/* Applies a TABLE_CONTROL command at result->index. ERR_STATE: the table has changed. ERR_RANGE:
+ * the counter is exhausted. */
 MUST_CHECK enum err_code definitions_control(struct tsdb *db, struct bytes body,
                                              struct tsdb_result *result, struct err *e);
-/* Reopens the tables that a lease has closed, and drops its hidden ones. Lease 0: of all leases. */
+/* Lifts the write bans that were set under a lease, and drops the hidden tables created under it. A
+ * 'lease' of 0 means all leases. */
 void definitions_end_lease(struct tsdb *db, uint64_t lease, uint64_t index);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Counts or refuses rows whose timestamps are too far ahead of the commit time. */
 #include "tsdb/apply/future_rows.h"
 
 #include <inttypes.h>
@@ -23,7 +24,8 @@ struct future_rule future_rule_at(const struct settings *values, uint64_t now_us
                                 settings_value(values, SETTING_KEY_FUTURE_ROWS_REFUSE) != 0};
 }
 
-/* A clock that is held may be right, so rows of its time are not in the future. */
+/* Returns the commit time plus any untrusted clock jump. The jumped clock may be right, so rows
+ * with its time must not count as future rows. */
 static uint64_t latest_time_us(const struct tsdb *db)
 {
     struct clock_state clock = clock_state_of(db);
@@ -42,7 +44,7 @@ struct future_rule future_rule_now(struct tsdb *db, int64_t wall_us)
     return rule;
 }
 
-/* 0: its rows have no age. */
+/* Returns the table's time unit in nanoseconds, or 0 if its rows have no real time. */
 static int64_t unit_of(const struct table *t)
 {
     return table_traits(t)->is_stored_by_time ? table_time_unit_ns(t) : 0;

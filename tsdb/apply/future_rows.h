@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rows whose time is too far ahead of the clock, as a device with a wrong clock writes them.
+/* Detects rows whose time is too far in the future, such as those of a device with a wrong clock.
  *
  * Applying counts or refuses them by the commit time, so every node decides alike. A writer that
  * can refuse a single row also checks it before it proposes. Only a table that is stored by a time
@@ -18,28 +18,29 @@ struct tsdb;
 struct write_batch;
 struct write_losses;
 
-/* Zeros: no row is too far ahead. */
+/* The limit on future timestamps. A zeroed rule accepts every row. */
 struct future_rule {
-    int64_t time_max_ns; /* since 1970 */
+    int64_t time_max_ns; /* the latest acceptable time, since 1970 */
     uint64_t ahead_ms;
     bool refuses;
 };
 
-/* 'now_us' 0: the time is unknown, as at cluster version 1. */
+/* Returns the rule at the time 'now_us'. Pass 0 if the time is unknown, as at cluster version 1. */
 struct future_rule future_rule_at(const struct settings *values, uint64_t now_us);
-/* For a check before proposing. A clock that is behind the last commit time does not count. */
+/* Returns the rule for a check before proposing. If 'wall_us' is behind the last commit time, the
+ * commit time is used. */
 struct future_rule future_rule_now(struct tsdb *db, int64_t wall_us);
 
-/* ERR_INVALID: the rule refuses this time, which counts 'unit_ns'. */
+/* Returns ERR_INVALID if the rule refuses 'time', which is in units of 'unit_ns'. */
 MUST_CHECK enum err_code future_rule_check(const struct future_rule *rule, int64_t time,
                                            int64_t unit_ns, struct err *e);
-/* The same for a stored time of the table. */
+/* Like future_rule_check(), for a time in the table's own unit. */
 MUST_CHECK enum err_code future_rule_check_row(const struct future_rule *rule,
                                                const struct table *t, int64_t time, struct err *e);
 
 /* --- the apply lane --- */
 
-/* ERR_INVALID: a row is refused, and with it the write. */
+/* Returns ERR_INVALID, which fails the whole write, if any row is refused for its future time. */
 MUST_CHECK enum err_code future_rows_check(const struct tsdb *db, const struct write_batch *w,
                                            struct err *e);
 void future_rows_count(const struct tsdb *db, const struct write_batch *w,

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* During a replay with lost entries, fetches the cold rows that a write needs from the object
+ * store, and applies the write again. */
 #include "tsdb/apply/gap_recall.h"
 
 #include <inttypes.h>
@@ -14,8 +16,9 @@
 
 struct gap_recall {
     bool has_skipped;
-    struct err outage;     /* no code: the store has answered so far */
-    struct hash128 *early; /* of the transactions that took effect and may come again */
+    struct err outage; /* the object store's failure; ERR_OK: none so far */
+    /* Hashes of the transactions that took effect at their first attempt, and may appear again. */
+    struct hash128 *early;
     size_t early_count;
     size_t early_capacity;
 };
@@ -45,7 +48,7 @@ void gap_recall_note_entry(struct tsdb *db, uint64_t index)
     }
 }
 
-/* --- transactions that come twice --- */
+/* --- transactions that appear twice in the log --- */
 
 static bool may_repeat_effect(const struct command *command)
 {
@@ -73,9 +76,10 @@ static bool take_early(struct gap_recall *g, const struct command *command)
     return false;
 }
 
-/* --- recalling --- */
+/* --- recalling cold rows --- */
 
-/* False: there are no steps. The view includes the earlier commands of the same entry. */
+/* Builds the steps that recall the cold rows which the command needs. Returns false if there are
+ * none. The view includes the earlier commands of the same entry. */
 static bool make_steps(const struct command_run *r, size_t size_max, struct buf *steps)
 {
     struct tsdb_view *view = tsdb_view_pin(r->db);
@@ -103,7 +107,8 @@ static void run_again(const struct command_run *r, const struct command *command
     run(&(struct command_run){r->db, command, r->result, NULL});
 }
 
-/* A transaction with a snapshot would conflict with a recall of its own, so it gets the steps. */
+/* Prepends the recall steps to the transaction itself. A transaction with a snapshot would conflict
+ * with a separate recall. */
 static void recall_in_front(const struct command_run *r, void (*run)(struct command_run *r))
 {
     struct buf steps = {0};
@@ -117,7 +122,8 @@ static void recall_in_front(const struct command_run *r, void (*run)(struct comm
     buf_deinit(&steps);
 }
 
-/* Each recall hides at least one more of the wanted rows, so the loop ends. */
+/* Applies the recalls as separate transactions, and then the command. Each recall hides at least
+ * one more of the needed cold rows, so the loop ends. */
 static void recall_before(const struct command_run *r, void (*run)(struct command_run *r))
 {
     struct buf steps = {0};

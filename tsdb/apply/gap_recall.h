@@ -18,17 +18,19 @@
 struct command_run;
 struct gap_recall;
 
-/* Follows tsdb_expect_gaps(), and lasts until the next call of that. It concerns the entries from
- * the first skipped index on. 'has_skipped': the checkpoint may already lie behind that index. */
+/* Enables the recall of cold rows for the entries from the first skipped index on. Call it after
+ * tsdb_expect_gaps(), whose next call ends it. 'has_skipped': the checkpoint may already be past
+ * that index. */
 void gap_recall_begin(struct tsdb *db, bool has_skipped);
 void gap_recall_end(struct tsdb *db);
 
-/* Before each entry is applied. */
+/* Call this before each entry is applied, to detect skipped indexes. */
 void gap_recall_note_entry(struct tsdb *db, uint64_t index);
-/* Applies the command with 'run', which sets its result. After a refusal it recalls the rows. */
+/* Applies the command with 'run', which sets its result. If it is refused for cold rows, this
+ * recalls them and applies it again. */
 void gap_recall_run(struct command_run *r, void (*run)(struct command_run *r));
-/* After the commands of an entry. ERR_UNAVAILABLE: one of them needs the store, which does not
- * answer. The replay must stop, because it would otherwise drop an intact write. */
+/* Call this after the commands of an entry. ERR_UNAVAILABLE: one of them needs the store, which
+ * does not answer. The replay must stop, because it would otherwise drop an intact write. */
 MUST_CHECK enum err_code gap_recall_check(const struct tsdb *db, struct err *e);
 
 #endif

@@ -67,7 +67,8 @@ struct named_loss {
     uint64_t count;
 };
 
-/* The loss of a view goes to the table that the writer has named. */
+/* Resolves the table and tag of a loss. A materialized view's loss is attributed to its source
+ * table, which the writer has named. */
 static struct named_loss name_loss(const struct write_loss *loss, enum write_reason reason,
                                    const struct catalog *c)
 {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses and checks large writes and transactions on a worker thread, ahead of their validation. */
 #include "tsdb/apply/precheck.h"
 
 #include "base/check.h"
@@ -7,8 +8,9 @@
 #include "tsdb/store/parsed_write.h"
 #include "tsdb/transaction/transaction_apply.h"
 
-/* Numbers are used in place, so the time of a write depends on its series and its texts. Each series
- * is a field of the request. */
+/* The thresholds from which a write is worth parsing on another thread. Numbers are used in place,
+ * so the parsing time depends on the series and strings. Each series is one protobuf field of the
+ * request. */
 enum {
     SIZE_MIN = 8 * LIMIT_KIB,
     FIELDS_MIN = 256,
@@ -30,7 +32,7 @@ bool precheck_is_worthwhile(const struct command *command)
 {
     size_t size = command->body.size;
     if (size < SIZE_MIN || size > LIMIT_MESSAGE_SIZE_MAX) {
-        return false; /* the validation does not read a larger one */
+        return false; /* validation does not parse a command above the message size limit */
     }
     if (command->kind == COMMAND_WRITE) {
         return size >= FEW_SERIES_SIZE_MIN || has_many_fields(command->body);

@@ -12,18 +12,19 @@
 struct parsed_write;
 struct version;
 
-/* A precheck of zeros has found nothing, and can be validated and released. */
+/* The results of checking a command in advance. A zeroed struct has none, and may be passed to
+ * validation and to precheck_deinit(). */
 struct precheck {
     struct version *version;    /* pinned; NULL: none */
     struct parsed_write *write; /* owned; NULL: none */
     bool is_transaction_valid;
-    struct tsdb_load load; /* of a valid transaction */
+    struct tsdb_load load; /* set if is_transaction_valid */
 };
 
-/* Whether reading the command takes longer than handing it to another thread and back. */
+/* Whether parsing the command takes longer than handing it to another thread and back. */
 bool precheck_is_worthwhile(const struct command *command);
-/* Pins the state of this moment. The database must stay open until precheck_unpin(), which keeps
- * what was found. */
+/* Pins the current state. The database must stay open until precheck_unpin(), which keeps the
+ * results. */
 void precheck_init(struct precheck *p, struct tsdb *db);
 void precheck_run(struct precheck *p, const struct command *command);
 void precheck_unpin(struct precheck *p);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the series that a delete request matches, and records the delete as tombstones. */
 #include "tsdb/apply/range_delete.h"
 
 #include "base/mem.h"
@@ -9,7 +10,7 @@
 
 enum {
     ROW_TOMBSTONE_SERIES_MAX = 16
-}; /* a delete of more series prefers one tombstone to row tombstones */
+}; /* a delete of more series than this prefers one shared tombstone to one per series */
 
 struct runs {
     struct series_run *items;
@@ -17,7 +18,8 @@ struct runs {
     size_t capacity;
 };
 
-/* From cluster version 2 on, row tombstones take the deletes that no tombstone has room for. */
+/* Checks that another delete fits. From cluster version 2 on, per-series row tombstones are used
+ * once the regular tombstones are at their limit. */
 static enum err_code check_delete_room(const struct tombstones *t, const struct catalog *catalog,
                                        struct err *e)
 {
@@ -37,12 +39,12 @@ static void add_series(struct runs *x, const struct series *s, bool follows)
     x->items[x->count++] = (struct series_run){s->id, s->id};
 }
 
-/* The series that match now: how many. */
+/* Collects the series that currently match the request into 'x', and returns their number. */
 static uint64_t find_series(struct runs *x, const struct scan_request *r)
 {
     struct series_search search;
     uint64_t found = 0;
-    size_t next = 0; /* the position behind the last one */
+    size_t next = 0; /* the position after the previous match */
     series_search_init_current(&search, r);
     for (const struct series *s = series_search_next(&search); s != NULL;
          s = series_search_next(&search)) {

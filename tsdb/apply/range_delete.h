@@ -12,17 +12,18 @@ MUST_CHECK enum err_code range_delete_check(const struct tombstones *t,
                                             struct err *e);
 
 struct deletion {
-    uint64_t index;           /* of its entry */
-    bool after_gaps;          /* as of table_need_id() */
-    struct tombstones *after; /* the set with this delete, the caller's */
-    uint64_t series;          /* that it concerns */
-    struct series_run ids;    /* the lowest and the highest of them */
+    uint64_t index;           /* log index of the delete's entry */
+    bool after_gaps;          /* earlier entries may be lost; see table_need_id() */
+    struct tombstones *after; /* the tombstones including this delete; the caller owns them */
+    uint64_t series;          /* number of series that the delete affects */
+    struct series_run ids;    /* the lowest and the highest id of those series */
     uint64_t table_id;
     int64_t from;
     int64_t until;
 };
 
-/* Sets 'after' and the fields behind it. ERR_FULL: too many deletes wait for a checkpoint. */
+/* Applies a delete, and sets d->after and the fields that follow it. ERR_FULL: too many deletes
+ * wait for a checkpoint. */
 MUST_CHECK enum err_code range_delete_apply(struct tombstones *t, const struct catalog *catalog,
                                             struct bytes request, struct deletion *d,
                                             struct err *e);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether it is time to say in the log what time it is (log.v1.Expire). */
+/* Decides whether rows are due to expire, so that the leader should put the current time into the
+ * log (log.v1.Expire). */
 #include <stdlib.h>
 
 #include "base/mem.h"
@@ -7,11 +8,11 @@
 #include "tsdb/state/db.h"
 #include "tsdb/tier/tier_state.h"
 
-/* A floor rises in steps of this share of the retention: rows stay so much longer,
- * and the log is spared. */
+/* A retention cutoff advances in steps of 1/STEPS of the retention. Rows may stay that much longer,
+ * which saves log entries. */
 enum { STEPS = 256 };
 
-/* A table that would lose the rows from one floor up to before the other. */
+/* A pending advance of a table's retention cutoff, which would expire the rows in [from, to). */
 struct rise {
     uint64_t table_id;
     int64_t from;
@@ -25,7 +26,7 @@ static int compare(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* The tables whose floor is due to rise, by rising id; how many there are. */
+/* Lists the tables whose retention cutoff is due to advance, sorted by id. Returns their number. */
 static size_t find_rises(const struct version *v, uint64_t now_ms, struct rise *rises)
 {
     const struct catalog *c = v->catalog;
@@ -35,7 +36,8 @@ static size_t find_rises(const struct version *v, uint64_t now_ms, struct rise *
         uint64_t step_ms = t->retention_ms / STEPS;
         uint64_t before_ms = now_ms - (step_ms < now_ms ? step_ms : now_ms);
         if (before_ms < t->retention_start_ms && t->retention_start_ms <= now_ms) {
-            before_ms = t->retention_start_ms; /* the first step is not late */
+            /* The first advance after the retention starts is not delayed. */
+            before_ms = t->retention_start_ms;
         }
         if (t->retention_ms > 0 && rollup_floor_at(v, t, before_ms) > t->time_floor) {
             rises[count++] = (struct rise){t->id, t->time_floor, rollup_floor_at(v, t, now_ms)};
@@ -45,8 +47,9 @@ static size_t find_rises(const struct version *v, uint64_t now_ms, struct rise *
     return count;
 }
 
-/* Both are in the order of table ids: one walk serves all tables. While nothing expires, each of
- * them is asked about again and again, and the loop of the node waits for the answer. */
+/* Whether the part has rows that would expire. Both lists are sorted by table id, so one pass is
+ * enough. Speed matters, because the event loop repeats this check for every table while nothing
+ * expires. */
 static bool loses_rows(const struct extents *part, const struct rise *rises, size_t count)
 {
     size_t at = 0;

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Creates the new series of a write batch, and inserts its rows into the memory tables. */
 #include "tsdb/apply/row_insert.h"
 
 #include "tsdb/series/series_limits.h"
 #include "tsdb/store/grouped_batch.h"
 
-/* What a manifest says of a series besides its tags, about. */
+/* The approximate bytes that a series takes in a manifest, apart from its tags. */
 enum { MANIFEST_SERIES_SIZE = 16 };
 
-/* The memory of a row is loaded in stages, each this many rows, or one run, before the next. */
+/* A row's memory is prefetched in stages. Each stage runs this many rows, or one run of rows, ahead
+ * of the next. */
 #define STAGE_ROWS ((size_t)6)
 
 enum err_code row_insert_check_room(const struct tsdb *db, uint64_t count, uint64_t size,
@@ -32,7 +34,8 @@ void row_insert_make_series(struct tsdb *db, struct write_batch *w, uint64_t ind
         if (!s->used || s->series != NULL) {
             continue;
         }
-        s->series = series_set_find(w->table->series, s->hash, s->key); /* it may be named twice */
+        /* The batch may list the same series twice. */
+        s->series = series_set_find(w->table->series, s->hash, s->key);
         if (s->series == NULL) {
             s->series =
                 series_set_add(w->table->series, db->series_id_next++, index, s->key, s->tags);
@@ -41,7 +44,8 @@ void row_insert_make_series(struct tsdb *db, struct write_batch *w, uint64_t ind
                 db->series_size += s->key.size + s->tags.size;
             }
             db_grow_manifest(db, MANIFEST_SERIES_SIZE + s->tags.size);
-            if (w->table->time_floor > INT64_MIN) { /* its rows may have expired already */
+            /* The new series may be empty, if its rows have already expired. */
+            if (w->table->time_floor > INT64_MIN) {
                 atomic_store_explicit(&db->emptied_index, index, memory_order_relaxed);
             }
         }

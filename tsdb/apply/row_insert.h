@@ -5,15 +5,17 @@
 
 #include "tsdb/state/db.h"
 
-/* Whether there is room for 'count' more series and 'size' more bytes of tags. ERR_FULL. */
+/* Returns ERR_FULL unless 'count' more series and 'size' more bytes of tags fit within the
+ * limits. */
 MUST_CHECK enum err_code row_insert_check_room(const struct tsdb *db, uint64_t count, uint64_t size,
                                                struct err *e);
-/* Sets the series of the batch that are still NULL. New ones get their ids in its order. */
+/* Finds or creates the batch's series that are still unresolved. New series get their ids in batch
+ * order. */
 void row_insert_make_series(struct tsdb *db, struct write_batch *w, uint64_t index);
 /* Stores the rows [from, end) of a batch whose series are set. */
 void row_insert_store(struct tsdb *db, const struct write_batch *w, uint64_t index, size_t from,
                       size_t end);
-/* The same without the rows before the time 'cutoff'. */
+/* Like row_insert_store(), but skips the rows before the time 'cutoff'. */
 void row_insert_store_from(struct tsdb *db, const struct write_batch *w, uint64_t index,
                            size_t from, size_t end, int64_t cutoff);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates and applies changes to the non-primary tags of existing series. */
 #include "tsdb/apply/tag_change.h"
 
 #include "base/check.h"
@@ -12,11 +13,11 @@
 #include "tsdb/rollup/rollup_hooks.h"
 
 struct change {
-    struct scan_request request; /* which series */
+    struct scan_request request; /* selects the series to change */
     struct tag_values values;
 };
 
-/* Around the ids of the series that have changed. */
+/* A range of series ids that covers all changed series. */
 struct changed_ids {
     uint64_t first;
     uint64_t last;
@@ -59,7 +60,7 @@ enum err_code tag_change_check(const struct catalog *catalog, struct bytes reque
     return code;
 }
 
-/* --- carrying it out --- */
+/* --- applying a change --- */
 
 typedef void series_visitor(struct tsdb *db, struct series_set *set, struct series *s,
                             uint64_t index, struct bytes tags);
@@ -71,7 +72,8 @@ static void set_tags(struct tsdb *db, struct series_set *set, struct series *s, 
     versions_discard(&db->versions, series_set_tags(set, s, index, tags), size, mem_free);
 }
 
-/* How many series match; *size, what their tags take more than before. NULL: only looks. */
+/* Calls 'visitor' for each matching series whose tags change. A NULL visitor makes it a dry run.
+ * Returns the number of matching series, and sets *size to the growth of their tags in bytes. */
 static uint64_t visit(struct tsdb *db, const struct change *c, uint64_t index,
                       series_visitor *visitor, int64_t *size)
 {
@@ -108,7 +110,8 @@ static void end_change(struct tsdb *db, struct series_set *set, uint64_t index, 
     versions_discard(&db->versions, past, series_past_size(past), series_free_past);
     db->series_size += (uint64_t)size;
     db_grow_manifest(db, size > 0 ? (uint64_t)size : 0);
-    versions_put(&db->versions, versions_copy(&db->versions)); /* so that the old ones go */
+    /* A new version lets the old tags be freed. */
+    versions_put(&db->versions, versions_copy(&db->versions));
 }
 
 void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const struct bytes *keys,
@@ -135,7 +138,7 @@ void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const
 void tag_change_erase_dropped(struct tsdb *db, const struct table *t, uint64_t index)
 {
     if (t->tag_id_next == t->tag_count) {
-        return; /* it has never lost a tag */
+        return; /* no tag of this table was ever dropped */
     }
     struct tag_values unchanged;
     enum err_code code = tag_values_init(&unchanged, t, (struct bytes){0}, 0, NULL);

@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* New values for tags of series that exist. Primary tags name a series and stay.
+/* Changes the tag values of existing series. Primary tags identify a series and cannot change.
  *
- * Readers of an earlier state go on with the old values (series.h). 'request' is an
- * encoded tidemark.v1.SetTagsRequest. */
+ * Readers of an earlier state still see the old values (series.h). 'request' is an encoded
+ * tidemark.v1.SetTagsRequest. */
 #ifndef TIDEMARK_TSDB_TAG_CHANGE_H
 #define TIDEMARK_TSDB_TAG_CHANGE_H
 
 #include "tsdb/catalog/tag_values.h"
 #include "tsdb/state/db.h"
 
-/* Refuses what tag_change_apply() would refuse for certain: ERR_NOT_FOUND (table, tag),
- * ERR_INVALID (value, a primary tag). Any thread. */
+/* Validates a request before it is applied. ERR_NOT_FOUND: unknown table or tag. ERR_INVALID: a bad
+ * value, or the tag is primary. Any thread. */
 MUST_CHECK enum err_code tag_change_check(const struct catalog *catalog, struct bytes request,
                                           struct err *e);
-/* Apply lane. *series: how many match. ERR_FULL: the tags would take too much; nothing
- * is changed. */
+/* Changes the tags and sets *series to the number of matching series. ERR_FULL: the tags would
+ * exceed the size limit, and nothing is changed. Apply lane only. */
 MUST_CHECK enum err_code tag_change_apply(struct tsdb *db, struct bytes request, uint64_t index,
                                           uint64_t *series, struct err *e);
-/* Apply lane. Changes those of the named series that exist. The caller has checked the limit. */
+/* Sets tag values on the series with the given keys, skipping keys that do not exist. The caller
+ * has checked the size limit. Apply lane only. */
 void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const struct bytes *keys,
                          size_t key_count, uint64_t index);
 /* Apply lane. Removes the values of dropped tags from the series of the table. */

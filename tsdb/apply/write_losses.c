@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Counts the discarded and suspect data of a write, formats the warnings about it, and encodes the
+ * counts for other nodes. */
 #include "tsdb/apply/write_losses.h"
 
 #include <inttypes.h>
@@ -10,7 +12,8 @@ static uint32_t add_capped(uint32_t sum, uint64_t more)
     return more < UINT32_MAX - sum ? sum + (uint32_t)more : UINT32_MAX;
 }
 
-/* Notes the table of losses that l->of[kind] has counted. Table 0 stands for unknown ones. */
+/* Attributes 'count' losses, already included in l->of[kind], to a table. Table id 0 means that the
+ * table is unknown. */
 static void place_loss(struct write_losses *l, uint32_t kind, uint64_t table_id, uint64_t count)
 {
     if (count == 0 || table_id == l->of[kind].table_id) {
@@ -53,7 +56,8 @@ size_t write_losses_by_table(const struct write_losses *l, enum write_loss_kind 
         out[count++] = (struct write_loss){.count = l->unplaced[kind]};
     }
     for (size_t i = 1; i < count; i++) {
-        if (out[i].count > out[0].count) { /* the owner has lowered the total */
+        /* The owner of 'l' has reduced the total since the shares were counted. */
+        if (out[i].count > out[0].count) {
             out[i].count = out[0].count;
         }
         out[0].count -= out[i].count;
@@ -212,7 +216,7 @@ void write_losses_describe(const struct write_losses *l, enum write_loss_kind ki
     }
 }
 
-/* --- between nodes --- */
+/* --- encoding for other nodes --- */
 
 /* The encoding is a list of triples. Release 0.4 knows only the first seven, which are count, table
  * and tag of the first seven kinds. Each further one is count, table and kind. For those seven

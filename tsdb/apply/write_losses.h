@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a successful write has brought that the database does not keep, so that the writer can be
- * told:
+/* Counts the data of a successful write that is discarded or suspect, so that the writer can be
+ * warned:
  *
  *   expired rows   their time is older than the table's retention at the commit time
  *   tag values     of a tag that is not primary, where the series exists with another value or none
@@ -38,27 +38,29 @@ enum write_loss_kind {
     WRITE_LOSS_KIND_COUNT
 };
 
-/* SQL warns of the kinds before this one. A statement often means the others. */
+/* SQL warns only about the first WRITE_LOSS_WARNED_COUNT kinds. In a SQL statement the other kinds
+ * are often intended. */
 enum { WRITE_LOSS_WARNED_COUNT = WRITE_LOSS_REPLACED_ROWS };
 enum { WRITE_LOSS_SHARES_MAX = 8, WRITE_LOSS_TABLES_MAX = WRITE_LOSS_SHARES_MAX + 2 };
 
 struct write_loss {
     uint64_t count;
-    uint64_t table_id; /* of the first one; of a loss of buckets, that of the view */
-    uint32_t tag_id;   /* the same, of a tag value */
+    uint64_t table_id; /* table of the first loss; the materialized view for a loss of buckets */
+    uint32_t tag_id;   /* for lost tag values: the tag of the first loss */
 };
 
-/* The part of a loss that belongs to another table than the first. */
+/* The count of one kind of loss in a table other than write_loss.table_id. */
 struct write_loss_share {
     uint64_t table_id;
-    uint32_t count; /* 0: this share and those after it are free */
+    uint32_t count; /* 0: this entry and all later ones are unused */
     uint32_t kind;
 };
 
 struct write_losses {
     struct write_loss of[WRITE_LOSS_KIND_COUNT];
     struct write_loss_share shares[WRITE_LOSS_SHARES_MAX];
-    uint32_t unplaced[WRITE_LOSS_KIND_COUNT]; /* of further tables, for which no share was left */
+    /* Losses in further tables that did not fit in 'shares'. */
+    uint32_t unplaced[WRITE_LOSS_KIND_COUNT];
 };
 
 /* Apply lane. Adds the losses of a batch whose series exist. With 'commit_time_us' 0, which cluster
@@ -66,12 +68,13 @@ struct write_losses {
  * 'cutoff' count in any case. Returns the first time that has not expired. */
 int64_t write_losses_count(struct write_losses *l, const struct write_batch *w,
                            uint64_t commit_time_us, int64_t cutoff);
-/* The same for the new rows of an UPDATE, which bring no tag values. */
+/* Like write_losses_count(), for the new rows of an UPDATE, which carry no tag values. */
 void write_losses_count_expired(struct write_losses *l, const struct write_batch *w,
                                 uint64_t commit_time_us);
 void write_losses_add(struct write_losses *sum, const struct write_losses *more);
 bool write_losses_any(const struct write_losses *l);
-/* Splits one kind of loss by table, and returns the number of parts. Table 0 stands for unknown ones. */
+/* Splits one kind of loss by table, and returns the number of entries in 'out'. Table id 0 collects
+ * the losses whose table is unknown. */
 size_t write_losses_by_table(const struct write_losses *l, enum write_loss_kind kind,
                              struct write_loss out[WRITE_LOSS_TABLES_MAX]);
 

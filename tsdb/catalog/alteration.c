@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Applies one ALTER TABLE request to a copy of a table. It adds, drops, renames or widens a column
+ * or tag, or changes the retention. */
 #include "tsdb/catalog/alteration.h"
 
 #include "base/check.h"
@@ -10,10 +12,10 @@
 
 struct change {
     uint32_t cluster_version;
-    uint32_t version; /* of the table */
-    uint32_t kind;    /* the field that says it */
+    uint32_t version; /* the table version that the request expects */
+    uint32_t kind;    /* number of the protobuf field that specifies the change */
     unsigned kinds;
-    struct bytes subject; /* of that field: a name, or a definition */
+    struct bytes subject; /* value of the field 'kind': a name or a definition */
     struct bytes name_new;
     uint64_t type;
     uint32_t size_max;
@@ -96,7 +98,7 @@ static enum err_code check_added(const struct table *t, const char *name, bool n
                                  struct err *e)
 {
     enum err_code code = must_be_new(t, bytes_str(name), e);
-    /* Rows that are there have null in it. */
+    /* Existing rows are null in a new column or tag, so it cannot be NOT NULL. */
     return code == ERR_OK && not_null
                ? err_set(e, ERR_INVALID, "\"%s\" is added to a table: it can't be not null", name)
                : code;
@@ -174,13 +176,13 @@ static enum err_code change_name(const struct table *t, const struct change *c, 
         return code;
     }
     char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1] = {0};
-    CHECK(c->name_new.data != NULL); /* a name has a character at least */
+    CHECK(c->name_new.data != NULL); /* a valid name is not empty */
     memcpy(name, c->name_new.data, c->name_new.size);
     table_edit_rename_field(n, found, name);
     return ERR_OK;
 }
 
-/* For a string whose limit counts characters, before or after the change. */
+/* Widens a string whose old or new length limit is in characters rather than bytes. */
 static enum err_code widen_characters(const struct change *c, const char *name, uint32_t *size_max,
                                       struct declared_field *declared, struct err *e)
 {
@@ -204,7 +206,7 @@ static enum err_code widen_characters(const struct change *c, const char *name, 
     return ERR_OK;
 }
 
-/* 'type', 'size_max' and 'declared' are those of a column or tag. */
+/* Widens a column or tag by updating its 'type', 'size_max' and 'declared'. */
 static enum err_code widen_value(const struct change *c, const char *name, enum value_type *type,
                                  uint32_t *size_max, struct declared_field *declared, struct err *e)
 {
@@ -264,7 +266,8 @@ static enum err_code retain(const struct table *t, const struct change *c, struc
         return err_set(e, ERR_EXISTS, "table \"%s\" has that retention already", t->name);
     }
     if (n->retention_ms == 0 || n->retention_ms > t->retention_ms) {
-        n->time_floor = INT64_MIN; /* else older rows that come now would not be seen */
+        /* The old cutoff would hide newly written rows with older times. */
+        n->time_floor = INT64_MIN;
     }
     return ERR_OK;
 }

@@ -20,9 +20,9 @@
 #include "base/err.h"
 #include "tsdb/catalog/table.h"
 
-/* 'request' is an encoded tidemark.v1.AlterTableRequest for table 't'; *out is the caller's.
- * ERR_NOT_FOUND, ERR_EXISTS: the column or tag. ERR_STATE: the request is meant for another
- * version. ERR_INVALID, ERR_RANGE: say what is wrong. */
+/* Builds the next version of table 't' from an encoded tidemark.v1.AlterTableRequest. The caller
+ * owns *out. ERR_NOT_FOUND, ERR_EXISTS: the column or tag is missing, or already exists. ERR_STATE:
+ * the request is for another table version. ERR_INVALID, ERR_RANGE: see the error text. */
 MUST_CHECK enum err_code alteration_make(const struct table *t, struct bytes request,
                                          uint32_t cluster_version, struct table **out,
                                          struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Looks up databases and tables in the catalog's sorted arrays, and builds modified copies of a
+ * catalog. */
 #include "tsdb/catalog/catalog.h"
 
 #include "base/check.h"
@@ -19,7 +21,7 @@ void catalog_check_invariants(const struct catalog *c)
     }
 }
 
-/* Empty, with room for so many. */
+/* Returns an empty catalog with capacity for the given numbers of databases and tables. */
 struct catalog *catalog_with_room(size_t databases, size_t tables)
 {
     struct catalog *c = mem_zalloc(sizeof *c);
@@ -106,7 +108,7 @@ struct table *catalog_stored_table(const struct catalog *c, size_t i)
     return t->store != NULL ? t->store : t;
 }
 
-/* The place of a name, or where it would stand. */
+/* Returns whether the database exists. Sets *place to its position or its insertion point. */
 bool catalog_place_of_database(const struct catalog *c, struct bytes name, size_t *place)
 {
     size_t low = 0;
@@ -232,7 +234,7 @@ struct table *catalog_relation(const struct catalog *c, uint64_t relation_id)
 
 /* --- making the next catalog --- */
 
-/* The same databases and tables with room for one more of each. */
+/* Copies the catalog, with capacity for one more database and one more table. */
 struct catalog *catalog_copy(const struct catalog *c)
 {
     struct catalog *n = catalog_with_room(c->database_count + 1, c->table_count + 1);
@@ -288,7 +290,7 @@ void catalog_insert_database(struct catalog *c, size_t place, const struct datab
     c->database_count++;
 }
 
-/* Takes the table. */
+/* Takes over the reference to 'table'. */
 void catalog_insert_table(struct catalog *c, size_t place, struct table *table)
 {
     memmove(c->tables + place + 1, c->tables + place,
@@ -337,7 +339,7 @@ static enum err_code check_totals(const struct catalog *c, const struct table *a
                          CATALOG_DECLARATIONS_SIZE_MAX / LIMIT_MIB);
 }
 
-/* Whether 'table' may be added; *exists: one of that name is there. */
+/* Checks that 'table' may be added. Sets *exists if its name is already taken. */
 enum err_code catalog_check_new_table(const struct catalog *c, const struct table *table,
                                       size_t *place, bool *exists, struct err *e)
 {

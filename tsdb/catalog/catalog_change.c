@@ -15,10 +15,10 @@
 struct request {
     struct bytes database;
     struct bytes table;
-    bool flag; /* if_not_exists, cascade */
+    bool flag; /* the request's if_not_exists or cascade option */
 };
 
-/* Field 1 database, 2 table (or the flag, where there is no table), 2 flag. */
+/* Field 1 is the database. Field 2 is the table if 'has_table' is set, and otherwise the flag. */
 static enum err_code read_request(struct bytes message, bool has_table, struct request *r,
                                   struct err *e)
 {
@@ -32,7 +32,8 @@ static enum err_code read_request(struct bytes message, bool has_table, struct r
                                       : err_set(e, ERR_INVALID, "the request is malformed");
 }
 
-/* "parent/policy" asks for a linked database, if the parent separates its policies. */
+/* Validates and sets the name of a new database. The name "parent/policy" creates a linked database
+ * if the parent has separate_policies on. */
 static enum err_code name_database(const struct catalog *c, struct bytes name, struct database *d,
                                    struct err *e)
 {
@@ -137,7 +138,8 @@ static void remove_database(struct catalog *c, size_t place)
             (c->database_count - place) * sizeof *c->databases);
 }
 
-/* The databases of its retention policies go with a database. */
+/* Returns whether dropping database 'name' drops the database at 'place'. A drop includes the
+ * linked databases that hold retention policies. */
 static bool is_dropped_with(const struct catalog *c, size_t place, struct bytes name)
 {
     const struct database *d = &c->databases[place];
@@ -179,7 +181,7 @@ enum err_code catalog_drop_database(struct catalog *c, struct bytes request, str
     return ERR_OK;
 }
 
-/* Takes 'table'. */
+/* Takes over the reference to 'table'. */
 static enum err_code add_table(struct catalog *c, struct table *table, bool if_not_exists,
                                struct catalog **out, struct err *e)
 {

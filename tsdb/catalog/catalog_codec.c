@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A catalog (catalog.h) as bytes: the pages of a list of tables, and its form in a manifest. */
+/* Encodes and decodes a catalog (catalog.h) for the manifest, and paginates table listings. */
 #include <inttypes.h>
 
 #include "proto/cluster_version.h"
@@ -54,8 +54,8 @@ enum err_code catalog_find_listed(const struct catalog *c, struct bytes request,
     *first = 0;
     *end = c->table_count;
     if (database.size > 0) {
-        bool found =
-            catalog_place_of_table(c, database, table, first); /* no name: it stands before all */
+        /* An empty name sorts before all tables of the database. */
+        bool found = catalog_place_of_table(c, database, table, first);
         *end = *first + (table.size == 0 ? catalog_count_tables(c, database) : found ? 1 : 0);
     }
     return token.size == 0 ? ERR_OK : skip_to_page(c, token, first, *end, e);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The struct behind catalog.h, for the sources that carry out its functions. They change only a
- * catalog that nobody else has yet. */
+/* The definition of struct catalog, for the files that implement catalog.h. They modify only
+ * catalogs that are not shared yet. */
 #ifndef TIDEMARK_TSDB_CATALOG_CATALOG_STATE_H
 #define TIDEMARK_TSDB_CATALOG_CATALOG_STATE_H
 
@@ -18,20 +18,23 @@ struct catalog {
 };
 
 struct catalog *catalog_with_room(size_t databases, size_t tables);
-struct catalog *catalog_copy(const struct catalog *c); /* with room for one more of each */
+/* Has capacity for one more database and table. */
+struct catalog *catalog_copy(const struct catalog *c);
 void catalog_check_invariants(const struct catalog *c);
 
-/* Both give the place of a name, or where it would stand. */
+/* Both return whether the name exists, and set *place to its position or its insertion point. */
 bool catalog_place_of_database(const struct catalog *c, struct bytes name, size_t *place);
 bool catalog_place_of_table(const struct catalog *c, struct bytes database, struct bytes name,
                             size_t *place);
-enum err_code catalog_no_database(struct bytes name, struct err *e); /* ERR_NOT_FOUND */
+/* Sets and returns ERR_NOT_FOUND. */
+enum err_code catalog_no_database(struct bytes name, struct err *e);
 size_t catalog_count_tables(const struct catalog *c, struct bytes database);
 MUST_CHECK enum err_code catalog_check_new_table(const struct catalog *c, const struct table *table,
                                                  size_t *place, bool *exists, struct err *e);
 
 void catalog_insert_database(struct catalog *c, size_t place, const struct database *database);
-void catalog_insert_table(struct catalog *c, size_t place, struct table *table); /* takes it */
+/* Takes over the reference to 'table'. */
+void catalog_insert_table(struct catalog *c, size_t place, struct table *table);
 void catalog_remove_table(struct catalog *c, size_t place);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Stores the counters of sequences and row ids in an immutable array sorted by table id, and
+ * allocates values from them. */
 #include "tsdb/catalog/counters.h"
 
 #include "base/check.h"
@@ -15,7 +17,7 @@ struct item {
 struct counters {
     unsigned references;
     size_t count;
-    struct item items[]; /* by id */
+    struct item items[]; /* sorted by table id */
 };
 
 static struct counters *with_room(size_t count)
@@ -45,7 +47,7 @@ void counters_unref(struct counters *c)
     }
 }
 
-/* Where the counter stands, or would stand. */
+/* Returns the position of the table's counter, or its insertion point. */
 static size_t place_of(const struct counters *c, uint64_t table_id, bool *found)
 {
     size_t low = c == NULL
@@ -105,7 +107,7 @@ void counters_keep_existing(struct counters **c, const struct catalog *catalog)
     *c = n;
 }
 
-/* --- drawing --- */
+/* --- allocating values --- */
 
 static bool find_next(struct counter c, const struct sequence_options *s, int64_t *next)
 {
@@ -139,7 +141,7 @@ uint64_t counter_draw(struct counter *c, const struct table *t, uint64_t count, 
     return further + 1;
 }
 
-/* --- bytes --- */
+/* --- encoding --- */
 
 void counters_encode(const struct counters *c, struct buf *out)
 {

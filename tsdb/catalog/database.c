@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses, changes and encodes the definition of a database: its default retention and its session
+ * settings. */
 #include "tsdb/catalog/database.h"
 
 #include "base/text/ascii.h"
@@ -103,7 +105,7 @@ static void put_setting(struct buf *settings, struct bytes name, struct bytes va
     buf_put_u8(settings, 0);
 }
 
-/* False: they do not fit. */
+/* Copies encoded settings into 'd'. Returns false if they do not fit. */
 static bool store_settings(struct database *d, struct bytes settings)
 {
     if (settings.size > sizeof d->settings) {
@@ -147,7 +149,7 @@ enum err_code database_change_setting(struct bytes request, struct database *d, 
     return ERR_OK;
 }
 
-/* Whether the bytes are pairs of terminated texts. */
+/* Returns whether the bytes are name and value pairs of NUL-terminated strings. */
 static bool are_settings(struct bytes settings)
 {
     size_t end_count = 0;

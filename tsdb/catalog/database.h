@@ -19,32 +19,33 @@
 struct database {
     char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
     uint64_t retention_ms; /* 0: rows are kept for ever */
-    /* The name by which InfluxDB's clients know the retention. Empty: the default name. */
+    /* The retention policy name shown to InfluxDB clients. Empty means the default name. */
     char policy[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
     size_t settings_size;
     char settings[LIMIT_DATABASE_SETTINGS_SIZE_MAX];
 };
 
-/* Borrowed from the database. */
+/* One session setting of a database. Both strings are borrowed from the database. */
 struct database_setting {
     const char *name;
     const char *value;
 };
 
-const char *database_policy(const struct database *d); /* "autogen" if it has no name */
+/* The retention policy name; "autogen" by default. */
+const char *database_policy(const struct database *d);
 
 /* Sets retention and policy from an encoded CreateDatabaseRequest or AlterDatabaseRequest.
  * ERR_INVALID, ERR_RANGE. */
 MUST_CHECK enum err_code database_read_retention(struct bytes request, struct database *d,
                                                  struct err *e);
-/* To be called before a CreateDatabaseRequest is proposed. ERR_STATE: it has a retention, which
- * cluster version 1 would ignore. */
+/* Checks a CreateDatabaseRequest before it is proposed. ERR_STATE: the request has a retention,
+ * which cluster version 1 would ignore. */
 MUST_CHECK enum err_code database_check_request(struct bytes request, uint32_t cluster_version,
                                                 struct err *e);
 
 /* Steps through the settings, from *offset 0. False after the last. */
 bool database_next_setting(const struct database *d, size_t *offset, struct database_setting *out);
-/* Names ignore letter case. NULL: it is not set. */
+/* Returns the value of a setting, or NULL if it is not set. The name is case-insensitive. */
 const char *database_setting(const struct database *d, const char *name);
 /* Applies an encoded log.v1.DatabaseSetting. ERR_INVALID. ERR_RANGE: the settings would be too
  * large. A failure changes nothing. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes, decodes and validates the SQL metadata of a relation: declared types, defaults,
+ * constraints and dependencies. */
 #include "tsdb/catalog/declarations.h"
 
 #include <string.h>
@@ -67,7 +69,7 @@ const struct constraint *declarations_constraint(const struct table *t, uint32_t
     return NULL;
 }
 
-/* A check or a foreign key comes before an index of the same name. */
+/* If an index shares its name with a check or foreign key, the check or foreign key is returned. */
 const struct constraint *declarations_constraint_named(const struct table *t, const char *name)
 {
     const struct constraint *found = NULL;
@@ -189,7 +191,7 @@ void declarations_encode(const struct table *t, struct buf *out)
 
 /* --- decoding --- */
 
-/* 0 if the number is larger. */
+/* Returns 'number'. If it exceeds 'max', marks the cursor as bad and returns 0. */
 static uint32_t limit_to(struct cursor *in, uint64_t number, uint64_t max)
 {
     in->bad = in->bad || number > max;
@@ -213,7 +215,7 @@ static const char *get_text(struct cursor *in, struct declarations *d)
     return keep(d, text);
 }
 
-/* Returns their number. */
+/* Reads a list of names and returns its length. */
 static size_t get_names(struct cursor *in, struct declarations *d, const char **names,
                         size_t count_max)
 {
@@ -318,8 +320,9 @@ void declarations_decode(struct cursor *in, struct table *t)
 
 /* --- checking --- */
 
-/* A check or a foreign key, and an index that is no constraint. Release 0.3.0 refuses such a pair,
- * so SQL proposes none below cluster version 4. */
+/* Only a check or foreign key may share its name with an index, and only if the index is not a
+ * PRIMARY KEY or UNIQUE constraint. Release 0.3.0 rejects such a pair, so SQL proposes none below
+ * cluster version 4. */
 static bool may_share_name(const struct constraint *a, const struct constraint *b)
 {
     const struct constraint *index = constraint_has_index(a) ? a : b;

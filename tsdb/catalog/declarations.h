@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What SQL declares of a relation beyond its stored columns: its kind, the declared types and
+/* The SQL metadata of a relation, beyond its stored columns: its kind, the declared types and
  * defaults of its fields, its constraints and indexes, and what it depends on. All of it needs
  * cluster version 3. The declarations are part of a struct table (table.h), which owns their texts.
  *
@@ -35,34 +35,35 @@
 
 struct table;
 
-/* These limits decide the result of a command, so every node must have the same. */
+/* These limits affect the result of a command, so they must be equal on all nodes. */
 enum {
     KEY_FIELDS_MAX = 32,
-    TABLE_CONSTRAINTS_MAX = 256, /* with the indexes */
+    TABLE_CONSTRAINTS_MAX = 256, /* indexes count toward this limit */
     TABLE_DECLARATIONS_SIZE_MAX = 512 * LIMIT_KIB,
     CATALOG_DECLARATIONS_SIZE_MAX = 32 * LIMIT_MIB,
 };
 
-/* Varchar is the only declared type that a write request can be checked against. Its modifier is
- * its length plus the bias. */
+/* PostgreSQL type OIDs. Varchar is the only declared type that a write request can be checked
+ * against. Its type modifier is its length plus DECLARED_LENGTH_BIAS. */
 enum { DECLARED_VARCHAR = 1043, DECLARED_TIMESTAMPTZ = 1184, DECLARED_LENGTH_BIAS = 4 };
 enum { DECLARED_DATE = 1082 };
 
 enum identity { IDENTITY_NONE, IDENTITY_BY_DEFAULT, IDENTITY_ALWAYS };
 
-/* Of a column or tag. Zeros: it has only its stored type. */
+/* The SQL declaration of a column or tag. All zero means that it has only its storage type. */
 struct declared_field {
-    uint32_t type_oid;  /* PostgreSQL's; 0: the SQL type of the stored type */
-    int32_t modifier;   /* PostgreSQL's, where there is an OID; -1: none */
-    bool is_opaque;     /* equal values can differ as stored, or their stored order is another */
-    bool was_timestamp; /* as written. It means timestamptz until the table becomes a hypertable */
+    uint32_t type_oid; /* PostgreSQL type OID; 0: derived from the storage type */
+    int32_t modifier;  /* PostgreSQL type modifier, valid if 'type_oid' is set; -1: none */
+    bool is_opaque;    /* comparing the stored values does not give SQL's equality or order */
+    /* Declared as "timestamp", which acts as timestamptz until the table becomes a hypertable. */
+    bool was_timestamp;
     enum identity identity;
-    uint64_t sequence_id;     /* of the sequence that its default or identity draws from; 0: none */
+    uint64_t sequence_id;     /* the sequence used by the default or identity; 0: none */
     const char *default_text; /* NULL: none. An identity column has none */
     const char *comment;
 };
 
-/* 0: only bytes count. */
+/* Returns n for a varchar(n) field, or 0 if the field has no limit in characters. */
 static inline uint32_t declared_characters_max(const struct declared_field *f)
 {
     return f->type_oid == DECLARED_VARCHAR && f->modifier > DECLARED_LENGTH_BIAS
@@ -70,7 +71,8 @@ static inline uint32_t declared_characters_max(const struct declared_field *f)
                : 0;
 }
 
-/* Makes a string a varchar of 1 to LIMIT_STRING_SIZE_MAX characters, and returns its size_max. */
+/* Declares a string field as varchar(count), where count is 1 to LIMIT_STRING_SIZE_MAX. Returns the
+ * field's size_max in bytes. */
 uint32_t declared_set_characters_max(struct declared_field *f, uint32_t count);
 
 /* Whether the stored values mean nothing without the declared type, so that only SQL may show them. */
@@ -86,8 +88,8 @@ enum constraint_kind {
     CONSTRAINT_UNIQUE_INDEX,
     CONSTRAINT_FOREIGN_KEY,
     CONSTRAINT_CHECK,
-    CONSTRAINT_INDEX,          /* lookups may use it */
-    CONSTRAINT_RECORDED_INDEX, /* only the catalog shows it */
+    CONSTRAINT_INDEX,          /* an index that lookups may use */
+    CONSTRAINT_RECORDED_INDEX, /* an index that appears in the catalog but is never used */
 };
 
 enum referential_action {
@@ -103,31 +105,32 @@ struct constraint {
     uint32_t id; /* from 1; never reused within a relation */
     enum constraint_kind kind;
     const char *name;
-    /* Of a key or an index: its fields in order, none of them opaque. Of a foreign key: in the
-     * order of the parent's key. Of a check or a recorded index: all that it reads. */
+    /* For a key or index: its fields in order, none of them opaque. For a foreign key: its fields
+     * in the order of the parent's key. For a check or recorded index: all fields that it reads. */
     const char *fields[KEY_FIELDS_MAX];
     size_t field_count;
-    /* A unique index for the rows that meet the condition in its text. The fields that the
-     * condition reads follow those of the key, and may repeat them. */
+    /* Set for a partial unique index, whose condition is in 'text'. In 'fields', the fields of the
+     * condition follow those of the key, and may repeat them. */
     bool is_partial;
     size_t condition_field_count;
-    /* Of a check: its condition. Of an index: what follows the table's name in CREATE INDEX, or
-     * NULL if that is a plain list of its fields. */
+    /* For a check: its condition. For an index: the text after the table name in CREATE INDEX, or
+     * NULL if that is a plain list of fields. */
     const char *text;
     const char *comment;
     bool is_unvalidated; /* NOT VALID: older rows may violate it */
 
-    /* Of a foreign key. The parent is an ordinary table of the same database. */
+    /* Foreign keys only. The parent (referenced) table is an ordinary table of the same
+     * database. */
     uint64_t parent_id;
-    uint32_t parent_key; /* the id of a unique constraint there */
+    uint32_t parent_key; /* id of the referenced unique constraint in the parent */
     enum referential_action on_delete;
     enum referential_action on_update;
     bool matches_full;
     bool is_deferrable;
-    bool is_deferred; /* initially */
+    bool is_deferred; /* INITIALLY DEFERRED */
 };
 
-/* Of a view: a relation that it reads, or one of its fields. Of a sequence: its owner. */
+/* For a view: a relation or field that the view reads. For a sequence: its owner. */
 struct dependency {
     uint64_t relation_id;
     const char *field; /* may be NULL */
@@ -138,68 +141,70 @@ struct sequence_options {
     int64_t increment;
     int64_t minimum;
     int64_t maximum;
-    int64_t cache; /* only shown */
+    int64_t cache; /* the CACHE option; displayed, but has no effect */
     uint32_t type_oid;
     bool cycles;
 };
 
 struct kept_text;
 
-/* Zeros: a replacing table that declares nothing. */
+/* The SQL metadata of a relation. All zero describes a replacing table without declarations. */
 struct declarations {
     enum table_kind kind;
     uint64_t origin_id; /* see table_relation_id() */
-    /* While a session validates or copies the rows, nobody else changes them. The table is then
-     * closed by the entry with this index, until that session's commit or the end of its lease. */
+    /* A table is closed to other writers while a session validates or copies its rows. These fields
+     * hold the log index that closed it and the session's lease. The table reopens when the session
+     * commits or the lease ends. */
     uint64_t closed_index;
     uint64_t closed_lease;
-    bool is_filling; /* hidden from users. It takes rows, and is dropped when it is reopened */
+    bool is_filling; /* a hidden table that is being filled with rows; reopening it drops it */
 
-    struct constraint *constraints; /* by id */
+    struct constraint *constraints; /* sorted by id */
     size_t constraint_count;
     uint32_t constraint_id_last;
     struct dependency *dependencies;
     size_t dependency_count;
     const char *comment;
-    const char *query; /* of a view */
+    const char *query; /* views only: the query text */
     struct sequence_options sequence;
-    struct rollup_definition rollup; /* of a materialized view */
-    int64_t time_unit_ns;            /* of an integer time (time_unit.h); 0: none */
+    struct rollup_definition rollup; /* materialized views only */
+    int64_t time_unit_ns;            /* unit of an integer time column (time_unit.h); 0: none */
 
     struct kept_text *texts;
     /* Set by declarations_finish(). */
-    size_t size; /* encoded; 0: nothing is declared */
-    /* Only SQL can check its rows, so a step that changes them must name the table's version. */
+    size_t size; /* encoded size in bytes; 0: nothing is declared */
+    /* Only the SQL layer can validate this table's rows, so a transaction step that changes them
+     * must name the table version. */
     bool needs_sql;
 };
 
-/* Also if it is partial. */
+/* Also true for a partial unique index. */
 static inline bool constraint_is_unique(const struct constraint *k)
 {
     return k->kind <= CONSTRAINT_UNIQUE_INDEX;
 }
 
-/* Whether no two rows of the table have the same key. */
+/* Returns whether the constraint makes its key unique across all rows of the table. */
 static inline bool constraint_identifies_rows(const struct constraint *k)
 {
     return constraint_is_unique(k) && !k->is_partial;
 }
 
-/* Of k->fields, with those of a condition. */
+/* Returns the number of entries in k->fields, including those of a partial index's condition. */
 static inline size_t constraint_listed_count(const struct constraint *k)
 {
     return k->field_count + k->condition_field_count;
 }
 
-/* Such a constraint shares its name with the relations of its database. */
+/* Constraints that have an index share one namespace with the relations of their database. */
 static inline bool constraint_has_index(const struct constraint *k)
 {
     return k->kind != CONSTRAINT_FOREIGN_KEY && k->kind != CONSTRAINT_CHECK;
 }
 
-/* A copy that lives as long as the table. NULL and an empty text give NULL. */
+/* Returns a copy of 'text' that the table owns, or NULL if 'text' is NULL or empty. */
 const char *declarations_keep_text(struct table *t, const char *text);
-/* NULL: there is none. */
+/* These find a constraint by id or name, and return NULL if it does not exist. */
 const struct constraint *declarations_constraint(const struct table *t, uint32_t id);
 const struct constraint *declarations_constraint_named(const struct table *t, const char *name);
 
@@ -208,7 +213,8 @@ const struct constraint *declarations_constraint_named(const struct table *t, co
 /* Checks the declarations against the fields of the table. ERR_INVALID, ERR_RANGE. */
 MUST_CHECK enum err_code declarations_finish(struct table *t, struct err *e);
 void declarations_encode(const struct table *t, struct buf *out);
-/* The table has its columns and tags. Sets in->bad if the bytes are malformed. */
+/* Decodes the declarations into 't', whose columns and tags must already be set. Sets in->bad if
+ * the bytes are malformed. */
 void declarations_decode(struct cursor *in, struct table *t);
 void declarations_deinit(struct declarations *d);
 

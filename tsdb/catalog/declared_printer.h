@@ -10,15 +10,16 @@ struct declared_value {
     uint32_t type_oid;
     int32_t modifier;
     enum value_type stored;
-    uint32_t precision; /* of its table */
+    uint32_t precision; /* time precision of the value's table */
     uint64_t word;
-    struct bytes bytes; /* if the stored type is long */
+    struct bytes bytes; /* used instead of 'word' for variable-length storage types */
 };
 
 struct declared_printer {
     /* Appends a name such as "numeric(10,2)". */
     void (*put_type)(uint32_t type_oid, int32_t modifier, struct buf *out);
-    /* Appends the text form, which depends on no session. False: it is no value of that type. */
+    /* Appends the value's text form, independent of session settings. Returns false if the value is
+     * invalid for its type. */
     bool (*put_value)(const struct declared_value *value, struct buf *out);
 };
 

@@ -30,7 +30,8 @@ struct policy_link {
     struct bytes policy;
 };
 
-/* The usual spelling of one of the three settings. NULL: it is another name. */
+/* Returns the canonical spelling if 'name' is one of the three POLICY_*_SETTING names, and NULL
+ * otherwise. */
 const char *policy_setting_named(struct bytes name);
 /* Splits "parent/policy". False: the text has no slash, and 'out' stays as it is. */
 bool policy_link_read(struct bytes text, struct policy_link *out);
@@ -38,7 +39,7 @@ bool policy_link_read(struct bytes text, struct policy_link *out);
 bool policy_link_of(const struct database *d, struct policy_link *out);
 bool policy_is_linked_to(const struct database *d, struct bytes parent);
 bool policy_is_separating(const struct database *d);
-/* What a client should do that names a policy which the database lacks. */
+/* Returns advice for a client that names a retention policy which the database does not have. */
 const char *policy_advice(const struct database *d);
 
 /* Steps through the databases that are linked to 'parent', from *place 0. NULL after the last. */
@@ -46,9 +47,9 @@ const struct database *policy_next_linked(const struct catalog *c, struct bytes 
                                           size_t *place);
 /* NULL: the policy has no linked database. */
 const struct database *policy_find_linked(const struct catalog *c, struct policy_link link);
-/* The database with the rows of a policy of 'd'. A link wins over a name of the default policy,
- * because a restored dump calls that policy "autogen". NULL: 'd' has no such
- * policy. */
+/* Returns the database that holds the rows of a retention policy of 'd', or NULL if 'd' has no such
+ * policy. A linked database takes precedence over the default policy's names, because a restored
+ * dump calls the default policy "autogen". */
 const struct database *policy_resolve(const struct catalog *c, const struct database *d,
                                       struct bytes policy);
 
@@ -59,7 +60,8 @@ MUST_CHECK enum err_code policy_name_database(struct policy_link link, struct da
                                               struct err *e);
 /* Adds 'name' to the former policies, unless it has a slash or the settings are full. */
 void policy_keep_former(struct database *d, const char *name);
-/* Whether 'd' may join the catalog, or replace the database of its name. ERR_INVALID. */
+/* Checks that the policy settings of 'd' allow it to be added to the catalog, or to replace the
+ * database of the same name. Returns ERR_INVALID otherwise. */
 MUST_CHECK enum err_code policy_check_database(const struct catalog *c, const struct database *d,
                                                struct err *e);
 /* Appends the log.v1.DatabaseSetting that links a database. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates and searches the references between relations, such as foreign keys and the
+ * dependencies of views. */
 #include "tsdb/catalog/references.h"
 
 #include <stdlib.h>
@@ -7,7 +9,8 @@
 #include "base/mem.h"
 #include "tsdb/catalog/table_field.h"
 
-/* A relation under its id, or a relation or index under its name. */
+/* An entry of a sorted lookup array: a relation keyed by id, or a relation or index keyed by
+ * name. */
 struct entry {
     uint64_t id;
     const char *name;

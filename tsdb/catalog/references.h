@@ -6,22 +6,22 @@
 
 #include "tsdb/catalog/catalog.h"
 
-/* Whether every reference leads to something, and no two relations or indexes of a database share
- * a name. ERR_STATE names the first that does not. */
+/* Checks that the target of every reference exists, and that no two relations or indexes of a
+ * database share a name. ERR_STATE describes the first violation. */
 MUST_CHECK enum err_code references_check(const struct catalog *c, struct err *e);
 
-/* Whether the relations that name a field of a table can follow one alteration (alteration.h) of
- * it. ERR_STATE: it renames such a field, or changes the type of one that a view reads. */
+/* Checks that an ALTER TABLE (alteration.h) does not break the relations that refer to the table's
+ * fields. ERR_STATE: it renames such a field, or changes the type of a field that a view reads. */
 MUST_CHECK enum err_code references_check_alteration(const struct catalog *c,
                                                      const struct table *before,
                                                      const struct table *after, struct err *e);
 
-/* A foreign key and the table that has it. Zeros start a search. */
+/* An iterator over foreign keys and their tables. Zero it to start. */
 struct referrer {
     const struct table *table;
     const struct constraint *key;
     size_t table_place;
-    size_t constraint_place; /* of the next one to look at */
+    size_t constraint_place; /* position of the next constraint to examine */
 };
 
 /* Steps through the foreign keys that refer to a relation. False after the last. */
@@ -30,7 +30,7 @@ bool references_next_referrer(const struct catalog *c, uint64_t relation_id, str
 /* The index of that name in a database, and its table; NULL: there is none. */
 const struct constraint *references_find_index(const struct catalog *c, const char *database,
                                                const char *name, const struct table **table);
-/* The same within one table. */
+/* Returns the index of table 't' with that name, or NULL. */
 const struct constraint *references_index_of(const struct table *t, const char *name);
 
 #endif

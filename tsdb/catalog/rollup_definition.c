@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Computes the bucket layout of a materialized view, builds the hidden table that stores the
+ * buckets, and validates and encodes the definition. */
 #include "tsdb/catalog/rollup_definition.h"
 
 #include <stdio.h>
@@ -140,7 +142,7 @@ enum err_code rollup_check_references(const struct catalog *c, const struct tabl
                          view->name);
 }
 
-/* --- the store --- */
+/* --- the hidden table that stores the buckets --- */
 
 static void add_word(struct table *store, enum value_type type)
 {
@@ -192,7 +194,8 @@ struct table *rollup_store_new(const struct table *view)
     table_edit_add_tag(store, "series", VALUE_INT64)->primary = true;
     enum err_code code = table_finish_plain(store, NULL);
     CHECK(code == ERR_OK);
-    if (d->states.has_counted_time) { /* which no other replacing table may have */
+    /* Set after validation, because other replacing tables may not have an integer time. */
+    if (d->states.has_counted_time) {
         store->columns[0].type = VALUE_INT64;
         store->declared.time_unit_ns = d->states.unit_ns;
     }

@@ -38,7 +38,7 @@
 struct catalog;
 struct table;
 
-/* These limits decide the result of a command, so every node must have the same. */
+/* These limits affect the result of a command, so they must be equal on all nodes. */
 enum { ROLLUP_MEASURES_MAX = 256, ROLLUP_LEVELS_MAX = 8 };
 enum { ROLLUP_WORDS_MAX = 1 + (3 * ROLLUP_MEASURES_MAX) };
 
@@ -57,7 +57,7 @@ enum measure_function {
 struct rollup_measure {
     enum measure_function function;
     bool with_nulls;      /* FIRST, LAST: a row counts even if its value is null */
-    enum value_type type; /* of the column */
+    enum value_type type; /* type of the source column */
     uint32_t column_id;   /* in the source table */
 };
 
@@ -69,19 +69,24 @@ struct rollup_offset {
     int64_t micros;
 };
 
-/* Zeros: storage computes the buckets. */
+/* Describes a state view, whose buckets the SQL executor computes. All zero if the storage layer
+ * computes them. */
 struct rollup_states {
-    uint64_t signature; /* not 0. SQL's hash of the types of the keys and the states */
-    bool reads_tags;    /* a bucket depends on a tag that can change */
+    /* Nonzero hash of the types of the grouping keys and aggregate states, computed by SQL. */
+    uint64_t signature;
+    bool reads_tags; /* a bucket depends on a tag that can change */
     bool has_counted_time;
-    int64_t unit_ns; /* of such a time (time_unit.h); 0: it had none when the view was created */
+    /* Unit of an integer or date time column (time_unit.h); 0: it had none when the view was
+     * created. */
+    int64_t unit_ns;
 };
 
-/* Zeros: the relation is no materialized view. */
+/* The definition of a materialized view. All zero for any other relation. */
 struct rollup_definition {
-    uint64_t source_id; /* of the table that has the rows, also if there is a parent */
-    uint64_t parent_id; /* of the materialized view that it is stacked on; 0: none */
-    uint32_t precision; /* of the source */
+    /* The base table with the raw rows, even if the view is stacked on another. */
+    uint64_t source_id;
+    uint64_t parent_id; /* the materialized view that this one is stacked on; 0: none */
+    uint32_t precision; /* time precision of the source table */
     int64_t width;
     int64_t origin;
     struct rollup_measure *measures; /* owned by the view */
@@ -95,16 +100,18 @@ static inline bool rollup_has_states(const struct rollup_definition *d)
     return d->states.signature != 0;
 }
 
-/* Whether the clock says when a bucket has ended. */
+/* Returns whether bucket times have a unit, so that the wall clock can tell when a bucket has
+ * ended. */
 static inline bool rollup_has_clock(const struct rollup_definition *d)
 {
     return !d->states.has_counted_time || d->states.unit_ns > 0;
 }
 
 size_t rollup_measure_word_count(const struct rollup_measure *m);
-size_t rollup_word_count(const struct rollup_definition *d); /* of a bucket */
+size_t rollup_word_count(const struct rollup_definition *d); /* words per bucket */
 
-/* The first word of a bucket that gives the measure. 0: none does. */
+/* Returns the position of the measure's first word in a bucket, or 0 if the view does not store the
+ * measure. */
 size_t rollup_find_word(const struct rollup_definition *d, const struct rollup_measure *wanted);
 
 /* Whether each bucket of that width and origin consists of whole buckets of 'd'. */
@@ -113,14 +120,15 @@ bool rollup_divides(const struct rollup_definition *d, int64_t width, int64_t or
 /* Whether both store the same buckets. Their offsets may differ. */
 bool rollup_definitions_equal(const struct rollup_definition *a, const struct rollup_definition *b);
 
-/* Whether the catalog has the source, its columns and the parent as the view needs them.
- * ERR_STATE. */
+/* Checks that the view's source table, source columns and parent view exist and match its
+ * definition. Returns ERR_STATE otherwise. */
 MUST_CHECK enum err_code rollup_check_references(const struct catalog *c, const struct table *view,
                                                  struct err *e);
 
 /* --- for table.c and declarations.c --- */
 
-/* The store of a view that has its series set; the caller's. */
+/* Creates the hidden table that stores a view's buckets. The view must already have its series set.
+ * The caller owns the result. */
 struct table *rollup_store_new(const struct table *view);
 
 void rollup_definition_encode(const struct rollup_definition *d, struct buf *out);

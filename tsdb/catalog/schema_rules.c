@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates names, types and tag counts against the rules of a cluster version. */
 #include "tsdb/catalog/schema_rules.h"
 
 #include "base/limits.h"
@@ -61,7 +62,8 @@ enum err_code schema_check_database(uint32_t cluster_version, struct bytes name,
         return err_set(e, ERR_INVALID,
                        "the name of the database holds a quote, or a blank at either end");
     }
-    /* InfluxDB forbids both, and its bucket names end at a slash. */
+    /* InfluxDB forbids slashes and backslashes in database names, and splits its bucket names at a
+     * slash. */
     if (memchr(name.data, '/', name.size) != NULL || memchr(name.data, '\\', name.size) != NULL) {
         return err_set(e, ERR_INVALID, "the name of the database holds a slash or a backslash");
     }

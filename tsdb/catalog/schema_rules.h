@@ -16,20 +16,22 @@
 
 #include "tsdb/core/value.h"
 
-/* ERR_INVALID. 'what' is "table", "column" and so on. */
+/* Validates a name, or returns ERR_INVALID. 'what' is "table", "column" and so on, for the
+ * message. */
 MUST_CHECK enum err_code schema_check_name(uint32_t cluster_version, const char *what,
                                            struct bytes name, struct err *e);
-/* ERR_INVALID: only the size of a name, for requests that check the rest later. */
+/* Checks only the length of a name, for callers that check the rest later. Fails with
+ * ERR_INVALID. */
 MUST_CHECK enum err_code schema_check_name_size(uint32_t cluster_version, const char *what,
                                                 size_t size, struct err *e);
 MUST_CHECK enum err_code schema_check_database(uint32_t cluster_version, struct bytes name,
                                                struct err *e);
 MUST_CHECK enum err_code schema_check_type(uint32_t cluster_version, enum value_type type,
                                            struct err *e);
-/* ERR_RANGE. For the tags of a table, and for the tags that one request names. */
+/* Returns ERR_RANGE if a table has, or a request names, too many tags. */
 MUST_CHECK enum err_code schema_check_tag_count(uint32_t cluster_version, size_t count,
                                                 struct err *e);
-/* ERR_INVALID. */
+/* Returns ERR_INVALID if there are too many primary tags. */
 MUST_CHECK enum err_code schema_check_primary_count(uint32_t cluster_version, size_t count,
                                                     struct err *e);
 

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The series set of a table: an append-only array in id order, with a hash index on the key and
+ * inverted indexes on the tags. The apply lane is the only writer, and readers take no lock.
+ * Changed tags form a chain of versions for older readers. */
 #include "tsdb/catalog/series.h"
 
 #include <stdatomic.h>
@@ -11,15 +14,17 @@
 
 _Static_assert(VGROUP_COUNT <= 8, "a series has three bits for its VGroup");
 
-/* Tags outside the keys: which series have a value of one, or had it since. */
+/* The inverted index of non-primary tags. It maps a value to the series that have had it at any
+ * time from log index 'since' on. */
 struct other_tags {
-    struct other_tags *older; /* only for readers of a state that needs it, as in changed_tags */
-    uint64_t since;           /* index of the first state that this one has all values of */
-    size_t added;             /* sets of tags: one for each series, and one for each change */
+    /* The previous index; may be followed only by readers pinned before 'since'. */
+    struct other_tags *older;
+    uint64_t since; /* first log index for which this tag index is complete */
+    size_t added;   /* number of tag sets indexed: one per series and one per change */
     struct tag_index index;
 };
 
-/* So many sets of the past are no reason to begin anew. */
+/* Fewer outdated tag sets than this never trigger a rebuild of the tag index. */
 enum { OTHER_TAGS_MIN = 1000 };
 
 struct series_set {
@@ -28,7 +33,7 @@ struct series_set {
     uint64_t removals;
     struct index_map by_key;
     struct tag_index by_primary_tag;
-    _Atomic(struct other_tags *) others; /* NULL: no series has any */
+    _Atomic(struct other_tags *) others; /* NULL if no series has a non-primary tag */
     struct stable_array items;
     _Atomic uint64_t retagged_index;
     atomic_size_t count;
@@ -99,7 +104,7 @@ void series_set_unref(struct series_set *s)
 
 static struct series *make_series(struct bytes key, struct bytes tags)
 {
-    bool shared = bytes_equal(key, tags); /* no other tags: the usual case */
+    bool shared = bytes_equal(key, tags); /* the usual case: all tags are primary */
     struct series *series = mem_zalloc(sizeof *series + key.size + (shared ? 0 : tags.size));
     uint8_t *data = (uint8_t *)(series + 1);
     if (key.size > 0) { /* a series may have no tag */
@@ -128,13 +133,14 @@ static void add_other_tags(struct other_tags *x, size_t position, struct bytes t
     tag_index_add(&x->index, position, tags, known);
 }
 
-/* Those that are not in 'known' are new for the series. */
+/* Adds a series to the index of non-primary tags, under each of its tags that is not in 'known'. */
 static void note_other_tags(struct series_set *set, size_t position, struct bytes tags,
                             struct bytes known)
 {
     struct other_tags *x = atomic_load_explicit(&set->others, memory_order_relaxed);
     if (x == NULL) {
-        x = new_other_tags(NULL, 0); /* nothing is missing: no series had any */
+        /* Complete from index 0, because no series had non-primary tags before. */
+        x = new_other_tags(NULL, 0);
         atomic_store_explicit(&set->others, x, memory_order_release);
     }
     add_other_tags(x, position, tags, known);
@@ -146,7 +152,7 @@ static void append(struct series_set *s, struct series *series)
     struct bytes tags = series_tags(series, UINT64_MAX);
     (void)atomic_fetch_add_explicit(&series->references, 1, memory_order_relaxed);
     *(struct series **)stable_array_append(&s->items, sizeof(struct series *)) = series;
-    /* Readers look at a place only below the count. */
+    /* Publish the new item. Readers access only positions below the count. */
     atomic_store_explicit(&s->count, position + 1, memory_order_release);
     tag_index_add(&s->by_primary_tag, position, series->key, (struct bytes){0});
     if (tags.size > series->key.size) {
@@ -156,8 +162,8 @@ static void append(struct series_set *s, struct series *series)
     series_set_resize(s, (int64_t)(series->key.size + tags.size));
 }
 
-/* The C library extends the heap of a thread by one page at a time, with a system call. A large
- * block extends it at once, and the next series take its place. */
+/* The C library grows a thread's heap one page at a time, with a system call each. Allocating and
+ * freeing a large block grows it in one step, and the next series reuse that space. */
 static void extend_heap(const struct series_set *s)
 {
     enum { STEP_SERIES = 1024, STEP_SIZE = 512 * LIMIT_KIB };
@@ -281,12 +287,13 @@ size_t series_set_value_count(const struct series_set *s, uint32_t tag)
     return tag_index_value_count(&s->by_primary_tag, tag);
 }
 
-/* The number of series whose id is below 'id' and that were created up to 'index'. Both ascend. */
+/* Counts the series whose id is below 'id' and that were created up to 'index'. Binary search works
+ * because ids and creation indexes both ascend. */
 static size_t count_before(const struct series_set *s, uint64_t id, uint64_t index)
 {
     size_t low = 0;
     size_t high = series_set_count(s);
-    size_t middle = high - 1; /* most readers see all of them */
+    size_t middle = high - 1; /* probe the last series first, because most readers see all series */
     while (low < high) {
         const struct series *series = series_set_at(s, middle);
         if (series->id < id && series->index_created <= index) {
@@ -389,9 +396,9 @@ void *series_set_tags(struct series_set *set, struct series *s, uint64_t index, 
     return before;
 }
 
-/* A reader of the state after 'index', or a later one, finds all here: the tags as they are now,
- * and whatever changes from now on, also by the same entry of the log. All earlier readers have
- * pinned a version that keeps the one before. */
+/* The new tag index is complete for readers at 'index' or later. It holds the current tags and
+ * receives all further changes, including those of the same log entry. Earlier readers have pinned
+ * a version that keeps the old tag index alive. */
 void *series_set_forget_past(struct series_set *s, uint64_t index)
 {
     struct other_tags *old = atomic_load_explicit(&s->others, memory_order_relaxed);
@@ -433,7 +440,7 @@ uint64_t series_key_hash(struct bytes key)
     return hash64(key);
 }
 
-/* The high bits: the low ones pick the place in hash tables. */
+/* Uses the high bits of the hash, because the low bits select the slot in hash tables. */
 unsigned series_vgroup(uint64_t hash)
 {
     return (unsigned)(hash >> 32) % HASH_VGROUP_COUNT;

@@ -28,8 +28,9 @@
  * tables are in the last one. Part of the format. */
 enum { HASH_VGROUP_COUNT = 4, VGROUP_ORDINARY = HASH_VGROUP_COUNT, VGROUP_COUNT };
 
-/* The number of a VGroup in files and messages, and the reverse. There the series files (part.h)
- * have the number 4, and so the ordinary tables have 5. */
+/* Converts between a VGroup's number in memory and its number in files and messages, in either
+ * direction. In files and messages, the series files (part.h) are number 4 and the ordinary tables
+ * are number 5. */
 static inline unsigned vgroup_number(unsigned vgroup)
 {
     bool is_swapped = vgroup == VGROUP_ORDINARY || vgroup == VGROUP_COUNT;
@@ -41,58 +42,62 @@ enum { SERIES_PREFETCH_DISTANCE = 8 };
 
 struct memory_series;
 
-/* Tags from one index on; those before it are in 'older', or follow the key. */
+/* The tags of a series from log index 'index' on. Earlier tags are in 'older', or are the original
+ * tags stored after the series key. */
 struct changed_tags {
-    struct changed_tags *older; /* only for readers of a state that needs it */
+    struct changed_tags *older; /* may be followed only by readers pinned before 'index' */
     uint64_t index;
     struct bytes tags;
 };
 
 struct series {
-    uint64_t id; /* never used again, in no table */
+    uint64_t id; /* unique across all tables and never reused */
     uint64_t index_created;
-    uint64_t hash;          /* of the key */
-    atomic_uint references; /* of sets */
+    uint64_t hash;          /* hash of 'key' */
+    atomic_uint references; /* one for each series set that contains the series */
     unsigned vgroup : 3;
-    unsigned first_tags_size : 29; /* of those behind the key; 0: they are the key */
+    /* Bytes of the original tags, stored after the key; 0: they equal the key. */
+    unsigned first_tags_size : 29;
     struct bytes key;
-    _Atomic(struct changed_tags *) changed; /* the newest; NULL: never */
-    /* Apply lane only: where its newest rows are, while the generation is that
-     * of the memory table in use. */
+    _Atomic(struct changed_tags *) changed; /* the latest change of tags; NULL: never changed */
+    /* The series' rows in the active memory table. Valid only while 'memory_generation' equals that
+     * table's generation. Apply lane only. */
     struct memory_series *memory;
     _Atomic uint64_t memory_generation; /* any thread may read it */
 };
 
 struct series_set;
 
-/* All versions of a table share one; each has a reference. Any thread. */
-struct series_set *series_set_new(void); /* one reference */
+/* All versions of a table share one series set, and each holds a reference. Any thread. */
+struct series_set *series_set_new(void); /* the caller owns one reference */
 struct series_set *series_set_new_ordinary(void);
 /* An empty set for the same table, with the same series_set_removals(). */
 struct series_set *series_set_new_like(const struct series_set *s);
 struct series_set *series_set_ref(struct series_set *s);
 void series_set_unref(struct series_set *s); /* NULL is fine */
 
-/* Apply lane only; the key must be new. Borrowed while the set lives. */
+/* Adds a series, whose key must not be in the set yet. The result is valid while the set lives.
+ * Apply lane only. */
 struct series *series_set_add(struct series_set *s, uint64_t id, uint64_t index, struct bytes key,
                               struct bytes tags);
 struct series *series_set_find(const struct series_set *s, uint64_t hash, struct bytes key);
 /* Apply lane only. Makes room for 'count' series in all. */
 void series_set_reserve(struct series_set *s, size_t count);
-/* Starts to load the memory that series_set_find() will read first. */
+/* Prefetches the memory that series_set_find() reads first. */
 void series_set_prefetch(const struct series_set *s, uint64_t hash);
-/* Some time after that: the same for the series itself. */
+/* Prefetches the series itself. Call it some time after series_set_prefetch(). */
 void series_set_prefetch_series(const struct series_set *s, uint64_t hash, size_t key_size);
-/* Apply lane only. The same for series_set_add(). */
+/* Prefetches the memory that series_set_add() will access. Apply lane only. */
 void series_set_prefetch_new(const struct series_set *s, uint64_t hash, struct bytes key);
-/* Apply lane only. A new set, the caller's, without the series at the given positions, which
- * ascend. It serves readers of the state after the current entry, and later ones. */
+/* Returns a copy of the set without the series at the given ascending positions. The caller owns
+ * it. It is valid for readers at the current log entry or later. Apply lane only. */
 struct series_set *series_set_without(const struct series_set *s, const size_t *positions,
                                       size_t count);
-/* How often series_set_without() was called on the way to this set, since it was loaded. */
+/* Returns how many series_set_without() calls lie between the set that was loaded and this set. */
 uint64_t series_set_removals(const struct series_set *s);
-/* Those whose tags as of 'index' (as in series_tags()) have a value, in its stored form. Others
- * may be among them. Unless the tag is primary, one may be there twice, and they are in no order. */
+/* Finds the series whose tag has 'value' (in stored form) as of log index 'index' (see
+ * series_tags()). The result may contain false positives. For a non-primary tag it is unordered and
+ * may contain duplicates. */
 struct tagged_series series_set_tagged(const struct series_set *s, uint64_t index, uint32_t tag,
                                        struct bytes value);
 /* How many values a primary tag has, as tag_index_value_count() counts them. */
@@ -104,10 +109,10 @@ size_t series_set_count_at(const struct series_set *s, uint64_t index);
 /* The index of the last change of tags; 0: none since the set was loaded. */
 uint64_t series_set_retagged_index(const struct series_set *s);
 size_t series_set_count(const struct series_set *s);
-struct series *series_set_at(const struct series_set *s, size_t i); /* by rising id */
+struct series *series_set_at(const struct series_set *s, size_t i); /* sorted by id */
 size_t series_set_size(const struct series_set *s);                 /* bytes of keys and tags */
 
-/* Something that readers derive from a set, and keep as long as the set lives. */
+/* Derived data that readers attach to a series set. It lives as long as the set. */
 struct series_annex {
     struct series_annex *next;
     const struct series_annex_type *type;
@@ -119,26 +124,29 @@ struct series_annex_type {
     void (*close)(struct series_annex *a);
 };
 
-/* Any thread. The annex of that type and key, which is opened if the set has none. */
+/* Returns the set's attached data of that type and key, and creates it if necessary. Any thread. */
 struct series_annex *series_set_annex(struct series_set *s, const struct series_annex_type *type,
                                       uint64_t key);
 
-/* Starts to load a series whose key has about that size. */
+/* Prefetches a series whose key has about 'key_size' bytes. */
 void series_prefetch(const struct series *s, size_t key_size);
-/* All tags as of 'index'; of a view that is pinned, or UINT64_MAX on the apply lane. */
+/* Returns the encoded tags of a series as of log index 'index'. Pass the index of a pinned view, or
+ * UINT64_MAX on the apply lane. */
 struct bytes series_tags(const struct series *s, uint64_t index);
-/* The index of the change that gave the series those tags; 0: none since it was made or loaded. */
+/* Returns the log index of the series' last tag change at or before 'index', or 0 if there was none
+ * since the series was created or loaded. */
 uint64_t series_retagged_index(const struct series *s, uint64_t index);
-/* Apply lane only; the primary ones stay. Returns the tags before, which readers of
- * an earlier state may still look at: memory for versions_discard(). May be NULL. */
+/* Replaces the tags of a series. Its primary tags must not change. Returns the memory of the
+ * previous tags, or NULL. Pass it to versions_discard(), because older readers may still use it.
+ * Apply lane only. */
 void *series_set_tags(struct series_set *set, struct series *s, uint64_t index, struct bytes tags);
-/* Apply lane only, after changes of tags at 'index': when there were many, series_set_tagged()
- * forgets values of the past. Returns what readers of an earlier state may still need: for
- * versions_discard() with series_free_past(). May be NULL. */
+/* Rebuilds the index of non-primary tags if it holds many outdated values. Call it after changing
+ * tags at 'index'. Returns the old index, or NULL. Pass it to versions_discard() with
+ * series_free_past(), because older readers may still use it. Apply lane only. */
 void *series_set_forget_past(struct series_set *s, uint64_t index);
 void series_free_past(void *past);
-size_t series_past_size(const void *past); /* bytes; of NULL 0 */
-/* Apply lane only: tags of some series have changed their size. */
+size_t series_past_size(const void *past); /* in bytes; 0 for NULL */
+/* Adds 'more' bytes to series_set_size() after tags have changed. Apply lane only. */
 void series_set_resize(struct series_set *s, int64_t more);
 
 uint64_t series_key_hash(struct bytes key);
@@ -149,9 +157,9 @@ unsigned series_set_vgroup(const struct series_set *s, uint64_t hash);
 /* --- encoded tags --- */
 
 void tags_put(struct buf *b, uint32_t id, struct bytes value);
-/* The next tag; false at the end, or when it is bad. */
+/* Reads the next tag. Returns false at the end, or if the encoding is malformed. */
 bool tags_next(struct cursor *tags, uint32_t *id, struct bytes *value);
-/* The value of one tag; false: it is null. */
+/* Finds the value of one tag. Returns false if the tag is null. */
 bool tags_find(struct bytes tags, uint32_t id, struct bytes *value);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates and copies table definitions, finds their columns and tags, and computes retention
+ * cutoffs. */
 #include "tsdb/catalog/table.h"
 
 #include <inttypes.h>
@@ -26,7 +28,8 @@ struct table *table_ref(struct table *t)
     return t;
 }
 
-/* Returns the store, if the table is gone and has had one. */
+/* Drops one reference. If that frees the table, returns its store table (if any) for the caller to
+ * release. */
 static struct table *release(struct table *t)
 {
     unsigned before = atomic_fetch_sub_explicit(&t->references, 1, memory_order_acq_rel);
@@ -220,7 +223,7 @@ enum err_code table_need_time(const struct table *t, struct err *e)
     return table_has_row_ids(t) ? refer_to_sql(t, "read", e) : ERR_OK;
 }
 
-/* --- what makes a table right --- */
+/* --- validation --- */
 
 static bool has_fit_first_column(const struct table *t)
 {
@@ -228,7 +231,8 @@ static bool has_fit_first_column(const struct table *t)
     if (table_has_row_ids(t)) {
         return first->type == VALUE_INT64;
     }
-    /* Rows with a time as coarse as a day must not replace each other. */
+    /* A date or integer time is allowed only in a table that keeps rows with equal times. Rows with
+     * a time as coarse as a day must not replace each other. */
     if (first->type == VALUE_TIMESTAMP || !table_traits(t)->keeps_equal_times) {
         return first->type == VALUE_TIMESTAMP;
     }
@@ -286,7 +290,8 @@ enum err_code table_check_rules(const struct table *t, uint32_t cluster_version,
     return code == ERR_OK ? schema_check_primary_count(cluster_version, count_primary(t), e) : code;
 }
 
-/* 0 of a value of many bytes means as many as there may be. */
+/* Validates a field's size limit. For a variable-length type, 0 is replaced by the largest allowed
+ * size. */
 static enum err_code check_size_max(const char *name, enum value_type type, uint32_t *size_max,
                                     struct err *e)
 {
@@ -319,8 +324,8 @@ static enum err_code check_sizes(struct table *t, struct err *e)
     return code;
 }
 
-/* Memory tables keep bools as a byte, all else as eight; the wide ones come
- * first, so that they are aligned. */
+/* Lays out a memory table row. A bool takes one byte and every other value eight. The wide values
+ * come first, so that they are aligned. */
 static void place_columns(struct table *t)
 {
     t->row_offsets = mem_array(t->column_count, sizeof *t->row_offsets);
@@ -384,7 +389,7 @@ enum err_code table_finish(struct table *t, struct err *e)
     return code;
 }
 
-/* The texts of the copy must be its own. */
+/* Deep-copies the declarations by encoding and decoding them, so that the copy owns its strings. */
 static void copy_declarations(const struct table *from, struct table *to)
 {
     struct buf encoded = {0};
@@ -397,7 +402,7 @@ static void copy_declarations(const struct table *from, struct table *to)
 
 struct table *table_copy(const struct table *t)
 {
-    CHECK(!t->is_store); /* it follows its view */
+    CHECK(!t->is_store); /* a store table is derived from its view and never copied */
     struct table *n = mem_zalloc(sizeof *n);
     atomic_init(&n->references, 1);
     n->id = t->id;
@@ -416,7 +421,7 @@ struct table *table_copy(const struct table *t)
     n->columns = mem_array(t->column_count + 1, sizeof *n->columns);
     n->tags = mem_array(t->tag_count + 1, sizeof *n->tags);
     memcpy(n->columns, t->columns, t->column_count * sizeof *n->columns);
-    if (t->tag_count > 0) { /* else there may be no address */
+    if (t->tag_count > 0) { /* t->tags may be NULL if there are no tags */
         memcpy(n->tags, t->tags, t->tag_count * sizeof *n->tags);
     }
     n->column_count = t->column_count;
@@ -442,7 +447,7 @@ int64_t table_units_per_ms(const struct table *t)
     return unit_ns < NANOS_PER_MS ? NANOS_PER_MS / unit_ns : 1;
 }
 
-/* This or table_units_per_ms() is 1. */
+/* Returns the milliseconds per time unit of the table, or 1 for a shorter unit. */
 static int64_t ms_per_unit(const struct table *t)
 {
     int64_t unit_ns = table_time_unit_ns(t);
@@ -467,13 +472,14 @@ int64_t table_floor_at(const struct table *t, uint64_t now_ms)
     int64_t units = table_units_per_ms(t);
     int64_t last_ms = INT64_MAX / units;
     if (now_ms > (uint64_t)last_ms) {
-        return t->time_floor; /* a clock that can't be right takes nothing away */
+        return t->time_floor; /* an implausible clock value must not expire any rows */
     }
     int64_t floor_ms = (int64_t)now_ms - (int64_t)t->retention_ms; /* it may be before 1970 */
     if (floor_ms < -last_ms) {
-        return t->time_floor; /* no time of the table is so long ago */
+        return t->time_floor; /* the cutoff would precede every time that the table can represent */
     }
-    /* A day or a second expires when all of it is too old. */
+    /* Round down, so that a coarse time such as a day expires only when the whole day is too
+     * old. */
     int64_t floor = calendar_floor_div(floor_ms, ms_per_unit(t)) * units;
     return floor > t->time_floor ? floor : t->time_floor;
 }
@@ -497,7 +503,7 @@ struct table *table_with_floor(const struct table *t, int64_t floor)
     struct err e;
     n->time_floor = floor;
     enum err_code code = table_finish(n, &e);
-    CHECK(code == ERR_OK); /* as it is one already */
+    CHECK(code == ERR_OK); /* cannot fail, because the original table is valid */
     return n;
 }
 

@@ -38,7 +38,7 @@ struct series_set;
 struct column {
     uint32_t id;
     enum value_type type;
-    uint32_t size_max; /* STRING, BYTES: bytes of a value; else 0 */
+    uint32_t size_max; /* STRING, BYTES: maximum bytes of a value; otherwise 0 */
     uint32_t position; /* orders the columns and tags in SQL; 0: none */
     bool not_null;
     struct declared_field declared;
@@ -48,7 +48,7 @@ struct column {
 struct tag {
     uint32_t id;
     enum value_type type;
-    uint32_t size_max; /* as of a column */
+    uint32_t size_max; /* STRING, BYTES: maximum bytes of a value; otherwise 0 */
     uint32_t position;
     bool primary;
     bool not_null;
@@ -59,31 +59,35 @@ struct tag {
 struct table {
     atomic_uint references;
     uint64_t id;
-    uint32_t version; /* 1, one more with each change */
+    uint32_t version; /* starts at 1 and increases with each schema change */
     uint64_t index_created;
     uint32_t column_id_next;
     uint32_t tag_id_next;
-    uint32_t precision;    /* digits of a second: 3, 6, 9 */
-    bool joins_rows;       /* DEDUP_OVERRIDE acts as DEDUP_MERGE: a row may come in parts */
-    bool internal;         /* it holds the change log, and its "times" are positions there */
-    bool is_store;         /* it holds the buckets of the materialized view with its id */
+    uint32_t precision; /* fractional digits of a second: 3, 6 or 9 */
+    /* DEDUP_OVERRIDE acts as DEDUP_MERGE, because the columns of a row may arrive separately. */
+    bool joins_rows;
+    bool internal; /* the table holds the change log; its timestamps are positions in that log */
+    bool is_store; /* the table holds the buckets of the materialized view with the same id */
     uint64_t retention_ms; /* 0: rows are kept for ever */
-    /* Since 1970. The floor does not rise before this time. It ends with the retention. 0: none */
+    /* The retention cutoff does not advance before this time (since 1970). Removing the retention
+     * clears it. 0: none. */
     uint64_t retention_start_ms;
-    int64_t time_floor; /* INT64_MIN: nothing has expired */
+    int64_t time_floor; /* retention cutoff; INT64_MIN: nothing has expired */
     size_t column_count;
     size_t tag_count;
     size_t primary_count;
-    struct column *columns; /* by id; the first is the timestamp */
-    struct tag *tags;       /* by id */
-    uint32_t *row_offsets;  /* of each column's value in a row of memory; row_size in all */
+    struct column *columns; /* sorted by id; the first is the timestamp */
+    struct tag *tags;       /* sorted by id */
+    /* Byte offset of each column in a memory table row of 'row_size' bytes. */
+    uint32_t *row_offsets;
     size_t row_size;
-    uint32_t *columns_by_name; /* places in columns, sorted by name */
+    uint32_t *columns_by_name; /* positions in 'columns', sorted by name */
     uint32_t *tags_by_name;
     uint32_t *fields_by_position; /* see table_field.h; NULL: nothing has a position */
     struct series_set *series;    /* one reference; grows while the table lives */
     struct declarations declared;
-    struct table *store; /* of a materialized view (rollup_definition.h); one reference */
+    /* The bucket table of a materialized view (rollup_definition.h); one reference. */
+    struct table *store;
     char database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
     char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
 };
@@ -105,7 +109,7 @@ static inline bool table_is_sequence(const struct table *t)
 }
 
 /* An ordinary table has two hidden fields. Its first column is an INT64 with the row id, which
- * storage takes for the time. Its only tag is the row id divided by ROW_IDS_PER_SERIES. Row ids
+ * storage treats as the time. Its only tag is the row id divided by ROW_IDS_PER_SERIES. Row ids
  * start at ROW_IDS_PER_SERIES and are never reused. Views and sequences have the same fields. */
 #define TABLE_ROW_ID_NAME "ctid"
 #define TABLE_ROW_BLOCK_NAME "ctid_block"
@@ -116,7 +120,8 @@ static inline bool table_has_row_ids(const struct table *t)
     return !table_traits(t)->is_stored_by_time;
 }
 
-/* A materialized view. Its retention, floor and series are those of its store. */
+/* Returns whether 't' is a materialized view. It shares its retention, cutoff and series with its
+ * store table. */
 static inline bool table_is_rollup(const struct table *t)
 {
     return t->declared.rollup.width > 0;
@@ -128,95 +133,105 @@ static inline bool table_is_base_table(const struct table *t)
     return table_traits(t)->holds_rows && !t->declared.is_filling;
 }
 
-/* The series of an ordinary table are only blocks of row ids, and those of a store follow its
- * source. No limit or metric counts them. */
+/* Returns whether limits and metrics count the table's series. They exclude ordinary tables, whose
+ * series are only blocks of row ids, and the stores of materialized views, whose series mirror the
+ * source table's. */
 static inline bool table_counts_series(const struct table *t)
 {
     return !table_has_row_ids(t) && !t->is_store;
 }
 
-/* A rewrite copies the rows into a table with a new id. The relation id stays that of the first. */
+/* Returns the relation id, which is the id of the original table. It survives rewrites, which copy
+ * the rows into a table with a new id. */
 static inline uint64_t table_relation_id(const struct table *t)
 {
     return t->declared.origin_id != 0 ? t->declared.origin_id : t->id;
 }
 
-/* From an encoded tidemark.v1.TableDefinition; the caller's. The id is still 0.
- * ERR_INVALID or ERR_RANGE say what is wrong with which column or tag. */
+/* Builds a table from an encoded tidemark.v1.TableDefinition. The caller owns it, and its id is
+ * still 0. ERR_INVALID, ERR_RANGE: the message names the faulty column or tag. */
 MUST_CHECK enum err_code table_parse(struct bytes definition, uint32_t cluster_version,
                                      struct table **out, struct err *e);
 /* --- the next version of a table (alteration.h) --- */
 
-/* A copy of the same version, to be changed (table_edit.h) and finished; the caller's. Shares the
- * series. */
+/* Returns a copy with the same version that shares the series set. The caller owns it, edits it
+ * (table_edit.h) and calls table_finish(). */
 struct table *table_copy(const struct table *t);
-/* The same with one more as its version. */
+/* Like table_copy(), but increments the version. */
 struct table *table_next_version(const struct table *t);
-/* Columns and tags of an encoded definition, all but their ids. 'place' is for messages. */
+/* These decode the definition of one column or tag, without assigning an id. 'place' is its
+ * position, for error messages. */
 MUST_CHECK enum err_code table_read_column(struct bytes definition, size_t place,
                                            uint32_t cluster_version, struct column *out,
                                            struct err *e);
 MUST_CHECK enum err_code table_read_tag(struct bytes definition, size_t place,
                                         uint32_t cluster_version, struct tag *out, struct err *e);
-/* The names, and the number of primary tags (schema_rules.h). ERR_INVALID. */
+/* Checks the names and the number of primary tags (schema_rules.h). Fails with ERR_INVALID. */
 MUST_CHECK enum err_code table_check_rules(const struct table *t, uint32_t cluster_version,
                                            struct err *e);
 /* Checks the rules of the newest cluster version, and builds the indexes. */
 MUST_CHECK enum err_code table_finish(struct table *t, struct err *e);
-/* The same without making the store of a materialized view. */
+/* Like table_finish(), but does not create the store table of a materialized view. */
 MUST_CHECK enum err_code table_finish_plain(struct table *t, struct err *e);
 
 /* --- retention --- */
 
 /* ERR_RANGE: longer than a thousand years. */
 MUST_CHECK enum err_code table_check_retention(uint64_t retention_ms, struct err *e);
-/* The floor as it is due at a time (in milliseconds since 1970), never below the one now. */
+/* Returns the retention cutoff that is due at 'now_ms' (since 1970). It is never below the current
+ * cutoff. */
 int64_t table_floor_at(const struct table *t, uint64_t now_ms);
-/* The time that the log had said when the floor rose last, in the table's precision; INT64_MAX:
- * nothing has expired. Early, while no time was said since the retention became shorter. */
+/* Returns the logged time at which the retention cutoff last advanced (cutoff plus retention), in
+ * the table's precision. Returns INT64_MAX if nothing has expired. After the retention is
+ * shortened, the result is too early until the log carries a new time. */
 int64_t table_time_said(const struct table *t);
-/* A copy of the same version with another floor; the caller's. */
+/* Returns a copy with the same version and a new retention cutoff. The caller owns it. */
 struct table *table_with_floor(const struct table *t, int64_t floor);
-/* A copy of the same version with other series; the caller's. Takes the reference to the set. */
+/* Returns a copy with the same version and another series set. The caller owns it. Takes over the
+ * reference to the set. */
 struct table *table_with_series(const struct table *t, struct series_set *series);
-/* Both need a time with a unit (time_unit.h). A unit longer than a millisecond gives 1. */
+/* Returns the table's time units per millisecond, or 1 for a longer unit. This function and
+ * table_time_ms() require a time with a unit (time_unit.h). */
 int64_t table_units_per_ms(const struct table *t);
 /* A time of the table in milliseconds since 1970, rounded down and kept within int64. */
 int64_t table_time_ms(const struct table *t, int64_t time);
 
-/* --- life and use --- */
+/* --- reference counting and lookups --- */
 
 struct table *table_ref(struct table *t);
 void table_unref(struct table *t); /* NULL is fine */
 
-/* The place of the column of that id, or SIZE_MAX. */
+/* Returns the position of the column with that id, or SIZE_MAX. */
 size_t table_place_of_id(const struct table *t, uint32_t column_id);
-/* The place of a column or tag, or SIZE_MAX. 'hint': the place it may be at. */
+/* These return the position of a column or tag, or SIZE_MAX. 'hint' is a position to try first. */
 size_t table_find_column(const struct table *t, struct bytes name, size_t hint);
 size_t table_find_tag(const struct table *t, struct bytes name, size_t hint);
-/* The same for who can't do without: ERR_NOT_FOUND names table and column or tag. */
+/* These find the position of a column or tag, or return ERR_NOT_FOUND with a message that names it
+ * and the table. */
 MUST_CHECK enum err_code table_need_column(const struct table *t, struct bytes name, size_t *place,
                                            struct err *e);
 MUST_CHECK enum err_code table_need_tag(const struct table *t, struct bytes name, size_t *place,
                                         struct err *e);
-/* For who means the table of that id; 0: any. ERR_STATE: it is another one. 'after_gaps': what made
- * other tables may be lost, so that this one can have a lower id than it had. */
+/* Returns ERR_STATE unless the table has the expected id. An 'id' of 0 matches any table.
+ * 'after_gaps' also accepts a table with a lower id, because lost log entries may have created
+ * other tables and used up ids. */
 MUST_CHECK enum err_code table_need_id(const struct table *t, uint64_t id, bool after_gaps,
                                        struct err *e);
 
-/* For a command other than a transaction that changes rows or columns. ERR_STATE: only SQL can
- * change the table. ERR_FULL: it is closed for now. */
+/* Checks that a command other than a transaction may change the table's rows or columns. ERR_STATE:
+ * only SQL can change the table. ERR_FULL: it is temporarily closed to writes. */
 MUST_CHECK enum err_code table_need_plain(const struct table *t, struct err *e);
-/* ERR_STATE: it has no time, so only SQL can read it. */
+/* Returns ERR_STATE if the table has no time column, so that only SQL can read it. */
 MUST_CHECK enum err_code table_need_time(const struct table *t, struct err *e);
-/* Only the second error of table_need_plain(). */
+/* Returns ERR_FULL if the table is temporarily closed to writes. */
 MUST_CHECK enum err_code table_need_open(const struct table *t, struct err *e);
 
-/* As a field of an answer: an encoded TableDefinition without hidden fields. 'printer' may be NULL. */
+/* Appends the table's TableDefinition, without hidden fields, as protobuf field 'field'. 'printer'
+ * may be NULL. */
 void table_put_definition(const struct table *t, const struct declared_printer *printer,
                           struct buf *b, uint32_t field);
 void table_encode(const struct table *t, struct buf *out);
-/* ERR_CORRUPT. */
+/* Decodes the output of table_encode(). Returns ERR_CORRUPT if it is malformed. */
 MUST_CHECK enum err_code table_decode(struct cursor *in, struct table **out, struct err *e);
 
 #endif

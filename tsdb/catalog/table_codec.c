@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A table (table.h) as bytes: read from a request, written into a response, and stored in the
- * manifest of a checkpoint. */
+/* Parses a table definition (table.h) from a request, writes it into a response, and encodes and
+ * decodes it for the manifest of a checkpoint. */
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
@@ -28,7 +28,7 @@ struct draft {
     size_t column_capacity;
     size_t tag_capacity;
     bool tags_optional;
-    uint32_t cluster_version; /* whose rules a request must follow */
+    uint32_t cluster_version; /* the version whose schema rules the request must follow */
 };
 
 static struct draft draft_begin(void)
@@ -71,7 +71,7 @@ static void draft_add(struct draft *d, bool is_tag, const struct tag *field)
 /* The field numbers of a ColumnDefinition or a TagDefinition. */
 struct numbers {
     const char *noun;
-    uint32_t primary; /* 0: the message has none */
+    uint32_t primary; /* 0: the message has no "primary" field */
     uint32_t name, type, not_null, size_max, position, characters_max;
     uint32_t type_oid, sql_type, without_zone, has_default;
 };
@@ -82,7 +82,7 @@ struct numbers {
 static const struct numbers of_column = {"column", 0, NUMBERS(PB_COLUMN_DEFINITION)};
 static const struct numbers of_tag = {"tag", PB_TAG_DEFINITION_PRIMARY, NUMBERS(PB_TAG_DEFINITION)};
 
-/* A series without any tag. */
+/* Returns whether a series may have no primary tag at all, because none is NOT NULL. */
 static bool may_lack_all_tags(const struct table *t)
 {
     for (size_t i = 0; i < t->tag_count; i++) {
@@ -93,7 +93,8 @@ static bool may_lack_all_tags(const struct table *t)
     return true;
 }
 
-/* Asked for in definitions, unless they say that tags are optional. */
+/* Requires at least one NOT NULL primary tag. This applies unless the definition makes tags
+ * optional. */
 static enum err_code check_identity(const struct table *t, struct err *e)
 {
     if (t->primary_count == 0) {
@@ -104,7 +105,7 @@ static enum err_code check_identity(const struct table *t, struct err *e)
                : ERR_OK;
 }
 
-/* --- from a request --- */
+/* --- parsing a request --- */
 
 /* A name that is too long for the cluster version is refused at once, and never truncated. */
 static enum err_code read_name(struct cursor *c, const struct wire_field *f, const char *what,
@@ -143,8 +144,8 @@ static enum err_code limit_characters(uint32_t count, struct tag *field, struct 
     return ERR_OK;
 }
 
-/* Older releases do not know the last three fields, so at their versions these must have no effect
- * at all. */
+/* Parses a column or tag definition. Older releases do not know 'position', 'without_zone' and
+ * 'characters_max', so these must be ignored at their cluster versions. */
 static enum err_code read_field(struct bytes message, const struct numbers *n, size_t place,
                                 uint32_t cluster_version, struct tag *out, struct err *e)
 {
@@ -278,7 +279,7 @@ enum err_code table_parse(struct bytes definition, uint32_t cluster_version, str
     return ERR_OK;
 }
 
-/* --- to an answer, to a file and back --- */
+/* --- encoding for responses and files, and decoding --- */
 
 static void put_field(const struct table *t, const struct tag *g, const struct numbers *n,
                       const struct declared_printer *printer, struct buf *b, uint32_t field)
@@ -378,7 +379,7 @@ void table_encode(const struct table *t, struct buf *out)
     }
 }
 
-/* Ids rise from 'id_min' on, below 'id_next'. */
+/* Decodes a column or tag, whose id must be in [id_min, id_next). */
 static struct tag decode_field(struct cursor *in, uint64_t id_min, uint64_t id_next)
 {
     uint64_t id = cursor_varint(in);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Adds, drops and renames the fields, constraints and dependencies of an unfinished table
+ * definition. */
 #include "tsdb/catalog/table_edit.h"
 
 #include <string.h>
@@ -173,7 +175,8 @@ void table_edit_make_hypertable(struct table *t, const char *time, const char *c
     t->column_id_next = t->tag_id_next = 0;
     t->declared.kind = TABLE_HYPERTABLE;
     t->joins_rows = false;
-    for (int pass = 0; pass < 2; pass++) { /* the time is the first column */
+    /* The first pass copies only the time column, which must come first. */
+    for (int pass = 0; pass < 2; pass++) {
         for (size_t i = 0; i < table_declared_count(&old); i++) {
             struct table_field field = table_declared_field(&old, (struct declared_index){i});
             if ((strcmp(field.name, time) == 0) == (pass == 0)) {
@@ -197,7 +200,7 @@ void table_edit_make_hypertable(struct table *t, const char *time, const char *c
 struct constraint *table_edit_add_constraint(struct table *t, const struct constraint *k)
 {
     struct declarations *d = &t->declared;
-    struct constraint added = *k; /* 'k' may be in the list that moves */
+    struct constraint added = *k; /* 'k' may point into the array that is reallocated below */
     added.id = ++d->constraint_id_last;
     added.name = declarations_keep_text(t, k->name);
     added.text = declarations_keep_text(t, k->text);

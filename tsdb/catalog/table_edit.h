@@ -9,30 +9,34 @@
 
 #include "tsdb/catalog/table_field.h"
 
-/* Version 1 with precision 6; the caller's. It has the hidden fields of its kind, if any. */
+/* Returns a new table with version 1, precision 6 and the hidden fields of its kind, if any. The
+ * caller owns it. */
 struct table *table_edit_new(enum table_kind kind, const char *database, const char *name);
 void table_edit_rename(struct table *t, const char *name);
 
-/* Both come last in the declared order. Give their texts to declarations_keep_text(). */
+/* These append a field to the declared order. Strings that the caller stores in the field must come
+ * from declarations_keep_text(). */
 struct column *table_edit_add_column(struct table *t, const char *name, enum value_type type);
 struct tag *table_edit_add_tag(struct table *t, const char *name, enum value_type type);
-/* False: there is none. */
+/* Finds a column or tag by name. Returns false if it does not exist. */
 bool table_edit_find_field(const struct table *t, const char *name, struct stored_index *out);
 struct declared_field *table_edit_declared(struct table *t, struct stored_index i);
 /* Also drops the constraints and indexes that list the field. */
 void table_edit_drop_field(struct table *t, struct stored_index i);
-/* Also renames it in the lists of constraints and indexes, but not in their texts. */
+/* Renames a field, also in the field lists of constraints and indexes, but not in their SQL
+ * text. */
 void table_edit_rename_field(struct table *t, struct stored_index i, const char *name);
-/* Keeps the declared fields and their order, but stores them anew, so no stored row fits any more.
- * The names must differ, and may be those of the table itself. */
+/* Converts the table to a hypertable with the given time column and tags. The declared fields keep
+ * their order, but the storage layout changes, so existing rows no longer match it. The names must
+ * be distinct, and may point into the table itself. */
 void table_edit_make_hypertable(struct table *t, const char *time, const char *const *tags,
                                 size_t tag_count);
 
 bool constraint_lists(const struct constraint *k, const char *field);
-/* The same for each of the two parts of a partial unique index. */
+/* These return whether the key, or the condition, of a partial unique index uses the field. */
 bool constraint_key_lists(const struct constraint *k, const char *field);
 bool constraint_condition_lists(const struct constraint *k, const char *field);
-/* Gives the copy of 'k' a new id. */
+/* Adds a copy of 'k' with a new id, and returns the copy. */
 struct constraint *table_edit_add_constraint(struct table *t, const struct constraint *k);
 /* The constraint must exist. */
 struct constraint *table_edit_constraint(struct table *t, uint32_t id);

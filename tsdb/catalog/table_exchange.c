@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Applies SQL's table definitions to a catalog. It decides which existing rows a new definition
+ * keeps, and closes and reopens tables for validation and rewrites. */
 #include "tsdb/catalog/table_exchange.h"
 
 #include <inttypes.h>
@@ -8,7 +10,7 @@
 #include "tsdb/catalog/series.h"
 #include "tsdb/catalog/time_unit.h"
 
-/* Takes 'added'. */
+/* Takes over the reference to 'added'. */
 static enum err_code exchange(struct catalog **c, const struct table *removed, struct table *added,
                               struct err *e)
 {
@@ -34,7 +36,7 @@ static enum err_code need_version(const struct catalog *c, uint64_t id, uint32_t
     return table_need_open(*out, e);
 }
 
-/* A copy with another closure, which is not finished yet. */
+/* Returns a copy of 't' with a new closed_index and closed_lease. It still needs table_finish(). */
 static struct table *with_closure(const struct table *t, uint64_t index, uint64_t lease)
 {
     struct table *n = table_copy(t);
@@ -43,7 +45,7 @@ static struct table *with_closure(const struct table *t, uint64_t index, uint64_
     return n;
 }
 
-/* Takes 'n'. */
+/* Takes over the reference to 'n'. */
 static enum err_code finish_and_exchange(struct catalog **c, const struct table *removed,
                                          struct table *n, struct err *e)
 {
@@ -64,7 +66,8 @@ static bool has_partial_index(const struct table *t)
     return has;
 }
 
-/* Release 0.3.0 finds a definition malformed that has what only cluster version 4 stores. */
+/* Features of cluster version 4 are refused at lower versions, because release 0.3.0 would reject
+ * the definition as malformed. */
 static bool fits_cluster_version(const struct catalog *c, const struct table *t)
 {
     return catalog_cluster_version(c) >= CLUSTER_VERSION_4 ||
@@ -85,7 +88,7 @@ static enum err_code decode(const struct catalog *c, struct bytes encoded, struc
     return err_set(e, ERR_INVALID, "the definition of a table is malformed");
 }
 
-/* --- whose rows it gets --- */
+/* --- deciding which existing rows a new definition keeps --- */
 
 static bool reads_columns(const struct table *n, const struct table *t)
 {
@@ -97,7 +100,8 @@ static bool reads_columns(const struct table *n, const struct table *t)
     return reads;
 }
 
-/* Both lists rise by id. */
+/* Returns whether new definition 'n' can read the tags stored under 't'. Both tag lists are sorted
+ * by id. */
 static bool reads_tags(const struct table *n, const struct table *t)
 {
     size_t kept = 0;
@@ -120,8 +124,9 @@ static bool keeps_longer(const struct table *n, const struct table *t)
     return n->retention_ms == 0 || n->retention_ms > t->retention_ms;
 }
 
-/* A view's cutoff hides the rest of the bucket that it cuts, so the transaction that clears the
- * cutoff also deletes that rest. It has computed the rest from the cutoff in its new definition. */
+/* Refuses to extend a materialized view's retention if its cutoff has advanced since the definition
+ * was prepared. A cutoff inside a bucket also hides the rest of that bucket, so the transaction
+ * that clears the cutoff deletes that rest. It computed the range from the cutoff in 'n'. */
 static enum err_code check_cutoff(const struct catalog *c, const struct table *n,
                                   const struct table *t, struct err *e)
 {
@@ -146,14 +151,16 @@ static enum err_code take_rows(struct table *n, const struct table *t, struct er
         return err_set(e, ERR_INVALID,
                        "the time of \"%s\" cannot change its unit while rows expire", n->name);
     }
-    n->time_floor = keeps_longer(n, t) ? INT64_MIN : t->time_floor; /* as in alteration.h */
+    /* A longer retention clears the cutoff (alteration.h). */
+    n->time_floor = keeps_longer(n, t) ? INT64_MIN : t->time_floor;
     n->index_created = t->index_created;
     series_set_unref(n->series);
     n->series = series_set_ref(t->series);
     return ERR_OK;
 }
 
-/* The closure in a new definition names the filling table whose rows it needs. */
+/* Gives new definition 'n' the existing rows that it keeps, if any. A nonzero 'closed_index'
+ * identifies the hidden filling table that holds them. */
 static enum err_code find_rows(struct catalog **c, const struct table *removed, struct table *n,
                                uint64_t closed_index, struct err *e)
 {
@@ -205,7 +212,7 @@ enum err_code table_exchange_apply(struct catalog **c, const struct definition_s
     return code;
 }
 
-/* --- closing --- */
+/* --- closing tables to writes --- */
 
 enum err_code table_exchange_close(struct catalog **c, const struct table_control *k,
                                    uint64_t index, struct err *e)
@@ -215,7 +222,8 @@ enum err_code table_exchange_close(struct catalog **c, const struct table_contro
     return code == ERR_OK ? finish_and_exchange(c, t, with_closure(t, index, k->lease), e) : code;
 }
 
-/* The hidden table is gone if the lease of the rewrite has ended. */
+/* Checks the hidden materialized view of a rewrite. Its hidden source table no longer exists if the
+ * rewrite's lease has ended. */
 static enum err_code check_hidden_view(const struct catalog *c, const struct table *view,
                                        struct err *e)
 {
@@ -246,7 +254,7 @@ enum err_code table_exchange_begin_filling(struct catalog **c, const struct tabl
     return finish_and_exchange(c, NULL, n, e);
 }
 
-/* The hidden relations of a rewrite go together, so that no view is left without its source. */
+/* Drops all hidden relations of a rewrite together, so that no view is left without its source. */
 static enum err_code drop_hidden(struct catalog **c, const struct table *t, struct err *e)
 {
     uint64_t source_id = table_is_rollup(t) ? t->declared.rollup.source_id : t->id;
@@ -270,5 +278,5 @@ void table_exchange_reopen(struct catalog **c, const struct table *t)
     enum err_code code = t->declared.is_filling
                              ? drop_hidden(c, t, &e)
                              : finish_and_exchange(c, t, with_closure(t, 0, 0), &e);
-    CHECK(code == ERR_OK); /* the catalog only shrinks */
+    CHECK(code == ERR_OK); /* cannot fail, because the catalog does not grow */
 }

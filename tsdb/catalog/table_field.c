@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Gives uniform access to the columns and tags of a table, and converts between their declared
+ * order and storage order. */
 #include "tsdb/catalog/table_field.h"
 
 #include <stdlib.h>
@@ -102,7 +104,8 @@ void table_index_positions(struct table *t)
     for (size_t i = 0; i < count; i++) {
         uint32_t position = position_of(t, (struct stored_index){i});
         any |= position != 0;
-        keys[i] = (uint64_t)(position - 1U) << 32 | i; /* 0 wraps, and comes last */
+        /* Position 0 (none) wraps around and sorts last. */
+        keys[i] = (uint64_t)(position - 1U) << 32 | i;
     }
     if (any) {
         qsort(keys, count, sizeof *keys, sorted_compare_u64);

@@ -26,7 +26,7 @@ struct table_field {
     const char *name; /* borrowed from the table */
     enum value_type type;
     uint32_t size_max;
-    size_t place; /* in the table's columns, or in its tags */
+    size_t place; /* position in the table's 'columns' or 'tags' */
     bool is_tag;
     bool is_key; /* the time or a primary tag */
     bool not_null;
@@ -38,7 +38,7 @@ static inline size_t table_field_count(const struct table *t)
     return t->column_count + t->tag_count;
 }
 
-/* Without the hidden fields. */
+/* Returns the number of fields, excluding hidden fields. */
 static inline size_t table_declared_count(const struct table *t)
 {
     return table_field_count(t) - (table_has_row_ids(t) ? 2 : 0);
@@ -72,10 +72,11 @@ struct table_field table_field(const struct table *t, struct stored_index i);
 struct table_field table_declared_field(const struct table *t, struct declared_index i);
 /* False: the table has no column or tag of that name. */
 bool table_find_field(const struct table *t, struct bytes name, struct stored_index *out);
-/* The key is the time, at 'part' 0, and then the primary tags. */
+/* Returns one field of the key. Part 0 is the time, and the primary tags follow. */
 struct stored_index table_key_field(const struct table *t, size_t part);
 
-/* False: the definition has no positions, and the two orders are the same. */
+/* Returns false if no field has an explicit position, so that the declared order equals the storage
+ * order. */
 bool table_has_positions(const struct table *t);
 /* The position for a column or tag that is added. */
 uint32_t table_next_position(const struct table *t);

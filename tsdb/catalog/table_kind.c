@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The properties of each kind of relation. */
 #include "tsdb/catalog/table_kind.h"
 
 const struct table_traits table_kinds[TABLE_KIND_COUNT] = {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The kinds of relation, and what follows from each (decision 47).
+/* The kinds of relation, and the properties of each (decision 47).
  *
- * Only code that creates or decodes a relation names its kind. All other code asks
- * table_traits() in table.h for the property that it depends on. */
+ * Only code that creates or decodes a relation names its kind. All other code asks table_traits()
+ * in table.h for the property that it depends on. */
 #ifndef TIDEMARK_TSDB_CATALOG_TABLE_KIND_H
 #define TIDEMARK_TSDB_CATALOG_TABLE_KIND_H
 
@@ -20,25 +20,25 @@ enum table_kind {
 enum { TABLE_KIND_COUNT = TABLE_SEQUENCE + 1 };
 
 struct table_traits {
-    const char *noun;        /* as in "permission denied for table" */
-    const char *description; /* as in "is an ordinary table" */
-    const char *option;      /* the value of the table option "kind"; NULL: it is no table */
-    char relkind;            /* of pg_class */
-    uint8_t api_number;      /* of tidemark.v1.TableKind */
+    const char *noun;        /* for messages such as "permission denied for table" */
+    const char *description; /* for messages such as "is an ordinary table" */
+    const char *option;      /* value of the table option "kind"; NULL for a view or sequence */
+    char relkind;            /* value of pg_class.relkind */
+    uint8_t api_number;      /* value in tidemark.v1.TableKind */
 
     bool holds_rows;
-    /* Its first column is the time. Otherwise storage takes a row id for the time. */
+    /* The first column is the time. If false, storage uses a row id as the time. */
     bool is_stored_by_time;
-    /* Its primary key is the series and the time, and no constraint declares it. A second row
-     * with that key is no error: the cluster's rule for duplicates combines the two. */
+    /* The series and the time form an implicit primary key. A second row with that key is not an
+     * error: the cluster's deduplication rule combines the two rows. */
     bool replaces_duplicates;
     /* A series may have several rows of one time, so the time does not identify a row. */
     bool keeps_equal_times;
-    /* Its tags only arrange the storage. SQL treats them as any other column. */
+    /* Tags affect only the storage layout. SQL treats them like any other column. */
     bool tags_are_columns;
     bool writers_lock;      /* a session that changes existing rows locks them first */
-    bool inserts_lock;      /* so does one that adds rows */
-    bool can_be_referenced; /* by a foreign key */
+    bool inserts_lock;      /* a session that inserts rows also takes locks */
+    bool can_be_referenced; /* a foreign key may refer to the table */
 };
 
 extern const struct table_traits table_kinds[TABLE_KIND_COUNT];

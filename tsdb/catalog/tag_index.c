@@ -18,13 +18,14 @@ enum {
 
 struct posting {
     uint32_t position;
-    uint32_t before; /* link */
-    uint32_t count;  /* of this one and all before it */
+    uint32_t before; /* link to the previous series with the same value */
+    uint32_t count;  /* number of series in the chain, including this one */
 };
 
 struct slots {
-    struct slots *older; /* kept for readers, as in index_map.h */
-    size_t capacity;     /* a power of two; at most 3/4 are in use */
+    /* The table before the last resize, kept for concurrent readers (index_map.h). */
+    struct slots *older;
+    size_t capacity; /* a power of two; at most 3/4 are in use */
     _Atomic uint64_t items[];
 };
 
@@ -64,7 +65,7 @@ static struct tag_column *find_column(const struct tag_index *x, uint32_t tag)
     return index_map_find(&x->columns, tag, is_of_tag, &tag);
 }
 
-/* The place of the slot with that hash, or of the free slot where it belongs. */
+/* Returns the position of the slot with that hash, or of the free slot where it belongs. */
 static size_t find_slot(const struct slots *s, uint32_t hash, uint64_t *item)
 {
     for (size_t i = hash & (s->capacity - 1);; i = (i + 1) & (s->capacity - 1)) {
@@ -192,7 +193,7 @@ struct tagged_series tag_index_find(const struct tag_index *x, uint32_t tag, str
     uint32_t hash = (uint32_t)hash64(value);
     uint64_t item = 0;
     const struct slots *s = NULL;
-    do { /* a table that was replaced meanwhile may read as empty */
+    do { /* retry after a concurrent resize, because the old hash table may read as empty */
         s = atomic_load(&c->slots);
         (void)find_slot(s, hash, &item);
     } while (item == 0 && s != atomic_load(&c->slots));

@@ -21,20 +21,20 @@ struct tag_column;
 struct tag_index {
     struct index_map columns; /* by tag id */
     struct tag_column *last;  /* each column links to the one before it */
-    size_t size;              /* bytes of memory, about; for the thread that inserts */
+    size_t size; /* approximate bytes of memory; only the inserting thread may read it */
 };
 
-/* The series of one value, the one that was added last first. */
+/* An iterator over the series that have one tag value, most recently added first. */
 struct tagged_series {
     const struct tag_column *column;
     uint32_t link;
-    size_t count; /* that are left */
+    size_t count; /* number of series remaining */
 };
 
-void tag_index_deinit(struct tag_index *x); /* one of zeros is empty and ready */
+void tag_index_deinit(struct tag_index *x); /* a zeroed struct is a valid empty index */
 /* Adds the series at 'position' under those of its encoded tags that are not in 'known'. */
 void tag_index_add(struct tag_index *x, size_t position, struct bytes tags, struct bytes known);
-/* For the thread that inserts. Starts to load the memory that adding these tags will read. */
+/* Prefetches the memory that adding these tags will read. Only for the inserting thread. */
 void tag_index_prefetch(const struct tag_index *x, struct bytes tags);
 struct tagged_series tag_index_find(const struct tag_index *x, uint32_t tag, struct bytes value);
 /* How many values a tag has. Values with the same hash count once, which loses 0.1 % of ten

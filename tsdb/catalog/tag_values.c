@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses the new tag values of a request, and applies them to the encoded tags of a series. */
 #include "tsdb/catalog/tag_values.h"
 
 #include "base/mem.h"

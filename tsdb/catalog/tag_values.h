@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* New values for some tags of a table that are not primary, validated and in their stored form. */
+/* New values for some non-primary tags of a table, validated and in their stored form. */
 #ifndef TIDEMARK_TSDB_CATALOG_TAG_VALUES_H
 #define TIDEMARK_TSDB_CATALOG_TAG_VALUES_H
 
@@ -7,16 +7,17 @@
 
 struct tag_values {
     const struct table *table; /* borrowed */
-    struct new_tag *tags;      /* by place in the table */
+    struct new_tag *tags;      /* indexed by the tag's position in the table */
 };
 
-/* Reads the tidemark.v1.TagValue messages in field 'field' of a request. ERR_NOT_FOUND: a tag.
- * ERR_INVALID, ERR_RANGE: a value, or a primary tag. After an error there is nothing to free. */
+/* Reads the tidemark.v1.TagValue messages in field 'field' of a request. ERR_NOT_FOUND: unknown
+ * tag. ERR_INVALID, ERR_RANGE: a bad value, or the tag is primary. After an error there is nothing
+ * to free. */
 MUST_CHECK enum err_code tag_values_init(struct tag_values *v, const struct table *table,
                                          struct bytes request, uint32_t field, struct err *e);
-void tag_values_deinit(struct tag_values *v); /* one of zeros is fine */
+void tag_values_deinit(struct tag_values *v); /* accepts a zeroed struct */
 
-/* The most that the encoded tags of one series grow by. */
+/* Returns an upper bound on the growth of one series' encoded tags, in bytes. */
 uint64_t tag_values_size(const struct tag_values *v);
 /* Sets 'out' to the encoded tags (series.h) after the change. False: they equal 'before'. */
 bool tag_values_change(const struct tag_values *v, struct bytes before, struct buf *out);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Creates a session's catalog of temporary relations, and combines it with the shared catalog. */
 #include "tsdb/catalog/temporary_catalog.h"
 
 #include "base/check.h"
@@ -15,7 +16,7 @@ struct catalog *temporary_catalog_new(void)
     return c;
 }
 
-/* Of the first temporary relation, or where it would be. */
+/* Returns the position of the first temporary relation, or its insertion point. */
 static size_t first_place(const struct catalog *c)
 {
     size_t place = 0;

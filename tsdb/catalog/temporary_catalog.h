@@ -24,10 +24,11 @@ static inline bool table_is_temporary(const struct table *t)
     return t->id >= TEMPORARY_ID_FIRST && database_is_temporary(t->database);
 }
 
-/* Without relations; the caller's. */
+/* Returns an empty temporary catalog, which the caller owns. */
 struct catalog *temporary_catalog_new(void);
-/* 'shared' with the relations of 'temporary'; the caller's. It does not list their database, and is
- * only for reading: no change may start from it. */
+/* Returns a catalog with the relations of both 'shared' and 'temporary'. The caller owns it. It
+ * does not list the temporary database, and it is read-only: no catalog change may be based on
+ * it. */
 struct catalog *temporary_catalog_join(const struct catalog *shared,
                                        const struct catalog *temporary);
 /* Whether the catalog has a temporary relation. */

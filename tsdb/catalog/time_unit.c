@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Determines the time unit of a table, and converts between unit names and nanoseconds. */
 #include "tsdb/catalog/time_unit.h"
 
 #include <strings.h>

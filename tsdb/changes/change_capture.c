@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes inserts, updates, deletes, tag changes and catalog changes as records of the change
+ * log. */
 #include "tsdb/changes/change_capture.h"
 
 #include "base/check.h"
@@ -8,14 +10,16 @@
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
 
-/* --- shapes and series --- */
+/* --- SHAPE and SERIES records --- */
 
-/* The records about one table that share a SHAPE. */
+/* A run of records about one table that share a SHAPE record, which lists their tags and
+ * columns. */
 struct section {
     struct tsdb *db;
     const struct table *table;
-    const struct write_batch *batch; /* gives the columns; NULL: the table's first ones */
-    size_t column_count;             /* after the timestamp */
+    /* Supplies the column list; NULL: use the table's first columns. */
+    const struct write_batch *batch;
+    size_t column_count; /* excluding the timestamp */
     uint64_t series_count;
 };
 
@@ -95,7 +99,7 @@ static void add_shape(const struct section *s)
     change_log_add(s->db, CHANGE_SHAPE);
 }
 
-/* Returns the number of the series. The first one brings the shape with it. */
+/* Emits a SERIES record and returns its number. The first call emits the SHAPE record before it. */
 static uint64_t add_series(struct section *s, struct bytes tags)
 {
     if (s->series_count == 0) {
@@ -108,7 +112,7 @@ static uint64_t add_series(struct section *s, struct bytes tags)
 
 /* --- rows --- */
 
-/* 'c' NULL: the batch lacks the column. */
+/* Encodes one value. 'c' is NULL if the batch lacks the column, which gives a null. */
 static void put_value(struct buf *b, const struct write_column *c, size_t row)
 {
     bool null = c == NULL || write_column_is_null(c, row);
@@ -132,8 +136,8 @@ static struct bytes current_tags(const struct table *t, const struct write_serie
     return s != NULL ? series_tags(s, UINT64_MAX) : w->tags;
 }
 
-/* Drafts the series and the time of a row. 'numbers' has one for each series of the batch, and
- * starts as zeros. NULL: the row has expired. */
+/* Starts a row record with the series number and time. Returns NULL if the row has expired.
+ * 'numbers' caches the number of each series of the batch, and must start as zeros. */
 static struct buf *begin_row(struct section *s, const struct write_batch *w, size_t row,
                              uint64_t *numbers)
 {
@@ -160,7 +164,7 @@ static void list_columns(const struct write_batch *w, const struct write_column 
     }
 }
 
-/* With all columns of the table. 'after' is NULL except for an update. */
+/* Records rows with all columns of the table. 'after' is NULL except for an update. */
 static void add_whole_rows(struct tsdb *db, enum change_kind kind, const struct write_batch *before,
                            const struct write_batch *after)
 {
@@ -220,7 +224,7 @@ void change_capture_rows(struct tsdb *db, const struct write_batch *before,
 
 /* --- range deletes and tags --- */
 
-/* 'series' NULL: all of the table. */
+/* Records a range delete for one series, or for all series if 'series' is NULL. */
 static void add_range(struct section *s, const struct series *series, int64_t first, int64_t last)
 {
     if (series == NULL) {
@@ -323,7 +327,8 @@ static void add_table(struct tsdb *db, enum change_kind kind, const struct table
     change_log_add(db, kind);
 }
 
-/* The same relation in another catalog, also after a rename or a rewrite. NULL: it has none. */
+/* Finds the same relation in another catalog, even after a rename or rewrite. Returns NULL if it is
+ * not there. */
 static const struct table *counterpart(const struct catalog *c, const struct table *t)
 {
     const struct table *same = catalog_version(c, t);
@@ -339,7 +344,8 @@ static const struct table *counterpart(const struct catalog *c, const struct tab
     return NULL;
 }
 
-/* SQL raises a version without another change, so that the checks of older writers are repeated. */
+/* Returns whether the definition really changed. SQL may increment only the table version, to make
+ * older writers repeat their checks. */
 static bool is_altered(const struct table *old, const struct table *t)
 {
     if (t->version == old->version || !t->declared.needs_sql) {
@@ -365,13 +371,14 @@ static void compare_table(struct tsdb *db, const struct catalog *before, const s
     const struct table *old = counterpart(before, t);
     if (old == NULL) {
         add_table(db, CHANGE_CREATE_TABLE, NULL, t);
-        if (catalog_version(before, t) != NULL) { /* it was filled while it was hidden */
+        /* The table was filled with rows while it was hidden. */
+        if (catalog_version(before, t) != NULL) {
             add_table(db, CHANGE_RELOAD_TABLE, t, t);
         }
         return;
     }
     if (old->id != t->id && table_is_rollup(t)) {
-        return; /* it only follows a rewrite of its table */
+        return; /* the view's id changed only because its source table was rewritten */
     }
     if (old->id != t->id) {
         add_table(db, CHANGE_RELOAD_TABLE, old, t);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes change log records into struct change, and tracks the SHAPE and SERIES records that they
+ * refer to. */
 #include "tsdb/changes/change_decoder.h"
 
 #include "base/mem.h"
@@ -11,8 +13,8 @@ struct change_decoder {
     bool in_transaction;
     bool has_shape;
     uint64_t sequence_next;
-    struct arena shape;   /* the names, the fields and the tags of the series */
-    struct bytes *series; /* the encoded tags of each */
+    struct arena shape;   /* memory for the current SHAPE's names, fields and series tags */
+    struct bytes *series; /* the encoded tags of each SERIES record */
     size_t series_count;
     size_t series_capacity;
 };
@@ -165,7 +167,8 @@ static struct change_value tag_value_of(struct cursor *in, enum value_type type,
     return (struct change_value){.word = fits ? value_word_of_tag(type, stored) : 0};
 }
 
-/* Both lists rise by id. The encoded one may have tags that the table has dropped. */
+/* Fills c->tags from encoded tags. Both are sorted by id. The encoded tags may include tags that
+ * the table has dropped. */
 static void set_tags(struct change *c, struct cursor *in, struct bytes encoded)
 {
     struct cursor tags = cursor_of(encoded);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes the fields, constraints and options of a relation as JSON for the change stream. */
 #include "tsdb/changes/change_definition.h"
 
 #include "tsdb/catalog/declared_comment.h"
@@ -43,7 +44,7 @@ static void put_fields(struct json_writer *j, const struct table *t, bool are_ta
         json_begin_object(j);
         json_put_uint(j, "id", are_tags ? t->tags[i].id : t->columns[i].id);
         json_put_str(j, "name", f.name);
-        if (!table_is_view(t)) { /* a view stores nothing */
+        if (!table_is_view(t)) { /* the columns of a view have no storage type */
             json_put_str(j, "type", value_type_name(f.type));
         }
         if (value_is_long(f.type)) {

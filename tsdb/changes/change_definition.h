@@ -8,7 +8,7 @@
 #include "tsdb/catalog/declared_printer.h"
 #include "tsdb/catalog/table.h"
 
-/* Adds the member 'key', unless 't' is NULL. */
+/* Writes the definition of 't' as JSON member 'key'. Does nothing if 't' is NULL. */
 void change_definition_put(struct json_writer *j, const char *key, const struct table *t,
                            const struct declared_printer *printer);
 

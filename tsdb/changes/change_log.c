@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Stores the change log as rows of an internal table, and keeps that table in step with the
+ * replication slots. */
 #include "tsdb/changes/change_log.h"
 
 #include <inttypes.h>
@@ -12,7 +14,8 @@
 #include "tsdb/changes/change_capture.h"
 #include "tsdb/state/sections.h"
 
-/* It decides where rows end, so every node must have the same. */
+/* The piece size determines how the change log is split into rows, so it must be equal on all
+ * nodes. */
 enum { PIECE_SIZE_MAX = 64 * LIMIT_KIB };
 _Static_assert((int)PIECE_SIZE_MAX <= (int)LIMIT_STRING_SIZE_MAX, "a piece is one value");
 
@@ -22,11 +25,11 @@ struct change_log {
     atomic_bool has_slots;
 
     /* The command that is being applied. */
-    struct catalog *catalog; /* as far as it is recorded; NULL: nothing is recorded */
+    struct catalog *catalog; /* the catalog as of the last recorded change; NULL: not recording */
     uint64_t index;
     uint64_t xid;
-    uint64_t position;     /* of the first byte of 'pending' */
-    uint64_t position_max; /* beyond it every slot is lost */
+    uint64_t position;     /* change log position of the first byte of 'pending' */
+    uint64_t position_max; /* past this position, every slot exceeds its size limit and is lost */
     bool begun;
     struct buf pending;
     struct buf draft;
@@ -56,7 +59,7 @@ static struct table *current_table(const struct tsdb *db)
     return catalog_internal_table(db->versions.current->catalog);
 }
 
-/* Takes 't', which may be NULL. */
+/* Replaces the internal table. Takes over the reference to 't', which may be NULL. */
 static void put_table(struct tsdb *db, struct table *t)
 {
     struct version v = versions_copy(&db->versions);
@@ -142,7 +145,7 @@ static void store_pending(struct tsdb *db, bool all)
     pending->size = c.size;
 }
 
-/* The table exists exactly while a slot can be read. */
+/* Creates or drops the internal table, so that it exists exactly while some slot is readable. */
 static void follow_slots(struct tsdb *db, uint64_t index)
 {
     struct change_log *l = db->changes;

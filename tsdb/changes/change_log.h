@@ -22,7 +22,8 @@ struct table;
 
 struct change_log *change_log_open(void);
 void change_log_close(struct change_log *l);
-/* Any thread. The only series of the internal table. NULL: it has never had a row. */
+/* Returns the only series of the internal table, or NULL if the table never had a row. Any
+ * thread. */
 struct series *change_log_series(const struct table *t);
 
 /* --- slots --- */
@@ -31,10 +32,11 @@ struct series *change_log_series(const struct table *t);
  * is not logical. */
 MUST_CHECK enum err_code change_log_change_slot(struct tsdb *db, struct bytes body, uint64_t index,
                                                 uint64_t *lsn, struct err *e);
-/* Any thread. Whether the slots allow these settings. ERR_STATE. */
+/* Returns ERR_STATE if these settings conflict with the existing replication slots. Any thread. */
 MUST_CHECK enum err_code change_log_check_settings(struct tsdb *db, const struct settings *s,
                                                    struct err *e);
-/* Any thread. A copy that the caller frees with mem_free(). NULL: there are no slots. */
+/* Returns a copy of the replication slots, or NULL if there are none. The caller frees it with
+ * mem_free(). Any thread. */
 struct slots *change_log_slots(struct tsdb *db);
 bool change_log_has_slots(struct tsdb *db); /* any thread */
 
@@ -44,18 +46,20 @@ void change_log_decode(struct tsdb *db, struct cursor *in);
 
 /* --- recording. change_capture.h makes the records. --- */
 
-/* These two enclose each command. The end records what the command did to the catalog. */
+/* Call these before and after each command. change_log_end() records the command's changes to the
+ * catalog. */
 void change_log_begin(struct tsdb *db, const struct command *command, uint64_t index);
 void change_log_end(struct tsdb *db);
 /* Records what the command has done to the catalog so far, ahead of the rows that follow. */
 void change_log_note_catalog(struct tsdb *db);
-/* Whether the effects of the current command are wanted. */
+/* Returns whether the effects of the current command are being recorded. */
 bool change_log_is_recording(const struct tsdb *db);
 /* An empty buffer for the body of a record, which change_log_add() then appends. */
 struct buf *change_log_draft(struct tsdb *db);
 void change_log_add(struct tsdb *db, enum change_kind kind);
 
-/* Before a checkpoint freezes the state: lets it omit what all slots have confirmed. */
+/* Advances the change log's retention cutoff, so that a checkpoint omits the changes that all slots
+ * have confirmed. Call it before the checkpoint freezes the state. */
 void change_log_trim(struct tsdb *db);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the pieces of the change log from the internal table, reassembles their records, and
+ * decodes them for one slot. */
 #include "tsdb/changes/change_reader.h"
 
 #include <inttypes.h>
@@ -14,8 +16,8 @@ struct change_reader {
     uint64_t after_lsn;
     uint64_t complete_lsn;
     bool skipping;      /* in a transaction at or below after_lsn */
-    uint64_t position;  /* of the byte after 'fetched' */
-    struct buf fetched; /* whole pieces */
+    uint64_t position;  /* change log position of the byte after 'fetched' */
+    struct buf fetched; /* concatenated pieces (rows) of the internal table */
     size_t taken;       /* bytes of 'fetched' that are decoded */
 };
 

@@ -12,13 +12,14 @@
 
 struct change_reader;
 
-/* Starts after 'after_lsn', or with 0 after what the slot has confirmed. Reads no file. The errors
- * of slots_find_intact(). ERR_RANGE: 'after_lsn' is below the confirmed LSN or above the view. */
+/* Opens a reader that starts after 'after_lsn', or after the slot's confirmed LSN if 'after_lsn' is
+ * 0. Reads no file. Fails like slots_find_intact(), or with ERR_RANGE if 'after_lsn' is below the
+ * confirmed LSN or above the view's index. */
 MUST_CHECK enum err_code change_reader_open(const struct tsdb_view *v, struct bytes slot,
                                             uint64_t after_lsn, struct change_reader **out,
                                             struct err *e);
 void change_reader_close(struct change_reader *r); /* NULL is fine */
-/* The slot as it was at the open. */
+/* Returns the slot as it was when the reader was opened. */
 const struct replication_slot *change_reader_slot(const struct change_reader *r);
 
 /* The next change, valid until the next call. *out is NULL if the view has no more. After an error

@@ -35,7 +35,7 @@
 #ifndef TIDEMARK_TSDB_CHANGES_CHANGE_RECORD_H
 #define TIDEMARK_TSDB_CHANGES_CHANGE_RECORD_H
 
-/* Below CHANGE_SHAPE also tidemark.v1.ChangeKind. */
+/* The values below CHANGE_SHAPE equal those of tidemark.v1.ChangeKind. */
 enum change_kind {
     CHANGE_NONE = 0,
     CHANGE_BEGIN = 1,
@@ -53,14 +53,14 @@ enum change_kind {
     CHANGE_ALTER_TABLE = 13,
     CHANGE_DROP_TABLE = 14,
     CHANGE_RELOAD_TABLE = 15,
-    /* No record has these. */
+    /* These kinds are never stored. The decoder derives them from the *_TABLE records. */
     CHANGE_CREATE_VIEW = 16,
     CHANGE_ALTER_VIEW = 17,
     CHANGE_DROP_VIEW = 18,
     CHANGE_CREATE_SEQUENCE = 19,
     CHANGE_ALTER_SEQUENCE = 20,
     CHANGE_DROP_SEQUENCE = 21,
-    /* Consumers do not see these. */
+    /* Internal records that the decoder does not pass to consumers. */
     CHANGE_SHAPE = 64,
     CHANGE_SERIES = 65,
 };

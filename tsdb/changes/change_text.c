@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats a decoded change as JSON or in the text format of test_decoding. */
 #include "tsdb/changes/change_text.h"
 
 #include <inttypes.h>
@@ -50,7 +51,7 @@ static void put(struct buf *out, const char *text)
     buf_put_bytes(out, bytes_str(text));
 }
 
-/* --- values, for both forms --- */
+/* --- values, for JSON and test_decoding --- */
 
 static void put_quoted(struct buf *out, const char *text, uint8_t quote)
 {
@@ -73,7 +74,7 @@ static void put_real(struct buf *out, enum value_type type, uint64_t word, uint8
     }
 }
 
-/* SQL's text cannot hold a zero byte. */
+/* Appends a quoted SQL literal. Zero bytes become U+FFFD, because SQL text cannot hold them. */
 static void put_literal(struct buf *out, struct bytes text)
 {
     struct buf clean = {0};
@@ -118,7 +119,8 @@ static bool is_encoded(const struct change_field *f)
     return declared_is_encoded(&(struct declared_field){.type_oid = f->type_oid});
 }
 
-/* A value that its declared type cannot read shows as it is stored. */
+/* Prints a value in its declared SQL type, or in its storage type if it is not valid for the
+ * declared type. */
 static void put_field(struct buf *out, const struct printing *p, const struct change_field *f,
                       const struct change_value *v, uint8_t quote)
 {
@@ -139,7 +141,7 @@ static void put_field(struct buf *out, const struct printing *p, const struct ch
 
 /* --- JSON --- */
 
-/* A timestamp has the same form with and without a zone. */
+/* Writes a time bound as JSON. Timestamps with and without a time zone use the same format. */
 static void put_bound(struct json_writer *j, const struct printing *p, const char *key,
                       int64_t time, bool unbounded)
 {
@@ -165,7 +167,8 @@ static void put_fields(struct json_writer *j, const struct printing *p, const ch
     json_begin_object(j);
     for (size_t i = 0; i < count; i++) {
         const struct change_field *f = &fields[i];
-        /* A series keeps its key when the table gets another primary tag. */
+        /* Null primary tags are omitted, so that a series keeps its key when the table gains a
+         * primary tag. */
         if (f->primary != (group == PRIMARY_TAGS) || (f->primary && f->value.null)) {
             continue;
         }
@@ -216,7 +219,8 @@ static void put_series_change(struct json_writer *j, const struct printing *p)
     }
 }
 
-/* The key is that of the row before the change. Without one, the old values identify the row. */
+/* Writes the primary key that the row had before the change, or the new key for an INSERT. Without
+ * a primary key, the old values identify the row. */
 static void put_key(struct json_writer *j, const struct printing *p)
 {
     const struct change *c = p->change;
@@ -266,7 +270,7 @@ static void put_definitions(struct json_writer *j, const struct printing *p)
     change_definition_put(j, "new", c->new_table, p->printer);
 }
 
-/* The members that depend on the kind. */
+/* Writes the JSON members that depend on the kind of change. */
 static void put_details(struct json_writer *j, const struct printing *p)
 {
     const struct change *c = p->change;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Creates, advances, drops and encodes replication slots, and maintains the marks that map LSNs to
+ * change log positions. */
 #include "tsdb/changes/slots.h"
 
 #include "base/check.h"
@@ -32,7 +34,7 @@ static enum err_code refuse_name(struct err *e)
                    LIMIT_NAME_SIZE_MAX);
 }
 
-/* SLOT_PLUGIN_END: there is none of that name. */
+/* Returns SLOT_PLUGIN_END for an unknown plugin name. */
 static enum slot_plugin find_plugin(struct bytes name)
 {
     unsigned i = 0;
@@ -81,9 +83,9 @@ enum err_code slot_change_read(struct bytes body, struct slot_change *out, struc
     return ERR_OK;
 }
 
-/* --- finding --- */
+/* --- lookups --- */
 
-/* The place of the name, or where it would be inserted. */
+/* Returns whether the slot exists. Sets *place to its position or its insertion point. */
 static bool find_place(const struct slots *s, struct bytes name, size_t *place)
 {
     for (*place = 0; *place < s->count; ++*place) {
@@ -149,7 +151,7 @@ uint64_t slots_retained_size(const struct slots *s, const struct replication_slo
     return slot->lost_lsn != 0 ? 0 : s->end - slot->restart.position;
 }
 
-/* --- marks --- */
+/* --- marks, which map LSNs to change log positions --- */
 
 static void remove_marks(struct slots *s, size_t first, size_t count)
 {
@@ -251,7 +253,8 @@ static enum err_code advance(struct slots *s, struct replication_slot *slot,
         return err_set(e, ERR_RANGE, "cannot advance replication slot to %s, minimum is %s",
                        lsn_print(c->lsn, wanted), lsn_print(slot->confirmed_lsn, confirmed));
     }
-    /* Later commands of this entry may still add changes. */
+    /* The current log entry cannot be confirmed, because its later commands may still add
+     * changes. */
     uint64_t lsn = c->lsn < index ? c->lsn : index - 1;
     slot->confirmed_lsn = lsn > slot->confirmed_lsn ? lsn : slot->confirmed_lsn;
     for (size_t i = 0; i < s->mark_count && s->marks[i].lsn <= lsn; i++) {
@@ -294,7 +297,7 @@ enum err_code slots_change(struct slots *s, const struct slot_change *change, ui
     return code;
 }
 
-/* --- as bytes --- */
+/* --- encoding --- */
 
 static void put_mark(struct buf *out, struct slot_mark mark)
 {

@@ -31,9 +31,9 @@ struct replication_slot {
     char name[LIMIT_NAME_SIZE_MAX + 1];
     enum slot_plugin plugin;
     uint64_t created_lsn;
-    uint64_t confirmed_lsn;   /* the slot yields the changes after it */
-    struct slot_mark restart; /* the slot holds the change log back from here */
-    uint64_t lost_lsn;        /* the entry at which it lost changes; 0: it has lost none */
+    uint64_t confirmed_lsn;   /* the slot returns the changes after this LSN */
+    struct slot_mark restart; /* the slot retains the change log from this point on */
+    uint64_t lost_lsn;        /* the LSN at which the slot lost changes; 0: it has lost none */
 };
 
 struct slots {
@@ -41,7 +41,8 @@ struct slots {
     size_t count;
     struct replication_slot items[SLOTS_MAX]; /* sorted by name */
     size_t mark_count;
-    struct slot_mark marks[SLOT_MARKS_MAX + 1]; /* rising, and after the oldest restart */
+    /* Ascending, and all after the oldest restart position. */
+    struct slot_mark marks[SLOT_MARKS_MAX + 1];
 };
 
 /* log.v1.SlotChange.Action */
@@ -51,8 +52,8 @@ enum slot_action { SLOT_NO_ACTION, SLOT_CREATE, SLOT_ADVANCE, SLOT_DROP, SLOT_DR
 struct slot_change {
     enum slot_action action;
     struct bytes name;
-    struct bytes plugin; /* CREATE; empty: json */
-    uint64_t lsn;        /* ADVANCE */
+    struct bytes plugin; /* SLOT_CREATE only; empty means "json" */
+    uint64_t lsn;        /* SLOT_ADVANCE only: the LSN to confirm */
     uint64_t from_lsn;   /* ADVANCE: the confirmed LSN that the slot must have; 0: any */
 };
 
@@ -67,17 +68,20 @@ const char *slot_plugin_name(enum slot_plugin plugin);
  * the slot would move backward. ERR_STATE: the slot is lost, or is not at 'from_lsn'. */
 MUST_CHECK enum err_code slots_change(struct slots *s, const struct slot_change *change,
                                       uint64_t index, uint64_t *lsn, struct err *e);
-/* Entry 'index' has added changes up to position 'end'. */
+/* Records that log entry 'index' has extended the change log to position 'end'. */
 void slots_extend(struct slots *s, uint64_t index, uint64_t end);
-/* Marks the slots as lost that hold back more than 'size_max' bytes. Returns a bit for each. */
+/* Marks each slot that retains more than 'size_max' bytes as lost. Returns a bit mask of these
+ * slots. */
 uint32_t slots_enforce_limit(struct slots *s, uint64_t size_max, uint64_t index);
 
-/* A slot that can be read. 's' may be NULL. ERR_NOT_FOUND. ERR_STATE: it has lost changes. */
+/* Finds a readable slot by name. 's' may be NULL. ERR_NOT_FOUND: no such slot. ERR_STATE: the slot
+ * has lost changes. */
 MUST_CHECK enum err_code slots_find_intact(const struct slots *s, struct bytes name,
                                            const struct replication_slot **out, struct err *e);
-/* The lowest and the highest restart position of the slots that are not lost. False: none is. */
+/* The lowest and the highest restart position of the slots that are not lost. Returns false if
+ * there is no such slot. */
 bool slots_restart_range(const struct slots *s, uint64_t *lowest, uint64_t *highest);
-/* The bytes that one slot holds back. */
+/* Returns the bytes of change log that one slot retains. */
 uint64_t slots_retained_size(const struct slots *s, const struct replication_slot *slot);
 
 void slots_encode(const struct slots *s, struct buf *out);

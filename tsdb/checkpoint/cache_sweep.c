@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Evicts the data of removed parts from the block, column and last-row caches. */
 #include "tsdb/checkpoint/cache_sweep.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Removes from the caches what was read from parts that are gone.
+/* Evicts the cached data of parts that no longer exist.
  *
  * Compaction and expiry replace parts all the time. Without a sweep, the caches would fill up to
  * their limits with such items, however little data the node has. A snapshot that still reads an
@@ -13,7 +13,7 @@ struct last_rows;
 struct part_cache;
 struct part_list;
 
-/* Keeps the items of the parts in 'lists', whether those are local or cold. */
+/* Evicts all cache items except those of the parts in 'lists', whether local or cold. */
 void cache_sweep(struct part_cache *blocks, struct part_cache *columns, struct last_rows *last_rows,
                  const struct part_list *lists, size_t list_count);
 

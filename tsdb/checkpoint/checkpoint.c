@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Freezes the state, writes its parts and manifest in steps, and switches the state to the new
+ * parts. It also decides whether a pending merge continues, completes or is cancelled. */
 #include "tsdb/checkpoint/checkpoint.h"
 
 #include <inttypes.h>
@@ -20,10 +22,12 @@
 #include "tsdb/tsdb_install.h"
 #include "tsdb/vacuum/vacuum.h"
 
-/* Newer than a merge. One that has room is waited for after 32 checkpoints (node/member/checkpoint/member_compaction.c). */
+/* A pending merge is cancelled once a VGroup has this many newer parts. This concerns only merges
+ * that lack disk space: for other merges the node waits after 32 checkpoints
+ * (node/member/checkpoint/member_compaction.c). */
 enum { PARTS_BESIDE_MAX = 256 };
 
-/* --- which parts there are --- */
+/* --- the parts before and after the checkpoint --- */
 
 static const struct part_set *parts_before(const struct freeze *f)
 {
@@ -35,22 +39,25 @@ static const struct memtable *new_rows(const struct freeze *f, unsigned vgroup)
     return f->version->frozen->tables[vgroup];
 }
 
-/* Whether the merge takes the place of the part, or would if it had rows. */
+/* Returns whether 'p' is an input of the merge that this checkpoint completes, even if the output
+ * is empty. */
 static bool is_merged(const struct tsdb *db, const struct freeze *f, const struct part *p)
 {
     return f->fate == MERGE_JOINS && compaction_task_has(compaction_task(db->merge), part_info(p));
 }
 
-/* Parts that have no rows any more which somebody reads go unread. A merge that goes on needs
- * all of its own: it is given up for one that could go, or that one would stay for as long as
- * the disk has no room for the merge. One that joins is given up when half of them could. */
+/* Marks the parts that have no visible rows left, so that they are dropped without being read.
+ *
+ * A continuing merge needs all its inputs. It is cancelled if any input can be dropped, because
+ * that input would otherwise stay for as long as the disk lacks space for the merge. A merge that
+ * this checkpoint would complete is cancelled if half of its input bytes can be dropped. */
 static void find_gone(struct tsdb *db, struct freeze *f)
 {
     const struct version *v = f->version;
     struct compaction_rules rules;
     compaction_rules_init(&rules, v->catalog,
                           settings_value(v->settings, SETTING_KEY_PARTITION_INTERVAL));
-    uint64_t merged = 0; /* bytes */
+    uint64_t merged = 0; /* total bytes of the merge's inputs */
     uint64_t merged_gone = 0;
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         f->gone[i] = mem_array(v->parts->counts[i] + 1, sizeof(bool));
@@ -70,14 +77,14 @@ static void find_gone(struct tsdb *db, struct freeze *f)
     }
 }
 
-/* The parts of a VGroup as they will be, newest first, into room for two more than
- * there are: how many. */
+/* Lists the parts that a VGroup will have after the checkpoint, newest first, and returns their
+ * number. 'out' needs capacity for the current number plus two. */
 static size_t parts_then(const struct tsdb *db, const struct freeze *f, unsigned vgroup,
                          struct part **out)
 {
     const struct part_set *before = parts_before(f);
     size_t count = 0;
-    bool put = false; /* the merged one: where the first of its parts was */
+    bool put = false; /* the merge's output takes the position of its first input */
     if (f->made[vgroup] != NULL) {
         out[count++] = f->made[vgroup];
     }
@@ -128,7 +135,7 @@ static void close_made(struct freeze *f)
     compaction_task_deinit(&f->next);
 }
 
-/* What was written is given up, but for a merge that is whole: the writing begins anew. */
+/* Discards the checkpoint's progress so that writing starts over. A completed merge is kept. */
 static void rewind_writing(struct tsdb *db, struct freeze *f)
 {
     close_made(f);
@@ -147,7 +154,8 @@ void tsdb_checkpoint_spare(struct tsdb *db)
     CHECK(f != NULL);
     CHECK(!f->written);
     f->spared = true;
-    /* The key of a thawed part was retired at the freeze, so its merge must join. */
+    /* A merge with a thawed input cannot be cancelled, because that part's object key was already
+     * retired at the freeze. */
     if (f->fate == MERGE_JOINS && !f->merge_ended && compaction_is_damaged(db->merge) &&
         !compaction_has_thawed(db->merge)) {
         f->fate = MERGE_VOID;
@@ -168,8 +176,9 @@ static bool concerns_any(const void *context, uint64_t table_id, const struct hi
     return tier_state_has_hidden(tier_state_of(v), table_id, h);
 }
 
-/* Nobody has room for it, or it would be done, and no other merge begins: there would be ever more
- * parts, until no node could open them. What is chosen then needs little room (compaction_task.c). */
+/* Returns whether too many parts have accumulated since the pending merge was planned. Such a merge
+ * lacks disk space on every node and blocks all other merges, so parts would pile up until no node
+ * could open them. The merge that is chosen in its place needs little space (compaction_task.c). */
 static bool holds_up_others(const struct tsdb *db)
 {
     const struct part_set *parts = db->versions.current->parts;
@@ -182,9 +191,11 @@ static bool holds_up_others(const struct tsdb *db)
     return many;
 }
 
-/* The last manifest has the tables as they were when the merge was decided, or that would be void
- * already: a node that starts again there makes the same part, whatever was changed since. The
- * manifest of this checkpoint has the tables as they are now. */
+/* Decides whether the pending merge completes, continues or is cancelled.
+ *
+ * It can complete even if tables have changed. The last manifest still has the definitions that the
+ * merge was planned with, so a node that restarts from it writes the same part. It can continue
+ * only if the tables are unchanged, because the new manifest stores the current definitions. */
 static enum merge_fate fate_of_merge(const struct tsdb *db, const struct checkpoint_order *order)
 {
     if (db->merge == NULL) {
@@ -193,7 +204,7 @@ static enum merge_fate fate_of_merge(const struct tsdb *db, const struct checkpo
     const struct compaction_task *t = compaction_task(db->merge);
     bool meant = order->merge_index == 0 || order->merge_index == t->index;
     if (!order->merge_goes_on && meant) {
-        return MERGE_JOINS; /* the leader has its result, whatever was lost since */
+        return MERGE_JOINS; /* the leader has the output, even if an input was lost since */
     }
     bool same_format = t->index > tsdb_cluster_version_index(db);
     bool valid = same_format && compaction_task_is_valid(t, db->versions.current->catalog) &&
@@ -201,7 +212,8 @@ static enum merge_fate fate_of_merge(const struct tsdb *db, const struct checkpo
     return !valid || compaction_has_lost(db->merge, &order->lost) ? MERGE_VOID : MERGE_GOES_ON;
 }
 
-/* After a gap in the log, the ids in the list may mean other series. */
+/* Removes the empty series in 'list'. This is skipped after a gap in the log, because the ids may
+ * then refer to other series. */
 static void remove_series(struct tsdb *db, struct freeze *f, struct bytes list)
 {
     if (f->fate == MERGE_GOES_ON || f->index <= db->gaps_until) {
@@ -217,7 +229,8 @@ static void remove_series(struct tsdb *db, struct freeze *f, struct bytes list)
     version_unpin(f->version);
     versions_put(&db->versions, v);
     f->version = versions_pin(&db->versions);
-    if (f->version->rollups != NULL) { /* a twin may have gone that kept an empty series */
+    /* A removed series of a materialized view may have kept an empty source series alive. */
+    if (f->version->rollups != NULL) {
         atomic_store_explicit(&db->emptied_index, f->index, memory_order_relaxed);
     }
     uint64_t before = db->series_count;
@@ -253,7 +266,8 @@ void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
     for (size_t i = 0; i < VGROUP_COUNT; i++) {
         memtable_follow(v.active->tables[i], v.frozen->tables[i]);
     }
-    /* What is in memory came after the last checkpoint. */
+    /* Drop obsolete tombstones. Those after the last checkpoint always stay, because they may hide
+     * rows in memory. */
     struct tombstones *left =
         tombstones_keep(v.tombstones, tsdb_checkpoint_index(db), concerns_any, &v);
     tombstones_unref(v.tombstones);
@@ -275,7 +289,8 @@ void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
     f->upgrade_index = tsdb_cluster_version_index(db);
     find_gone(db, f);
     move_tier(db, f, order->tier_steps);
-    sections_update(db); /* for the tier, and for those that change with every entry */
+    /* re-encode the tier state and the sections that change with every entry. */
+    sections_update(db);
     buf_put_bytes(&f->sections, buf_bytes(&db->sections));
     remove_series(db, f, order->empty_series);
     atomic_store(&db->frozen_index, f->index);
@@ -310,7 +325,7 @@ void checkpoint_drop(struct tsdb *db)
 
 /* --- writing --- */
 
-/* What the rest of the merge takes is part of the checkpoint. */
+/* Runs the remaining work of the merge within the checkpoint's byte budget. */
 static enum err_code write_merge(struct tsdb *db, struct freeze *f, uint64_t *budget, struct err *e)
 {
     bool whole = false;
@@ -331,7 +346,8 @@ static enum err_code begin_part(struct tsdb *db, struct freeze *f, struct err *e
 {
     const struct part_set *parts = parts_before(f);
     const size_t count = parts->counts[f->vgroup];
-    /* Parts of a VGroup follow each other: this one begins behind the newest. */
+    /* The parts of a VGroup cover consecutive log index ranges, so the new part starts after the
+     * newest existing part. */
     const struct part_info info = {
         .vgroup = f->vgroup,
         .index_from = count == 0 ? 1 : part_info(parts->items[f->vgroup][0])->index_until + 1,
@@ -350,7 +366,7 @@ static enum err_code begin_part(struct tsdb *db, struct freeze *f, struct err *e
     return part_build_open(db->io, db->dir, &info, &content, &f->build, e);
 }
 
-/* The part is whole: it gets its name. */
+/* Finishes a fully written part, which gives the file its final name. */
 static enum err_code end_part(struct tsdb *db, struct freeze *f, struct err *e)
 {
     struct part *made = NULL;
@@ -371,7 +387,7 @@ static enum err_code end_part(struct tsdb *db, struct freeze *f, struct err *e)
     return ERR_OK;
 }
 
-/* Writes on at the new rows of one VGroup. */
+/* Continues writing the frozen rows of the current VGroup. */
 static enum err_code write_part(struct tsdb *db, struct freeze *f, uint64_t *budget, struct err *e)
 {
     bool whole = false;
@@ -383,7 +399,7 @@ static enum err_code write_part(struct tsdb *db, struct freeze *f, uint64_t *bud
     return code == ERR_OK && whole ? end_part(db, f, e) : code;
 }
 
-/* About size_max bytes more. */
+/* Writes about 'size_max' more bytes, first of the merge and then of the new parts. */
 static enum err_code write_parts(struct tsdb *db, struct freeze *f, uint64_t size_max,
                                  struct err *e)
 {
@@ -443,7 +459,8 @@ static enum err_code write_lists(struct tsdb *db, struct freeze *f, uint64_t siz
     return code;
 }
 
-/* What is merged after this checkpoint: as before, or decided now that all parts are known. */
+/* Returns the merge to run after this checkpoint: the continuing merge, or a new one chosen from
+ * the final part lists. */
 static const struct compaction_task *choose_next(const struct tsdb *db, struct freeze *f,
                                                  const struct part_list lists[VGROUP_COUNT])
 {
@@ -466,7 +483,7 @@ static const struct compaction_task *choose_next(const struct tsdb *db, struct f
     return &f->next;
 }
 
-/* A cold part stands only in the list files. */
+/* Returns false for a cold part, which is listed only in the list files and not in the manifest. */
 static bool has_file(const struct freeze *f, const struct part *p)
 {
     return !part_is_cold(p) ||
@@ -477,7 +494,8 @@ static void put_manifest(const struct tsdb *db, struct freeze *f, struct buf *b)
 {
     struct part_list lists[VGROUP_COUNT];
     list_parts_then(db, f, lists);
-    f->progress.parts_written = 0; /* a try before may have found no room */
+    /* Reset, because an earlier attempt may have run out of disk space. */
+    f->progress.parts_written = 0;
     f->progress.parts_kept = 0;
     const struct tier_state *tier = tier_state_of(f->version);
     size_t count = series_plan_count(f->series) + list_plan_count(f->lists);
@@ -561,12 +579,14 @@ enum err_code tsdb_checkpoint_step(struct tsdb *db, uint64_t size_max, struct ts
     }
     bool whole = f->lists != NULL && list_plan_is_written(f->lists);
     if (code == ERR_OK && whole) {
-        code = io_sync_dir(db->io, db->dir, e); /* the parts' names, before the manifest */
+        /* The part names must be durable before the manifest. */
+        code = io_sync_dir(db->io, db->dir, e);
     }
     if (code == ERR_OK && whole) {
         code = write_manifest(db, f, e);
     }
-    if (code == ERR_NO_SPACE) { /* the parts that are whole take no room a second time */
+    /* Keep the finished parts, so that a retry needs no space for them again. */
+    if (code == ERR_NO_SPACE) {
         part_build_close(f->build);
         f->build = NULL;
         compaction_task_deinit(&f->next);
@@ -601,7 +621,7 @@ enum err_code tsdb_checkpoint_write(struct tsdb *db, struct tsdb_checkpoint *out
     return code;
 }
 
-/* The parts as they are from now on. */
+/* Builds the part set that takes effect when the checkpoint finishes. */
 static struct part_set *parts_after(const struct tsdb *db, const struct freeze *f)
 {
     struct part_set *s = part_set_new();

@@ -25,21 +25,23 @@
 
 struct part_build;
 
-/* What becomes of the merge that was decided with an earlier checkpoint. */
+/* How a checkpoint handles the merge (compaction) that an earlier checkpoint planned. */
 enum merge_fate {
-    MERGE_VOID,    /* there is none, nothing of it is left, or it would go on and can't: its
-                    * tables have changed, a part is lost or has expired, or too many others wait */
-    MERGE_GOES_ON, /* its parts stay as they are */
-    MERGE_JOINS,   /* its part is in this checkpoint: the rest of it is done first */
+    /* There is no merge, or it is cancelled: no rows remain, its tables have changed, an input is
+     * lost or has expired, or too many newer parts wait. */
+    MERGE_VOID,
+    MERGE_GOES_ON, /* the merge continues in the background, and its inputs stay */
+    MERGE_JOINS,   /* this checkpoint completes the merge and includes its output */
 };
 
-/* What the command says. */
+/* The parameters of a CHECKPOINT command. */
 struct checkpoint_order {
     bool merge_goes_on;
-    uint64_t merge_index; /* that joins if it does not; 0: whichever there is */
+    /* The merge to include unless 'merge_goes_on' is set; 0: any pending merge. */
+    uint64_t merge_index;
     struct lost_parts lost;
-    struct bytes empty_series; /* series_removal.h */
-    struct bytes tier_steps;   /* tier_steps.h */
+    struct bytes empty_series; /* encoded list of series to remove (series_removal.h) */
+    struct bytes tier_steps;   /* encoded changes of the tier state (tier_steps.h) */
 };
 
 struct freeze {
@@ -51,29 +53,31 @@ struct freeze {
     struct buf sections;
     uint64_t series_id_next;
     uint64_t upgrade_index;
-    uint64_t manifest_size_then; /* what was expected of it when the state was frozen */
-    bool *gone[VGROUP_COUNT];    /* parts of the version that nobody reads any more */
+    uint64_t manifest_size_then; /* estimated manifest size when the state was frozen */
+    bool *gone[VGROUP_COUNT];    /* for each part of 'version': it has no visible rows left */
     enum merge_fate fate;
     struct lost_parts lost;
     struct list_changes list_changes;
-    bool spared; /* damaged parts are passed over */
-    /* The writer's. */
+    bool spared; /* skip corrupt parts (tsdb_checkpoint_spare()) */
+    /* The remaining fields belong to the thread that writes the checkpoint. */
     bool merge_ended;
-    struct part *merged;             /* NULL: not yet, or without rows */
-    struct part *made[VGROUP_COUNT]; /* the same, of the new rows */
-    unsigned vgroup;                 /* those before it are done */
-    struct part_build *build;        /* of this one; NULL: not begun */
+    struct part *merged; /* output of the merge; NULL if unfinished or empty */
+    /* Parts written from the frozen rows; NULL if unfinished or empty. */
+    struct part *made[VGROUP_COUNT];
+    unsigned vgroup;          /* the VGroup being written; lower ones are done */
+    struct part_build *build; /* builds the part of 'vgroup'; NULL: not started */
     uint64_t rows_made;
     struct series_plan *series;  /* NULL: not made yet */
-    struct list_plan *lists;     /* the same */
-    struct compaction_task next; /* decided with this checkpoint */
-    uint64_t manifest_size;      /* as written */
+    struct list_plan *lists;     /* NULL: not made yet */
+    struct compaction_task next; /* the merge that this checkpoint plans */
+    uint64_t manifest_size;      /* bytes of the written manifest */
     struct tsdb_checkpoint progress;
     bool written;
 };
 
-/* Apply lane, LIVE, after the checkpoint's entry was noted as applied. */
+/* Freezes the state for a checkpoint. Call it on the apply lane in state LIVE, after the
+ * checkpoint's entry was marked as applied. */
 void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order);
-void checkpoint_drop(struct tsdb *db); /* at close: gives up what is frozen */
+void checkpoint_drop(struct tsdb *db); /* abandons a frozen checkpoint when the tsdb closes */
 
 #endif

@@ -57,7 +57,8 @@ static void add_files(struct needed *n, const struct part_set *parts)
     }
 }
 
-/* What a checkpoint that waits for room has written is on no other list yet. */
+/* Protects the files of an unfinished checkpoint, such as one that waits for disk space. No
+ * manifest or version lists them yet. */
 static void add_made(struct needed *n, const struct freeze *f)
 {
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
@@ -85,7 +86,7 @@ static void add_made(struct needed *n, const struct freeze *f)
 static enum err_code list_needed(struct tsdb *db, const uint64_t *keep, size_t count,
                                  struct needed *n, uint64_t *unknown, struct err *e)
 {
-    const struct part_set *added = NULL; /* neighbouring versions mostly share theirs */
+    const struct part_set *added = NULL; /* consecutive versions usually share one part set */
     for (const struct version *v = db->versions.all; v != NULL; v = v->next) {
         if (v->parts != added) {
             add_files(n, v->parts);
@@ -100,7 +101,7 @@ static enum err_code list_needed(struct tsdb *db, const uint64_t *keep, size_t c
         enum err_code code = manifest_read(db->io, db->dir, keep[i], true, &m, e);
         if (code != ERR_OK) {
             *unknown = i > 0 ? keep[i] : 0;
-            return code; /* what it needs is not known: nothing is removed */
+            return code; /* the parts of this manifest are unknown, so nothing may be removed */
         }
         for (size_t j = 0; j < m.part_count; j++) {
             add_needed(n, m.parts[j].hash);
@@ -143,7 +144,8 @@ static enum kind kind_of(const char *name)
     return ours && ends_with(name, ".tmp") ? UNFINISHED : OTHER;
 }
 
-/* An install that was given up may end meanwhile, and rename what was on the list. */
+/* A missing file is not an error. An abandoned snapshot install may still be running and rename a
+ * file after it was listed. */
 static enum err_code remove_file(struct tsdb *db, const char *name, struct err *e)
 {
     char path[IO_PATH_MAX];
@@ -154,7 +156,7 @@ static enum err_code remove_file(struct tsdb *db, const char *name, struct err *
     return code == ERR_NOT_FOUND ? ERR_OK : code;
 }
 
-/* The file of a merge that is under way. */
+/* Returns whether 'name' is the output file of the running merge. */
 static bool is_merge(const struct tsdb *db, const char *name)
 {
     char merge[PART_NAME_SIZE];
@@ -180,7 +182,8 @@ static bool is_obsolete(const struct tsdb *db, const struct needed *n, const cha
     return false;
 }
 
-/* While a checkpoint is being written no unfinished file goes: the next call removes them. */
+/* Unfinished files are not removed while a checkpoint is being written. A later call removes
+ * them. */
 static bool may_remove(struct tsdb *db, const char *name)
 {
     return kind_of(name) == PART ? !tier_files_keep(db, name) : db->freeze == NULL;
@@ -201,7 +204,8 @@ static enum err_code remove_manifests(struct tsdb *db, const struct io_name *nam
             removed = true;
         }
     }
-    /* No manifest may come back whose parts are gone. */
+    /* Sync before deleting parts, so that a crash cannot bring back a manifest whose parts are
+     * gone. */
     return removed ? io_sync_dir(db->io, db->dir, e) : ERR_OK;
 }
 
@@ -255,7 +259,8 @@ enum err_code tsdb_clean(struct tsdb *db, const uint64_t *keep, size_t count, st
         note_kept(db, keep, count, has_left);
     }
     mem_free(n.hashes);
-    if (damaged && unknown != 0) { /* an older one: soon nobody needs it */
+    /* Only an older manifest is unreadable, and it will soon be obsolete. */
+    if (damaged && unknown != 0) {
         log_warn(db->log, "tsdb", "nothing-removed", "checkpoint=%" PRIu64 " reason=\"%s\"",
                  unknown, e->text);
         return ERR_OK;

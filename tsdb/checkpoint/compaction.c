@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Merges the input parts of a compaction task into one part, in steps. It uses the retention
+ * cutoffs and tombstones as of the task's index, so that all nodes write the same bytes. */
 #include "tsdb/checkpoint/compaction.h"
 
 #include <string.h>
@@ -13,7 +15,7 @@ struct merge {
     struct io *io;
     char dir[IO_PATH_MAX];
     struct compaction_task task;
-    struct catalog *catalog; /* with the floors of the task */
+    struct catalog *catalog; /* has the retention cutoffs recorded in the task */
     struct tombstones *tombstones;
     struct part **parts; /* one reference each; newest first */
     size_t count;
@@ -190,7 +192,7 @@ enum err_code compaction_finish(struct merge *m, struct part **out, struct err *
     return code;
 }
 
-/* --- that of a tsdb --- */
+/* --- the current compaction of a tsdb --- */
 
 void db_begin_merge(struct tsdb *db, const struct compaction_task *task,
                     const struct part_set *parts, struct catalog *catalog,

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements the compaction policy (compaction_plan.h): estimates the expired share and time
+ * partitions of each part, and picks the parts to merge or rewrite. */
 #include "tsdb/checkpoint/compaction_plan.h"
 
 #include <stdlib.h>
@@ -36,7 +38,7 @@ void compaction_rules_deinit(struct compaction_rules *r)
     *r = (struct compaction_rules){0};
 }
 
-/* --- looking at a part --- */
+/* --- examining a part --- */
 
 const struct table *compaction_rules_table(const struct compaction_rules *r, uint64_t id)
 {
@@ -59,8 +61,9 @@ static int64_t partition_of(const struct compaction_rules *r, const struct table
     return ms / r->partition_ms - (ms % r->partition_ms < 0 ? 1 : 0);
 }
 
-/* Of rows from before the floor to after it: as if they were spread evenly over their time, but
- * none over the future, which a few rows of a clock that is ahead make long. */
+/* Estimates the expired bytes of an extent that straddles the retention cutoff, assuming that rows
+ * are spread evenly over time. Future times are ignored, because a few rows from a fast clock would
+ * stretch the range. */
 static uint64_t size_expired(const struct table *t, const struct extent *e)
 {
     int64_t said = t->internal ? INT64_MAX : table_time_said(t);
@@ -71,7 +74,8 @@ static uint64_t size_expired(const struct table *t, const struct extent *e)
     return e->size / ALL * (share < ALL ? share : ALL);
 }
 
-/* 't': of the extent's table; NULL: that was dropped. */
+/* Returns whether no row of the extent is visible. 't' is its table, or NULL if the table was
+ * dropped. */
 static bool is_gone(const struct table *t, const struct extent *e)
 {
     return t == NULL || e->time_last < t->time_floor;
@@ -85,7 +89,7 @@ static void look_at_extent(const struct compaction_rules *r, const struct extent
         out->size_gone += e->size;
         return;
     }
-    int64_t first = INT64_MAX; /* rows without an age are in no partition */
+    int64_t first = INT64_MAX; /* rows whose time has no unit belong to no partition */
     int64_t last = INT64_MIN;
     bool has_ages = !t->internal && !table_has_row_ids(t) && table_time_unit_ns(t) > 0;
     if (has_ages) {
@@ -95,7 +99,8 @@ static void look_at_extent(const struct compaction_rules *r, const struct extent
     if (!has_ages) {
         out->size_gone += e->time_first < t->time_floor ? size_expired(t, e) : 0;
     } else if (e->time_first < t->time_floor) {
-        /* What lies within one partition is soon gone as a whole. */
+        /* An extent within a single partition will soon expire entirely, so its expired bytes are
+         * not counted. */
         out->size_gone += last > first ? size_expired(t, e) : 0;
         first = partition_of(r, t, t->time_floor);
     }
@@ -129,7 +134,8 @@ struct merge_part merge_look(const struct compaction_rules *r, uint64_t size,
 
 /* --- deciding --- */
 
-/* Whether an older part may be joined to the newer ones; these span more then. */
+/* Returns whether an older part may be merged with the newer parts. If so, widens the partition
+ * range of 'newer' to include it. */
 static bool join(struct merge_part *newer, const struct merge_part *older)
 {
     if (older->gone || newer->gone) {
@@ -142,7 +148,7 @@ static bool join(struct merge_part *newer, const struct merge_part *older)
                                                                     : older->partition_first;
     int64_t last = newer->partition_last > older->partition_last ? newer->partition_last
                                                                  : older->partition_last;
-    /* A part that spans several partitions as it is loses nothing by what lies within. */
+    /* A part that already spans several partitions may absorb parts within its range. */
     bool spreads = first < older->partition_first || last > older->partition_last;
     if (first < last && spreads && older->size >= LIMIT_PART_SIZE_SMALL) {
         return false;
@@ -152,8 +158,8 @@ static bool join(struct merge_part *newer, const struct merge_part *older)
     return true;
 }
 
-/* Of the newest parts, those that may become one; where there are too many, whatever
- * their times are. */
+/* Counts the newest parts that may be merged together. With 'too_many', time partitions are
+ * ignored. */
 static size_t count_joinable(const struct merge_part *parts, size_t count, bool too_many)
 {
     if (count == 0 || parts[0].size >= LIMIT_MERGE_SIZE_MAX) {
@@ -173,9 +179,9 @@ size_t compaction_count_joinable(const struct merge_part *parts, size_t count)
     return count_joinable(parts, count, false);
 }
 
-/* The newest part is the smallest, as a rule. It takes in the next older one
- * while that is at most twice what was gathered. Where there are too many parts all may
- * be joinable: it stops once it has enough for a part that is not merged again. */
+/* Starts from the newest part, which is usually the smallest, and adds the next older part while
+ * that is at most twice the total so far. When there are too many parts, all may be eligible, so it
+ * stops once the output is large enough never to be merged again. */
 size_t compaction_count_newest(const struct merge_part *parts, size_t count)
 {
     bool too_many = count > LIMIT_PARTS_APART;

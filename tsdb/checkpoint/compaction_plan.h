@@ -26,7 +26,7 @@
 #include "tsdb/store/extent.h"
 
 struct compaction_rules {
-    const struct table **tables; /* by id; borrowed from the catalog */
+    const struct table **tables; /* sorted by id; borrowed from the catalog */
     size_t table_count;
     int64_t partition_ms;
 };
@@ -37,24 +37,26 @@ void compaction_rules_init(struct compaction_rules *r, const struct catalog *cat
 const struct table *compaction_rules_table(const struct compaction_rules *r, uint64_t id);
 void compaction_rules_deinit(struct compaction_rules *r);
 
-/* What a decision needs to know of a part. */
+/* The properties of a part that the compaction policy uses. */
 struct merge_part {
     uint64_t size;
-    uint64_t size_gone;      /* about so many bytes are rows that nobody reads any more */
-    int64_t partition_first; /* of the rows that are left */
+    uint64_t size_gone;      /* estimated bytes of expired rows and of rows of dropped tables */
+    int64_t partition_first; /* first time partition of the remaining rows */
     int64_t partition_last;
     bool gone; /* no rows are left */
 };
 
-/* Whether no rows are left: as merge_look() says, but for less. */
+/* Returns whether a part has no visible rows left. This is a cheaper way to get
+ * merge_look().gone. */
 bool compaction_is_gone(const struct compaction_rules *r, const struct extents *x);
 struct merge_part merge_look(const struct compaction_rules *r, uint64_t size,
                              const struct extents *x);
 /* How many of the newest parts a merge could take, now or later. */
 size_t compaction_count_joinable(const struct merge_part *parts, size_t count);
-/* How many of the newest parts become one; 0: they stay. */
+/* Returns how many of the newest parts to merge now, or 0 for no merge. */
 size_t compaction_count_newest(const struct merge_part *parts, size_t count);
-/* The oldest part that is worth writing anew without what is gone; 'count': none. */
+/* Returns the position of the oldest "worn" part, which is worth rewriting because at least half of
+ * it has expired or was dropped. Returns 'count' if there is none. */
 size_t compaction_find_worn(const struct merge_part *parts, size_t count);
 
 #endif

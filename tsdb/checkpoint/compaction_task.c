@@ -1,4 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Chooses the next compaction task, and encodes it for the manifest.
+ *
+ * A large backlog of new parts is merged first. Otherwise the order is: parts that a vacuum needs,
+ * parts that hold up tombstones when many are pending, thawed parts, regular merges, half-expired
+ * parts, and parts in the format of cluster version 1. */
 #include "tsdb/checkpoint/compaction_task.h"
 
 #include <stdlib.h>
@@ -28,9 +33,10 @@ bool part_has_hidden(const struct part *p, uint64_t table_id, const struct hidde
 
 /* --- deciding --- */
 
-/* For one merge. So many gather where larger ones had no room (a slow disk has up to about 140), or
- * where short partitions are joined: several small merges do as well. Each takes twice as many as
- * is usual: under full load each of the four VGroups gets two new ones meanwhile. */
+/* A merge of PARTS_GATHERED or more parts is replaced by small merges of GATHERED_ONCE parts. So
+ * many parts accumulate when larger merges lacked disk space (a slow disk reaches only about 140),
+ * or when short partitions are merged. GATHERED_ONCE is twice the usual number, because under full
+ * load each of the four VGroups gains two parts during a merge. */
 enum { PARTS_GATHERED = 256, GATHERED_ONCE = 2 * LIMIT_PARTS_PER_VGROUP };
 
 bool part_has_deletes(const struct part *p, const struct tombstones *t)
@@ -52,7 +58,8 @@ static enum tier_stage stage_of(const struct merge_state *s, const struct part *
 
 bool merge_state_allows(const struct merge_state *s, const struct part *p)
 {
-    /* A thawed part's own file may be the damaged one that is spared. */
+    /* While corrupt parts are being skipped, thawed parts are excluded too, because their local
+     * file may be the corrupt one. */
     if (part_is_cold(p) &&
         (s->spared || s->tier->thawed_count == 0 || stage_of(s, p) != TIER_THAWED)) {
         return false;
@@ -60,8 +67,8 @@ bool merge_state_allows(const struct merge_state *s, const struct part *p)
     return !(s->spared && part_is_damaged(p)) && !lost_parts_have(s->lost, p);
 }
 
-/* The part that has waited longest for deletes to be carried out: only writing it anew
- * lets their tombstones go. */
+/* Finds the part that has waited longest to have deleted rows removed. Its tombstones can be
+ * dropped only after it is rewritten. */
 static struct part_choice find_undeleted(const struct merge_state *s)
 {
     struct part_choice c = {0};
@@ -79,7 +86,7 @@ static struct part_choice find_undeleted(const struct merge_state *s)
     return c;
 }
 
-/* Only its rewrite makes a thawed part local again. */
+/* Finds a thawed part. Such a part becomes local again only when it is rewritten. */
 static struct part_choice find_thawed(const struct merge_state *s)
 {
     for (unsigned i = 0; i < VGROUP_COUNT && s->tier != NULL && s->tier->thawed_count > 0; i++) {
@@ -93,7 +100,8 @@ static struct part_choice find_thawed(const struct merge_state *s)
     return (struct part_choice){0};
 }
 
-/* The bytes besides the blocks are the header, the footer and an index item for each block. */
+/* Returns whether the part's blocks have few rows on average. The block count is derived from the
+ * size of the index, which is the file minus header, footer and blocks. */
 static bool has_small_blocks(const struct part *p)
 {
     const struct extents *x = part_extents(p);
@@ -119,7 +127,7 @@ static struct part_choice find_unconverted(const struct merge_state *s)
     return (struct part_choice){0};
 }
 
-/* How many of the newest parts may be looked at. */
+/* Counts the consecutive newest parts that are local and may be merged. */
 static size_t count_usable(const struct merge_state *s, unsigned vgroup)
 {
     const struct part_list *l = &s->parts[vgroup];
@@ -131,7 +139,8 @@ static size_t count_usable(const struct merge_state *s, unsigned vgroup)
     return count;
 }
 
-/* The oldest worn part from position 'first' on, if tiering keeps the one there from being joined. */
+/* If the part at 'first' is in tiering, and so hides the older parts from merging, finds the oldest
+ * part from there on of which half has expired or was dropped. */
 static struct part_choice find_worn_behind(const struct merge_state *s,
                                            const struct compaction_rules *rules, unsigned vgroup,
                                            size_t first)
@@ -151,7 +160,8 @@ static struct part_choice find_worn_behind(const struct merge_state *s,
     return (struct part_choice){0};
 }
 
-/* The VGroup with the most new parts to join, or else a part that is worn. */
+/* Chooses the VGroup with the most new parts to merge, or else a part of which half has expired or
+ * was dropped. */
 static struct part_choice find_merge(const struct merge_state *s)
 {
     struct part_choice newest = {0};
@@ -181,7 +191,8 @@ static struct part_choice find_merge(const struct merge_state *s)
     return newest.count > 0 ? newest : worn;
 }
 
-/* Of those that may become one, the neighbours that need the least room for it. */
+/* Narrows 'c' to the GATHERED_ONCE adjacent parts with the smallest total size, which need the
+ * least disk space. */
 static struct part_choice find_smallest(const struct part_list *l, struct part_choice c)
 {
     struct part_choice smallest = c;
@@ -223,7 +234,7 @@ struct compaction_task compaction_task_choose(const struct merge_state *s)
     if (c.count < 2 * LIMIT_PARTS_PER_VGROUP) {
         struct part_choice urgent = vacuum_plan_choose(s);
         if (urgent.count == 0 && tombstones_are_many(s->tombstones)) {
-            urgent = find_undeleted(s); /* else no more deletes are taken soon */
+            urgent = find_undeleted(s); /* otherwise new deletes would soon be refused */
         }
         urgent = urgent.count > 0 ? urgent : find_thawed(s);
         if (urgent.count > 0) {
@@ -254,7 +265,7 @@ struct compaction_task compaction_task_choose(const struct merge_state *s)
     return t;
 }
 
-/* --- life and use --- */
+/* --- copying and inspecting a task --- */
 
 void compaction_task_deinit(struct compaction_task *t)
 {
@@ -309,7 +320,7 @@ bool lost_parts_have(const struct lost_parts *l, const struct part *p)
     return false;
 }
 
-/* --- as bytes --- */
+/* --- encoding --- */
 
 void compaction_task_encode(const struct compaction_task *t, struct buf *out)
 {

@@ -29,7 +29,7 @@
 struct part_set;
 struct tier_state;
 
-/* A table as it was. */
+/* A table's version and retention cutoff when the merge was planned. */
 struct merge_table {
     uint64_t id;
     uint32_t version;
@@ -37,11 +37,11 @@ struct merge_table {
 };
 
 struct compaction_task {
-    uint64_t index; /* of the checkpoint that it was decided with; 0: none */
+    uint64_t index; /* index of the checkpoint that planned the task; 0: no task */
     unsigned vgroup;
-    uint64_t index_from;        /* of the oldest part */
-    uint64_t index_until;       /* of the newest */
-    struct merge_table *tables; /* that the parts have rows of; those that are gone are not here */
+    uint64_t index_from;        /* first log index of the oldest input part */
+    uint64_t index_until;       /* last log index of the newest input part */
+    struct merge_table *tables; /* the tables with rows in the inputs, excluding dropped tables */
     size_t table_count;
 };
 
@@ -51,39 +51,42 @@ struct part_list {
     size_t count;
 };
 
-/* Parts that no node in reach has whole, as the log says. */
+/* The parts that the log declares lost, because no reachable node has an intact copy. */
 struct lost_parts {
     struct hash128 hashes[TSDB_DAMAGE_MAX];
     size_t count;
 };
 
-/* What the decision is made of: the state after 'index'. */
+/* The input for choosing a merge: the state after log index 'index'. */
 struct merge_state {
     uint64_t index;
-    uint64_t upgrade_index;        /* of the entry that raised the cluster version; 0: none */
-    const struct part_list *parts; /* VGROUP_COUNT */
+    uint64_t upgrade_index;        /* log index at which the cluster version was raised; 0: never */
+    const struct part_list *parts; /* one list for each VGroup */
     const struct catalog *catalog;
     const struct settings *settings;
     const struct tombstones *tombstones;
     const struct vacuum_state *vacuum;
-    const struct tier_state *tier; /* NULL: the initial one. Cold parts can't be merged. */
-    const struct lost_parts *lost; /* can't be merged */
-    bool spared; /* nor can parts that are damaged here: only where no other node is */
+    /* NULL means the initial tier state. Cold parts cannot be merged. */
+    const struct tier_state *tier;
+    const struct lost_parts *lost; /* parts that cannot be merged */
+    bool spared; /* also exclude locally corrupt parts; only on a standalone node */
 };
 
-/* Neighbours in the list of one VGroup. */
+/* A run of adjacent parts in the list of one VGroup. */
 struct part_choice {
     unsigned vgroup;
     size_t first;
-    size_t count; /* 0: nothing */
+    size_t count; /* 0: no part was chosen */
 };
 
-bool merge_state_allows(const struct merge_state *s, const struct part *p); /* to be merged */
-/* What is most worth merging, if anything; the caller's. */
+/* Whether 'p' may be merged. */
+bool merge_state_allows(const struct merge_state *s, const struct part *p);
+/* Chooses the most useful merge. The caller owns the task, whose index is 0 if there is nothing to
+ * merge. */
 struct compaction_task compaction_task_choose(const struct merge_state *s);
 void compaction_task_deinit(struct compaction_task *t);
 struct compaction_task compaction_task_copy(const struct compaction_task *t);
-/* Whether the tables are still what they were. */
+/* Returns whether none of the task's tables was altered or dropped since the task was planned. */
 bool compaction_task_is_valid(const struct compaction_task *t, const struct catalog *now);
 /* Whether the part is one of those to be merged. */
 bool compaction_task_has(const struct compaction_task *t, const struct part_info *p);
@@ -96,11 +99,11 @@ void compaction_task_encode(const struct compaction_task *t, struct buf *out);
 /* Sets in->bad if it is malformed. */
 void compaction_task_decode(struct cursor *in, struct compaction_task *out);
 
-/* Of one of its extents. */
+/* Describes one extent of a part, for matching it against tombstones. */
 struct stored_place part_place(const struct part *p, const struct extent *x);
 /* Whether a part still has rows that the delete hides. */
 bool part_has_hidden(const struct part *p, uint64_t table_id, const struct hidden *h);
-/* The same for any of the tombstones and row tombstones. */
+/* Returns whether a part still has rows that any tombstone or row tombstone hides. */
 bool part_has_deletes(const struct part *p, const struct tombstones *t);
 
 #endif

@@ -28,16 +28,16 @@ struct tsdb_install {
     struct io *io;
     char dir[IO_PATH_MAX];
     char incoming[IO_PATH_MAX];
-    const atomic_bool *stop; /* set by another thread: no more is read; or NULL */
-    const char *suffix;      /* of what is not verified yet */
-    bool refill;             /* of one part: there is no manifest */
+    const atomic_bool *stop; /* another thread sets it to cancel reading; may be NULL */
+    const char *suffix;      /* file name suffix of unverified files */
+    bool refill;             /* repairs a single part, without a manifest */
     struct buf manifest_file;
     struct manifest manifest; /* index, term and parts only */
-    bool *here;               /* by part: whole, in dir or incoming */
-    bool *unread;             /* by part: here by its name and size alone */
+    bool *here;               /* for each part: it is complete in 'dir' or 'incoming' */
+    bool *unread;             /* for each part: found by name and size, but not yet verified */
     size_t at;                /* the part being fetched; part_count: none is left */
-    struct file *file;        /* its partial file, once there is a chunk; owned */
-    uint64_t offset;          /* bytes of it that are here */
+    struct file *file;        /* owned; the partial file of part 'at', once it is open */
+    uint64_t offset;          /* bytes of part 'at' received so far */
 };
 
 /* --- paths --- */
@@ -58,10 +58,10 @@ static enum err_code partial_path(const struct tsdb_install *t, char path[IO_PAT
     return part_path(t->incoming, &t->manifest.parts[t->at], t->suffix, path, e);
 }
 
-/* --- what is here --- */
+/* --- finding the parts that are already present --- */
 
-/* Whether 'dir' has the part, whole: its content has the hash of its name. 'known': it had
- * when it got that name. */
+/* Sets *whole if 'dir' has the part and its content matches the hash in its name. With 'known', the
+ * content is trusted to have been verified when the file got that name. */
 static enum err_code check_whole(const struct tsdb_install *t, const char *dir,
                                  const struct part_info *p, bool known, bool *whole, struct err *e)
 {
@@ -92,7 +92,7 @@ static enum err_code check_whole(const struct tsdb_install *t, const char *dir,
     if (code == ERR_CANCELLED) {
         return err_set(e, code, "%s", why.text);
     }
-    /* A part that can't be read is fetched again, as one that is damaged. */
+    /* An unreadable part is fetched again, just like a corrupt part. */
     return ERR_OK;
 }
 
@@ -110,8 +110,9 @@ static bool is_in_use(const struct part_set *parts, const struct part_info *p)
     return x != NULL && hash128_equal(part_info(x)->hash, p->hash) && !part_is_damaged(x);
 }
 
-/* What nobody vouches for is believed for now: the parts that are missing may be merged away
- * where they come from while the whole database is read here. */
+/* Finds the parts that are already present. Unverified files are trusted for now and verified last.
+ * Reading the whole database first would give the peer time to compact away the parts that are
+ * still missing. */
 static enum err_code find_parts(struct tsdb_install *t, const struct part_set *in_use,
                                 struct err *e)
 {
@@ -142,7 +143,8 @@ static enum err_code read_unread(struct tsdb_install *t, struct err *e)
     return code;
 }
 
-/* The newest: it is small, as a rule, and soon merged into others wherever it is. */
+/* Returns the newest missing part. It is fetched first because it is usually small, and the peers
+ * will soon compact it away. */
 static size_t find_missing(const struct tsdb_install *t)
 {
     const struct part_info *parts = t->manifest.parts;
@@ -156,8 +158,8 @@ static size_t find_missing(const struct tsdb_install *t)
     return found;
 }
 
-/* Its partial file, as far as it is here. Once nothing is missing the rest is read: that may
- * show what is. */
+/* Opens the partial file of the next missing part, to resume at its end. Once no part is missing,
+ * verifies the unread parts, which may reveal more to fetch. */
 static enum err_code open_missing(struct tsdb_install *t, struct err *e)
 {
     file_close(t->file);
@@ -186,8 +188,8 @@ static enum err_code drop_content(struct tsdb_install *t, struct err *e)
     return file_resize(t->file, 0, e);
 }
 
-/* After a failure the file may read as if it were whole, and the next sync has nothing to do:
- * what was fetched is given up. */
+/* Syncs the partial file, and discards its content if that fails. After a failed sync, the file may
+ * still read back correctly and the next sync may succeed without writing anything. */
 static enum err_code sync_content(struct tsdb_install *t, struct err *e)
 {
     enum err_code code = file_sync(t->file, e);
@@ -206,7 +208,7 @@ static enum err_code judge_content(const struct tsdb_install *t, bool *right, st
     return code;
 }
 
-/* All of it is here and right: it gets its name. */
+/* Syncs a complete, verified file and renames it to its part name. */
 static enum err_code keep_file(struct tsdb_install *t, struct err *e)
 {
     char from[IO_PATH_MAX];
@@ -228,7 +230,8 @@ static enum err_code keep_file(struct tsdb_install *t, struct err *e)
     return code;
 }
 
-/* One that was whole when the process ended, and had no name yet. What can't be read is not right. */
+/* Verifies a partial file that an earlier process completed but did not rename. An unreadable file
+ * counts as wrong. */
 static enum err_code judge_found(struct tsdb_install *t, bool *right, struct err *e)
 {
     uint64_t size = t->manifest.parts[t->at].size;
@@ -265,8 +268,8 @@ static enum err_code go_to_missing(struct tsdb_install *t, struct err *e)
     return code;
 }
 
-/* Removes what belongs to another checkpoint than this one. A refill that is under way
- * then begins again. */
+/* Removes the incoming files that do not belong to this checkpoint. A running part repair then
+ * starts over. */
 static enum err_code remove_others(struct tsdb_install *t, struct err *e)
 {
     struct io_name *names = NULL;
@@ -286,7 +289,7 @@ static enum err_code remove_others(struct tsdb_install *t, struct err *e)
                 code = io_unlink(t->io, path, e);
             }
             if (code == ERR_NOT_FOUND) {
-                code = ERR_OK; /* a refill has put it in place */
+                code = ERR_OK; /* a part repair has moved the file meanwhile */
             }
         }
     }
@@ -294,13 +297,14 @@ static enum err_code remove_others(struct tsdb_install *t, struct err *e)
     return code;
 }
 
-/* --- life --- */
+/* --- beginning and fetching --- */
 
 /* The whole manifest is decoded once, so that no damaged one is ever put in place. */
 static enum err_code read_manifest(struct tsdb_install *t, uint64_t index, struct bytes file,
                                    struct err *e)
 {
-    struct manifest all; /* must be good, but takes memory for as long as files come */
+    /* Only for validation; keeping it would hold memory during the whole transfer. */
+    struct manifest all;
     enum err_code code = manifest_decode(file, &all, e);
     manifest_deinit(&all);
     if (code == ERR_OK) {
@@ -369,7 +373,7 @@ enum err_code tsdb_install_begin(const struct tsdb_install_options *o, struct ts
     return ERR_OK;
 }
 
-/* A list of one part, in place of a manifest's. */
+/* Sets up a part list with the single part to repair, in place of a manifest. */
 static enum err_code list_one(struct tsdb_install *t, const struct tsdb_file *file, struct err *e)
 {
     struct part_info *p = mem_zalloc(sizeof *p);
@@ -391,7 +395,8 @@ enum err_code tsdb_part_repair_begin(struct io *io, const char *dir, const struc
     struct tsdb_install *t = new_install(io, dir);
     t->stop = stop;
     t->refill = true;
-    t->suffix = TSDB_REPAIR_SUFFIX; /* a checkpoint may be on its way at the same time */
+    /* A separate suffix, because a snapshot install may run concurrently. */
+    t->suffix = TSDB_REPAIR_SUFFIX;
     enum err_code code = list_one(t, file, e);
     if (code == ERR_OK) {
         code = prepare(t, NULL, e);
@@ -419,7 +424,7 @@ bool tsdb_install_next(struct tsdb_install *t, struct tsdb_file *file, uint64_t 
     return true;
 }
 
-/* The partial file is complete: judges it, and gives it its name. */
+/* Verifies a fully fetched file, renames it, and moves on to the next missing part. */
 static enum err_code complete(struct tsdb_install *t, struct err *e)
 {
     bool right = false;
@@ -471,7 +476,8 @@ static enum err_code take_chunk(struct tsdb_install *t, const char *name, uint64
     }
     enum err_code code = file_write_at(t->file, offset, &data, 1, e);
     if (code == ERR_NO_SPACE && t->refill) {
-        (void)drop_content(t, NULL); /* the next attempt may be far away: others need the room */
+        /* Free the disk space for other writers, because the retry may be much later. */
+        (void)drop_content(t, NULL);
     }
     if (code != ERR_OK) {
         return code;
@@ -480,7 +486,7 @@ static enum err_code take_chunk(struct tsdb_install *t, const char *name, uint64
     if (t->offset == file.size) {
         return complete(t, e);
     }
-    /* Little at a time: the logs are on the same disk, and have to be synced within 2 s. */
+    /* Sync in small steps. The logs share this disk, and their syncs must finish within 2 s. */
     return offset / SYNC_STEP == t->offset / SYNC_STEP ? ERR_OK : sync_content(t, e);
 }
 
@@ -528,7 +534,7 @@ static enum err_code move_part(struct tsdb_install *t, size_t i, struct err *e)
     return code;
 }
 
-/* What was refilled counts when it reads back from the disk. */
+/* Verifies a repaired part by reading it back from disk. */
 static enum err_code read_back(struct tsdb_install *t, struct err *e)
 {
     const struct part_info *p = &t->manifest.parts[0];
@@ -546,7 +552,8 @@ static enum err_code put_in_place(struct tsdb_install *t, struct err *e)
         code = move_part(t, i, e);
     }
     if (code == ERR_OK) {
-        code = io_sync_dir(t->io, t->dir, e); /* the parts' names, before the manifest */
+        /* The part names must be durable before the manifest. */
+        code = io_sync_dir(t->io, t->dir, e);
     }
     if (code == ERR_OK && !t->refill) {
         char name[TSDB_NAME_SIZE];
@@ -578,7 +585,8 @@ enum err_code tsdb_install_finish(struct tsdb_install *t, uint64_t *index, uint6
 
 enum err_code tsdb_install_forget(struct io *io, const char *dir, struct err *e)
 {
-    struct tsdb_install *t = new_install(io, dir); /* of nothing: all else goes */
+    /* An install without parts, so that remove_others() removes every file. */
+    struct tsdb_install *t = new_install(io, dir);
     enum err_code code = io_join(t->incoming, dir, incoming_name, e);
     if (code == ERR_OK) {
         code = remove_others(t, e);

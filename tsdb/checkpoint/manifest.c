@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes, decodes and validates checkpoint manifests. manifest.h describes the format. */
 #include "tsdb/checkpoint/manifest.h"
 
 #include <inttypes.h>
@@ -53,7 +54,7 @@ void manifest_begin(struct buf *out, uint64_t index, uint64_t term, size_t part_
     CHECK(out->size == 0);
     CHECK(part_count <= PARTS_MAX);
     buf_put_u32(out, MANIFEST_MAGIC);
-    buf_put_u16(out, 0); /* format, size and crc: manifest_end() */
+    buf_put_u16(out, 0); /* manifest_end() fills in the format, size and checksum */
     buf_put_u16(out, 0);
     buf_put_u64(out, 0);
     buf_put_u32(out, 0);
@@ -204,7 +205,7 @@ static uint64_t id_filed(const struct manifest *m)
     return 0;
 }
 
-/* With 'adds' the series go into their tables. */
+/* Validates the series stored in the manifest. With 'adds', also adds them to their tables. */
 static enum err_code read_series(struct cursor *in, const struct manifest *m, bool adds,
                                  struct err *e)
 {
@@ -311,7 +312,8 @@ static enum err_code decode_configuration(struct cursor *in, struct manifest *m,
     return ERR_OK;
 }
 
-/* It begins and ends with parts that are there, and their tables are what they were. */
+/* Validates the pending merge. Its index range must begin and end at listed parts, and its tables
+ * must be unchanged. */
 static enum err_code check_merge(const struct manifest *m, struct err *e)
 {
     const struct compaction_task *t = &m->merge;

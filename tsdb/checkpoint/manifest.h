@@ -15,13 +15,13 @@
  *                count varint | (id varint, index_created varint, tags blob) ...    by rising id
  *            | sections (sections.h), up to the end of the file            from format 7 on
  *
- * The version in the header is the format: 6 to 10 at the cluster versions 1 to 5.
- * From format 7 on, the series files (series_file.h) are listed as the parts of VGroup 4. The
- * series in the manifest itself are those with higher ids than the files have. From format 8 on,
- * the parts of ordinary tables have VGroup 5, and are listed before the series files. The list
- * files (cold_list.h) come last, as VGroup 6. A cold part stands only in those, and a thawed one
- * also here.
- * The crc covers magic, version, zero, size and body. Equal states are equal bytes. */
+ * The version in the header is the format: 6 to 10 at the cluster versions 1 to 5. From format 7
+ * on, the series files (series_file.h) are listed as the parts of VGroup 4. The series in the
+ * manifest itself are those with higher ids than the files have. From format 8 on, the parts of
+ * ordinary tables have VGroup 5, and are listed before the series files. The list files
+ * (cold_list.h) come last, as VGroup 6. A cold part is listed only in the list files. A thawed part
+ * is also listed in the manifest. The crc covers magic, version, zero, size and body. Equal states
+ * encode to equal bytes. */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
 #define TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
 
@@ -38,18 +38,19 @@
 
 enum { MANIFEST_FORMAT_MIN = 6, MANIFEST_FORMAT_MAX = 10 };
 
-/* A manifest read. Owns what it holds; a reader that keeps a piece sets it to NULL. */
+/* A decoded manifest, which owns its members. A caller that takes over a member sets it to NULL. */
 struct manifest {
-    uint64_t size; /* of the file */
+    uint64_t size; /* file size in bytes */
     uint64_t index;
     uint64_t term;
     struct part_info *parts;
-    struct extents *extents; /* of each part */
+    struct extents *extents; /* parallel to 'parts' */
     size_t part_count;
     struct tombstones *tombstones;
     struct compaction_task merge;
-    struct catalog *catalog; /* with its series; if there are series files, see manifest_load() */
-    struct buf series;       /* those in the manifest itself, encoded */
+    /* Includes the series, unless there are series files (see manifest_load()). */
+    struct catalog *catalog;
+    struct buf series; /* the encoded series that are stored in the manifest itself */
     struct settings *settings;
     struct nodes nodes;
     struct sessions *sessions;
@@ -59,15 +60,16 @@ struct manifest {
     struct buf sections; /* encoded */
 };
 
-void manifest_deinit(struct manifest *m); /* one of zeros is fine */
-/* ERR_CORRUPT; ERR_UNSUPPORTED: a newer version wrote it. */
+void manifest_deinit(struct manifest *m); /* accepts a zeroed struct */
+/* ERR_CORRUPT: the file is malformed. ERR_UNSUPPORTED: a newer version wrote it. */
 MUST_CHECK enum err_code manifest_decode(struct bytes file, struct manifest *out, struct err *e);
-/* Only index, term and parts; checks the whole all the same. */
+/* Decodes only the index, term and parts, but still verifies the checksum of the whole file. */
 MUST_CHECK enum err_code manifest_decode_parts(struct bytes file, struct manifest *out,
                                                struct err *e);
 /* The cluster version of a file that manifest_decode() accepts. */
 uint32_t manifest_cluster_version(struct bytes file);
-/* Reads the file of that index. ERR_NOT_FOUND, ERR_CORRUPT; names the file. */
+/* Reads and decodes the manifest of checkpoint 'index'. ERR_NOT_FOUND, ERR_CORRUPT: the message
+ * names the file. */
 MUST_CHECK enum err_code manifest_read(struct io *io, const char *dir, uint64_t index,
                                        bool only_parts, struct manifest *out, struct err *e);
 /* Adds the series of a manifest that lists series files to its catalog. 'files' are those files,
@@ -75,17 +77,19 @@ MUST_CHECK enum err_code manifest_read(struct io *io, const char *dir, uint64_t 
 MUST_CHECK enum err_code manifest_load(struct manifest *m, struct part *const *files, size_t count,
                                        struct err *e);
 
-/* --- writing: begin, parts, tombstones_encode(), compaction_task_encode(), the rest in this
- * order, end --- */
+/* --- writing. Call these in the order declared, with tombstones_encode() and
+ * compaction_task_encode() after the parts. --- */
 
 void manifest_begin(struct buf *out, uint64_t index, uint64_t term, size_t part_count);
 void manifest_put_part(struct buf *out, const struct part_info *p, const struct extents *x);
 void manifest_put_catalog(struct buf *out, const struct catalog *c, const struct settings *s);
-/* What changes with every entry, and so is encoded at once when the state is frozen. */
+/* Members and sessions can change with every log entry, so they are encoded immediately when the
+ * state is frozen. */
 void manifest_put_members(struct buf *out, const struct nodes *n, struct bytes configuration,
                           uint64_t configuration_index);
 void manifest_put_sessions(struct buf *out, const struct sessions *s, uint64_t series_id_next);
-/* Series made up to 'index' with ids above id_filed; may run beside the apply lane. */
+/* Encodes the series created up to 'index' whose ids are above 'id_filed', the last id in the
+ * series files. May run concurrently with the apply lane. */
 void manifest_put_series(struct buf *out, const struct catalog *c, uint64_t index,
                          uint64_t id_filed);
 /* The catalog's cluster version selects the format. 'sections' is empty at version 1. */

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds a part series by series, in id order. It merges each series' rows from a memtable or from
+ * input parts, omits deleted and expired rows, and splits the rest into blocks. Short series share
+ * a block. A full block that needs no change is copied without decoding. */
 #include "tsdb/checkpoint/part_build.h"
 
 #include "base/check.h"
@@ -24,9 +27,9 @@ _Static_assert(sizeof part_versions / sizeof *part_versions == CLUSTER_VERSION_M
 
 /* One series that may have rows to write. */
 struct item {
-    uint64_t id;                        /* of the series */
-    const struct table *table;          /* its version at the index of the content */
-    const struct memory_series *memory; /* NULL: they come from parts */
+    uint64_t id;                        /* series id */
+    const struct table *table;          /* the table's version at part_content.index */
+    const struct memory_series *memory; /* NULL: the rows come from parts */
 };
 
 struct part_build {
@@ -37,12 +40,13 @@ struct part_build {
     struct item *items; /* by rising id */
     size_t count;
     size_t capacity;
-    struct part **beneath; /* borrowed; those that may have rows of the times in memory */
+    /* borrowed; the older parts whose times may overlap the rows in memory. */
+    struct part **beneath;
     size_t beneath_count;
-    size_t at;       /* the item that is written */
-    bool begun;      /* its rows are being merged */
-    bool has_blocks; /* of its own */
-    /* Kept while series of one table follow each other. */
+    size_t at;       /* position of the item being written */
+    bool begun;      /* the row merge for item 'at' has started */
+    bool has_blocks; /* the current series has already written a block of its own */
+    /* Per-table state, reused for consecutive series of the same table. */
     const struct table *table;
     uint32_t *places;
     struct row_merge *merge;
@@ -50,7 +54,7 @@ struct part_build {
     struct rows rest;
 };
 
-/* --- whose rows --- */
+/* --- listing the series to write --- */
 
 enum { DIGIT_BITS = 11, DIGIT_MASK = (1 << DIGIT_BITS) - 1 };
 
@@ -98,11 +102,11 @@ static void add_item(struct part_build *x, uint64_t id, const struct table *tabl
     x->items[x->count++] = (struct item){id, table, memory};
 }
 
-/* Rows of tables that are gone are left behind. */
+/* Lists the series of the memtable, omitting those of dropped tables. */
 static void list_memory(struct part_build *x)
 {
     const struct table *written = NULL;
-    const struct table *t = NULL; /* its current version */
+    const struct table *t = NULL; /* the current version of 'written' */
     size_t count = memtable_series_count(x->content.memory);
     x->items = mem_grow(x->items, &x->capacity, count, sizeof *x->items);
     pages_prefer_large(x->items, count * sizeof *x->items);
@@ -164,7 +168,7 @@ static struct series_span times_of(const struct part_build *x, const struct item
     return span;
 }
 
-/* Whether the part has rows of some table in the times that are given for it. */
+/* Returns whether the part overlaps any of the per-table time ranges in 'times'. */
 static bool has_times(const struct part *p, const struct extents *times)
 {
     for (size_t i = 0; i < times->count; i++) {
@@ -182,13 +186,13 @@ static bool needs_older_rows(const struct item *item)
     return item->memory->rule == DEDUP_MERGE || item->memory->rule == DEDUP_DISCARD;
 }
 
-/* New rows are nearly always later than all older ones: no part is looked at then, however many
- * series and parts there are. Where new rows just take the place of older ones none is ever. Nor is
- * a cold part: applying has refused the rows that would need it (rule O6). */
+/* Selects the older parts that deduplication must read. Usually there are none, because new rows
+ * are later than all stored rows. None are needed if new rows simply override old ones. Cold parts
+ * are never needed, because apply has refused such rows (rule O6). */
 static void choose_beneath(struct part_build *x)
 {
     const struct part_content *c = &x->content;
-    struct extents times = {0}; /* of new rows, by table */
+    struct extents times = {0}; /* time range of the new rows of each table */
     for (size_t i = 0; i < x->count; i++) {
         const struct item *item = &x->items[i];
         if (!needs_older_rows(item)) {
@@ -212,7 +216,7 @@ static void choose_beneath(struct part_build *x)
     extents_deinit(&times);
 }
 
-/* --- their rows --- */
+/* --- writing the rows --- */
 
 static void leave_table(struct part_build *x)
 {
@@ -243,8 +247,8 @@ static void enter_table(struct part_build *x, const struct table *t)
     rows_init(&x->rest, t, x->places, count);
 }
 
-/* Writes what is gathered, as far as it makes whole blocks: the place of a cut
- * depends on the rows alone, never on the batches in which they came. */
+/* Writes the buffered rows that fill complete blocks, and with 'done' also the rest. Block
+ * boundaries depend only on the rows, never on the batches in which they arrived. */
 static enum err_code write_blocks(struct part_build *x, uint64_t series_id, bool done,
                                   struct err *e)
 {
@@ -261,7 +265,8 @@ static enum err_code write_blocks(struct part_build *x, uint64_t series_id, bool
     while (from < x->rows.count) {
         size_t to = rows_fit(&x->rows, from, heap_max);
         to = to - from < max ? to : from + max;
-        bool alone = rows_string_size(&x->rows, from) > heap_max; /* no other fits beside it */
+        /* This row alone exceeds a block's string limit. */
+        bool alone = rows_string_size(&x->rows, from) > heap_max;
         if (to == x->rows.count && to - from < max && !alone && !done) {
             break; /* more rows may join this block */
         }
@@ -288,7 +293,8 @@ static void begin_series(struct part_build *x, const struct item *item)
     row_merge_hide(x->merge, c->tombstones, item->id);
     if (item->memory != NULL) {
         struct series_span span = times_of(x, item);
-        row_merge_set_times(x->merge, span.first, span.last); /* few parts have some of these */
+        /* This time range excludes most older parts. */
+        row_merge_set_times(x->merge, span.first, span.last);
         row_merge_add_memory(x->merge, item->memory, c->index);
         size_t count = needs_older_rows(item) ? x->beneath_count : 0;
         for (size_t i = 0; i < count; i++) {
@@ -304,13 +310,14 @@ static void begin_series(struct part_build *x, const struct item *item)
     x->has_blocks = false;
 }
 
-/* Whether the table still has all columns of the block, with the same types: else coding
- * its rows anew would make another block of them. */
+/* Returns whether the table still has all columns of the block, with the same types. Otherwise
+ * re-encoding the rows would give a different block. */
 static bool has_columns_of(const struct table *t, const struct block_header *h,
                            const struct block_column *columns)
 {
     size_t at = 1;
-    for (size_t i = 1; i < h->column_count; i++) { /* both by rising id; first the timestamp */
+    /* Both lists are sorted by id; entry 0 is the timestamp. */
+    for (size_t i = 1; i < h->column_count; i++) {
         while (at < t->column_count && t->columns[at].id < columns[i].id) {
             at++;
         }
@@ -322,8 +329,8 @@ static bool has_columns_of(const struct table *t, const struct block_header *h,
     return true;
 }
 
-/* A full block whose rows all stay as they are is taken over as it is: the same bytes as if
- * it were coded anew, for a fraction of the time. */
+/* Copies a full block verbatim if none of its rows change. This gives the same bytes as
+ * re-encoding, but is much faster. */
 static enum err_code copy_block(struct part_build *x, bool *copied, struct err *e)
 {
     *copied = false;
@@ -348,7 +355,7 @@ static enum err_code copy_block(struct part_build *x, bool *copied, struct err *
 }
 
 /* Reads a short series of a narrow table from memory if there is nothing to merge or to leave out.
- * Setting up a merge would take longer than its rows. */
+ * Setting up a merge would take longer than copying the rows. */
 static bool take_unmerged(struct part_build *x, const struct item *item)
 {
     const struct part_content *c = &x->content;
@@ -370,7 +377,7 @@ static bool take_unmerged(struct part_build *x, const struct item *item)
     return true;
 }
 
-/* The next batch of rows of the series that is written. */
+/* Writes the next batch of rows of the current series. */
 static enum err_code write_batch(struct part_build *x, struct err *e)
 {
     const struct item *item = &x->items[x->at];
@@ -399,7 +406,7 @@ static enum err_code write_batch(struct part_build *x, struct err *e)
     return code;
 }
 
-/* --- life --- */
+/* --- public interface --- */
 
 enum err_code part_build_open(struct io *io, const char *dir, const struct part_info *info,
                               const struct part_content *content, struct part_build **out,

@@ -13,35 +13,38 @@
 #include "tsdb/store/part.h"
 #include "tsdb/store/tombstones.h"
 
-/* What the part is made of: the state after one index, and which rows of it. All borrowed,
- * until the build is closed. */
+/* The input of a part build: the state after one log index, and the source of the rows. Everything
+ * is borrowed until the build is closed. */
 struct part_content {
     uint64_t index;
     const struct catalog *catalog;
     const struct tombstones *tombstones;
-    const struct memtable *memory; /* its rows; NULL: those of 'parts' */
-    struct part *const *parts;     /* newest first; with 'memory' those beneath it, which the
-                                    * rule of duplicates may need to look at */
+    const struct memtable *memory; /* source of the rows; NULL: merge the rows of 'parts' */
+    /* Newest first. With 'memory', these are the older parts, which deduplication may need to
+     * read. */
+    struct part *const *parts;
     size_t part_count;
-    bool spared; /* damaged parts beneath it are not looked at */
+    bool spared; /* skip corrupt older parts during deduplication */
 };
 
 struct part_build;
 
-/* 'info': which VGroup, and which entries' rows. */
+/* Starts a build. 'info' gives the VGroup and the log index range of the new part. */
 MUST_CHECK enum err_code part_build_open(struct io *io, const char *dir,
                                          const struct part_info *info,
                                          const struct part_content *content,
                                          struct part_build **out, struct err *e);
-/* Writes about *budget bytes more, synced, and takes them off it. *whole: no rows are left. After
- * an error it can only be closed; part_build_unreadable() says whether a part was the reason. */
+/* Writes and syncs about *budget more bytes, and subtracts them from *budget. Sets *whole when all
+ * rows are written. After an error the build can only be closed, and part_build_unreadable() tells
+ * whether an input part caused it. */
 MUST_CHECK enum err_code part_build_step(struct part_build *b, uint64_t *budget, bool *whole,
                                          struct err *e);
 bool part_build_unreadable(const struct part_build *b);
-/* Parts beneath the rows in memory that may have some of the same times. */
+/* Returns the number of older parts whose times may overlap the rows in memory. */
 size_t part_build_beneath(const struct part_build *b);
 uint64_t part_build_rows(const struct part_build *b); /* written so far */
-/* WHOLE. The part, open; the directory is not yet synced. NULL: it has no rows, and no file. */
+/* Finishes a fully written build and opens the part. The directory is not yet synced. *out is NULL,
+ * and no file remains, if the part has no rows. */
 MUST_CHECK enum err_code part_build_finish(struct part_build *b, struct part **out, struct err *e);
 void part_build_close(struct part_build *b); /* NULL is fine */
 

@@ -32,9 +32,9 @@ static void note_reason(struct rescue *r, const struct err *why)
     (void)snprintf(r->out->reason, sizeof r->out->reason, "%s", why->text);
 }
 
-/* --- the newest manifest that checks --- */
+/* --- finding the newest intact manifest --- */
 
-/* The index in the name of a manifest; false: it is none. */
+/* Parses the index from a manifest's file name. Returns false for any other name. */
 static bool index_of(const char *name, uint64_t *index)
 {
     char again[TSDB_NAME_SIZE];
@@ -47,7 +47,8 @@ static bool index_of(const char *name, uint64_t *index)
     return strcmp(again, name) == 0;
 }
 
-/* Names are sorted, so the last one is of the highest index. False: none. */
+/* Loads the newest intact manifest up to 'index_max', or returns false. The names are sorted, so
+ * the search runs from the end. */
 static bool find_manifest(struct rescue *r, const struct io_name *names, size_t count,
                           uint64_t index_max)
 {
@@ -86,7 +87,8 @@ uint64_t tsdb_rescue_oldest(struct io *io, const char *dir)
 
 /* --- parts --- */
 
-/* Bytes of 'from' that are unreadable or wrong are an error of 'why', of 'to' one of 'e'. */
+/* Copies a part and verifies its hash. An unreadable or corrupt source clears *read and is reported
+ * in 'why'. A write error is returned in 'e'. */
 static enum err_code copy_bytes(struct file *from, struct file *to, const struct part_info *info,
                                 bool *read, struct err *why, struct err *e)
 {
@@ -140,8 +142,8 @@ static enum err_code copy_part(struct rescue *r, const struct part_info *info, c
     return code;
 }
 
-/* Whether the copy is the part that the manifest means. A restore trusts the hash that the copying
- * has checked. A salvage doubts its disks, and reads the copy again. */
+/* Returns whether the copied part matches the manifest. A restore relies on the hash that was
+ * verified while copying. A salvage does not trust the disks, and reads the copy back. */
 static bool is_good(struct rescue *r, const struct part_info *info)
 {
     struct part *part = NULL;
@@ -253,7 +255,7 @@ static enum err_code rescue_parts(struct rescue *r, struct err *e)
     return ERR_OK;
 }
 
-/* --- the manifest of what is left --- */
+/* --- writing the manifest of the rescued parts --- */
 
 static enum err_code write_manifest(struct rescue *r, struct err *e)
 {
@@ -266,7 +268,8 @@ static enum err_code write_manifest(struct rescue *r, struct err *e)
         manifest_put_part(&b, &m->parts[i], &m->extents[i]);
     }
     tombstones_encode(m->tombstones, &b);
-    /* Its parts may not all be there. A restore has them, and the log after it refers to the task. */
+    /* A salvage drops the pending merge, because some inputs may be missing. A restore has all
+     * inputs and keeps the merge, because later log entries refer to it. */
     compaction_task_encode(r->options->strict ? &m->merge : &(struct compaction_task){0}, &b);
     manifest_put_catalog(&b, m->catalog, m->settings);
     manifest_put_members(&b, &nobody, (struct bytes){0}, 0);
@@ -274,7 +277,8 @@ static enum err_code write_manifest(struct rescue *r, struct err *e)
     buf_put_bytes(&b, buf_bytes(&m->series));
     manifest_end(&b, m->catalog, buf_bytes(&m->sections));
     tsdb_manifest_name(m->index, name);
-    enum err_code code = io_sync_dir(r->io, r->to, e); /* the parts' names, before it */
+    /* The part names must be durable before the manifest. */
+    enum err_code code = io_sync_dir(r->io, r->to, e);
     if (code == ERR_OK) {
         code = io_replace_file(r->io, r->to, name, buf_bytes(&b), e);
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Fields of any number of bits, lowest bit first.
+/* Reads and writes fields of any number of bits, lowest bit first.
  *
  *   number:  0 for zero, or 1 | width - 1: 6 bits | the bits below the highest one
  *
@@ -13,7 +13,7 @@ enum { BITS_PEEKED = 57, BITS_OF_WIDTH = 6 };
 
 static inline unsigned bits_width(uint64_t v)
 {
-    /* Without a branch, which zeros among small differences would mispredict. */
+    /* Branch-free, because zeros mixed with small differences would cause mispredictions. */
     return 63 - (unsigned)__builtin_clzll(v | 1) + (v != 0 ? 1U : 0U);
 }
 
@@ -25,10 +25,10 @@ static inline uint64_t bits_mask(unsigned width)
 struct bit_writer {
     struct buf *out;
     uint64_t waiting;
-    unsigned count; /* of the waiting bits, below 64 */
+    unsigned count; /* number of bits buffered in 'waiting'; below 64 */
 };
 
-/* The lowest 0 to 64 bits of v. */
+/* Appends the low 'width' bits of v. 'width' is 0 to 64. */
 static inline void bits_put(struct bit_writer *w, uint64_t v, unsigned width)
 {
     unsigned room = 64 - w->count;
@@ -50,7 +50,7 @@ static inline void bits_put_number(struct bit_writer *w, uint64_t v)
     }
 }
 
-/* Pads the last byte with zeros, and appends all that waits. */
+/* Appends the buffered bits, and pads the last byte with zeros. */
 static inline void bits_flush(struct bit_writer *w)
 {
     uint8_t bytes[sizeof w->waiting];
@@ -61,10 +61,10 @@ static inline void bits_flush(struct bit_writer *w)
 
 struct bit_reader {
     struct bytes in;
-    size_t at; /* in bits */
+    size_t at; /* read position in bits */
 };
 
-/* At least the next BITS_PEEKED bits. */
+/* Returns at least the next BITS_PEEKED bits without consuming them. */
 static inline uint64_t bits_peek(const struct bit_reader *r)
 {
     size_t first = r->at / 8;
@@ -104,7 +104,8 @@ static inline uint64_t bits_get_number(struct bit_reader *r)
     return UINT64_C(1) << below | bits_get(r, below);
 }
 
-/* Whether the fields have ended in the last byte. */
+/* Returns whether the reader has consumed exactly the input, apart from padding in the last
+ * byte. */
 static inline bool bits_done(const struct bit_reader *r)
 {
     return (r->at + 7) / 8 == r->in.size;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes, verifies and decodes columnar blocks. block.h describes the format. */
 #include "tsdb/codec/block.h"
 
 #include "base/check.h"
@@ -8,7 +9,8 @@
 #include "tsdb/codec/column_loops.h"
 #include "tsdb/codec/encoding.h"
 
-enum { CRC_AT = 8, COVERED_AT = 12 }; /* in the head */
+/* Offsets in the head of the checksum and of the bytes that it covers. */
+enum { CRC_AT = 8, COVERED_AT = 12 };
 
 /* --- encoding --- */
 
@@ -19,7 +21,7 @@ struct encoder {
     struct buf *entries;
     struct buf *data;
     uint64_t *words;       /* values that are not null */
-    struct bytes *strings; /* the same, of a string column */
+    struct bytes *strings; /* non-null values of a string column */
 };
 
 static enum encoding put_values(struct encoder *x, enum value_type type, size_t count)
@@ -51,7 +53,8 @@ static void put_entry(struct encoder *x, uint32_t id, enum value_type type, size
     }
 }
 
-/* The values of a column that are not null, into the encoder; null bits into 'nulls'. */
+/* Copies a column's non-null values into the encoder, and its null bitmap into 'nulls'. Returns the
+ * number of values. */
 static size_t collect(struct encoder *x, const struct rows *rows, const struct rows_column *c,
                       size_t from, size_t to, uint8_t *nulls)
 {
@@ -105,7 +108,7 @@ static uint8_t version_for(const struct rows *rows, size_t from, size_t to)
                : BLOCK_VERSION;
 }
 
-/* 'x' has only the choice of encodings. */
+/* Encodes one block. The caller sets only the encoding options in 'x'. */
 static void encode(struct encoder x, uint64_t series_id, const struct rows *rows, size_t from,
                    size_t to, struct buf *out)
 {
@@ -126,7 +129,7 @@ static void encode(struct encoder x, uint64_t series_id, const struct rows *rows
     CHECK(head_size + data.size <= UINT32_MAX);
     buf_put_u32(out, (uint32_t)(head_size + data.size));
     buf_put_u32(out, (uint32_t)head_size);
-    buf_put_u32(out, 0); /* crc, below */
+    buf_put_u32(out, 0); /* placeholder for the checksum */
     buf_put_u8(out, version_for(rows, from, to));
     buf_put_u8(out, 0);
     buf_put_u16(out, (uint16_t)columns);
@@ -216,7 +219,7 @@ static enum err_code check_head(struct bytes head, struct block_header *h, struc
     return ERR_OK;
 }
 
-/* One entry, but for the place of its data. */
+/* Decodes one column entry of the head. find_data() then locates the column's data. */
 static void get_entry(struct cursor *c, const struct block_header *h, struct block_column *out,
                       uint64_t *data_size)
 {
@@ -242,7 +245,7 @@ static void get_entry(struct cursor *c, const struct block_header *h, struct blo
     }
 }
 
-/* Where null bits and values are. */
+/* Locates the null bitmap and the values of a column in the block's data area. */
 static void find_data(struct cursor *data, const struct block_header *h, struct block_column *out,
                       uint64_t size)
 {
@@ -367,7 +370,8 @@ enum err_code block_decode(const struct block_input *in, struct block_header *h,
     return code;
 }
 
-/* The last value that is not null is in the statistics; the last row has it, or null. */
+/* Gets a column's value in the last row without decoding. It is either null or the last non-null
+ * value, which the statistics store. */
 static bool take_last(const struct block_header *h, const struct block_column *c,
                       struct rows_column *to)
 {

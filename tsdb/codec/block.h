@@ -5,13 +5,13 @@
  *   head:     size u32 | head size u32 | crc32c u32 | version u8 | zero u8 | columns u16
  *             | rows u32 | series id u64 | first time i64 | last time i64 | entry ...
  *   entry:    column id varint | type u8 | encoding u8 | nulls varint | data size varint
- *             | data crc32c u32 | statistics, but of the timestamp (block_statistics.h)
+ *             | data crc32c u32 | statistics, except for the time (block_statistics.h)
  *   data:     null bits (a bit a row, 1 = null; only where there are nulls) | encoded values
  *
- * The head's checksum covers the rest of the head. Each column's data has its own checksum, so
- * a reader of the statistics or of a few columns reads and verifies nothing else. The first
- * entry is the timestamp (id 0), and the others follow by ascending id. A column that is null
- * in all rows has no entry.
+ * The head's checksum covers the rest of the head. Each column's data has its own checksum, so a
+ * reader of the statistics or of a few columns reads and verifies nothing else. The first entry is
+ * the timestamp (id 0), and the others follow by ascending id. A column that is null in all rows
+ * has no entry.
  *
  * Times rise in version 3. Version 4 differs only in that some rows have the time of the row before
  * them, which needs a hypertable. Versions 1 and 2 were never released and cannot be read. */
@@ -29,7 +29,7 @@
 enum {
     BLOCK_VERSION = 3,
     BLOCK_VERSION_EQUAL_TIMES = 4,
-    BLOCK_HEADER_SIZE = 44 /* the head without entries */
+    BLOCK_HEADER_SIZE = 44 /* bytes of the head before the column entries */
 };
 
 struct block_header {
@@ -48,51 +48,54 @@ struct block_column {
     enum value_type type;
     uint8_t encoding;
     uint32_t value_count;
-    uint32_t crc;       /* of the two that follow */
-    struct bytes nulls; /* empty: none is null */
+    uint32_t crc;       /* checksum of 'nulls' and 'data' */
+    struct bytes nulls; /* null bitmap; empty if the column has no nulls */
     struct bytes data;
-    struct block_statistics statistics; /* of the timestamp: without a sum */
+    struct block_statistics statistics; /* the timestamp column has no sum */
 };
 
 /* Appends rows [from, to) of 'rows', which hold all columns of their table. 'small_steps' is as in
  * encoding.h. */
 void block_encode(uint64_t series_id, const struct rows *rows, size_t from, size_t to,
                   bool small_steps, struct buf *out);
-/* The same with encoding_put_strand() for all numbers. */
+/* Like block_encode(), but encodes all numeric columns with encoding_put_strand(). */
 void block_encode_strands(uint64_t series_id, const struct rows *rows, size_t from, size_t to,
                           struct buf *out);
 
-/* A block whose bytes come as they are needed. */
+/* A block whose bytes are loaded on demand. */
 struct block_input {
-    struct bytes block; /* what load() did not provide may hold anything */
-    /* Provides bytes [from, to); each call may repeat what is there. NULL: all are. */
+    struct bytes block; /* bytes that load() has not filled are undefined */
+    /* Fills bytes [from, to) of 'block'. Calls may overlap. NULL if the whole block is already
+     * loaded. */
     enum err_code (*load)(void *context, size_t from, size_t to, struct err *e);
     void *context;
 };
 
-/* Reads and checks the head. *columns is the caller's, to be given to mem_free();
- * their data are views of the block, neither loaded nor checked. ERR_CORRUPT;
- * ERR_UNSUPPORTED: another version; or what load() gives. */
+/* Reads and verifies the head of a block. The caller frees *columns with mem_free(). Their data
+ * points into the block and is not yet loaded or verified. Fails with ERR_CORRUPT, ERR_UNSUPPORTED
+ * (unknown version), or an error of load(). */
 MUST_CHECK enum err_code block_open(const struct block_input *in, struct block_header *h,
                                     struct block_column **columns, struct err *e);
 /* Loads all columns of an open block and compares their checksums. */
 MUST_CHECK enum err_code block_verify(const struct block_input *in, const struct block_header *h,
                                       const struct block_column *columns, struct err *e);
-/* The column of that id among them; NULL: the block has no value of it. */
+/* Returns the column with that id, or NULL if the block has no value in that column. */
 const struct block_column *block_find_column(const struct block_header *h,
                                              const struct block_column *columns, uint32_t id);
-/* All rows of a block, the columns that 'rows' wants, in place of what it holds.
- * ERR_CORRUPT: also when the checksums hold but the content is no block. */
+/* Replaces the contents of 'rows' with all rows of the block, decoding only the columns of 'rows'.
+ * ERR_CORRUPT: a checksum fails, or the content is malformed. */
 MUST_CHECK enum err_code block_decode(const struct block_input *in, struct block_header *h,
                                       struct rows *rows, struct err *e);
-/* The same for an open block, but the times are not read: rows->times keeps its content. */
+/* Like block_decode(), for an open block, but does not decode the times. rows->times is
+ * unchanged. */
 MUST_CHECK enum err_code block_decode_values(const struct block_input *in,
                                              const struct block_header *h,
                                              const struct block_column *columns, struct rows *rows,
                                              struct err *e);
 
-/* The rows of the last time, in place of what 'rows' holds: from the statistics, unless a string
- * is wanted or the block has equal times. ERR_CORRUPT as above. */
+/* Replaces the contents of 'rows' with the rows at the block's last time. Takes the values from the
+ * statistics, unless a string column is needed or the block has equal times. Fails like
+ * block_decode(). */
 MUST_CHECK enum err_code block_decode_last(const struct block_input *in, struct block_header *h,
                                            struct rows *rows, struct err *e);
 

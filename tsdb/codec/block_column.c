@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes the times or one value column of a block, for all rows or for selected rows. */
 #include "tsdb/codec/block_column.h"
 
 #include "base/check.h"
@@ -7,7 +8,8 @@
 #include "tsdb/codec/encoding.h"
 #include "tsdb/codec/string_handle.h"
 
-/* Rows multiply a shared string without growing the heap, so a long one is copied for each. */
+/* Longer strings are copied for each row. Sharing them would hide their total size, because a
+ * shared string counts only once in the heap. */
 enum { SHARED_STRING_SIZE_MAX = 64 };
 
 static enum err_code malformed(struct err *e)
@@ -27,7 +29,7 @@ static size_t count_set_bits(struct bytes bits)
 enum err_code block_column_load(const struct block_input *in, const struct block_header *h,
                                 const struct block_column *c, struct err *e)
 {
-    /* Null bits and values lie side by side. */
+    /* The values directly follow the null bitmap. */
     struct bytes all = bytes_of(c->nulls.data, c->nulls.size + c->data.size);
     size_t from = (size_t)(all.data - in->block.data);
     CHECK(from + all.size <= in->block.size);
@@ -70,7 +72,8 @@ void block_column_narrow(const struct block_choice *choice, const struct rows *r
 
 /* --- times --- */
 
-/* Row ids mostly have no gaps. */
+/* Computes the chosen times without decoding if the block's times are consecutive, as row ids
+ * usually are. Returns false otherwise. */
 static bool list_times(const struct block_header *h, const struct block_choice *choice,
                        uint64_t *words)
 {
@@ -91,7 +94,7 @@ enum err_code block_column_times(const struct block_header *h, const struct bloc
 {
     CHECK(rows->count + h->row_count <= rows->capacity);
     int64_t *times = rows->times + rows->count;
-    uint64_t *words = (uint64_t *)times; /* the same bits */
+    uint64_t *words = (uint64_t *)times; /* decode directly into the signed time array */
     if (list_times(h, choice, words)) {
         return ERR_OK;
     }
@@ -110,7 +113,8 @@ enum err_code block_column_times(const struct block_header *h, const struct bloc
 
 /* --- values --- */
 
-/* The values are at the front; each goes to its row, from the last on. */
+/* Moves the non-null values from the front of 'words' to their rows. Works backward, so that it can
+ * run in place. */
 static void spread(const struct block_column *c, size_t row_count, uint64_t *words, uint8_t *nulls)
 {
     size_t value = c->value_count;

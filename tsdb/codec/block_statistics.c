@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Computes, encodes and decodes the minimum, maximum, first, last and sum of a column in a
+ * block. */
 #include "tsdb/codec/block_statistics.h"
 
 #include "base/check.h"
@@ -20,7 +22,7 @@ static uint64_t word_of(double v)
     return word;
 }
 
-/* --- making --- */
+/* --- computing --- */
 
 static void sum_up_reals(enum decimal_kind kind, const uint64_t *words, size_t n,
                          struct block_statistics *s)
@@ -41,7 +43,7 @@ static void sum_up_reals(enum decimal_kind kind, const uint64_t *words, size_t n
     s->sum_low = word_of(sum);
 }
 
-/* The 128 bits high:low and one more number of 64 bits without a sign. */
+/* Adds the unsigned value 'v' to the 128-bit number high:low. */
 static void add_wide(uint64_t *low, uint64_t *high, uint64_t v)
 {
     *low += v;
@@ -84,9 +86,9 @@ void block_statistics_of(enum value_type type, const uint64_t *words, size_t n,
     }
 }
 
-/* --- whole numbers --- */
+/* --- integers --- */
 
-/* n times a word, as 128 bits with sign. */
+/* Computes n times the signed 'word' as the signed 128-bit number high:low. */
 static void multiply(uint64_t word, uint64_t n, uint64_t *low, uint64_t *high)
 {
     uint64_t lower = (word & UINT32_MAX) * n;
@@ -133,7 +135,8 @@ static void get_whole(struct cursor *c, size_t n, struct block_statistics *s)
 
 /* --- floating-point numbers --- */
 
-/* As whole numbers of one exponent. False: they are no such decimals. */
+/* Converts the statistics to integers scaled by one power of ten. Returns false if they have no
+ * such form. */
 static bool scale(enum decimal_kind kind, const struct block_statistics *s, unsigned *exponent,
                   struct block_statistics *out)
 {

@@ -25,17 +25,18 @@
 #include "tsdb/core/value.h"
 
 struct block_statistics {
-    uint64_t least, greatest, first, last; /* words */
-    uint64_t sum_low;                      /* DOUBLE, FLOAT: the word of the sum, a double */
-    uint64_t sum_high;                     /* else: upper half of the i128 */
+    uint64_t least, greatest, first, last; /* values as 64-bit words (rows.h) */
+    /* DOUBLE, FLOAT: the bits of the sum as a double. Integers: its low 64 bits. */
+    uint64_t sum_low;
+    uint64_t sum_high; /* integers: the high 64 bits of the 128-bit sum */
 };
 
-/* Of n > 0 words; of strings all is 0. */
+/* Computes the statistics of n > 0 values. They are all zero for strings. */
 void block_statistics_of(enum value_type type, const uint64_t *words, size_t n,
                          struct block_statistics *out);
 void block_statistics_put(struct buf *out, enum value_type type, const struct block_statistics *s,
                           size_t n);
-/* Takes any bytes. */
+/* Decodes the statistics of n values. Safe on untrusted input. */
 void block_statistics_get(struct cursor *c, enum value_type type, size_t n,
                           struct block_statistics *out);
 

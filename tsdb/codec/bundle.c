@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and reads bundles: blocks that hold many series of a narrow table, each separately
+ * decodable. bundle.h describes the format. */
 #include "tsdb/codec/bundle.h"
 
 #include "base/check.h"
@@ -10,23 +12,25 @@
 #include "tsdb/codec/packing.h"
 #include "tsdb/codec/strand.h"
 
-/* The columns behind those of the table. */
+/* The extra columns that follow the table's columns in a bundle. */
 enum { TIMES, TYPES, ROW_COUNT, TIME_FIRST, TIME_LAST, EXTRA_COLUMNS };
 
 #define EXTRA_ID_FIRST (SHARED_TIME_ID - EXTRA_COLUMNS)
 
 enum {
-    COLUMNS_MAX = 2, /* of a narrow table, without its time */
+    COLUMNS_MAX = 2, /* most columns that a bundled table may have, excluding the time */
     SERIES_FULL = 256,
     CHANGES_FULL = 8192,
-    /* Uneven times count less than values, because another series may have them too. */
+    /* In the size estimate, an uneven time step weighs less than a changed value, because several
+     * series may share their times. */
     TIMES_PER_CHANGE = 4,
 };
 
-/* At worst, a row has slots of 1 bit for its null, 53 for its decimal and 64 for its correction. */
+/* A row takes at most 15 bytes: 1 bit for the null flag, 53 for the decimal and 64 for the
+ * correction. */
 _Static_assert(LIMIT_BLOCK_ROWS_MAX * 15 <= LIMIT_STRING_SIZE_MAX, "a strand fits in a string");
 
-/* --- choosing --- */
+/* --- deciding what goes into a bundle --- */
 
 bool bundle_suits(const struct rows *rows)
 {
@@ -34,7 +38,7 @@ bool bundle_suits(const struct rows *rows)
            !table_has_row_ids(rows->table);
 }
 
-/* Whether the series that begins at 'times' has those of the series before it. */
+/* Returns whether the series that begins at 'times' has the same times as the series before it. */
 static bool repeats_times(const int64_t *times, size_t count, size_t count_before)
 {
     return count == count_before && memcmp(times - count, times, count * sizeof *times) == 0;
@@ -83,12 +87,12 @@ bool bundle_is_full(const struct bundle_tally *t)
 
 /* --- encoding --- */
 
-/* The rows of the block, and the table that they pretend to belong to. */
+/* Builds a bundle's block, with one row for each series, under a synthetic table definition. */
 struct encoder {
     struct table table;
     struct rows rows;
-    uint64_t extras[EXTRA_COLUMNS]; /* the words of the last row */
-    size_t last_count;              /* rows of its series */
+    uint64_t extras[EXTRA_COLUMNS]; /* values of the extra columns in the last row added */
+    size_t last_count;              /* row count of the last series added */
     struct buf strand;
 };
 
@@ -169,19 +173,19 @@ void bundle_encode(const struct shared_rows *s, struct buf *out)
 
 /* --- opening --- */
 
-/* Numbers in the data of an open bundle. They are packed, because a query for one metric opens a
- * bundle for each of its series. */
+/* A bit-packed array in the data of an open bundle. Packing saves memory, because a query for one
+ * metric opens a bundle for each of its series. */
 struct slots {
-    uint32_t at; /* in bytes */
+    uint32_t at; /* byte offset in the bundle's data */
     uint32_t width;
 };
 
-/* The distinct strands of one column. */
+/* The distinct strands (encoded values of one series) of one column. */
 struct strands {
     uint32_t id;
     enum value_type type;
-    struct slots places; /* of each series' strand */
-    struct slots ends;   /* of each strand, counted from: */
+    struct slots places; /* for each series, the number of its strand */
+    struct slots ends;   /* end offset of each strand, relative to 'at' */
     size_t at;
 };
 
@@ -189,7 +193,7 @@ struct bundle {
     struct bundle_totals totals;
     uint64_t series_first;
     size_t series_count;
-    struct slots series; /* their distances from the first */
+    struct slots series; /* series ids, as offsets from 'series_first' */
     struct strands times;
     struct strands columns[COLUMNS_MAX];
     size_t column_count;
@@ -364,7 +368,8 @@ static struct bytes strand_at(const struct bundle *b, const struct strands *s, s
     return bytes_of(b->data + s->at + start, slot_at(b, s->ends, place) - start);
 }
 
-/* Sets c->position. A scan mostly wants the series behind the last one. */
+/* Finds a series and sets c->position. Tries the next position first, because scans usually read
+ * series in order. */
 static bool find_series(const struct bundle *b, struct bundle_cursor *c, uint64_t id)
 {
     c->position++;

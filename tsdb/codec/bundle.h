@@ -24,18 +24,21 @@ enum { BUNDLE_ROWS_MAX = 128 * 1024 };
 
 /* --- writing; each of these choices is part of the format --- */
 
-/* Whether the table of these rows, which have all its columns, is narrow. */
+/* Returns whether the table is narrow enough to be stored in bundles. 'rows' must have all its
+ * columns. */
 bool bundle_suits(const struct rows *rows);
 
-/* Describes the rows that wait for their block. One of zeros describes none. */
+/* Counts the rows buffered for the next bundle. A zeroed struct is empty. */
 struct bundle_tally {
     size_t series_count;
     size_t row_count;
-    size_t last_count;   /* rows of the last series */
-    size_t change_count; /* a measure of the encoded size */
+    size_t last_count; /* rows of the last series */
+    /* Counts changing values and uneven time steps, to estimate the encoded size. */
+    size_t change_count;
 };
 
-/* Call it after each shared_rows_append(), of at most LIMIT_BLOCK_ROWS_MAX rows. */
+/* Updates the tally. Call it after each shared_rows_append(), which may add at most
+ * LIMIT_BLOCK_ROWS_MAX rows. */
 void bundle_tally_add(struct bundle_tally *t, const struct shared_rows *s);
 bool bundle_is_full(const struct bundle_tally *t);
 void bundle_encode(const struct shared_rows *s, struct buf *out);
@@ -48,7 +51,7 @@ struct bundle_totals {
     int64_t time_last;
 };
 
-/* Of an open block. */
+/* Returns whether an open block is a bundle. */
 bool bundle_is_one(const struct block_header *h, const struct block_column *columns);
 struct bundle_totals bundle_totals_of(const struct block_header *h,
                                       const struct block_column *columns);
@@ -62,14 +65,15 @@ MUST_CHECK enum err_code bundle_open(const struct block_input *in, const struct 
                                      struct err *e);
 void bundle_close(struct bundle *b);        /* NULL is fine */
 size_t bundle_size(const struct bundle *b); /* bytes of memory */
-/* The series of a row of its block. */
+/* Returns the id of the bundle's series at position 'row'. */
 uint64_t bundle_series_at(const struct bundle *b, size_t row);
-/* The type that a column of the table had. False: the bundle lacks that column. */
+/* Gets the type with which a column was stored. Returns false if the bundle lacks the column. */
 bool bundle_find_type(const struct bundle *b, uint32_t column_id, enum value_type *out);
 
-/* Keeps the times that were decoded last, for the next series. One of zeros is ready. */
+/* Caches the last decoded times, which the next series often shares. A zeroed struct is ready for
+ * use. */
 struct bundle_cursor {
-    size_t position; /* of the last series */
+    size_t position; /* position of the last series read */
     struct buf strand;
     int64_t *times;
     size_t count;
@@ -81,11 +85,12 @@ void bundle_cursor_deinit(struct bundle_cursor *c);
 
 struct bundle_range {
     uint64_t series_id;
-    int64_t from; /* both included */
+    int64_t from; /* 'from' and 'until' are inclusive */
     int64_t until;
 };
 
-/* The rows of that range, if there are any, in place of what 'rows' holds. ERR_CORRUPT. */
+/* Replaces the contents of 'rows' with the rows in 'range', if any. ERR_CORRUPT: the bundle is
+ * malformed. */
 MUST_CHECK enum err_code bundle_read(const struct bundle *b, struct bundle_cursor *c,
                                      const struct bundle_range *range, struct rows *rows,
                                      struct err *e);

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Huffman-codes integers by their distance from a centre value. Runs of the centre and frequent
+ * distances get their own symbols, and other distances are coded by magnitude. coded_numbers.h
+ * describes the format. */
 #include "tsdb/codec/coded_numbers.h"
 
 #include "base/check.h"
@@ -13,8 +16,9 @@ enum {
     SYMBOL_BITS = 8,
     LENGTH_BITS = 4,
     SLOT_BITS = 8,
-    LITERAL_ENTRY_BITS = 16, /* about, without its distance */
-    LITERAL_CODE_BITS = 2,   /* about so much longer is its code than that of its whole range */
+    LITERAL_ENTRY_BITS = 16, /* estimated size of a literal's table entry, excluding its distance */
+    /* Estimated extra length of a literal's code over the code of its range. */
+    LITERAL_CODE_BITS = 2,
     LONG_REPEAT = 16,
 };
 
@@ -30,18 +34,18 @@ static unsigned extra_bits_of(unsigned symbol)
 
 /* --- encoding --- */
 
-/* A distance that may be frequent. */
+/* Counts one distance, as a candidate for a literal symbol of its own. */
 struct slot {
     uint64_t distance;
     uint16_t count;
-    uint8_t symbol; /* 0: it is no literal */
+    uint8_t symbol; /* 0: the distance has no literal symbol */
 };
 
 struct alphabet {
     struct slot slots[1 << SLOT_BITS];
     uint64_t literals[PREFIX_SYMBOLS_MAX - FIRST_LITERAL];
     unsigned literal_count;
-    size_t repeat_min; /* the centre is coded singly if it repeats less often */
+    size_t repeat_min; /* shorter runs of the centre value are coded one value at a time */
     uint16_t counts[PREFIX_SYMBOLS_MAX];
     uint16_t codes[PREFIX_SYMBOLS_MAX];
     uint8_t lengths[PREFIX_SYMBOLS_MAX];
@@ -50,7 +54,7 @@ struct alphabet {
 struct tokens {
     size_t count;
     uint8_t symbols[LIMIT_BLOCK_ROWS_MAX];
-    uint64_t extras[LIMIT_BLOCK_ROWS_MAX]; /* in their lowest bits */
+    uint64_t extras[LIMIT_BLOCK_ROWS_MAX]; /* each token's extra bits, in the low bits */
 };
 
 static struct slot *slot_of(struct alphabet *a, uint64_t distance)
@@ -131,7 +135,7 @@ static void list_tokens(struct tokens *t, struct alphabet *a, const uint64_t *wo
     add_repeat(t, a, repeat);
 }
 
-/* Also sets the codes and their lengths. */
+/* Assigns the Huffman codes and their lengths, and writes the code table. */
 static void put_entries(struct bit_writer *w, struct alphabet *a)
 {
     uint8_t symbols[PREFIX_SYMBOLS_MAX];
@@ -183,7 +187,7 @@ void coded_numbers_put(struct bit_writer *w, const uint64_t *words, size_t n, ui
 struct lookup {
     uint8_t entry;
     uint8_t length;
-    uint8_t size; /* in bits, with the extra ones */
+    uint8_t size; /* bits of the code plus its extra bits */
     bool repeats;
 };
 
@@ -191,9 +195,10 @@ struct decoder {
     uint64_t centre;
     unsigned length_max;
     unsigned size_max;
-    uint64_t bases[PREFIX_SYMBOLS_MAX]; /* the extra bits are added to it */
+    /* For each entry, the value to which the extra bits are added. */
+    uint64_t bases[PREFIX_SYMBOLS_MAX];
     uint64_t masks[PREFIX_SYMBOLS_MAX];
-    struct lookup table[1 << PREFIX_LENGTH_MAX]; /* by the next length_max bits */
+    struct lookup table[1 << PREFIX_LENGTH_MAX]; /* indexed by the next 'length_max' input bits */
 };
 
 static uint64_t get_base(struct bit_reader *r, unsigned symbol, uint64_t centre)
@@ -254,7 +259,8 @@ bool coded_numbers_get(struct bit_reader *r, uint64_t *words, size_t n)
     bool is_wide = d.size_max > BITS_PEEKED;
     unsigned per_load = is_wide ? 1 : BITS_PEEKED / d.size_max;
     uint64_t mask = bits_mask(d.length_max);
-    struct bit_reader in = *r; /* the compiler knows that no word overwrites the copy */
+    /* A local copy, so that the compiler knows that stores to 'words' cannot alias it. */
+    struct bit_reader in = *r;
     size_t at = 0;
     while (at < n) {
         uint64_t bits = bits_peek(&in);

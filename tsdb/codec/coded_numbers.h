@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whole numbers in a Huffman code (prefix_code.h) of their distances from a centre. Unlike bit
+/* Encodes integers with a Huffman code (prefix_code.h) of their distances from a centre. Unlike bit
  * packing, it suits numbers that come in bursts, have very different sizes, or take a few values.
  *
  *   coded:   centre: zigzag number | entries - 1: 8 bits | entry ... | (code | extra bits) ...
@@ -20,7 +20,7 @@
 
 /* Appends 1 to LIMIT_BLOCK_ROWS_MAX words. */
 void coded_numbers_put(struct bit_writer *w, const uint64_t *words, size_t n, uint64_t centre);
-/* Safe on untrusted input. False: the bits are not n such words. */
+/* Decodes n words. Returns false if the input is malformed. Safe on untrusted input. */
 bool coded_numbers_get(struct bit_reader *r, uint64_t *words, size_t n);
 
 #endif

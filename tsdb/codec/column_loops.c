@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The portable inner loops for decoding, filtering and aggregating columns, and the run-time choice
+ * between them and AVX2. */
 #include "tsdb/codec/column_loops.h"
 
 #include <math.h>
@@ -9,7 +11,8 @@
 
 /* --- decoding --- */
 
-/* One slot where eight bytes may not be read at once. Higher bits may follow it. */
+/* Reads one packed value byte by byte, where a single 8-byte load is not possible. The caller must
+ * mask off the bits above 'width'. */
 static uint64_t get_slowly(const uint8_t *data, size_t size, size_t bit, unsigned width)
 {
     uint64_t v = 0;
@@ -31,7 +34,8 @@ static void unpack(const uint8_t *data, uint64_t *words, size_t n, unsigned widt
         for (; i < n; i++) {
             words[i] = base;
         }
-    } else if (width <= 56 && size >= 8) { /* with up to 7 bits before it a slot is in 8 bytes */
+    } else if (width <= 56 && size >= 8) {
+        /* A value plus a bit offset of up to 7 fits in one 8-byte load. */
         size_t fast = ((size - 8) * 8 + 7) / width + 1;
         fast = fast < n ? fast : n;
         size_t bit = 0;
@@ -61,7 +65,8 @@ static void unzigzag(uint64_t *words, size_t n)
 
 static bool add_steps(const struct step_codes *s, uint64_t *words, size_t n)
 {
-    const struct step_codes steps = *s; /* a store to 'words' could change *s */
+    /* A local copy, because the compiler must assume that 'words' aliases *s. */
+    const struct step_codes steps = *s;
     const uint64_t by_code[] = {steps.usual - 1, steps.usual, steps.usual + 1, steps.usual};
     uint64_t sum = steps.first;
     size_t large = 0;
@@ -116,7 +121,8 @@ static bool falls(const int64_t *times, size_t n)
 
 static void keep_whole(const struct whole_range *r, const uint64_t *words, size_t n, uint8_t *keep)
 {
-    const struct whole_range range = *r; /* a store to 'keep' could change *r */
+    /* A local copy, because the compiler must assume that 'keep' aliases *r. */
+    const struct whole_range range = *r;
     uint8_t outside = range.outside ? 1 : 0;
     for (size_t i = 0; i < n; i++) {
         int64_t v = (int64_t)(words[i] ^ range.order);

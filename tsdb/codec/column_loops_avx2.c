@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* AVX2 versions of the inner loops for decoding, filtering and aggregating columns. Their results
+ * are bit-identical to those of the portable loops. */
 #include "tsdb/codec/column_loops_avx2.h"
 
 #include "tsdb/codec/column_loops.h"
@@ -13,10 +15,10 @@
 /* Each loop takes whole vectors, and leaves the rest to the portable loop. */
 enum {
     LANES = 4,  /* words in a vector */
-    BYTES = 32, /* in a vector */
-    GROUP = 8,  /* so many slots fill whole bytes at any width */
+    BYTES = 32, /* bytes in a vector */
+    GROUP = 8,  /* eight packed values end on a byte boundary at any width */
     UNPACK_WIDTH_MAX = 56,
-    UNPACK_COUNT_MIN = 32, /* fewer slots do not pay for the preparation */
+    UNPACK_COUNT_MIN = 32, /* with fewer values, the vector setup costs more than it saves */
 };
 
 AVX2 static inline __m256i load(const void *from)
@@ -59,11 +61,12 @@ AVX2 static inline uint64_t total_of(__m256i v)
 
 /* --- decoding --- */
 
-/* Where four slots of a group are. Each half of a vector loads 16 bytes with two slots. */
+/* Describes how to extract four bit-packed values (slots) from a group of eight. Each half of a
+ * vector loads 16 bytes that contain two values. */
 struct slot_places {
     size_t lower_at, upper_at; /* bytes from the start of the group */
     __m256i bytes;             /* moves the 8 bytes around each slot into its lane */
-    __m256i shifts;            /* bits before the slot in those */
+    __m256i shifts;            /* bit offset of each value within its 8 bytes */
 };
 
 AVX2 static inline void find_slots(struct slot_places *p, size_t first, size_t width)
@@ -82,7 +85,7 @@ AVX2 static inline void find_slots(struct slot_places *p, size_t first, size_t w
     p->shifts = load(shifts);
 }
 
-/* Higher bits follow each slot. */
+/* Loads four packed values, one in each lane. The caller must mask off the higher bits. */
 AVX2 static inline __m256i load_slots(const struct slot_places *p, const uint8_t *group)
 {
     const void *lower = group + p->lower_at;
@@ -100,8 +103,8 @@ AVX2 static inline void unpack_group(const struct slot_places places[2], const u
     store(words + LANES, _mm256_add_epi64(b, bases));
 }
 
-/* Takes the whole groups, and returns their slots. The loads of the last ones would reach beyond the
- * data, so they read a copy. */
+/* Unpacks all complete groups of eight values, and returns the number of values. The last groups
+ * are read from a padded copy, because their loads would pass the end of the data. */
 AVX2 static size_t unpack_groups(const uint8_t *data, uint64_t *words, size_t n, unsigned width,
                                  uint64_t base)
 {
@@ -166,11 +169,12 @@ AVX2 static void unzigzag(uint64_t *words, size_t n)
     column_loops_portable.unzigzag(words + i, n - i);
 }
 
-/* What the four steps of one byte of codes add. */
+/* The precomputed effect of one byte of four 2-bit step codes. */
 struct step_byte {
-    int8_t sums[LANES];        /* of the small steps up to each */
-    uint8_t halves[2 * LANES]; /* for each, where its sum of large steps is in a window of four */
-    uint8_t window_at;         /* 1 if the first step is large */
+    int8_t sums[LANES]; /* prefix sums of the small steps */
+    /* Permutation that picks each step's entry from a window of four large sums. */
+    uint8_t halves[2 * LANES];
+    uint8_t window_at; /* 1 if the first step is large */
     uint8_t large_count;
     uint16_t padding;
 };
@@ -194,9 +198,9 @@ struct step_byte {
 static const struct step_byte step_bytes[256] = {STEP_64(0), STEP_64(64), STEP_64(128),
                                                  STEP_64(192)};
 
-/* Where the loop over steps stands. */
+/* The running state of the loop that decodes steps. */
 struct step_place {
-    __m256i before; /* the sum of all earlier steps, without what large ones add */
+    __m256i before; /* sum of all earlier steps, with each large step counted as the usual step */
     const uint64_t *large_sums;
 };
 
@@ -233,7 +237,8 @@ AVX2 static bool add_steps(const struct step_codes *s, uint64_t *words, size_t n
     return column_loops_portable.add_steps(&tail, words, n);
 }
 
-/* The steps of decimal_word(). A product with the reciprocal would round differently. */
+/* The vector form of decimal_word(). It divides, because multiplying by the reciprocal would round
+ * differently. */
 AVX2 static void scale(enum decimal_kind kind, unsigned exponent, uint64_t *words, size_t n)
 {
     __m256i offset = repeat(DECIMAL_OFFSET_WORD);
@@ -271,7 +276,7 @@ AVX2 static bool falls(const int64_t *times, size_t n)
 
 /* --- filters --- */
 
-/* Clears each of 32 bytes whose bit is 0. */
+/* Clears keep[i] for each of the 32 bits i of 'bits' that is 0. */
 AVX2 static inline void keep_bits(uint8_t *keep, uint32_t bits)
 {
     __m256i sources =
@@ -321,7 +326,8 @@ AVX2 static inline uint32_t find_inside(const struct real_range *r, const uint64
 AVX2 static void keep_reals(const struct real_range *r, const uint64_t *words, size_t n,
                             uint8_t *keep)
 {
-    const struct real_range range = *r; /* a store to 'keep' could change *r */
+    /* A local copy, because the compiler must assume that 'keep' aliases *r. */
+    const struct real_range range = *r;
     size_t i = 0;
     for (; i + BYTES <= n; i += BYTES) {
         uint32_t inside = find_inside(&range, words + i);

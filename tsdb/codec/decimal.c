@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the power of ten that turns floating-point values into integers without loss, and converts
+ * them. */
 #include "tsdb/codec/decimal.h"
 
 #include "base/check.h"

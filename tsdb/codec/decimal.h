@@ -17,9 +17,9 @@
 
 enum { DECIMAL_EXPONENT_MAX = 18 };
 
-#define DECIMAL_OFFSET_WORD UINT64_C(0x4338000000000000) /* that of 1.5 * 2^52 */
+#define DECIMAL_OFFSET_WORD UINT64_C(0x4338000000000000) /* the bits of the double 1.5 * 2^52 */
 
-/* What the bits of a word mean. */
+/* The floating-point format of a 64-bit word. */
 enum decimal_kind {
     DECIMAL_DOUBLE,
     DECIMAL_FLOAT, /* in the low half; the upper half is 0 */
@@ -32,8 +32,8 @@ static inline enum decimal_kind decimal_kind_of(enum value_type type)
 
 extern const double decimal_powers[DECIMAL_EXPONENT_MAX + 1]; /* 10^e, exact */
 
-/* m as a double, |m| <= 2^51: several at once, which the processor's own conversion is not. Of
- * other m, which only bytes of a stranger hold, some double. */
+/* Converts m to a double, for |m| <= 2^51. Unlike the processor's conversion instruction, this
+ * method vectorizes. A larger m occurs only in malformed input, and gives an arbitrary value. */
 static inline double decimal_of(int64_t m)
 {
     uint64_t word = (uint64_t)m + DECIMAL_OFFSET_WORD;
@@ -71,10 +71,10 @@ static inline double decimal_value(enum decimal_kind kind, uint64_t word)
 
 /* The m nearest to v * 10^exponent. False: it is too large, or v is NaN. */
 bool decimal_nearest(double v, unsigned exponent, int64_t *m);
-/* False: the word is no decimal of that exponent. */
+/* Finds m such that 'word' is exactly m / 10^exponent. Returns false if there is no such m. */
 bool decimal_exact(enum decimal_kind kind, uint64_t word, unsigned exponent, int64_t *m);
-/* The least exponent with which most of the words are decimals; false: less than
- * three quarters of some of them are with any. */
+/* Finds the smallest exponent at which most of the words are exact decimals. Returns false if fewer
+ * than three quarters of a sample are decimals at any exponent. */
 bool decimal_exponent(enum decimal_kind kind, const uint64_t *words, size_t n, unsigned *exponent);
 
 #endif

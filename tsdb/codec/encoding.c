@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Chooses the encoding for a column of numbers or strings, and encodes and decodes it. encoding.h
+ * describes the formats. */
 #include "tsdb/codec/encoding.h"
 
 #include "base/check.h"
@@ -14,11 +16,12 @@
 enum {
     N_MAX = LIMIT_BLOCK_ROWS_MAX,
     XOR_HEAD = 9,
-    DECIMAL_GOOD_SIZE = 2, /* bytes a value: nothing else is tried */
+    /* If DECIMAL needs at most this many bytes per value, no other encoding is tried. */
+    DECIMAL_GOOD_SIZE = 2,
     HASH_SLOTS = 2 * N_MAX,
 };
 
-/* --- whole numbers --- */
+/* --- integers --- */
 
 static void put_plain(struct buf *out, const uint64_t *words, size_t n)
 {
@@ -47,7 +50,7 @@ static bool all_equal(const uint64_t *words, size_t n)
     return different == 0;
 }
 
-/* n - 1 differences. */
+/* Computes the n - 1 differences of adjacent words. */
 static void subtract(uint64_t *deltas, const uint64_t *words, size_t n)
 {
     for (size_t i = 1; i < n; i++) {
@@ -55,7 +58,7 @@ static void subtract(uint64_t *deltas, const uint64_t *words, size_t n)
     }
 }
 
-/* 'first' and the sums of it and the n differences at words + 1. */
+/* Sets words[0] to 'first', and turns the n differences after it into running sums. */
 static void add_up(uint64_t first, uint64_t *words, size_t n)
 {
     words[0] = first;
@@ -71,7 +74,7 @@ static size_t zigzag_size(uint64_t word)
     return size;
 }
 
-/* Differences of differences are worth a try only where differences are. */
+/* Encodes integers. Delta-of-delta encoding is tried only if deltas already beat plain offsets. */
 static enum encoding put_numbers(struct buf *out, const uint64_t *words, size_t n, bool small_steps)
 {
     if (all_equal(words, n)) {
@@ -178,7 +181,7 @@ static bool get_numbers(uint8_t encoding, struct bytes data, uint64_t *words, si
     }
 }
 
-/* With their encoding in front. */
+/* Encodes integers, preceded by a byte that names the encoding. */
 static void put_tagged_numbers(struct buf *out, const uint64_t *words, size_t n, bool small_steps)
 {
     size_t at = out->size;
@@ -195,8 +198,9 @@ static bool get_tagged_numbers(struct bytes data, uint64_t *words, size_t n)
 
 /* --- decimals --- */
 
-/* The words as whole numbers, and the places of those that are no such decimals, which
- * have the number beside them: as a difference it takes no bits. */
+/* Converts the words to scaled integers. Lists the positions that do not convert in 'exceptions',
+ * and returns their number. An exception repeats its neighbor's integer, so that its delta takes no
+ * bits. */
 static size_t split_decimals(const uint64_t *words, size_t n, enum decimal_kind kind,
                              unsigned exponent, uint64_t *numbers, uint32_t *exceptions)
 {
@@ -221,7 +225,8 @@ static size_t split_decimals(const uint64_t *words, size_t n, enum decimal_kind 
     return count;
 }
 
-/* False: nothing is put. */
+/* Tries the DECIMAL encoding. Returns false, and appends nothing, if the values are not
+ * decimals. */
 static bool put_decimal(struct buf *out, const uint64_t *words, size_t n, enum decimal_kind kind,
                         bool small_steps)
 {
@@ -242,7 +247,8 @@ static bool put_decimal(struct buf *out, const uint64_t *words, size_t n, enum d
     return true;
 }
 
-/* Exceptions stand before the numbers, but replace some of them. */
+/* The exceptions are stored before the numbers, but must be applied after them, so they are read
+ * twice. */
 static bool get_decimal(struct bytes data, uint64_t *words, size_t n, enum decimal_kind kind)
 {
     struct cursor c = cursor_of(data);
@@ -274,7 +280,7 @@ static bool get_decimal(struct bytes data, uint64_t *words, size_t n, enum decim
 
 /* --- other floating-point numbers --- */
 
-/* The zeros at the lower end that all have. */
+/* Returns the number of trailing zero bits that all words share. */
 static unsigned common_shift(const uint64_t *words, size_t n)
 {
     uint64_t any = 0;
@@ -284,7 +290,8 @@ static unsigned common_shift(const uint64_t *words, size_t n)
     return any == 0 ? 0 : (unsigned)__builtin_ctzll(any);
 }
 
-/* In place of what 'out' holds from 'at' on, if it takes less; false: it does not. */
+/* Replaces the bytes of 'out' from 'at' on with the XOR encoding, if that is smaller. Returns
+ * whether it did. */
 static bool put_xor(struct buf *out, size_t at, const uint64_t *words, size_t n)
 {
     if (n < 2) {
@@ -325,7 +332,8 @@ static bool get_xor(struct bytes data, uint64_t *words, size_t n)
     return true;
 }
 
-/* Decimals are tried first: they take least where they fit, and then nothing else is tried. */
+/* Encodes floating-point values. DECIMAL is tried first, because it is the smallest encoding when
+ * it applies. A good result ends the search. */
 static enum encoding put_floating(struct buf *out, const uint64_t *words, size_t n,
                                   enum encoding_kind kind, bool small_steps)
 {
@@ -390,11 +398,11 @@ bool encoding_get_words(uint8_t encoding, struct bytes data, uint64_t *words, si
 
 /* Distinct strings in order of appearance, found by hash. */
 struct dictionary {
-    const struct bytes *strings; /* of the column */
-    uint64_t *places;            /* of each of them */
-    uint32_t *first;             /* of each distinct one: where it appears first */
+    const struct bytes *strings; /* the column's values */
+    uint64_t *places;            /* dictionary position of each value */
+    uint32_t *first; /* for each distinct string, the position of its first occurrence */
     size_t count;
-    uint16_t slots[HASH_SLOTS]; /* place + 1; 0: free */
+    uint16_t slots[HASH_SLOTS]; /* dictionary position + 1; 0: free */
 };
 
 _Static_assert(N_MAX < UINT16_MAX, "a place fits in a slot");
@@ -417,7 +425,8 @@ static void add_to_dictionary(struct dictionary *d, size_t i)
     d->slots[slot] = (uint16_t)d->count;
 }
 
-/* The strings at 'places' (NULL: all): sizes, then bytes. */
+/* Appends the sizes and then the bytes of the strings at 'places', or of all strings if 'places' is
+ * NULL. */
 static void put_sized(struct buf *out, const struct bytes *strings, const uint32_t *places,
                       size_t n)
 {
@@ -468,7 +477,7 @@ enum encoding encoding_put_strings(struct buf *out, const struct bytes *strings,
     return encoding;
 }
 
-/* The sizes, then so many bytes. */
+/* Reads the string sizes, followed by the concatenated strings. */
 static bool get_sized(struct cursor *c, struct encoded_strings *out)
 {
     struct bytes numbers = cursor_blob(c);

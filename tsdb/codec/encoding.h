@@ -34,7 +34,7 @@
 #include "base/limits.h"
 #include "tsdb/codec/decimal.h"
 
-/* In files. */
+/* These numbers are stored in files. */
 enum encoding {
     ENCODING_PLAIN = 0,
     ENCODING_CONSTANT = 1,
@@ -50,9 +50,9 @@ enum encoding {
     ENCODING_DICTIONARY = 17,
 };
 
-/* What words are. In files. */
+/* The kind of values to encode. These numbers are stored in files. */
 enum encoding_kind {
-    ENCODING_OF_NUMBERS, /* whole ones */
+    ENCODING_OF_NUMBERS, /* integers */
     ENCODING_OF_DOUBLES,
     ENCODING_OF_FLOATS, /* 32 bits; the upper half of the word is 0 */
 };
@@ -70,27 +70,29 @@ static inline enum decimal_kind encoding_decimal_kind(enum encoding_kind kind)
     return kind == ENCODING_OF_FLOATS ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
 }
 
-/* Appends n > 0 words, at most LIMIT_BLOCK_ROWS_MAX. 'small_steps' allows that encoding, which
- * parts have from their version 5 on. */
+/* Encodes 1 to LIMIT_BLOCK_ROWS_MAX words, and returns the chosen encoding. 'small_steps' permits
+ * ENCODING_SMALL_STEPS, which needs part version 5. */
 enum encoding encoding_put_words(struct buf *out, const uint64_t *words, size_t n,
                                  enum encoding_kind kind, bool small_steps);
-/* The same as a strand, which is mostly smaller and decodes more slowly. It needs part version 6. */
+/* Like encoding_put_words(), but uses the strand encoding (strand.h), which is usually smaller and
+ * slower to decode. It needs part version 6. */
 enum encoding encoding_put_strand(struct buf *out, const uint64_t *words, size_t n,
                                   enum encoding_kind kind);
 /* False: the bytes are not n words of that encoding. */
 bool encoding_get_words(uint8_t encoding, struct bytes data, uint64_t *words, size_t n);
 
 enum encoding encoding_put_strings(struct buf *out, const struct bytes *strings, size_t n);
-/* The strings are views of 'data'. */
+/* Decodes n strings, which point into 'data'. */
 bool encoding_get_strings(uint8_t encoding, struct bytes data, struct bytes *strings, size_t n);
 
-/* Strings as their encoding lists them. */
+/* A parsed string column: a list of strings and, for a dictionary, each value's position in the
+ * list. */
 struct encoded_strings {
-    struct bytes bytes; /* of all listed strings, one after the other; a view of the data */
+    struct bytes bytes; /* the concatenated strings; points into the encoded data */
     size_t count;
     bool has_places; /* a dictionary; otherwise the list has each of the n values */
     uint64_t sizes[LIMIT_BLOCK_ROWS_MAX];
-    uint64_t places[LIMIT_BLOCK_ROWS_MAX]; /* of each value in the list */
+    uint64_t places[LIMIT_BLOCK_ROWS_MAX]; /* dictionary position of each value */
 };
 
 bool encoding_open_strings(uint8_t encoding, struct bytes data, size_t n,

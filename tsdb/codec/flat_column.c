@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds, reads and filters flat columns, the in-memory form with one fixed-width code for each row
+ * (flat_column.h). */
 #include "tsdb/codec/flat_column.h"
 
 #include "base/check.h"
@@ -9,15 +11,17 @@
 #include "tsdb/codec/string_handle.h"
 
 enum {
-    ENTRY_SIZE_MAX = 64, /* rows multiply a shared string without growing the heap */
+    /* Limits dictionary strings, because a shared string counts only once in the heap size. */
+    ENTRY_SIZE_MAX = 64,
     ENTRY_SLOTS = 4 * FLAT_ENTRIES_MAX,
     HANDLE_SLOTS = 256,
     CACHE_LINE_SIZE = 64,
     PADDED_ROWS = 256,
-    OVERREAD_SIZE = 16, /* behind codes of three bytes */
+    OVERREAD_SIZE = 16, /* vector loads may read this many bytes past 3-byte codes */
 };
 
-/* --- loops over codes. Each is compiled for each width, with and without base/cpu.h. --- */
+/* --- loops over codes, compiled for each width, with and without the vector extensions of
+ * base/cpu.h --- */
 
 #define LOOP __attribute__((always_inline)) static inline
 
@@ -26,9 +30,10 @@ enum loop_kind { LOOP_NARROW, LOOP_WIDEN, LOOP_KEEP, LOOP_LIST };
 struct loop {
     enum loop_kind kind;
     struct flat_rows rows;
-    uint64_t base;      /* is added to a code */
-    uint64_t span;      /* the greatest sum that is kept, or the bits of a set */
-    const uint64_t *in; /* words, or these bits */
+    uint64_t base; /* added to each code */
+    /* LOOP_KEEP: the largest code + base that passes. LOOP_LIST: the number of bits in the set. */
+    uint64_t span;
+    const uint64_t *in; /* the input words, or the bitmap of the set */
     void *out;
 };
 
@@ -37,7 +42,7 @@ LOOP uint64_t code_at(const void *codes, size_t width, size_t i)
     if (width <= 2) {
         return width == 1 ? ((const uint8_t *)codes)[i] : ((const uint16_t *)codes)[i];
     }
-    if (width == 3) { /* a byte follows the last code */
+    if (width == 3) { /* a 4-byte load is safe, because padding follows the last code */
         return bytes_get_u32((const uint8_t *)codes + 3 * i) & 0xffffff;
     }
     return width == 4 ? ((const uint32_t *)codes)[i] : ((const uint64_t *)codes)[i];
@@ -75,7 +80,8 @@ LOOP void widen(struct loop l, const void *codes, size_t width, uint64_t *restri
     }
 }
 
-/* The sums wrap around at the width, so that a vector holds many. */
+/* Clears keep[i] for codes outside the range. The arithmetic wraps at the code width, so that a
+ * vector holds as many codes as possible. */
 LOOP void keep_within(struct loop l, const void *codes, size_t width, uint8_t *restrict keep)
 {
     for (size_t i = 0; i < l.rows.count; i++) {
@@ -136,7 +142,7 @@ LOOP size_t choose_width(const struct flat_column *c, struct loop l)
     return c->width == 4 ? run_at_width(c, l, 4) : run_at_width(c, l, 8);
 }
 
-/* Compilers do not vectorize loads of three bytes. So adjacent codes first get a fourth. */
+/* Compilers do not vectorize 3-byte loads, so adjacent codes are first widened to 4 bytes. */
 LOOP void run_padded(const struct flat_column *c, struct loop l)
 {
     typedef uint8_t lanes __attribute__((vector_size(16)));
@@ -176,7 +182,8 @@ static size_t run_loop(const struct flat_column *c, const struct loop *l)
 
 /* --- making a column --- */
 
-/* Returns 'more' aligned bytes behind the codes. Copies the flags that c->nulls refers to. */
+/* Allocates the codes, 'more' aligned extra bytes, and a copy of the null flags at c->nulls.
+ * Returns the extra bytes. */
 static void *allocate(struct flat_column *c, size_t count, size_t more)
 {
     size_t codes_size = ((count + 1) * c->width + 7) / 8 * 8;
@@ -207,11 +214,11 @@ static void init_words(struct flat_column *c, const uint64_t *words, size_t coun
 struct dictionary {
     struct bytes texts[FLAT_ENTRIES_MAX];
     size_t count;
-    size_t size;                 /* of all texts */
+    size_t size;                 /* total bytes of 'texts' */
     uint16_t slots[ENTRY_SLOTS]; /* 1 + a position; 0: free */
 };
 
-/* False: the text is new and does not fit. */
+/* Finds or adds a dictionary entry. Returns false if the text is new and does not fit. */
 static bool find_entry(struct dictionary *d, struct bytes text, uint8_t *position)
 {
     size_t at = hash64(text) % ENTRY_SLOTS;
@@ -230,7 +237,8 @@ static bool find_entry(struct dictionary *d, struct bytes text, uint8_t *positio
     return true;
 }
 
-/* The rows of a block that have one string mostly have one handle. */
+/* Maps each row to its dictionary position. Results are cached by handle, because equal strings of
+ * a block usually share a handle. */
 static bool find_entries(struct dictionary *d, struct bytes heap, const uint64_t *handles,
                          size_t count, uint8_t *codes)
 {
@@ -375,7 +383,7 @@ void flat_column_words(const struct flat_column *c, struct flat_rows wanted, uin
     (void)run_loop(c, &l);
 }
 
-/* Turns handles of the column's heap into those of copies. */
+/* Copies the strings from the column's heap to 'heap', and updates the handles. */
 static void copy_strings(const struct flat_column *c, uint64_t *handles, size_t count,
                          struct buf *heap)
 {
@@ -458,7 +466,7 @@ void flat_column_read(const struct flat_column *c, struct flat_rows wanted, bool
     to->any_null |= memchr(nulls, 1, wanted.count) != NULL;
 }
 
-/* --- tests --- */
+/* --- filters --- */
 
 void flat_column_keep_range(const struct flat_column *c, struct flat_rows tested, int64_t low,
                             int64_t high, uint8_t *keep)

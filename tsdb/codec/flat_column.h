@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A decoded column in a compact form, of which any row can be tested or read by itself.
+/* A decoded column in a compact form, of which any row can be filtered or read individually.
  *
  * Each row has a code of 1, 2, 3, 4 or 8 bytes:
  *
@@ -7,7 +7,8 @@
  *   few short strings   a position in a dictionary
  *   other strings       where the string starts; one more code ends the last string
  *
- * A column of width 0 stores nothing: its words count up from 'least'. It can be read, but not tested.
+ * A column of width 0 stores nothing: its words count up from 'least'. It can be read, but not
+ * filtered.
  *
  * The form exists only in memory. A column is immutable. Any thread. */
 #ifndef TIDEMARK_TSDB_CODEC_FLAT_COLUMN_H
@@ -19,13 +20,14 @@ enum { FLAT_ENTRIES_MAX = 256 };
 
 struct flat_column {
     void *codes; /* one allocation with all the arrays */
-    size_t size; /* of that */
+    size_t size; /* bytes allocated at 'codes' */
     size_t width;
-    int64_t least, greatest; /* of the words, with 0 for a null; or of the positions */
-    const uint8_t *nulls;    /* NULL: there is none */
+    /* Range of the words (a null counts as 0), or of the dictionary positions. */
+    int64_t least, greatest;
+    const uint8_t *nulls; /* NULL if the column has no nulls */
     bool has_strings;
-    size_t entry_count;      /* of the dictionary; 0: there is none */
-    const uint64_t *entries; /* handles */
+    size_t entry_count;      /* number of dictionary entries; 0: no dictionary */
+    const uint64_t *entries; /* string handles of the dictionary entries, into 'heap' */
     struct bytes heap;
 };
 
@@ -36,31 +38,36 @@ struct flat_rows {
     size_t count;
 };
 
-/* Bit n stands for the word first + n. Bit 'count' exists and is 0. */
+/* A set of integers as a bitmap. Bit n represents the value first + n. Bit 'count' must exist and
+ * be 0. */
 struct word_set {
     const uint64_t *bits;
     uint64_t first;
     uint64_t count;
 };
 
-/* Copies a column of at least one row. If 'from' is NULL, that is the times. */
+/* Builds a flat column from column 'from' of 'rows', or from the times if 'from' is NULL. There
+ * must be at least one row. */
 void flat_column_init(struct flat_column *c, const struct rows *rows,
                       const struct rows_column *from);
 void flat_column_deinit(struct flat_column *c);
-/* Returns a column whose arrays are in the c->size bytes at 'to'. */
+/* Copies the column's arrays into the c->size bytes at 'to', and returns a column that uses the
+ * copy. */
 struct flat_column flat_column_copy(const struct flat_column *c, void *to);
 
-/* Starts to load the codes of these rows, as far as they exist. */
+/* Prefetches the codes of those wanted rows that exist. */
 void flat_column_prefetch(const struct flat_column *c, struct flat_rows wanted);
 int64_t flat_column_word(const struct flat_column *c, size_t row);
-struct bytes flat_column_text(const struct flat_column *c, size_t row); /* without a dictionary */
+/* Only for a column without a dictionary. */
+struct bytes flat_column_text(const struct flat_column *c, size_t row);
 void flat_column_words(const struct flat_column *c, struct flat_rows wanted, uint64_t *words);
-/* Fills the reserved space behind the rows, as block_column_values() does. */
+/* Reads the wanted rows into the reserved space at the end of 'rows', like
+ * block_column_values(). */
 void flat_column_read(const struct flat_column *c, struct flat_rows wanted, bool shares_strings,
                       struct rows *rows, struct rows_column *to);
 
-/* The tests take a null for 0 or the empty string. The first two are for adjacent rows, and clear
- * keep[i] of those that fail. */
+/* The following filters treat a null as 0 or the empty string. The two "keep" functions require
+ * adjacent rows, and clear keep[i] for each row that fails. */
 void flat_column_keep_range(const struct flat_column *c, struct flat_rows tested, int64_t low,
                             int64_t high, uint8_t *keep);
 /* 'passes' has 0 or 1 for each entry of the dictionary. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Patched bit packing (PFOR). It picks the base and width from a histogram of the bit widths of the
+ * values. packing.h describes the format. */
 #include "tsdb/codec/packing.h"
 
 #include "base/check.h"
@@ -15,13 +17,13 @@ size_t packing_bits_size(size_t n, unsigned width)
     return (n * width + 7) / 8;
 }
 
-/* What does not fill 64 bits yet waits in 'bits'. */
+/* Output accumulates in 'bits' and is stored 64 bits at a time. */
 void packing_put_bits(uint8_t *data, const uint64_t *values, size_t n, unsigned width)
 {
     CHECK(width <= WIDTH_MAX);
     uint64_t mask = bits_mask(width);
     uint64_t bits = 0;
-    unsigned count = 0; /* < 64 */
+    unsigned count = 0; /* bits buffered in 'bits'; below 64 */
     for (size_t i = 0; i < n; i++) {
         uint64_t v = values[i] & mask;
         bits |= v << count;
@@ -30,7 +32,7 @@ void packing_put_bits(uint8_t *data, const uint64_t *values, size_t n, unsigned 
             bytes_put_u64(data, bits);
             data += 8;
             count -= 64;
-            unsigned taken = width - count; /* 1..64 of v are out */
+            unsigned taken = width - count; /* bits of v already stored, 1..64 */
             bits = taken == 64 ? 0 : v >> taken;
         }
     }
@@ -53,8 +55,9 @@ static unsigned varint_size(uint64_t v)
     return v == 0 ? 1 : (bits_width(v) + 6) / 7;
 }
 
-/* The width that takes least, where count[k] words need k bits. An exception takes a
- * byte for its place and its high bits, 7 in a byte, one of them the sign. */
+/* Updates *best with the width that gives the smallest output. count[k] is the number of words that
+ * need k bits. An exception costs one byte for its position, plus a varint with its high bits and a
+ * sign bit. */
 static void take_best(struct packing *best, uint64_t base, bool centred, size_t n,
                       const uint32_t *count)
 {
@@ -78,7 +81,8 @@ static void take_best(struct packing *best, uint64_t base, bool centred, size_t 
     }
 }
 
-/* That of all words would take longer than it gains. A quickselect without branches on values. */
+/* Uses a sample, because the exact median would cost more than it gains. This is a quickselect
+ * without branches on the values. */
 uint64_t packing_median(const uint64_t *words, size_t n)
 {
     int64_t sides[2][SAMPLES]; /* the samples below the pivot, and those above it */
@@ -110,7 +114,8 @@ uint64_t packing_median(const uint64_t *words, size_t n)
     }
 }
 
-/* Four counters in turns: equal words that follow each other don't wait for one. */
+/* Builds the histogram of bit widths. Four histograms are used in rotation, so that a run of equal
+ * widths does not stall on one counter. */
 static inline void count_widths(uint32_t *count, const uint64_t *words, size_t n, uint64_t base,
                                 bool centred)
 {
@@ -132,8 +137,8 @@ static inline void count_widths(uint32_t *count, const uint64_t *words, size_t n
     }
 }
 
-/* The words around the median that are no exceptions may need less than a window that has
- * it in the middle. */
+/* Shrinks a window that is centred on the median to the actual range of the values inside it, which
+ * may need fewer bits. */
 static void tighten(struct packing *p, const uint64_t *words, size_t n)
 {
     uint64_t least = UINT64_MAX;
@@ -142,7 +147,7 @@ static void tighten(struct packing *p, const uint64_t *words, size_t n)
     uint64_t mask = bits_mask(p->width);
     for (size_t i = 0; i < n; i++) {
         uint64_t distance = words[i] - base;
-        uint64_t inside = distance & (0 - (uint64_t)(distance <= mask)); /* else 0 */
+        uint64_t inside = distance & (0 - (uint64_t)(distance <= mask)); /* 0 for an exception */
         least = distance < least ? distance : least;
         greatest = inside > greatest ? inside : greatest;
     }
@@ -175,9 +180,9 @@ struct packing packing_plan(const uint64_t *words, size_t n)
     return best;
 }
 
-/* --- bytes --- */
+/* --- encoding and decoding --- */
 
-/* What a word has above its slot; 0 but for exceptions. */
+/* Returns the bits of 'distance' above the packed width. They are 0 except for exceptions. */
 static uint64_t high_of(uint64_t distance, unsigned width)
 {
     return width == WIDTH_MAX ? 0 : (uint64_t)((int64_t)distance >> width);
@@ -209,7 +214,7 @@ void packing_put(struct buf *out, const struct packing *p, const uint64_t *words
     packing_put_bits(buf_extend(out, packing_bits_size(n, p->width)), distances, n, p->width);
 }
 
-/* The numbers of an exception mostly have one byte. */
+/* Reads a varint, with a fast path for one byte, the usual size in exceptions. */
 static inline uint64_t get_small(struct cursor *c)
 {
     if (c->size == 0 || c->data[0] >= 0x80) {
@@ -219,7 +224,8 @@ static inline uint64_t get_small(struct cursor *c)
     return *c->data++;
 }
 
-/* Exceptions stand before the slots, but are added to them. */
+/* Adds the high bits of the exceptions to the unpacked words. In the encoding, the exceptions
+ * precede the packed values. */
 static bool patch(struct cursor *c, uint64_t count, unsigned width, uint64_t *words, size_t n)
 {
     uint64_t at = 0;

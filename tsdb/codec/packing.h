@@ -21,18 +21,18 @@
 struct packing {
     uint64_t base;
     unsigned width; /* 0..64 */
-    size_t size;    /* in bytes, about: exceptions are estimated */
+    size_t size;    /* approximate encoded bytes; the size of exceptions is estimated */
 };
 
-/* The median of some of n > 0 words, evenly spread, as numbers with a sign. */
+/* Returns the signed median of an evenly spaced sample of n > 0 words. */
 uint64_t packing_median(const uint64_t *words, size_t n);
-/* How to pack n > 0 words; the same on every machine. */
+/* Chooses the base and width for packing n > 0 words. The result is the same on every machine. */
 struct packing packing_plan(const uint64_t *words, size_t n);
 void packing_put(struct buf *out, const struct packing *p, const uint64_t *words, size_t n);
-/* False: the bytes are not n packed words, to the last byte. */
+/* Unpacks n words. Returns false if the data is malformed or has bytes left over. */
 bool packing_get(struct bytes data, uint64_t *words, size_t n);
 
-/* Small numbers of either sign as small numbers without one. */
+/* Zigzag encoding: maps signed numbers of small magnitude to small unsigned numbers. */
 static inline uint64_t packing_zigzag(uint64_t word)
 {
     return word << 1 ^ (0 - (word >> 63));
@@ -43,7 +43,7 @@ static inline uint64_t packing_unzigzag(uint64_t v)
     return v >> 1 ^ (0 - (v & 1));
 }
 
-/* n values of 'width' bits. 'data' holds packing_bits_size() bytes. */
+/* Plain bit packing of n values of 'width' bits. 'data' holds packing_bits_size() bytes. */
 size_t packing_bits_size(size_t n, unsigned width);
 void packing_put_bits(uint8_t *data, const uint64_t *values, size_t n, unsigned width);
 void packing_get_bits(const uint8_t *data, uint64_t *values, size_t n, unsigned width);

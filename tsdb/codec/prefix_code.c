@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds length-limited canonical Huffman codes. If the tree is too deep, the smallest weights are
+ * raised and the tree is rebuilt. */
 #include "tsdb/codec/prefix_code.h"
 
 #include "base/check.h"
@@ -7,7 +9,7 @@ struct node {
     uint32_t weight;
     uint16_t parent;
     uint8_t depth;
-    uint8_t symbol; /* of a leaf */
+    uint8_t symbol; /* leaves only */
 };
 
 /* The first n nodes are the leaves, by rising weight. Returns the greatest depth. */
@@ -66,7 +68,8 @@ bool prefix_code_assign(const uint8_t *lengths, size_t n, uint16_t *codes)
 {
     CHECK(n <= PREFIX_SYMBOLS_MAX);
     const uint32_t all = UINT16_MAX + 1U;
-    uint32_t next[PREFIX_LENGTH_MAX + 2] = {0}; /* code of each length, in the highest of 16 bits */
+    /* Next code of each length, left-aligned in 16 bits. */
+    uint32_t next[PREFIX_LENGTH_MAX + 2] = {0};
     for (size_t i = 0; i < n; i++) {
         if (lengths[i] > PREFIX_LENGTH_MAX) {
             return false;

@@ -12,7 +12,8 @@
 
 enum { PREFIX_SYMBOLS_MAX = 256, PREFIX_LENGTH_MAX = 10 };
 
-/* For n > 0 symbols that occur so often, at least once each. A single symbol takes no bits. */
+/* Computes the code lengths of n > 0 symbols from their counts, which must be at least 1. A sole
+ * symbol gets length 0. */
 void prefix_code_lengths(const uint16_t *counts, size_t n, uint8_t *lengths);
 /* The code of each symbol, with its first bit lowest. False: a length is above the limit, or not
  * every string of bits begins with exactly one code. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Appends, filters and searches batches of decoded rows in columnar form, and defines the size
+ * limits of batches and blocks. */
 #include "tsdb/codec/rows.h"
 
 #include "base/check.h"
@@ -7,7 +9,7 @@
 #include "tsdb/codec/string_handle.h"
 
 enum {
-    COLUMNS_FULL = 64, /* up to so many columns a batch is full-size */
+    COLUMNS_FULL = 64, /* tables with more columns get smaller batches */
     BATCH_MIN = 64,
     ORDINARY_BLOCK_ROWS = 256,
     ORDINARY_BLOCK_HEAP_SIZE = 32 * LIMIT_KIB,
@@ -224,7 +226,7 @@ static void move_rows(struct rows *r, size_t to, size_t from, size_t count)
     }
 }
 
-/* Moves the rows at 'offsets' from row 'from' to the rows from 'to' on. */
+/* Moves row from + offsets[i] to row to + i, for each i below 'count'. */
 static void gather_rows(struct rows *r, size_t to, size_t from, const uint16_t *offsets,
                         size_t count)
 {

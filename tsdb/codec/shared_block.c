@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes the rows of several short series as one block, with the time and series id as extra
+ * columns, and decodes such blocks. */
 #include "tsdb/codec/shared_block.h"
 
 #include "base/check.h"
@@ -8,7 +10,7 @@ enum {
     ROWS_FULL = 1024,
     VALUES_FULL = 16 * 1024,
     STRINGS_SIZE_FULL = 128 * LIMIT_KIB,
-    /* So that a block has several series, even of a very wide table. */
+    /* Per-series limits, so that a block holds several series even of a very wide table. */
     SERIES_VALUES_MAX = VALUES_FULL / 2,
     SERIES_STRINGS_SIZE_MAX = STRINGS_SIZE_FULL / 8,
     EXTRA_COLUMNS = 2,
@@ -65,7 +67,8 @@ size_t shared_rows_find(const struct shared_rows *s, uint64_t series_id)
     return low;
 }
 
-/* A table with the columns of 'rows' at places 1 to n, followed by the two extra ones. */
+/* Builds a synthetic table with the columns of 'rows' at positions 1 to n, followed by the time and
+ * series id columns. */
 static struct table *open_table(const struct rows *rows)
 {
     struct table *t = mem_zalloc(sizeof *t);
@@ -80,7 +83,8 @@ static struct table *open_table(const struct rows *rows)
     return t;
 }
 
-/* Rows of that table that borrow the columns and the heap of 's'. Their time is the row number. */
+/* Presents 's' as rows of the synthetic table of open_table(), borrowing its columns and heap. The
+ * time of each row is its row number. */
 static struct rows open_view(const struct shared_rows *s)
 {
     struct rows view = s->rows;
@@ -95,7 +99,7 @@ static struct rows open_view(const struct shared_rows *s)
             i < n ? s->rows.columns[i] : (struct rows_column){.type = VALUE_INT64, .nulls = nulls};
         view.columns[i].place = 1 + i;
     }
-    view.columns[n].words = (uint64_t *)s->rows.times; /* the same bits */
+    view.columns[n].words = (uint64_t *)s->rows.times; /* the real times become a value column */
     view.columns[n + 1].words = s->series_ids;
     return view;
 }
@@ -152,7 +156,8 @@ enum err_code shared_block_decode(const struct block_input *in, struct shared_ro
         return code;
     }
     rows_clear(&s->rows);
-    rows_reserve(&s->rows, h.row_count); /* so that decoding moves nothing that the view borrows */
+    /* Reserve first, so that decoding does not reallocate arrays that the view borrows. */
+    rows_reserve(&s->rows, h.row_count);
     s->series_ids = mem_grow(s->series_ids, &s->id_capacity, h.row_count, sizeof(uint64_t));
     struct rows view = open_view(s);
     code = block_decode(in, &h, &view, e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes integers whose differences are nearly constant, using two bits for most differences.
+ * small_steps.h describes the format. */
 #include "tsdb/codec/small_steps.h"
 
 #include "base/check.h"
@@ -20,7 +22,7 @@ static uint64_t code_of(uint64_t delta, uint64_t usual)
     return code < STEP_CODE_LARGE ? code : STEP_CODE_LARGE;
 }
 
-/* Spares most other columns the pass over all their values. */
+/* Tests a sample, so that most unsuitable columns are rejected without a pass over all values. */
 static bool is_promising(const uint64_t *deltas, size_t count, uint64_t usual)
 {
     size_t large = 0;
@@ -30,7 +32,8 @@ static bool is_promising(const uint64_t *deltas, size_t count, uint64_t usual)
     return large <= SAMPLES / 2;
 }
 
-/* Returns the number of large differences. 'codes' holds zeros. */
+/* Splits the differences into 2-bit codes and a list of large differences, and returns the length
+ * of that list. 'codes' must be zeroed. */
 static size_t split(const uint64_t *deltas, size_t count, uint64_t usual, uint8_t *codes,
                     uint64_t *large)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An encoding for whole numbers that mostly change by nearly the same amount, as slow gauges and
- * steady counters do. A difference within 1 of the usual one takes two bits, and only the others
- * take more. Bit packing would give all of them the width of the larger ones.
+/* An encoding for integers that mostly change by nearly the same amount, as slow gauges and steady
+ * counters do. A difference within 1 of the usual one takes two bits, and only the others take
+ * more. Bit packing would give all of them the width of the larger ones.
  *
  *   steps:  first zigzag varint | usual zigzag varint | large count varint
  *           | codes: 2 bits for each of n - 1 differences, lowest bits first, padded with zeros
@@ -23,7 +23,7 @@
  * most 'size_max' bytes and decodes as fast as bit packing. False: nothing is appended. */
 bool small_steps_put(struct buf *out, uint64_t first, const uint64_t *deltas, size_t n,
                      size_t size_max);
-/* False: the bytes are not n such words, to the last byte. */
+/* Decodes n words. Returns false if the data is malformed or has bytes left over. */
 bool small_steps_get(struct bytes data, uint64_t *words, size_t n);
 
 #endif

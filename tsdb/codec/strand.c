@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes the times or values of one series as a strand (strand.h). Integers are predicted in one
+ * of four ways, and the residuals are bit-packed or Huffman-coded. Floating-point values become
+ * scaled integers plus corrections. */
 #include "tsdb/codec/strand.h"
 
 #include "base/check.h"
@@ -14,12 +17,12 @@ enum {
     WIDTH_BITS = 7,
     EXPONENT_BITS = 5,
     NO_EXPONENT = 31,
-    /* Fewer or smaller residuals do not pay for the entries of a code. */
+    /* Below this count or total size of residuals, a Huffman table costs more than it saves. */
     CODED_COUNT_MIN = 12,
     CODED_BITS_MIN = 96,
-    UNUSUAL_BITS = 3, /* about what it takes to say that a number is not the usual one */
+    UNUSUAL_BITS = 3, /* estimated bits to signal that a number differs from the usual value */
     SAMPLES_MAX = 16,
-    /* Decimals that need more bits than these gain nothing over their words. */
+    /* A decimal that needs more bits than this is no smaller than the raw floating-point value. */
     DOUBLE_DECIMAL_BITS = 51,
     FLOAT_DECIMAL_BITS = 22,
 };
@@ -41,7 +44,7 @@ static void fill(uint64_t *words, size_t n, uint64_t word)
     }
 }
 
-/* --- encoding whole numbers --- */
+/* --- encoding integers --- */
 
 /* The greatest common divisor of the differences, which are not all 0. */
 static int64_t find_factor(const uint64_t *words, size_t n)
@@ -61,14 +64,14 @@ static int64_t find_factor(const uint64_t *words, size_t n)
 
 struct residuals {
     size_t count;
-    uint64_t slope; /* it and ORDER_LINE are only for codes */
+    uint64_t slope; /* slope for ORDER_LINE, which is used only with Huffman coding */
     uint64_t of_order[ORDER_COUNT][LIMIT_BLOCK_ROWS_MAX];
 };
 
 struct form {
     unsigned order;
-    uint64_t base; /* the least residual, or the centre */
-    size_t bits;   /* of each slot, or about those of all codes */
+    uint64_t base; /* bit packing: the smallest residual. Huffman coding: the centre */
+    size_t bits;   /* bit packing: bits per value. Huffman coding: estimated total bits */
 };
 
 static void list_residuals(struct residuals *r, const uint64_t *words, size_t n, int64_t factor)
@@ -129,7 +132,8 @@ static struct form plan_codes(struct residuals *r)
     return best;
 }
 
-/* False: they would take more than bits_max, and nothing is appended. */
+/* Huffman-codes the residuals. Returns false, and appends nothing, if that takes more than
+ * 'bits_max' bits. */
 static bool put_codes(struct bit_writer *w, struct residuals *r, size_t bits_max)
 {
     const struct bit_writer before = *w;
@@ -180,13 +184,13 @@ static void put_wholes(struct bit_writer *w, const uint64_t *words, size_t n)
     list_residuals(&r, words, n, factor);
     const struct form slots = plan_slots(&r);
     size_t bits = slots.bits * r.count;
-    /* Slots decode several times faster, so codes must save an eighth. */
+    /* Bit packing decodes several times faster, so Huffman coding must save at least an eighth. */
     if (r.count < CODED_COUNT_MIN || bits < CODED_BITS_MIN || !put_codes(w, &r, bits - bits / 8)) {
         put_slots(w, &r, &slots);
     }
 }
 
-/* --- decoding whole numbers --- */
+/* --- decoding integers --- */
 
 static bool get_slots(struct bit_reader *r, uint64_t *words, size_t n)
 {
@@ -201,7 +205,8 @@ static bool get_slots(struct bit_reader *r, uint64_t *words, size_t n)
     return true;
 }
 
-/* Returns how many words it has set: n, only the first if all are equal, or 0 if they are malformed. */
+/* Decodes integers and returns how many words it has set: n, or 1 if all are equal, or 0 if the
+ * input is malformed. */
 static size_t get_distinct(struct bit_reader *r, uint64_t *words, size_t n)
 {
     uint64_t first = packing_unzigzag(bits_get_number(r));
@@ -242,14 +247,15 @@ static bool get_wholes(struct bit_reader *r, uint64_t *words, size_t n)
 
 /* --- floating-point numbers --- */
 
-/* Returns the correction. *m stays as it is if no decimal is near. */
+/* Sets *m to the nearest scaled decimal, and returns the correction that restores the exact bits.
+ * *m is unchanged if no decimal is near. */
 static uint64_t split_real(enum decimal_kind kind, uint64_t word, unsigned exponent, int64_t *m)
 {
     (void)decimal_nearest(decimal_value(kind, word), exponent, m);
     return word - decimal_word(kind, *m, exponent);
 }
 
-/* Of each stretch of the words, the first that is neither 0 nor the previous sample. */
+/* Samples the words at intervals, skipping zeros and repeats of the previous sample. */
 static size_t take_samples(const uint64_t *words, size_t n, uint64_t *samples)
 {
     size_t count = 0;
@@ -309,7 +315,7 @@ __attribute__((noinline)) static void put_decimals(struct bit_writer *w, enum de
 
 static void put_reals(struct bit_writer *w, enum decimal_kind kind, const uint64_t *words, size_t n)
 {
-    n = all_equal(words, n) ? 1 : n; /* a constant has the same bits for any count */
+    n = all_equal(words, n) ? 1 : n; /* a constant's encoding does not depend on the count */
     unsigned exponent = choose_exponent(kind, words, n);
     bits_put(w, exponent, EXPONENT_BITS);
     if (exponent == NO_EXPONENT) {
@@ -342,7 +348,7 @@ static bool get_decimals(struct bit_reader *r, enum decimal_kind kind, unsigned 
     return true;
 }
 
-/* A large array on the stack would cost a new thread page faults. */
+/* Long inputs use the heap, because a large stack array would cause page faults on a new thread. */
 static bool get_reals(struct bit_reader *r, enum decimal_kind kind, uint64_t *words, size_t n)
 {
     enum { FEW = 128 };
@@ -381,11 +387,11 @@ void strand_put_times(struct buf *out, const int64_t *times, size_t count)
     CHECK(count <= LIMIT_BLOCK_ROWS_MAX);
     struct bit_writer w = {.out = out};
     bits_put_number(&w, count);
-    put_wholes(&w, (const uint64_t *)times, count); /* the same bits */
+    put_wholes(&w, (const uint64_t *)times, count);
     bits_flush(&w);
 }
 
-/* Returns the number of values, which it copies to 'words'. */
+/* Encodes the null flags, copies the non-null values to 'words', and returns their number. */
 static size_t put_nulls(struct bit_writer *w, const struct strand_values *v, uint64_t *words)
 {
     for (size_t i = 0; i < v->count; i++) {
@@ -475,7 +481,7 @@ bool strand_get_values(struct bytes strand, const struct strand_values *v)
     struct bit_reader r = {.in = strand};
     size_t n = 0;
     bool good = get_nulls(&r, v, &n) && (n == 0 || get_words(&r, v->kind, v->words, n));
-    /* The values are at the front. Each goes to its row, from the last on. */
+    /* Move the non-null values from the front of the array to their rows, working backward. */
     for (size_t row = v->count; good && row-- > n;) {
         v->words[row] = v->nulls[row] != 0 ? 0 : v->words[--n];
     }

@@ -25,7 +25,7 @@
 #include "base/bytes.h"
 #include "tsdb/codec/encoding.h"
 
-/* Some rows of a column that holds no strings, as in rows.h. */
+/* A run of values of a column that is not a string column, represented as in rows.h. */
 struct strand_values {
     enum encoding_kind kind;
     size_t count; /* 1 to LIMIT_BLOCK_ROWS_MAX */
@@ -35,12 +35,13 @@ struct strand_values {
 
 void strand_put_times(struct buf *out, const int64_t *times, size_t count);
 void strand_put_values(struct buf *out, const struct strand_values *v);
-/* Only wholes or reals, for a column of a block. */
+/* Encodes only the numbers, without a count or null flags, for a column of an ordinary block. */
 void strand_put_words(struct buf *out, enum encoding_kind kind, const uint64_t *words, size_t n);
 
-/* 0: the strand is malformed. */
+/* Returns the number of times in a strand, or 0 if the strand is malformed. */
 size_t strand_count_times(struct bytes strand);
-/* False: the strand is malformed. These check neither the order nor the range of a type. */
+/* These decoders return false if the strand is malformed. They check neither the order of times nor
+ * the value range of a type. */
 bool strand_get_times(struct bytes strand, int64_t *times);
 bool strand_get_values(struct bytes strand, const struct strand_values *v);
 bool strand_get_words(struct bytes strand, enum encoding_kind kind, uint64_t *words, size_t n);

@@ -22,7 +22,7 @@ static inline size_t string_handle_size(uint64_t handle)
     return (size_t)(handle & ((1U << STRING_HANDLE_SIZE_BITS) - 1));
 }
 
-/* Its data is never NULL. */
+/* Returns the string of a handle. Its data pointer is never NULL. */
 static inline struct bytes string_handle_text(struct bytes heap, uint64_t handle)
 {
     size_t offset = (size_t)(handle >> STRING_HANDLE_SIZE_BITS);
@@ -31,7 +31,7 @@ static inline struct bytes string_handle_text(struct bytes heap, uint64_t handle
     return (struct bytes){size == 0 ? (const uint8_t *)"" : heap.data + offset, size};
 }
 
-/* A place among 256, for a small cache of what is known about strings. */
+/* Hashes a handle to 0..255, for small caches keyed by handle. */
 static inline size_t string_handle_slot(uint64_t handle)
 {
     return (size_t)(handle * UINT64_C(0x9e3779b97f4a7c15) >> 56);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A deterministic LZ77 compressor for lists of strings. It looks for matches at the lengths of the
+ * current and previous string, at recently used distances, and in a small hash table. */
 #include "tsdb/codec/text_copies.h"
 
 #include "base/check.h"
@@ -8,11 +10,11 @@ enum { COPY_SIZE_MIN = 6, SLOT_BITS = 14, WAYS = 4, RECENT_COUNT = 4 };
 
 struct text_copies {
     struct buf text;
-    size_t last_size;            /* of the previous string */
+    size_t last_size;            /* length of the previous string */
     size_t recent[RECENT_COUNT]; /* distances of the last copies */
     size_t copy_count;
-    uint32_t slots[1 << SLOT_BITS]
-                  [WAYS]; /* where pieces began, by their first bytes; newest first */
+    /* Hash table of earlier text positions, keyed by their first bytes; newest first. */
+    uint32_t slots[1 << SLOT_BITS][WAYS];
 };
 
 struct copy {
@@ -56,7 +58,8 @@ static void try_distance(const struct buf *text, size_t at, size_t distance, str
     }
 }
 
-/* Neighbours mostly begin or end alike, so the sizes of both strings are good distances. */
+/* Finds the best match at 'at'. Adjacent strings usually share a prefix or suffix, so the lengths
+ * of the previous and current string are tried as distances. */
 static struct copy find_copy(struct text_copies *c, size_t at, size_t string_size)
 {
     const uint8_t *here = c->text.data + at;

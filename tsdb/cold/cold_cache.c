@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The disk cache for pieces of cold objects: a file of fixed-size slots, an in-memory hash table,
+ * and clock eviction. */
 #include "tsdb/cold/cold_cache.h"
 
 #include <pthread.h>
@@ -10,8 +12,8 @@ enum { SLOTS_MAX = 16 * 1024 * 1024, SLOTS_PER_LIST = 4 };
 
 struct slot {
     struct cold_piece piece;
-    uint64_t filling; /* the number of the put that has filled it; 0: it is empty */
-    uint32_t next;    /* in its list: the position plus one, or 0 */
+    uint64_t filling; /* sequence number of the put that filled the slot; 0: empty */
+    uint32_t next;    /* next slot in the hash chain: its position plus one, or 0 */
     bool was_read;
 };
 
@@ -20,12 +22,13 @@ struct cold_cache {
     char path[IO_PATH_MAX];
     size_t piece_size;
     size_t count_max;
-    pthread_mutex_t writing; /* of the next four, and of changes to the file; is taken first */
-    struct file *file;       /* NULL until the first put */
+    /* Guards the next four fields and changes to the file; lock it before 'mutex'. */
+    pthread_mutex_t writing;
+    struct file *file; /* NULL until the first put */
     uint64_t free_size;
     uint64_t put_count;
     size_t hand;
-    pthread_mutex_t mutex; /* of the rest; never held during I/O */
+    pthread_mutex_t mutex; /* guards the remaining fields; never held during I/O */
     struct slot *slots;
     size_t count; /* changes only with both locks */
     size_t capacity;
@@ -47,7 +50,7 @@ static void unlock(pthread_mutex_t *mutex)
 
 static void remove_file(struct cold_cache *c)
 {
-    /* A file that stays is overwritten. */
+    /* A failure is harmless, because a leftover file is overwritten. */
     enum err_code ignored = c->path[0] != '\0' ? io_unlink(c->io, c->path, NULL) : ERR_OK;
     (void)ignored;
 }
@@ -86,14 +89,15 @@ void cold_cache_close(struct cold_cache *c)
     mem_free(c);
 }
 
-/* --- the table; the caller holds 'mutex' --- */
+/* --- the hash table; the caller holds 'mutex' --- */
 
 static bool is_same(const struct cold_piece *a, const struct cold_piece *b)
 {
     return a->number == b->number && a->object == b->object && cold_key_equal(&a->key, &b->key);
 }
 
-/* The link to the piece's slot, or the one at the end of its list. */
+/* Returns the hash chain link that points to the piece's slot, or the chain's final link if the
+ * piece is not cached. */
 static uint32_t *find_link(struct cold_cache *c, const struct cold_piece *p)
 {
     uint64_t hash = p->key.hash.low + p->key.random + (p->object << 16) + p->number;
@@ -113,7 +117,8 @@ static void empty_slot(struct cold_cache *c, size_t at)
     *s = (struct slot){0};
 }
 
-/* An empty slot. There must be one, or permission to add one. */
+/* Returns an empty slot. Adds a slot if 'may_grow' is set, and otherwise evicts a piece, which
+ * requires at least one slot. */
 static size_t take_slot(struct cold_cache *c, bool may_grow)
 {
     if (may_grow) {
@@ -137,7 +142,8 @@ static uint64_t find_free_size(const struct cold_cache *c)
     return io_space(c->io, c->path, &size, NULL) == ERR_OK ? size : 0;
 }
 
-/* Returns the free size afterwards. Short pieces leave holes, so it may take several rounds. */
+/* Truncates the file until enough disk space is free, and returns the free bytes. Short pieces make
+ * the file sparse, so this may take several rounds. */
 static uint64_t shrink(struct cold_cache *c)
 {
     uint64_t free_size = find_free_size(c);
@@ -232,7 +238,7 @@ bool cold_cache_has(struct cold_cache *c, const struct cold_piece *p)
     return has;
 }
 
-/* The slot may get another piece during the read, so it is looked at again afterwards. */
+/* The slot may be reused during the unlocked read, so it is checked again afterwards. */
 bool cold_cache_read(struct cold_cache *c, const struct cold_piece *p, size_t offset, void *dst,
                      size_t size)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Creates, removes and lists claims: the marker objects that show which clusters use a prefix in
+ * the object store. */
 #include "tsdb/cold/cold_claims.h"
 
 #include <inttypes.h>

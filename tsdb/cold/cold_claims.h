@@ -9,7 +9,7 @@
 
 #include "tsdb/cold/cold_layout.h"
 
-/* Starts as zeros. The owner frees 'items'. */
+/* A list of claim ids. Zero it before use. The owner frees 'items'. */
 struct cold_claims {
     uint64_t *items;
     size_t count;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements struct file for a cold part, by mapping file offsets to ranges of its objects. */
 #include "tsdb/cold/cold_file.h"
 
 #include "base/check.h"
@@ -10,12 +11,12 @@ enum { GAP_PIECES = 4, ROOM_SHARE = 4 };
 struct cold_file;
 
 struct origin {
-    struct file file; /* first */
+    struct file file; /* must be the first member */
     struct cold_file *owner;
 };
 
 struct cold_file {
-    struct file file; /* first */
+    struct file file; /* must be the first member */
     struct origin origin;
     struct cold_store *store;
     struct cold_location location;
@@ -23,7 +24,7 @@ struct cold_file {
     bool is_summary;
 };
 
-/* The bytes from 'offset' to before 'end' that stand in the same object as the first. */
+/* Returns the longest prefix of the file range [offset, end) that lies within one object. */
 static struct cold_range range_at(const struct cold_file *c, uint64_t offset, uint64_t end)
 {
     CHECK(offset < end);

@@ -11,28 +11,31 @@
 
 #include "tsdb/cold/cold_store.h"
 
-/* No I/O. The caller owns the result. */
+/* Opens a cold part as a file, without any I/O. The caller owns the result. */
 struct file *cold_file_open(struct cold_store *s, const struct cold_location *l, uint64_t size);
-/* The same for the part's summary. */
+/* Like cold_file_open(), for the part's summary object. */
 struct file *cold_file_open_summary(struct cold_store *s, const struct cold_location *l);
 
-/* The following take a result of those two. */
+/* The following functions take a file from cold_file_open() or cold_file_open_summary(). */
 
-/* A file that reads the same bytes past the cache. It is borrowed from 'f'. */
+/* Returns a file that reads the same bytes directly from the object store, bypassing the cache. It
+ * is borrowed from 'f'. */
 struct file *cold_file_origin(struct file *f);
-/* After 'code' from a reader of the origin. Tells wrong bytes from a wrong store, as
- * cold_objects_judge() does. Other codes pass. */
+/* Classifies the error 'code' of a reader of cold_file_origin(). It distinguishes a corrupt object
+ * from a wrong or unavailable store, like cold_objects_judge(). Other errors are returned
+ * unchanged. */
 MUST_CHECK enum err_code cold_file_judge(struct file *f, enum err_code code, struct err *e);
 
-/* Whether a read would not wait for the store. */
+/* Returns whether the range can be read without waiting for the object store. */
 bool cold_file_has(struct file *f, uint64_t offset, uint64_t size);
 /* Starts to fetch a range that will be read soon. */
 void cold_file_plan(struct file *f, uint64_t offset, uint64_t size);
 
 struct cold_plan_limits {
     uint64_t gap_size;   /* a smaller gap between two ranges costs less than a request */
-    uint64_t ahead_size; /* of eight requests */
-    uint64_t room_size; /* all that one scan plans should fit in it, or the cache drops it unread */
+    uint64_t ahead_size; /* read-ahead in bytes: the size of eight requests */
+    /* Most bytes that one scan should prefetch; more would be evicted before it is read. */
+    uint64_t room_size;
 };
 
 struct cold_plan_limits cold_file_limits(struct file *f);

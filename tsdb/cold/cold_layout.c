@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats and parses the object names of cold parts, and encodes their keys and locations. */
 #include "tsdb/cold/cold_layout.h"
 
 #include <inttypes.h>
@@ -118,7 +119,8 @@ static uint64_t get_number(struct bytes digits, unsigned base)
     return number;
 }
 
-/* It reads any characters, and accepts the name if the result prints as the same text. */
+/* Parses without validating the characters, and then accepts the name only if the result formats
+ * back to the same text. */
 bool cold_object_parse(uint64_t cluster_id, const char *name, struct cold_key *key,
                        uint64_t *number)
 {

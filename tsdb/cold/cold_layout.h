@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Where the objects of a cold part stand below the URL of --object-store.
+/* The layout of a cold part's objects under the URL of --object-store.
  *
  *   CLUSTER/identity               shows that the place is the right one (rule O14)
  *   CLUSTER/HASH-RANDOM/000000 ..  the part's file, cut into objects of one size
@@ -17,20 +17,21 @@
 #include "io/object_store.h"
 
 enum {
-    COLD_OBJECT_SIZE = 64 * 1024 * 1024, /* the default, and the largest */
+    COLD_OBJECT_SIZE = 64 * 1024 * 1024, /* default and maximum size of an object */
     COLD_SUMMARY_SIZE_MAX = 256 * 1024 * 1024,
     COLD_KEY_TEXT_SIZE = 16 + 1 + 32 + 1 + 16 + 1,
 };
 
-#define COLD_SUMMARY UINT64_MAX /* in place of the number of an object */
+#define COLD_SUMMARY UINT64_MAX /* the object number that denotes a part's summary */
 
 struct cold_key {
     uint64_t cluster_id;
-    struct hash128 hash; /* of the part's content */
+    struct hash128 hash; /* content hash of the part */
     uint64_t random;
 };
 
-/* What a reader needs besides the size of the part. It is known when the upload has ended. */
+/* Locates the objects of a cold part, together with the part's size. It is known once the upload
+ * has finished. */
 struct cold_location {
     struct cold_key key;
     uint32_t object_size;
@@ -53,16 +54,17 @@ struct cold_key cold_key_decode(struct cursor *in);
 void cold_location_encode(const struct cold_location *l, struct buf *out);
 struct cold_location cold_location_decode(struct cursor *in); /* sets in->bad if it is malformed */
 
-/* The numbered objects of a part of that size. */
+/* Returns how many data objects a part of that size has, excluding the summary. */
 uint64_t cold_object_count(const struct cold_location *l, uint64_t part_size);
-/* The size of one of them, or of COLD_SUMMARY. */
+/* Returns the size of data object 'number', or of the summary for COLD_SUMMARY. */
 size_t cold_object_size(const struct cold_location *l, uint64_t part_size, uint64_t number);
 void cold_object_url(const char *url, const struct cold_key *k, uint64_t number,
                      char dst[IO_PATH_MAX]);
-/* "URL/CLUSTER/NAME". The name may be empty. */
+/* Formats "URL/CLUSTER/NAME". The name may be empty. */
 void cold_cluster_url(const char *url, uint64_t cluster_id, const char *name,
                       char dst[IO_PATH_MAX]);
-/* Reads a name from a listing of "URL/CLUSTER/". False: it is no object of a part. */
+/* Parses a name from a listing of "URL/CLUSTER/". Returns false if it does not name an object of a
+ * part. */
 bool cold_object_parse(uint64_t cluster_id, const char *name, struct cold_key *key,
                        uint64_t *number);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads, checks and removes the objects of cold parts. It uses the cluster's identity object to
+ * distinguish corruption from an outage. */
 #include "tsdb/cold/cold_objects.h"
 
 #include <inttypes.h>

@@ -7,7 +7,7 @@
  *   identity:  the text "tidemark cluster CLUSTER" and a newline
  *
  *   ERR_CORRUPT      the object is missing or wrong, and the identity is readable
- *   ERR_CANCELLED    the handle's owner has asked for it
+ *   ERR_CANCELLED    the handle's owner has cancelled the call
  *   ERR_UNAVAILABLE  every other failure, also refused credentials
  *
  * Calls block. */
@@ -16,22 +16,23 @@
 
 #include "tsdb/cold/cold_layout.h"
 
-/* Must precede a cluster's first upload. It may be repeated. */
+/* Writes the cluster's identity object. It must precede the first upload, and may be repeated. */
 MUST_CHECK enum err_code cold_identity_put(const struct cold_place *p, uint64_t cluster_id,
                                            struct err *e);
-/* Never ERR_CORRUPT. */
+/* Checks that the cluster's identity object is readable. Never returns ERR_CORRUPT. */
 MUST_CHECK enum err_code cold_identity_check(const struct cold_place *p, uint64_t cluster_id,
                                              struct err *e);
-/* For a caller that has found a missing or wrong object, which 'e' describes. Returns one of the
- * three codes above. */
+/* Classifies the missing or wrong object that 'e' describes. Returns ERR_CORRUPT if the cluster's
+ * identity object is readable, and otherwise ERR_UNAVAILABLE or ERR_CANCELLED. */
 MUST_CHECK enum err_code cold_objects_judge(const struct cold_place *p, uint64_t cluster_id,
                                             struct err *e);
 
-/* For a caller whose requests for the same bytes got different answers. ERR_UNAVAILABLE. */
+/* Returns ERR_UNAVAILABLE with a message that repeated requests for the same bytes got different
+ * responses. */
 MUST_CHECK enum err_code cold_objects_fail_in_transit(const char *url, const struct cold_key *key,
                                                       struct err *e);
 
-/* Turns the result of a function of object_store.h into ERR_OK or one of the last two codes. */
+/* Maps the result of an object_store.h function to ERR_OK, ERR_CANCELLED or ERR_UNAVAILABLE. */
 MUST_CHECK enum err_code cold_objects_result(enum err_code code, struct err *e);
 /* Appends the whole range of one object, or nothing. */
 MUST_CHECK enum err_code cold_objects_get(const struct cold_place *p, const struct cold_key *key,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Implements cold_store.h and cold_fetch.h. */
+/* Queues and runs the range requests for cold parts, shares them among readers, and stores the
+ * results in the disk cache. Implements cold_store.h and cold_fetch.h. */
 #include "tsdb/cold/cold_store.h"
 
 #include <pthread.h>
@@ -16,10 +17,12 @@
 enum {
     RETRY_MS = 500,
     SILENCE_S = 10,
-    FAILURE_SHOWN_S = 60,   /* without further reads, nobody knows whether the store is back */
-    CHANCE_US = 250 * 1000, /* how long a reader waits for a silent store */
+    /* A failure is reported only this long, because without new reads the store's state is
+     * unknown. */
+    FAILURE_SHOWN_S = 60,
+    CHANCE_US = 250 * 1000, /* how long a reader waits for a store that has stopped responding */
     LOOK_US = 10 * 1000,    /* how often a waiting reader asks whether it is cancelled */
-    PLANNED_MAX = 64,       /* requests that are queued, unless a reader waits for them */
+    PLANNED_MAX = 64,       /* limit on queued requests that no reader waits for */
     KEPT_PIECES_MAX = 256,
     DAMAGED_MAX = 64,
     ORIGIN_READS_MAX = 5,
@@ -27,11 +30,12 @@ enum {
 
 enum kind { PIECES, ORIGIN, IDENTITY };
 
-/*   QUEUED ──► RUNNING ──► STORING ──► KEPT ──► GONE
+/* QUEUED ──► RUNNING ──► STORING ──► KEPT ──► GONE
  *      └──────────┴───────────┴──────────────────┘
  *
- * From STORING on, readers copy from the request. It is KEPT if the disk has not taken all of it. It
- * is in the store's list until it is GONE, and is freed when nobody uses it after that. */
+ * From STORING on, readers copy from the request. It is KEPT in memory if the disk cache did not
+ * store all of it. It is in the store's list until it is GONE, and is freed when nobody uses it
+ * after that. */
 enum state { QUEUED, RUNNING, STORING, KEPT, GONE };
 
 static const unsigned allowed[] = {
@@ -46,8 +50,8 @@ struct request {
     struct request *next;
     enum kind kind;
     enum state state;
-    unsigned user_count; /* readers, and the thread that runs it */
-    bool is_forgotten;   /* a reader has found wrong bytes in it */
+    unsigned user_count; /* waiting readers, plus the thread that runs the request */
+    bool is_forgotten;   /* a reader has found corrupt bytes in 'content' */
     bool is_before_clearing;
     struct cold_range range;
     struct buf content;
@@ -57,20 +61,21 @@ struct request {
 struct cold_store {
     struct cold_store_options options; /* owns 'url'; has no 'cache_dir' */
     struct cold_cache *cache;
-    struct object_store *handle; /* without fetch threads; NULL until it is needed */
+    struct object_store *handle; /* used only without fetch threads; opened on first use */
     atomic_bool is_stopped;
     atomic_bool is_unprotected;
     _Atomic uint64_t hit_count;
-    pthread_mutex_t mutex; /* of the rest; never held during I/O */
+    pthread_mutex_t mutex; /* guards the remaining fields; never held during I/O */
     pthread_cond_t queued;
     pthread_cond_t answered;
     struct request *requests; /* the oldest first */
-    size_t counts[GONE + 1];  /* of the requests in each state */
+    size_t counts[GONE + 1];  /* number of requests in each state */
     size_t kept_size;
-    uint64_t heard_us; /* the last answer, or the start of a request while none was running */
+    /* Time of the last response, or of the start of a request while none was running. */
+    uint64_t heard_us;
     struct cold_store_counts totals;
     struct err last_error;
-    bool is_failing; /* since the last answer */
+    bool is_failing; /* a request has failed since the last good response */
     uint64_t first_failure_us, last_failure_us;
     struct cold_key damaged[DAMAGED_MAX];
     size_t damaged_count;
@@ -222,7 +227,7 @@ static bool is_fetch_cancelled(void *context)
 static struct object_store *open_handle(struct cold_store *s)
 {
     struct object_store *handle = s->options.stores->open(s->options.stores);
-    /* Without threads, a pause would hold up the thread that does everything else. */
+    /* Do not retry without fetch threads, because the delay would block the only working thread. */
     handle->patience = (struct object_patience){.retry_ms = s->options.has_threads ? RETRY_MS : 0,
                                                 .is_cancelled = is_fetch_cancelled,
                                                 .context = s};
@@ -272,7 +277,8 @@ static void keep(struct cold_store *s, struct request *kept)
     }
 }
 
-/* In an outage, the queued requests would fail one after the other. */
+/* Fails all queued requests at once. In an outage they would otherwise fail slowly, one after the
+ * other. */
 static void fail_queued(struct cold_store *s, const struct err *why)
 {
     for (struct request *r = s->requests, *next; r != NULL; r = next) {
@@ -284,7 +290,7 @@ static void fail_queued(struct cold_store *s, const struct err *why)
     }
 }
 
-/* The caller holds the lock, which is given up meanwhile. May free the request. */
+/* Runs a request. The caller holds the lock, which is released during I/O. May free the request. */
 static void run_request(struct cold_store *s, struct object_store *handle, struct request *r)
 {
     if (s->counts[RUNNING] == 0) {
@@ -396,7 +402,8 @@ static enum err_code take_answer(struct cold_store *s, struct request *r,
         memcpy(dst, r->content.data + (range->offset - r->range.offset), range->size);
         lock(s);
     }
-    /* A few abandoned requests stay. Their answer shows that a silent store is back. */
+    /* Abandoned requests are dropped only if the queue is long. Responses to the others show when
+     * an unresponsive store has recovered. */
     if (--r->user_count == 0 && r->state == QUEUED && s->counts[QUEUED] > PLANNED_MAX) {
         set_state(s, r, GONE);
     } else {
@@ -407,7 +414,7 @@ static enum err_code take_answer(struct cold_store *s, struct request *r,
 
 /* --- cold_fetch.h --- */
 
-/* What every reader's error says. */
+/* Builds the error message for a failed read, and reports any corruption. */
 static enum err_code explain(struct cold_store *s, const struct cold_key *key, enum err_code code,
                              const struct err *why, struct err *e)
 {
@@ -443,7 +450,7 @@ static enum err_code read_piece(struct cold_store *s, const struct cold_range *r
     const struct cold_piece piece = piece_at(s, range, part->offset);
     size_t offset = part->offset % s->options.piece_size;
     struct request *r = NULL;
-    /* The second look finds a piece whose request has ended since the first. */
+    /* The second attempt finds a piece whose request completed after the first cache miss. */
     for (int look = 0; look < 2; look++) {
         if (cold_cache_read(s->cache, &piece, offset, dst, part->size)) {
             (void)atomic_fetch_add_explicit(&s->hit_count, 1, memory_order_relaxed);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Holds each thread's policy for waiting on the object store, and its count of reads that hit a
+ * corrupt object. */
 #include "tsdb/cold/cold_wait.h"
 
 #include <stddef.h>

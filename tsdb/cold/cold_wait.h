@@ -10,22 +10,24 @@
 #include <stdint.h>
 
 struct cold_wait {
-    /* A read that needs the store fails at once with ERR_UNAVAILABLE. The host sets this on every
+    /* A read that needs the store fails at once with ERR_UNAVAILABLE. The node sets this on every
      * lane that writes, checkpoints or recent scans depend on. */
     bool is_forbidden;
-    /* Is asked about every 10 ms of waiting. True ends the read with ERR_CANCELLED. May be NULL. */
+    /* Polled about every 10 ms while a read waits. Returning true ends the read with ERR_CANCELLED.
+     * May be NULL. */
     bool (*is_cancelled)(void *context);
     void *context;
 };
 
-/* Returns what was set before, which the caller sets again afterwards. */
+/* Sets the calling thread's wait policy. Returns the previous policy, which the caller restores
+ * afterwards. */
 struct cold_wait cold_wait_set(struct cold_wait wait);
 struct cold_wait cold_wait_get(void);
 bool cold_wait_is_forbidden(void);
 bool cold_wait_is_cancelled(void);
 
-/* How often this thread's reads have failed with a damaged object. By it, a caller tells such an
- * ERR_CORRUPT from that of a local part. */
+/* Returns how many of this thread's reads have failed on a corrupt object. Callers use it to
+ * distinguish that ERR_CORRUPT from corruption of a local part. */
 uint64_t cold_wait_damage_count(void);
 void cold_wait_count_damage(void);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* An arena allocator that takes memory sequentially from blocks of growing size. */
 #include "tsdb/core/arena.h"
 
 #include "base/check.h"

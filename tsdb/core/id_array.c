@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A slot holds some bits of an id's hash, and below them the item's position plus one. A free slot
- * is 0. */
+/* An append-only array with an open-addressing hash index on item ids. A slot holds some bits of an
+ * id's hash, and below them the item's position plus one. A free slot is 0. */
 #include "tsdb/core/id_array.h"
 
 #include <string.h>
@@ -12,7 +12,7 @@
 enum { BITS_MIN = 4, HASH_BITS = 32, NEIGHBOURS = 32 };
 
 struct id_slots {
-    struct id_slots *older; /* readers may still use it */
+    struct id_slots *older; /* the table before the last resize, which readers may still use */
     unsigned bits;
     uint32_t mask; /* the number of slots minus one */
     _Atomic uint32_t items[];
@@ -36,7 +36,8 @@ static uint32_t hash_id(uint64_t id)
     return (uint32_t)(id * UINT64_C(0x9e3779b97f4a7c15) >> HASH_BITS);
 }
 
-/* Ids mostly come in their order, so neighbours share cache lines. */
+/* Maps consecutive ids to adjacent slots. Ids usually arrive in order, so their slots share cache
+ * lines. */
 static uint32_t first_slot(const struct id_slots *s, uint64_t id)
 {
     uint32_t start = hash_id(id / NEIGHBOURS) >> (HASH_BITS - s->bits);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* An insert-only, open-addressing hash table with one writer and lock-free readers. */
 #include "tsdb/core/index_map.h"
 
 #include "base/check.h"
@@ -41,8 +42,8 @@ static void table_put(struct index_table *t, uint64_t hash, void *item)
     atomic_store_explicit(&t->slots[i].item, item, memory_order_release);
 }
 
-/* Items of one hash keep their order only by chance: keys of
- * items are unique, so that it does not matter. */
+/* Rehashes into a larger table and publishes it. Items with equal hashes may change order, which is
+ * harmless because keys are unique. */
 static struct index_table *grow(struct index_map *m, struct index_table *old, size_t capacity)
 {
     size_t size = sizeof *old + capacity * sizeof old->slots[0];
@@ -115,7 +116,8 @@ void *index_map_find(const struct index_map *m, uint64_t hash,
 {
     struct index_table *searched = NULL;
     struct index_table *t = atomic_load(&m->current);
-    while (t != searched) { /* a table that was replaced meanwhile may read as empty */
+    /* Retry after a concurrent resize, because the old table may read as empty. */
+    while (t != searched) {
         void *item = table_find(t, hash, match, key);
         if (item != NULL) {
             return item;

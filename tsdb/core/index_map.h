@@ -21,13 +21,14 @@ struct index_map {
     size_t size; /* bytes held */
 };
 
-/* A map of zeros is empty and ready. Nobody reads it any more: */
+/* Frees the map, which must have no readers left. A zeroed struct is a valid empty map. */
 void index_map_deinit(struct index_map *m);
-/* Owner only. The item is borrowed and must be whole: readers see it at once. */
+/* Inserts a borrowed item. It must be fully initialized, because readers see it immediately. Writer
+ * thread only. */
 void index_map_put(struct index_map *m, uint64_t hash, void *item);
-/* Owner only. Makes room for 'count' items in all. */
+/* Reserves capacity for a total of 'count' items. Writer thread only. */
 void index_map_reserve(struct index_map *m, size_t count);
-/* Starts to load the memory that a lookup or insertion of 'hash' will read. */
+/* Prefetches the memory that a lookup or insertion of 'hash' will read. */
 void index_map_prefetch(const struct index_map *m, uint64_t hash);
 /* The first item put under 'hash' for which match(item, key) is true, or NULL. */
 void *index_map_find(const struct index_map *m, uint64_t hash,

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* An append-only array whose items never move, because it grows by adding pages of doubling
+ * size. */
 #include "tsdb/core/stable_array.h"
 
 #include "base/check.h"

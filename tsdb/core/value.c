@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates schema names, and parses and prints tag values. */
 #include "tsdb/core/value.h"
 
 #include <inttypes.h>
@@ -96,7 +97,7 @@ static enum err_code parse_real(enum value_type type, struct bytes text, struct 
                                 struct err *e)
 {
     char copy[REAL_SIZE_MAX + 1];
-    /* A letter at the end is the mark of an integer. */
+    /* number_read() accepts a letter as an integer suffix, which is not allowed here. */
     if (text.size == 0 || text.size > REAL_SIZE_MAX || number_read(text).size != text.size ||
         ascii_is_letter(text.data[text.size - 1])) {
         return err_set(e, ERR_INVALID, "not a number");

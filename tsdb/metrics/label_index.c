@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds the inverted index from label names and values to series on demand, and looks up its
+ * entries. */
 #include "tsdb/metrics/label_index.h"
 
 #include <pthread.h>
@@ -7,10 +9,10 @@
 #include "tsdb/core/arena.h"
 #include "tsdb/metrics/metric_labels.h"
 
-enum { STEP_SERIES = 2048 }; /* are added while the lock is held */
+enum { STEP_SERIES = 2048 }; /* series indexed per acquisition of the lock */
 
 struct label_index {
-    struct series_annex annex; /* first */
+    struct series_annex annex; /* must be the first member */
     pthread_mutex_t mutex;
     atomic_size_t series_count;
     atomic_bool has_empty_tags;

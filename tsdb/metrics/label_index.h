@@ -19,9 +19,9 @@
 #include "tsdb/query/query.h"
 
 struct label_value {
-    const struct label_value *older; /* of the same name */
+    const struct label_value *older; /* the previously added value of the same label name */
     struct bytes text;
-    /* These need the lock. */
+    /* The following fields need label_index_lock(). */
     uint32_t *positions;
     uint32_t count;
     uint32_t capacity;
@@ -31,14 +31,15 @@ struct label_name {
     const struct label_name *older;
     struct bytes text;
     _Atomic(struct label_value *) newest; /* may be NULL */
-    atomic_size_t value_count;            /* is raised first */
+    atomic_size_t value_count;            /* incremented before a new value is published */
     struct index_map values;
-    struct label_value *recent; /* that got a series last */
+    struct label_value *recent; /* the value that most recently got a series */
 };
 
 struct label_index;
 
-/* An index of at least the first 'count' series. NULL: it was stopped before it had them. */
+/* Returns the tag's index, after extending it to cover at least the first 'count' series. Returns
+ * NULL if 'stop' interrupted that. */
 struct label_index *label_index_of(struct series_set *set, uint32_t tag_id, bool is_packed,
                                    size_t count, struct scan_stop stop);
 
@@ -46,12 +47,14 @@ struct label_index *label_index_of(struct series_set *set, uint32_t tag_id, bool
 const struct label_name *label_index_newest_name(const struct label_index *x);
 const struct label_name *label_index_find_name(const struct label_index *x, struct bytes text);
 const struct label_value *label_name_find_value(const struct label_name *n, struct bytes text);
-/* Lists the series whose tag is no JSON object of strings. They are under no other value. */
+/* Returns a pseudo-value that lists the series whose tag is not a JSON object of strings. These
+ * series are listed nowhere else. */
 const struct label_value *label_index_malformed(const struct label_index *x);
 /* Whether the tag of some series is null or empty. */
 bool label_index_has_empty_tags(const struct label_index *x);
 
-/* For reading positions. A thread holds at most one such lock, and builds no index meanwhile. */
+/* Hold this lock to read label_value.positions. A thread may hold only one such lock, and must not
+ * build an index while it does. */
 void label_index_lock(struct label_index *x);
 void label_index_unlock(struct label_index *x);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the candidate series for label conditions by intersecting the sorted series lists of label
+ * indexes. */
 #include "tsdb/metrics/label_search.h"
 
 #include <stdlib.h>
@@ -7,7 +9,8 @@
 
 enum {
     WORD_BITS = 64,
-    SORTED_ONE_IN = 2048, /* fewer of all series are sorted faster without a bitmap */
+    /* If at most one in this many series is a candidate, qsort() is faster than a bitmap. */
+    SORTED_ONE_IN = 2048,
 };
 
 void label_search_init(struct label_search *s, const struct table *t, size_t visible_count,
@@ -44,7 +47,7 @@ struct label_term label_term_of(struct label_index *x, struct bytes name, const 
     return term;
 }
 
-/* The first place from 'low' on whose position is not below 'wanted'. A near one is found fastest. */
+/* Galloping search for the first entry at or after 'low' that is at least 'wanted'. */
 static size_t seek(const uint32_t *positions, size_t low, size_t end, size_t wanted)
 {
     size_t high = low;
@@ -169,7 +172,8 @@ static int compare_addresses(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* Drops repeated values first, as each would take the memory of its list again. */
+/* Counts the series of a term. Duplicate values are removed, because each would cost another copy
+ * of its series list. */
 static void measure(const struct label_search *s, struct label_term *term)
 {
     size_t kept = 0;

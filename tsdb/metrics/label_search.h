@@ -9,7 +9,7 @@
 #include "tsdb/catalog/table.h"
 #include "tsdb/metrics/label_index.h"
 
-/* A series fits if it is listed under one of the values. */
+/* One condition of a search. A series matches if it is listed under any of the values. */
 struct label_term {
     struct label_index *index;
     const struct label_value **values;
@@ -20,20 +20,21 @@ struct label_term {
 struct label_search {
     const struct table *table;
     struct scan_stop stop;
-    size_t visible_count; /* the first series of the table */
-    uint32_t *positions;  /* of the candidates, ascending; NULL: all visible series */
+    size_t visible_count; /* only this many leading series of the table are visible */
+    uint32_t *positions;  /* ascending positions of the candidates; NULL: all visible series */
     size_t count;
 };
 
 void label_search_init(struct label_search *s, const struct table *t, size_t visible_count,
                        struct scan_stop stop);
-/* Frees its memory. All visible series are candidates again. */
+/* Frees the candidate list, so that all visible series are candidates again. */
 void label_search_reset(struct label_search *s);
 
-/* The index of the tag at that place. NULL: the tag is no primary text, or the search is stopped. */
+/* Returns the label index of the tag at position 'place'. Returns NULL if that is not a primary
+ * text tag, or if the search was stopped. */
 struct label_index *label_search_index(const struct label_search *s, size_t place, bool is_packed);
-/* The term of the series whose label may have one of the texts, of which none is empty. It borrows
- * 'room', which has count + 1 items. */
+/* Builds a term that matches the series whose label 'name' may equal one of 'texts'. No text may be
+ * empty. The term borrows the array 'room', which needs count + 1 entries. */
 struct label_term label_term_of(struct label_index *x, struct bytes name, const struct bytes *texts,
                                 size_t count, const struct label_value **room);
 /* Keeps the candidates that fit all terms. It changes the order of the terms. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates, downscales, encodes and decodes Prometheus native histograms. */
 #include "tsdb/metrics/metric_histogram.h"
 
 #include <math.h>
@@ -18,7 +19,8 @@ enum {
     FLAGS_END = 1 << 6,
 };
 
-static const double usual_threshold = 0x1p-128; /* the default of the client libraries */
+/* The default zero threshold of Prometheus client libraries. */
+static const double usual_threshold = 0x1p-128;
 static const int64_t whole_max = INT64_C(1) << 53;
 
 void metric_histogram_deinit(struct metric_histogram *h)
@@ -172,7 +174,7 @@ static void put_signed(struct buf *out, int64_t v)
     buf_put_varint(out, packing_zigzag((uint64_t)v));
 }
 
-/* The counts of one histogram, in the order of the bytes. */
+/* State for delta-coding the counts of one histogram, in their stored order. */
 struct count_coder {
     bool is_wide;
     int64_t last;
@@ -246,7 +248,8 @@ void metric_histogram_encode(const struct metric_histogram *h, struct buf *out)
 
 /* --- decoding --- */
 
-/* A signed number whose sum with 'base' must lie in [min, max]. Returns that sum. */
+/* Reads a signed delta and returns base + delta. Marks the cursor as bad if that is outside [min,
+ * max]. */
 static int64_t take_sum(struct cursor *c, int64_t base, int64_t min, int64_t max)
 {
     int64_t step = (int64_t)packing_unzigzag(cursor_varint(c));

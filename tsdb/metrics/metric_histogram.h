@@ -23,7 +23,7 @@ enum {
     METRIC_SCHEMA_CUSTOM = -53,
 };
 
-/* The numbers are those of remote write. */
+/* The values match the Prometheus remote write protocol. */
 enum metric_reset_hint {
     METRIC_RESET_UNKNOWN,
     METRIC_RESET_YES,
@@ -35,7 +35,7 @@ enum metric_reset_hint {
  * With custom buckets it ends at bounds[index], and the last one at infinity. */
 struct metric_bucket {
     int32_t index;
-    double count; /* of this bucket alone; may be zero */
+    double count; /* not cumulative; may be zero */
 };
 
 struct metric_buckets {
@@ -48,32 +48,36 @@ struct metric_buckets {
 struct metric_histogram {
     int32_t schema;
     enum metric_reset_hint reset_hint;
-    bool is_float; /* the sender gave the counts as floats; remote read returns them so */
+    /* The sender gave the counts as floats, and remote read returns them as floats. */
+    bool is_float;
     double count;
     double sum;
     double zero_threshold;
     double zero_count;
     struct metric_buckets positive;
     struct metric_buckets negative;
-    double *bounds; /* of custom buckets, rising */
+    double *bounds; /* ascending upper bounds of custom buckets */
     size_t bound_count;
     size_t bound_capacity;
 };
 
 void metric_histogram_deinit(struct metric_histogram *h);
-void metric_histogram_reset(struct metric_histogram *h); /* to {0}, but keeps the memory */
+/* Clears the histogram but keeps its arrays. */
+void metric_histogram_reset(struct metric_histogram *h);
 void metric_histogram_copy(struct metric_histogram *to, const struct metric_histogram *from);
 void metric_buckets_add(struct metric_buckets *b, int32_t index, double count);
 void metric_histogram_add_bound(struct metric_histogram *h, double bound);
-/* Merges neighbouring buckets of an exponential schema, to reach a lower one. */
+/* Lowers the resolution of an exponential histogram to 'schema' by merging adjacent buckets. */
 void metric_histogram_reduce(struct metric_histogram *h, int32_t schema);
 
 /* ERR_INVALID: the schema is unknown, or the buckets and bounds do not fit it. */
 MUST_CHECK enum err_code metric_histogram_check(const struct metric_histogram *h, struct err *e);
 
-/* Appends the value of 'buckets' for a histogram that passes the check. */
+/* Appends the encoding for the column 'buckets'. The histogram must pass
+ * metric_histogram_check(). */
 void metric_histogram_encode(const struct metric_histogram *h, struct buf *out);
-/* Replaces 'h' by the values of a row. The result passes the check, or the error is ERR_INVALID. */
+/* Decodes the column values of a row into 'h'. Returns ERR_INVALID unless the result passes
+ * metric_histogram_check(). */
 MUST_CHECK enum err_code metric_histogram_decode(struct metric_histogram *h, double count,
                                                  double sum, struct bytes buckets, struct err *e);
 

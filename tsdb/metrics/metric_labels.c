@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts between the labels of a Prometheus series and the four tags that store them. */
 #include "tsdb/metrics/metric_labels.h"
 
 #include <stdlib.h>
@@ -8,7 +9,7 @@
 #include "base/text/json_reader.h"
 #include "base/text/json_text.h"
 
-enum { QUOTED_SIZE_MAX = 100 }; /* of a name in a message */
+enum { QUOTED_SIZE_MAX = 100 }; /* most bytes of a name shown in an error message */
 
 static const char *const tag_names[METRIC_TAG_COUNT] = {"__name__", "job", "instance", "labels"};
 
@@ -31,7 +32,7 @@ static int compare_names(const void *a, const void *b)
     return bytes_compare(left->name, right->name);
 }
 
-/* The position of the first label that is not above the one before it, or the count. */
+/* Returns the position of the first label that is out of order or a duplicate, or l->count. */
 static size_t first_disorder(const struct metric_labels *l)
 {
     for (size_t i = 1; i < l->count; i++) {
@@ -101,7 +102,7 @@ void metric_labels_to_tags(struct metric_labels *l, struct bytes tags[METRIC_TAG
     tags[METRIC_TAG_LABELS] = buf_bytes(&l->text);
 }
 
-/* The text has room for it, so earlier results stay where they are. */
+/* Unescapes a JSON string. l->text has enough capacity reserved, so earlier results do not move. */
 static bool unquote(struct metric_labels *l, struct bytes string, struct bytes *out)
 {
     if (string.data[0] != '"') {
@@ -119,7 +120,8 @@ static bool unquote(struct metric_labels *l, struct bytes string, struct bytes *
     return true;
 }
 
-/* Takes the byte 'before' and a string without escapes. At least one byte stays. */
+/* Consumes the byte 'before' and a quoted string without escapes. At least one byte must follow the
+ * string. */
 static inline bool take_plain(struct bytes *rest, uint8_t before, struct bytes *out)
 {
     if (rest->size < 4 || rest->data[0] != before || rest->data[1] != '"') {
@@ -135,7 +137,8 @@ static inline bool take_plain(struct bytes *rest, uint8_t before, struct bytes *
     return metric_text_is_plain(*out);
 }
 
-/* For what metric_labels_to_tags() usually writes. False: it needs the JSON reader. */
+/* Fast path for compact JSON without escapes, which metric_labels_to_tags() usually writes. Returns
+ * false if the full JSON reader is needed. */
 static bool add_plain_members(struct metric_labels *l, struct bytes json)
 {
     uint8_t before = '{';

@@ -37,7 +37,7 @@ static inline enum metric_tag metric_tag_of(struct bytes name)
     return memcmp(name.data, "instance", 8) == 0 ? METRIC_TAG_INSTANCE : METRIC_TAG_LABELS;
 }
 
-/* Whether it is ASCII that JSON does not escape, as nearly all labels are. */
+/* Returns whether the text is ASCII that needs no JSON escapes, as nearly all labels are. */
 static inline bool metric_text_is_plain(struct bytes text)
 {
     const uint64_t each = UINT64_C(0x0101010101010101);
@@ -59,10 +59,10 @@ static inline bool metric_text_is_plain(struct bytes text)
     return (marks & 0x80 * each) == 0;
 }
 
-/* Appends the JSON string and the byte after it. */
+/* Appends 'text' as a JSON string, followed by the byte 'after'. */
 void metric_text_put_json(struct buf *out, struct bytes text, uint8_t after);
 
-/* The order of labels. The first bytes usually decide. */
+/* Compares label names bytewise. The first bytes usually decide. */
 static inline bool metric_name_is_before(struct bytes a, struct bytes b)
 {
     for (size_t i = 0; i < a.size && i < b.size; i++) {
@@ -83,7 +83,8 @@ struct metric_labels {
     struct metric_label *items;
     size_t count;
     size_t capacity;
-    struct buf text; /* what the two conversions below had to write */
+    /* Holds the strings that metric_labels_to_tags() and metric_labels_from_tags() produce. */
+    struct buf text;
 };
 
 void metric_labels_deinit(struct metric_labels *l);
@@ -101,14 +102,15 @@ static inline void metric_labels_add(struct metric_labels *l, struct bytes name,
 
 /* Sorts by name. ERR_INVALID: a name occurs twice. */
 MUST_CHECK enum err_code metric_labels_sort(struct metric_labels *l, struct err *e);
-/* Empty: there is no such label. */
+/* Returns the value of a label, or empty bytes if it does not exist. */
 struct bytes metric_labels_get(const struct metric_labels *l, struct bytes name);
 
-/* 'l' is sorted, and is not the result of metric_labels_from_tags(). The tags borrow from it. An
- * empty one is to be stored as null. */
+/* Converts sorted labels to the four tags, which borrow from 'l'. An empty tag is to be stored as
+ * null. 'l' must not come from metric_labels_from_tags(). */
 void metric_labels_to_tags(struct metric_labels *l, struct bytes tags[METRIC_TAG_COUNT]);
 /* Replaces the labels, which are then sorted and borrow from the tags. ERR_INVALID: the tag
- * 'labels' is no JSON object of strings, or a name occurs twice. Only SQL can write such a row. */
+ * 'labels' is not a JSON object of strings, or a name occurs twice. Only SQL can write such a
+ * row. */
 MUST_CHECK enum err_code metric_labels_from_tags(struct metric_labels *l,
                                                  const struct bytes tags[METRIC_TAG_COUNT],
                                                  struct err *e);

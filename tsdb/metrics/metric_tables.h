@@ -38,13 +38,13 @@
 #define METRIC_METADATA_UNIT_TAG "unit"
 #define METRIC_METADATA_HELP_TAG "help"
 
-#define METRIC_CLUSTER_LABEL "cluster" /* and tag */
+#define METRIC_CLUSTER_LABEL "cluster" /* also the name of the tag in the table 'replicas' */
 #define METRIC_REPLICA_LABEL "__replica__"
 #define METRIC_REPLICA_TAG "replica"
 #define METRIC_SINCE_COLUMN "since"
 #define METRIC_REACHED_COLUMN "reached"
 
-enum { METRIC_PRECISION = 3 }; /* of the tables that a write creates */
+enum { METRIC_PRECISION = 3 }; /* time precision of automatically created metric tables */
 
 /* The NaN with which Prometheus marks the end of a series. */
 #define METRIC_STALE_BITS UINT64_C(0x7ff0000000000002)

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Caches, for each series, one time range that is known to have no rows. series_gaps.h says when an
+ * entry is valid. */
 #include "tsdb/metrics/series_gaps.h"
 
 #include "base/check.h"
@@ -10,15 +12,16 @@ enum { PAGE_GAPS = 1024, PREFETCHED_COUNT = 64 };
 struct gap {
     int64_t from;
     int64_t until;
-    uint64_t index;      /* of the first view that has it; 0: there is no gap */
-    uint64_t generation; /* series.memory_generation at that time */
+    uint64_t index;      /* first view index for which the gap is valid; 0: no gap */
+    uint64_t generation; /* series.memory_generation when the gap was found */
 };
 
 struct gap_table {
-    struct series_annex annex; /* first */
+    struct series_annex annex; /* must be the first member */
     pthread_mutex_t mutex;
-    uint64_t table_version; /* whose gaps these are, as another may hide other rows */
-    struct gap **pages;     /* NULL for one without gaps */
+    /* The gaps are valid only for this version, because another may hide different rows. */
+    uint64_t table_version;
+    struct gap **pages; /* an entry is NULL if its page has no gaps */
     size_t page_count;
 };
 
@@ -68,7 +71,7 @@ static uint64_t generation_of(const struct series *s)
     return atomic_load_explicit(&s->memory_generation, memory_order_relaxed);
 }
 
-/* --- noting --- */
+/* --- recording gaps --- */
 
 static struct gap *place_of(struct gap_table *x, size_t position)
 {
@@ -142,7 +145,8 @@ static bool covers(const struct gap *gap, const struct series_gaps *g, const str
            gap->until >= g->until && gap->generation == generation_of(s);
 }
 
-/* The series of one metric are far apart, so their memory is loaded together. */
+/* Filters one group of positions. The series of one metric are scattered in memory, so they are all
+ * prefetched first. */
 static size_t filter_some(const struct gap_table *x, const struct series_gaps *g,
                           const uint32_t *positions, size_t count, uint32_t *out)
 {

@@ -17,19 +17,19 @@
 
 struct tsdb_view;
 
-/* The times are in the table's precision, and both are included. */
+/* The time range of one query. Both bounds are inclusive, in the table's precision. */
 struct series_gaps {
     const struct tsdb_view *view;
     const struct table *table;
     int64_t from;
     int64_t until;
-    bool is_widened; /* starts as false */
+    bool is_widened; /* initialize to false */
 };
 
-/* The series at that position has no rows in the times. It may widen the times of 'g'. */
+/* Records that the series at 'position' has no rows in g's time range. It may widen that range. */
 void series_gaps_note(struct series_gaps *g, size_t position);
-/* Removes the positions of series that are known to have no rows in the times, and returns how many
- * are left. It holds a lock meanwhile. */
+/* Removes the positions of series that are known to have no rows in g's time range, and returns how
+ * many are left. It holds a lock meanwhile. */
 size_t series_gaps_filter(const struct series_gaps *g, uint32_t *positions, size_t count);
 
 #endif

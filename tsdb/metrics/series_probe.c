@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A quick test for the existence of a series' rows in a time range, using only memtables and the
+ * times of local blocks. */
 #include "tsdb/metrics/series_probe.h"
 
 #include "base/mem.h"
@@ -8,7 +10,7 @@ struct series_probe {
     const struct tsdb_view *view;
     struct part_range range;
     struct part_source sources[VGROUP_COUNT];
-    size_t recent[VGROUP_COUNT]; /* the part that gave the last proof, which is tried first */
+    size_t recent[VGROUP_COUNT]; /* the part with the most recent hit, which is tried first */
     struct rows times;
 };
 

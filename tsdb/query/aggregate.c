@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Computes a scan's aggregates from rows or block statistics, merges partial states, and
+ * interpolates results for gap fill. */
 #include "tsdb/query/aggregate.h"
 
 #include <math.h>
@@ -9,7 +11,7 @@
 
 enum { NAME_SIZE = LIMIT_SCHEMA_NAME_SIZE_MAX + 16, PIECE = 1024 };
 
-/* From so many values on, the vector loops pay. */
+/* The vector loops are faster from this many values on. */
 enum { VECTOR_COUNT_MIN = 16 };
 
 static const char *const names[] = {
@@ -20,14 +22,15 @@ static const char *const names[] = {
 
 static uint64_t word_of(double v)
 {
-    uint64_t word = UINT64_C(0x7ff8000000000000); /* one NaN, so that all machines agree */
+    /* A canonical NaN, so that all machines produce the same bits. */
+    uint64_t word = UINT64_C(0x7ff8000000000000);
     if (v == v) {
         memcpy(&word, &v, sizeof word);
     }
     return word;
 }
 
-/* The same, of a column's type. */
+/* Returns the bits of 'v' as a DOUBLE or FLOAT, with a canonical NaN. */
 static uint64_t word_of_real(enum value_type type, double v)
 {
     if (type == VALUE_DOUBLE) {
@@ -41,9 +44,9 @@ static uint64_t word_of_real(enum value_type type, double v)
     return low;
 }
 
-/* --- reading --- */
+/* --- resolving an aggregate --- */
 
-/* The type of the result; VALUE_TYPE_END: there is none. */
+/* Returns the result type, or VALUE_TYPE_END if the function does not apply to 'type'. */
 static enum value_type result_of(enum aggregate_function function, enum value_type type)
 {
     bool number = value_is_real(type) || value_is_integer(type);
@@ -94,7 +97,7 @@ enum err_code aggregate_init(struct aggregate *a, const struct table *table,
     return ERR_OK;
 }
 
-/* --- taking in --- */
+/* --- accumulating rows --- */
 
 static void add_wide(struct wide_sum *s, uint64_t low, uint64_t high)
 {
@@ -102,7 +105,7 @@ static void add_wide(struct wide_sum *s, uint64_t low, uint64_t high)
     s->high += high + (s->low < low ? 1 : 0);
 }
 
-/* In halves, so that several are added at once and none is lost. */
+/* Sums integers exactly. Adding their 32-bit halves separately vectorizes and cannot overflow. */
 static void sum_whole(enum value_type type, struct wide_sum *s, const uint64_t *words, size_t n)
 {
     struct half_sums sums = n < VECTOR_COUNT_MIN ? column_loops_portable.sum_halves(words, n)
@@ -133,7 +136,8 @@ static void sum_partial_reals(enum decimal_kind kind, struct aggregate_state *s,
     }
 }
 
-/* How far a value is above another, which is exact where both are large and close. */
+/* Returns word - base as a double. Integers are subtracted first, so the result is exact for large
+ * values that are close together. */
 static double above(enum value_type type, uint64_t base, uint64_t word)
 {
     if (value_is_real(type)) {
@@ -145,8 +149,8 @@ static double above(enum value_type type, uint64_t base, uint64_t word)
                                                               : -(double)(base - word);
 }
 
-/* Welford, of the distances from the first value: a sum of squares would lose the digits that a
- * large mean takes, and so would the mean itself. */
+/* Welford's algorithm, applied to the differences from the first value. With a large mean, a plain
+ * sum of squares would lose precision, and so would the running mean. */
 static void add_deviations(enum value_type type, struct aggregate_state *s, const uint64_t *words,
                            size_t n)
 {
@@ -162,7 +166,7 @@ static void add_deviations(enum value_type type, struct aggregate_state *s, cons
     }
 }
 
-/* Of equal ones the first stays. */
+/* Updates an integer minimum or maximum. The first of equal values wins. */
 static void find_whole(enum value_type type, struct aggregate_state *s, const uint64_t *words,
                        size_t n, bool least)
 {
@@ -177,7 +181,8 @@ static void find_whole(enum value_type type, struct aggregate_state *s, const ui
     s->extreme = (uint64_t)best ^ order;
 }
 
-/* A NaN stays only where there is nothing else; comparisons with it are false. */
+/* Updates a floating-point minimum or maximum. The result is NaN only if all values are NaN,
+ * because comparisons with NaN are false. */
 static void find_real(enum value_type type, struct aggregate_state *s, const uint64_t *words,
                       size_t n, bool least)
 {
@@ -212,7 +217,8 @@ static void find_partial_greatest(enum value_type type, struct aggregate_state *
     s->extreme = word_of_real(type, nan ? (double)NAN : best);
 }
 
-/* The one of n > 0 values that the three functions above would choose. */
+/* Finds the minimum or maximum of n > 0 values with vector loops. The result matches find_whole(),
+ * find_real() and find_partial_greatest(). */
 static uint64_t pick_extreme(const struct aggregate *a, const uint64_t *words, size_t n)
 {
     bool least = a->function == AGGREGATE_MIN;
@@ -227,7 +233,7 @@ static uint64_t pick_extreme(const struct aggregate *a, const uint64_t *words, s
         return word_of_real(a->type, (double)NAN);
     }
     double best = least ? b.least : b.greatest;
-    for (size_t i = 0; i < n && best == 0; i++) { /* the order of the rows decides the sign */
+    for (size_t i = 0; i < n && best == 0; i++) { /* row order decides between +0 and -0 */
         uint64_t word = words[partial_greatest ? n - 1 - i : i];
         if (decimal_value(decimal_kind_of(a->type), word) == 0) {
             return word;
@@ -255,7 +261,7 @@ static void find_extreme(const struct aggregate *a, struct aggregate_state *s,
     }
 }
 
-/* n > 0 values without nulls. */
+/* Adds n > 0 non-null values to the state. */
 static void add_values(const struct aggregate *a, struct aggregate_state *s, const uint64_t *words,
                        size_t n)
 {
@@ -285,8 +291,8 @@ static void add_values(const struct aggregate *a, struct aggregate_state *s, con
     s->count += n;
 }
 
-/* Whether 'v' replaces a value of the same time. Unless the values decide, that of the older series
- * stays. The rows of a series come in their order. */
+/* Returns whether 'v' replaces a FIRST or LAST value with the same time. Without 'ties_by_value',
+ * the older series wins. Rows of one series arrive in their stored order. */
 static bool wins_tie(const struct aggregate *a, struct end_value v, const struct end_value *own)
 {
     if (!a->ties_by_value) {
@@ -297,7 +303,7 @@ static bool wins_tie(const struct aggregate *a, struct end_value v, const struct
     return a->type == VALUE_BOOL && a->function == AGGREGATE_FIRST ? distance < 0 : distance > 0;
 }
 
-/* Takes the first or last value of a series, if it is before or after the one that is there. */
+/* Replaces the state's FIRST value if 'v' is earlier, or its LAST value if 'v' is later. */
 static void take_end(const struct aggregate *a, struct aggregate_state *s, struct end_value v)
 {
     const struct end_value *own = &s->end;
@@ -382,7 +388,7 @@ void aggregate_add(const struct aggregate *a, struct aggregate_state *s, const s
 
 /* --- whole blocks --- */
 
-/* What the function needs of the statistics. */
+/* Returns the block statistic for a MIN, MAX, FIRST or LAST aggregate. */
 static uint64_t word_for(const struct aggregate *a, const struct block_column *c)
 {
     const struct block_statistics *s = &c->statistics;
@@ -412,7 +418,7 @@ bool aggregate_knows_block(const struct aggregate *a, const struct block_column 
         return false;
     }
     bool end = a->function == AGGREGATE_FIRST || a->function == AGGREGATE_LAST;
-    if (end && c->nulls.size > 0) { /* the time of the value is not known */
+    if (end && c->nulls.size > 0) { /* with nulls, the time of the first or last value is unknown */
         return false;
     }
     return a->function == AGGREGATE_SUM || a->function == AGGREGATE_AVG ||
@@ -440,7 +446,7 @@ void aggregate_add_block(const struct aggregate *a, struct aggregate_state *s,
     s->count = count;
 }
 
-/* --- what others took in --- */
+/* --- merging states --- */
 
 /* Chan, Golub and LeVeque, "Updating Formulae and a Pairwise Algorithm for Computing Sample
  * Variances", 1979. */
@@ -500,10 +506,10 @@ void aggregate_merge(const struct aggregate *a, struct aggregate_state *s,
     s->count = count;
 }
 
-/* --- the answer --- */
+/* --- results --- */
 
-/* The nearest double, or the one beside it. By its size without the sign: halves of
- * different signs would cancel out. */
+/* Converts a 128-bit sum to the nearest double or its neighbor. It converts the magnitude, because
+ * halves with opposite signs would cancel and lose precision. */
 static double wide_value(struct wide_sum s)
 {
     bool negative = (int64_t)s.high < 0;
@@ -565,7 +571,7 @@ enum err_code aggregate_result(const struct aggregate *a, const struct aggregate
     return ERR_OK;
 }
 
-/* --- gaps --- */
+/* --- interpolation for gap fill --- */
 
 static uint64_t real_between(enum value_type type, uint64_t from, uint64_t to, size_t at,
                              size_t steps)
@@ -573,7 +579,7 @@ static uint64_t real_between(enum value_type type, uint64_t from, uint64_t to, s
     double first = decimal_value(decimal_kind_of(type), from);
     double last = decimal_value(decimal_kind_of(type), to);
     double v = first + (last - first) * (double)at / (double)steps;
-    if (isinf(v) && isfinite(first) && isfinite(last)) { /* the way is longer than a number */
+    if (isinf(v) && isfinite(first) && isfinite(last)) { /* the intermediate result overflowed */
         v = first * ((double)(steps - at) / (double)steps) + last * ((double)at / (double)steps);
     }
     return word_of_real(type, v);

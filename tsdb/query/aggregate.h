@@ -20,13 +20,13 @@
 
 struct aggregate {
     enum aggregate_function function;
-    uint32_t column_id;          /* of the column */
-    size_t position;             /* of the column in the table; 0: the timestamp */
-    size_t column;               /* the same among those of the rows; set by the caller */
-    enum value_type type;        /* of the column */
-    enum value_type type_result; /* of the result */
-    const char *name;            /* "avg(x)"; in the arena */
-    bool partial;                /* this and the next two: as in the query; set by the caller */
+    uint32_t column_id;
+    size_t position;      /* position of the column in the table; 0: the timestamp */
+    size_t column;        /* position of the column in the decoded rows; set by the caller */
+    enum value_type type; /* type of the input column */
+    enum value_type type_result;
+    const char *name; /* such as "avg(x)"; allocated in the arena */
+    bool partial;     /* the caller copies this and the next two fields from the query */
     bool with_nulls;
     bool ties_by_value;
 };
@@ -50,16 +50,17 @@ struct end_value {
 
 struct deviation {
     uint64_t base;  /* the first value */
-    double mean;    /* of the distances from the base */
+    double mean;    /* mean of (value - base) */
     double squares; /* the sum of the squared distances from the mean */
 };
 
 /* The aggregate's function and type select the member of the union. */
 struct aggregate_state {
-    uint64_t count; /* values */
-    bool is_filled; /* it has no values, and gap fill has given it a result (buckets.h) */
+    uint64_t count; /* number of values aggregated */
+    bool is_filled; /* the bucket has no values, and gap fill has supplied the result (buckets.h) */
     union {
-        struct end_value end;       /* FIRST, LAST; the largest, so that {0} clears all */
+        /* FIRST, LAST. It is the largest member, so {0} clears the whole union. */
+        struct end_value end;
         struct wide_sum wide_sum;   /* SUM, AVG of integers */
         struct real_sum real_sum;   /* SUM, AVG of floating-point numbers */
         struct deviation deviation; /* STDDEV */
@@ -72,26 +73,28 @@ struct aggregate_state {
 MUST_CHECK enum err_code aggregate_init(struct aggregate *a, const struct table *table,
                                         const struct query_aggregate *wanted, struct arena *arena,
                                         struct err *e);
-/* Takes in rows [from, to) of one series. */
+/* Adds rows [from, to) of one series to the state. */
 void aggregate_add(const struct aggregate *a, struct aggregate_state *s, const struct rows *rows,
                    size_t from, size_t to);
-/* Whether statistics of blocks can do for it at all: never for a sum of floating-point numbers,
- * which must be made in order, nor for a deviation. */
+/* Returns whether the aggregate can ever be computed from block statistics. A floating-point sum
+ * cannot, because it must be added in row order. Neither can a standard deviation. */
 bool aggregate_may_know_blocks(const struct aggregate *a);
-/* Whether the statistics of a column say all that is needed of a block; NULL: the block has no
- * value of it. */
+/* Returns whether the statistics of 'c' suffice to aggregate its block. 'c' is NULL if the block
+ * has no value in the column. */
 bool aggregate_knows_block(const struct aggregate *a, const struct block_column *c);
-/* Then takes in all its rows. */
+/* Adds a whole block from its statistics. Requires aggregate_knows_block(). */
 void aggregate_add_block(const struct aggregate *a, struct aggregate_state *s,
                          const struct block_header *h, const struct block_column *c);
-/* Takes in all that 'other' has, of other series. In the same order it gives the same bits. */
+/* Merges 'other', the state of different series, into 's'. The same merge order gives bit-identical
+ * results. */
 void aggregate_merge(const struct aggregate *a, struct aggregate_state *s,
                      const struct aggregate_state *other);
-/* *null: there is no value, and the word is 0. ERR_RANGE: a sum does not fit. */
+/* Computes the final result. Without a value, *null is set and *word is 0. ERR_RANGE: a sum
+ * overflows. */
 MUST_CHECK enum err_code aggregate_result(const struct aggregate *a,
                                           const struct aggregate_state *s, uint64_t *word,
                                           bool *null, struct err *e);
-/* What lies 'at' of so many steps on the way between two results; integers are rounded. */
+/* Interpolates linearly between two results, at the fraction at / steps. Integers are rounded. */
 uint64_t aggregate_between(const struct aggregate *a, uint64_t from, uint64_t to, size_t at,
                            size_t steps);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Allocates and fills the arrays of a scan's result batch, and reuses them between batches. */
 #include "tsdb/query/batch_builder.h"
 
 #include "base/check.h"

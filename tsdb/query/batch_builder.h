@@ -14,7 +14,7 @@ struct batch_builder {
     size_t series_capacity;
     uint32_t *series_of_row;
     size_t row_capacity;
-    uint64_t *words; /* of columns that are computed or reordered, one after the other */
+    uint64_t *words; /* values of computed or reordered columns, one column after the other */
     size_t word_capacity;
     uint8_t *nulls;
     size_t null_capacity;
@@ -22,7 +22,8 @@ struct batch_builder {
     size_t state_capacity;
 };
 
-/* Describes the result of the request, which must outlive the builder. The builder must not move. */
+/* Sets up the result columns of the request, which must outlive the builder. The builder must not
+ * move. */
 void batch_builder_init(struct batch_builder *b, const struct scan_request *r);
 void batch_builder_deinit(struct batch_builder *b);
 /* Removes all rows and series. */

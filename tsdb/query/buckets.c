@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The table of (group, time bucket) aggregate states. While buckets arrive in order, it is a sorted
+ * array with binary search. The first out-of-order bucket adds a hash index. */
 #include "tsdb/query/buckets.h"
 
 #include <stdlib.h>
@@ -46,7 +48,7 @@ void buckets_clear(struct buckets *b)
     b->hashed = false;
 }
 
-/* 0 to width - 1, also of what is below 0. */
+/* Returns v modulo width in [0, width), also for negative v. */
 static int64_t remainder_of(int64_t v, int64_t width)
 {
     int64_t rest = v % width;
@@ -68,7 +70,7 @@ void bucket_range(const struct bucket_scale *scale, int64_t time, int64_t *first
     *last = time > INT64_MAX - rest ? INT64_MAX : time + rest;
 }
 
-/* --- finding one --- */
+/* --- finding a bucket --- */
 
 static int compare_times(int64_t a, int64_t b)
 {
@@ -92,7 +94,7 @@ static size_t slot_of(const struct buckets *b, const struct bucket *wanted)
     return (size_t)(hash >> 32) & (b->slot_count - 1);
 }
 
-/* Where it is, or the free slot where it belongs. */
+/* Returns the hash slot of the bucket, or the free slot for inserting it. */
 static uint32_t *find_slot(const struct buckets *b, const struct bucket *wanted)
 {
     for (size_t i = slot_of(b, wanted);; i = (i + 1) & (b->slot_count - 1)) {
@@ -103,7 +105,7 @@ static uint32_t *find_slot(const struct buckets *b, const struct bucket *wanted)
     }
 }
 
-/* All anew, with room for more. */
+/* Rebuilds the hash table with spare capacity. */
 static void fill_slots(struct buckets *b)
 {
     mem_free(b->slots);
@@ -140,7 +142,8 @@ static bool is_at(const struct buckets *b, size_t i, const struct bucket *wanted
     return i < b->count && by_group(&b->items[i], wanted) == 0;
 }
 
-/* Its position, or the count. While all came in order, they are searched as they stand. */
+/* Returns the bucket's position, or b->count if it does not exist. Uses binary search while the
+ * buckets are still sorted. */
 static size_t find_place(struct buckets *b, const struct bucket *wanted)
 {
     if (b->hashed) {
@@ -154,7 +157,8 @@ static size_t find_place(struct buckets *b, const struct bucket *wanted)
     return found == NULL ? b->count : (size_t)(found - b->items);
 }
 
-/* Of the newest one, where they don't all stand in order any more. */
+/* Adds the newest bucket to the hash table. The table is first built when a bucket arrives out of
+ * order. */
 static void take_slot(struct buckets *b)
 {
     const struct bucket *newest = &b->items[b->count - 1];
@@ -165,7 +169,8 @@ static void take_slot(struct buckets *b)
     }
 }
 
-/* Makes it the recent one. Rows come by time, so that it mostly is that, or the next. */
+/* Finds or creates a bucket, and sets b->recent to it. Rows arrive in time order, so it is usually
+ * the previous bucket or the next one. */
 static enum err_code find_bucket(struct buckets *b, size_t group, int64_t start, struct err *e)
 {
     struct bucket wanted = {.group = group, .start = start};
@@ -228,7 +233,8 @@ enum err_code buckets_fill(struct buckets *b, size_t first, int64_t from, int64_
 
 /* --- rows --- */
 
-/* The first row after 'last'. Most buckets hold few rows, some very many. */
+/* Returns the first row after time 'last'. Uses galloping search, because most buckets hold few
+ * rows but some hold very many. */
 static size_t find_end(const struct rows *rows, size_t from, int64_t last)
 {
     size_t step = 1;
@@ -346,7 +352,8 @@ void buckets_sort(struct buckets *b, enum scan_order order)
     }
 }
 
-/* Fills aggregate 'a' in the buckets between 'before' and 'after'. Only a line reads 'after'. */
+/* Fills aggregate 'a' in the buckets between 'before' and 'after'. Only linear interpolation
+ * ('line') reads 'after'. */
 static enum err_code bridge(struct buckets *b, size_t a, size_t before, size_t after, bool line,
                             struct err *e)
 {

@@ -15,7 +15,7 @@ void bucket_range(const struct bucket_scale *scale, int64_t time, int64_t *first
 
 struct bucket {
     size_t group;
-    int64_t start;    /* its first time */
+    int64_t start;    /* start time of the bucket */
     size_t states_at; /* the position of its states, one for each aggregate */
 };
 
@@ -29,49 +29,51 @@ struct buckets {
     size_t capacity;
     struct aggregate_state *states;
     size_t states_capacity;
-    bool hashed;     /* they don't stand by group and time any more: found by slots */
+    bool hashed;     /* 'items' is no longer sorted by group and time, so lookups use 'slots' */
     uint32_t *slots; /* hash table: 1 + position in items, 0: free */
     size_t slot_count;
-    size_t recent; /* position of the one that was used last */
+    size_t recent; /* position of the most recently used bucket */
 };
 
 void buckets_init(struct buckets *b, const struct aggregate *aggregates, size_t aggregate_count,
                   const struct bucket_scale *scale);
-/* Bytes of one, for so many aggregates. */
+/* Returns the bytes of one bucket with that many aggregates. */
 size_t buckets_item_size(size_t aggregate_count);
 size_t buckets_size(const struct buckets *b); /* bytes of memory */
-void buckets_deinit(struct buckets *b);       /* buckets of zeros are fine */
-/* Takes in all rows, which are of one series of 'group'. ERR_FULL: there are too many buckets. */
+void buckets_deinit(struct buckets *b);       /* accepts a zeroed struct */
+/* Aggregates the rows of one series of 'group'. ERR_FULL: there are too many buckets. */
 MUST_CHECK enum err_code buckets_add(struct buckets *b, size_t group, const struct rows *rows,
                                      struct err *e);
-/* Takes in a whole block, which lies in one bucket, from its statistics. *taken is false, and
- * nothing was taken in, where they don't say all that is needed. */
+/* Aggregates a block that lies within one bucket, using only its statistics. If they are
+ * insufficient, *taken is false and nothing is added. */
 MUST_CHECK enum err_code buckets_add_block(struct buckets *b, size_t group,
                                            const struct block_header *h,
                                            const struct block_column *columns, bool *taken,
                                            struct err *e);
-/* Takes in 'count' > 0 rows of the bucket around 'time'. All aggregates are counts of them. */
+/* Adds 'count' > 0 rows to the bucket that contains 'time'. All aggregates must be counts of these
+ * rows. */
 MUST_CHECK enum err_code buckets_add_count(struct buckets *b, size_t group, int64_t time,
                                            uint64_t count, struct err *e);
-/* Takes in the buckets of 'group' that stand from *at on in 'from', which has taken in one group
- * after the other; *at is behind them then. */
+/* Merges the buckets of 'group' from 'from', starting at position *at, and advances *at past them.
+ * 'from' must be ordered by group. */
 MUST_CHECK enum err_code buckets_merge(struct buckets *b, size_t group, const struct buckets *from,
                                        size_t *at, struct err *e);
-/* The one around 'time', without rows, if it is not there. */
+/* Creates an empty bucket that contains 'time', unless it exists. */
 MUST_CHECK enum err_code buckets_add_empty(struct buckets *b, size_t group, int64_t time,
                                            struct err *e);
-/* Fills the gaps of a group: its buckets are all from 'first' on. Between the first and the
- * last of them, or from 'from' and to 'until' if these are not the ends of all time. */
+/* Creates the missing buckets of a group between the times 'from' and 'until'. The group's buckets
+ * are all those from position 'first' on. If 'from' or 'until' is unbounded, the group's first or
+ * last bucket is the limit. */
 MUST_CHECK enum err_code buckets_fill(struct buckets *b, size_t first, int64_t from, int64_t until,
                                       struct err *e);
-/* By group, then by time; or by time, then by group. No more may be added before they are
- * cleared. */
+/* Sorts the buckets by group and time, or by time and group. No bucket may then be added until
+ * buckets_clear(). */
 void buckets_sort(struct buckets *b, enum scan_order order);
 /* Applies the fill PREVIOUS or LINEAR to buckets that are sorted by group. Each aggregate is
  * filled on its own, in all buckets without a value of its column, whether or not they have
  * rows. Counts stay 0. ERR_RANGE as for aggregate_result(). */
 MUST_CHECK enum err_code buckets_bridge(struct buckets *b, enum bucket_fill fill, struct err *e);
-/* As aggregate_result(), of one of the aggregates of bucket i, which may be filled. */
+/* Like aggregate_result(), for one aggregate of bucket i. It also returns gap-filled values. */
 MUST_CHECK enum err_code buckets_result(const struct buckets *b, size_t i, size_t aggregate,
                                         uint64_t *word, bool *null, struct err *e);
 const struct aggregate_state *buckets_states(const struct buckets *b, size_t i);

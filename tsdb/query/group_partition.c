@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Aggregates one partition of a scan's series into buckets. It uses materialized views and block
+ * statistics where possible, and otherwise decodes the rows. */
 #include "tsdb/query/group_partition.h"
 
 #include "base/check.h"
@@ -6,40 +8,44 @@
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup_reader.h"
 
-/* Shared blocks and index pages hold neighbouring ids. So many series are read in order of their
- * age, if they are at least this fraction of all. Each bucket gets its rows in the same order. */
+/* Series are read in creation order instead of group order if there are at least BY_AGE_COUNT_MIN
+ * of them, and at least 1 / BY_AGE_PARTITION of all. That is faster, because shared blocks and
+ * index pages hold adjacent ids. Each bucket gets its rows in the same order either way. */
 enum { BY_AGE_COUNT_MIN = 2048, BY_AGE_PARTITION = 32 };
 
 struct group_partition {
     const struct scan_request *request;
     const struct series_groups *groups;
     struct series_choice choice;
-    bool may_take_blocks; /* statistics may do for all aggregates */
+    bool may_take_blocks; /* block statistics may suffice for all aggregates */
     bool counts_only;     /* all aggregates count the rows that pass the filters */
     struct series_reader *reader;
     struct rollup_reader *rollup; /* NULL: the scan uses no materialized view */
-    struct rows rows;             /* a batch */
+    struct rows rows;             /* the current batch */
     struct buckets buckets;
-    /* Being read. */
+    /* The read position. */
     struct group_range range;
-    bool by_age; /* 'series' counts in that list */
+    bool by_age; /* 'series' indexes groups->by_age instead of groups->series */
     size_t group;
-    size_t series; /* being read, or the next to look at */
+    size_t series; /* position of the current or next series */
     size_t series_end;
-    bool begun; /* the series is */
+    bool begun; /* reading of the current series has started */
 };
 
 static bool may_take_blocks(const struct scan_request *r, const struct aggregate *a)
 {
-    /* Of zeros with both signs, a partial maximum takes the last row, and statistics the first. */
+    /* Block statistics could give the wrong sign: between +0 and -0, a partial MAX takes the last
+     * row, but the statistics keep the first. */
     bool real = value_is_real(a->type);
     bool by_rows = r->predicate_count > 0 && a->partial && a->function == AGGREGATE_MAX && real;
-    /* The head of a small block seldom answers a filter, and costs more than its cached rows. */
+    /* Ordinary tables have small blocks. Their statistics seldom decide a filter, and cost more to
+     * read than the cached rows. */
     by_rows |= r->predicate_count > 0 && a->partial && table_has_row_ids(r->table);
     return aggregate_may_know_blocks(a) && !by_rows;
 }
 
-/* A filter other than IS_NULL lets no null of its column pass. */
+/* Returns whether 'a' simply counts the rows that pass the filters. That includes count(x) if x has
+ * a filter other than IS_NULL, which rejects nulls. */
 static bool counts_filtered_rows(const struct scan_request *r, const struct aggregate *a)
 {
     for (size_t i = 0; i < r->predicate_count && a->function == AGGREGATE_COUNT; i++) {
@@ -120,7 +126,7 @@ static void find_by_age(struct group_partition *s)
     buckets_sort(&s->buckets, SCAN_BY_SERIES);
 }
 
-/* To the next series of the partition. */
+/* Advances to the next series that belongs to this partition. */
 static void find_series(struct group_partition *s)
 {
     const struct series_groups *g = s->groups;
@@ -158,7 +164,8 @@ void group_partition_begin(struct group_partition *s, const struct group_range *
     find_series(s);
 }
 
-/* The source of the next block, if that is whole and lies in one bucket. */
+/* Returns the source of the next block if the block can be used in full and lies within one bucket,
+ * and NULL otherwise. */
 static struct part_source *find_block(struct group_partition *s)
 {
     struct part_source *source = series_reader_whole_block(s->reader);
@@ -171,7 +178,7 @@ static struct part_source *find_block(struct group_partition *s)
     return b == NULL || b->time_last > last ? NULL : source;
 }
 
-/* The next rows all belong to the bucket around 'time'. */
+/* Counts the next rows, which must all belong to the bucket that contains 'time'. */
 static enum err_code count_rows(struct group_partition *s, int64_t time, bool *done, struct err *e)
 {
     uint64_t count = 0;
@@ -180,7 +187,7 @@ static enum err_code count_rows(struct group_partition *s, int64_t time, bool *d
                                        : code;
 }
 
-/* Without its rows, where the statistics will do. */
+/* Aggregates the next block from its statistics if they suffice, and sets *taken accordingly. */
 static enum err_code take_block(struct group_partition *s, struct part_source *source, bool *taken,
                                 struct err *e)
 {
@@ -197,7 +204,7 @@ static enum err_code take_block(struct group_partition *s, struct part_source *s
     return code;
 }
 
-/* *done: the series has no more. */
+/* Aggregates the next batch of the current series. Sets *done at the end of the series. */
 static enum err_code read_batch(struct group_partition *s, bool *done, struct err *e)
 {
     const struct series *series = (s->by_age ? s->groups->by_age : s->groups->series)[s->series];

@@ -14,17 +14,18 @@
 
 struct group_partition;
 
-/* What is read at a time: some groups, in some time. */
+/* The unit of reading: a range of groups and a range of time. */
 struct group_range {
-    size_t first, end;   /* of the groups; end is excluded */
-    int64_t from, until; /* both included */
+    size_t first, end;   /* range of group numbers; 'end' is exclusive */
+    int64_t from, until; /* inclusive time range */
 };
 
-/* The series of a partition. Neighbouring ids of one VGroup stay together, as they do in parts. */
+/* Selects the series of a partition. Neighbouring ids of one VGroup stay together, as they do in
+ * parts. */
 struct series_choice {
-    bool by_vgroup; /* only those whose series_vgroup() is the following */
+    bool by_vgroup; /* select only series whose series_vgroup() equals 'vgroup' */
     size_t vgroup;
-    uint64_t run_size; /* the ids are divided into runs, which are dealt out in turn */
+    uint64_t run_size; /* runs of this many ids are assigned to the partitions round-robin */
     size_t turn;
     size_t turn_count;
 };
@@ -33,15 +34,15 @@ struct group_partition *group_partition_new(const struct tsdb_view *v, const str
                                             const struct series_groups *groups,
                                             struct series_choice choice);
 void group_partition_close(struct group_partition *s);        /* NULL is fine */
-size_t group_partition_size(const struct group_partition *s); /* bytes of memory, about */
-/* Forgets what it had. */
+size_t group_partition_size(const struct group_partition *s); /* approximate bytes of memory */
+/* Starts reading 'range', and discards the previous buckets. */
 void group_partition_begin(struct group_partition *s, const struct group_range *range);
-/* Reads on, about 'work' rows. ERR_FULL: there are too many buckets. ERR_CORRUPT, ERR_IO: a
- * block can't be read. */
+/* Reads about 'work' more rows. ERR_FULL: there are too many buckets. ERR_CORRUPT, ERR_IO: a block
+ * can't be read. */
 MUST_CHECK enum err_code group_partition_read(struct group_partition *s, uint64_t work,
                                               struct err *e);
 bool group_partition_is_done(const struct group_partition *s);
-/* Once it is done: group after group. */
+/* Returns the buckets, ordered by group. The partition must be done. */
 const struct buckets *group_partition_buckets(const struct group_partition *s);
 
 #endif

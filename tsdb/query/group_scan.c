@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs an aggregating scan. It splits groups and time into ranges that fit in memory, reads each
+ * range in partitions, and merges their buckets in a fixed order. */
 #include "tsdb/query/group_scan.h"
 
 #include "base/check.h"
@@ -11,14 +13,15 @@
 #include "tsdb/query/time_windows.h"
 #include "tsdb/rollup/rollup_plan.h"
 
-enum { RANGE_SIZE = 16 * LIMIT_MIB }; /* more than an item for each aggregate there may be */
+/* Target bytes of one range's buckets; larger than any single bucket. */
+enum { RANGE_SIZE = 16 * LIMIT_MIB };
 
-/* A range of groups with many buckets each ends sooner, so that it stays in the cache. */
+/* A range of groups with many buckets each ends sooner, so that it stays in the CPU cache. */
 enum { CACHED_RANGE_SIZE = LIMIT_MIB, MANY_BUCKETS = 16 };
 
 /* Each partition gets several runs of series, for balance. A run spans many shared blocks. */
 enum { RUNS_PER_PARTITION = 16, RUN_SIZE_MAX = 8192 };
-enum { SERIES_PER_THREAD = 2 }; /* fewer are divided by time */
+enum { SERIES_PER_THREAD = 2 }; /* with fewer series per thread, the work is partitioned by time */
 
 enum state { READING, RETURNING, ENDED };
 
@@ -33,18 +36,18 @@ struct group_scan {
     const struct tsdb_view *view;
     const struct scan_request *request;
     uint64_t total;
-    /* Reading. */
+    /* State of the READING phase. */
     bool prepared;
     struct series_groups groups;
     struct group_partition *partitions[SCAN_PARTITIONS_MAX];
     size_t partition_count;
-    bool is_by_time; /* each partition has all series, and a part of the times of a range */
-    struct time_windows windows; /* in the order of time, or of one large group */
-    bool gave;                   /* the last range had buckets */
+    bool is_by_time; /* each partition reads all series, but only a slice of the time range */
+    struct time_windows windows; /* used for time-ordered output, and to split one large group */
+    bool gave;                   /* the previous range produced buckets */
     struct group_range range;
-    struct buckets buckets; /* of all partitions */
-    /* Returning. */
-    size_t given;              /* of the buckets */
+    struct buckets buckets; /* merged from all partitions */
+    /* State of the RETURNING phase. */
+    size_t given;              /* number of buckets already returned */
     uint32_t *group_positions; /* of each group: 1 + its position in the batch, or 0 */
 };
 
@@ -86,7 +89,7 @@ size_t group_scan_size(const struct group_scan *g)
     return size;
 }
 
-/* --- what to read at a time --- */
+/* --- choosing the next range to read --- */
 
 static uint64_t add_span(struct series_span *x, const struct group_scan *g,
                          const struct series *const *series, size_t count)
@@ -95,8 +98,9 @@ static uint64_t add_span(struct series_span *x, const struct group_scan *g,
     return series_span_add(x, g->view, g->request, series, count);
 }
 
-/* As many buckets at a time as half of what a partition may hold, if all groups have all of them;
- * with a limit first only as many as will do, if they have. */
+/* Sizes the time windows, assuming that every group has every bucket. A window fills at most half
+ * of a partition's memory limit. With a row limit, the first window is only as wide as that limit
+ * needs. */
 static void set_windows(struct group_scan *g)
 {
     const struct scan_request *r = g->request;
@@ -120,7 +124,8 @@ static void set_windows(struct group_scan *g)
     g->windows.has_cold = series_span_cold_until(g->view, r->table, &g->windows.cold_until);
 }
 
-/* About, and at least one. Adds to *work, as of a series_reader. */
+/* Estimates the number of buckets of a group, at least 1. Adds the cost to *work, in the units of
+ * series_reader_work(). */
 static uint64_t count_buckets(const struct group_scan *g, size_t group, uint64_t *work)
 {
     const struct scan_request *r = g->request;
@@ -130,8 +135,8 @@ static uint64_t count_buckets(const struct group_scan *g, size_t group, uint64_t
     }
     size_t first = group == 0 ? 0 : g->groups.ends[group - 1];
     *work += add_span(&x, g, g->groups.series + first, g->groups.ends[group] - first);
-    bool filled =
-        r->fill != BUCKET_FILL_NONE; /* as buckets_fill() does: also before the first row */
+    /* Gap fill also creates buckets before the first row (buckets_fill()). */
+    bool filled = r->fill != BUCKET_FILL_NONE;
     int64_t from = x.first > r->from && !(filled && r->from > INT64_MIN) ? x.first : r->from;
     int64_t until = x.last < r->until && !(filled && r->until < INT64_MAX) ? x.last : r->until;
     if (x.row_count == 0 || from > until) {
@@ -141,7 +146,8 @@ static uint64_t count_buckets(const struct group_scan *g, size_t group, uint64_t
     return 1 + (widths < x.row_count || filled ? widths : x.row_count - 1);
 }
 
-/* Buckets worth reading before any is given: no more than are wanted, in little memory. */
+/* Returns how many buckets to read before returning any: no more than the caller wants, and no more
+ * than fit in RANGE_SIZE. */
 static uint64_t count_enough(const struct group_scan *g)
 {
     const struct scan_request *r = g->request;
@@ -150,7 +156,7 @@ static uint64_t count_enough(const struct group_scan *g)
     return left < most ? left : most;
 }
 
-/* Where the last range was empty. */
+/* After an empty range, skips ahead to the next time that may have rows. */
 static void skip_gap(struct group_scan *g)
 {
     struct time_windows *w = &g->windows;
@@ -164,7 +170,7 @@ static void skip_gap(struct group_scan *g)
 }
 
 /* Divides the times of a group into 'count' windows. The caller of a partial scan combines the
- * parts of a bucket, so the windows need not end with buckets. */
+ * parts of a bucket, so the windows need not end at bucket boundaries. */
 static void divide_group(struct group_scan *g, size_t group, uint64_t count)
 {
     const struct scan_request *r = g->request;
@@ -210,7 +216,8 @@ static bool next_groups(struct group_scan *g)
     return range->first < range->end;
 }
 
-/* Partitions may share a bucket, as they do when they have different series. */
+/* Splits the range's time evenly among the partitions. Two partitions may contribute to one bucket,
+ * just as when they are split by series. */
 static void begin_by_time(struct group_scan *g)
 {
     const struct group_range *range = &g->range;
@@ -233,7 +240,7 @@ static void begin_by_time(struct group_scan *g)
     }
 }
 
-/* False: all is read. */
+/* Starts the next range. Returns false if everything has been read. */
 static bool next_range(struct group_scan *g)
 {
     struct group_range *range = &g->range;
@@ -298,7 +305,8 @@ static void make_partitions(struct group_scan *g)
         add_partitions(g, (struct series_choice){0}, count);
         return;
     }
-    if (count > 0 && table_has_row_ids(r->table)) { /* its series lie in one VGroup */
+    /* All series of an ordinary table are in one VGroup. */
+    if (count > 0 && table_has_row_ids(r->table)) {
         count = count < g->groups.series_count ? count : g->groups.series_count;
         add_partitions(g, choose_runs(g, count > 0 ? count : 1), count);
         return;
@@ -317,7 +325,8 @@ static void make_partitions(struct group_scan *g)
     }
 }
 
-/* Not when it is opened: a large table has many series. */
+/* Lists the series and creates the partitions. This is deferred until the first batch, because it
+ * is slow for a table with many series. */
 static void prepare(struct group_scan *g)
 {
     const struct scan_request *r = g->request;
@@ -329,13 +338,14 @@ static void prepare(struct group_scan *g)
     if (r->order != SCAN_BY_SERIES) {
         set_windows(g);
     }
-    (void)next_range(g); /* if there is nothing to read, it is read */
+    (void)next_range(g); /* if there is no range, the partitions are simply done already */
     g->prepared = true;
 }
 
 /* --- reading --- */
 
-/* In the order of the partitions, so that the result does not depend on who was first. */
+/* Merges the partitions' buckets in partition order, so that the result does not depend on which
+ * thread finished first. */
 static enum err_code gather(struct group_scan *g, struct err *e)
 {
     const struct scan_request *r = g->request;
@@ -371,7 +381,8 @@ enum err_code group_scan_read_partition(struct group_scan *g, size_t partition, 
     return group_partition_read(g->partitions[partition], SERIES_READER_STEP, e);
 }
 
-/* Only a little of each where others may help. */
+/* Continues reading all partitions. With several partitions it reads only a little of each, because
+ * other threads may take over. */
 static enum err_code read_on(struct group_scan *g, struct err *e)
 {
     uint64_t work = g->partition_count > 1 ? SERIES_READER_STEP / 32 : SERIES_READER_STEP;
@@ -500,7 +511,8 @@ enum err_code group_scan_next(struct group_scan *g, size_t row_count_max, size_t
     bool may_read = true;
     if (!g->prepared) {
         prepare(g);
-        /* A caller that wants next to nothing leaves the reading to the partitions' threads. */
+        /* With a 'size_max' of at most 1, the first call only prepares the scan and leaves the
+         * reading to the partitions' threads. */
         may_read = size_max > 1 || g->partition_count < 2;
     }
     enum err_code code = g->state == READING && may_read ? read_on(g, e) : ERR_OK;

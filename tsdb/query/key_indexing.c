@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds the in-memory key indexes of an ordinary table's parts and memtables on demand, and keeps
+ * them in the key cache. */
 #include "tsdb/query/key_indexing.h"
 
 #include "base/check.h"
@@ -6,9 +8,9 @@
 #include "tsdb/store/row_journal.h"
 #include "tsdb/view.h"
 
-enum { BATCH_ROWS = 32 * 1024 }; /* between two looks at the stop; a few milliseconds */
+enum { BATCH_ROWS = 32 * 1024 }; /* rows between two checks for cancellation; a few milliseconds */
 
-/* --- codes --- */
+/* --- mapping keys to 64-bit codes --- */
 
 bool key_is_indexable(const struct table *t, const struct key_fields *fields)
 {
@@ -43,7 +45,7 @@ int64_t key_code(const struct table *t, const struct key_fields *fields, struct 
 
 /* --- building one index --- */
 
-/* A part or a journal. */
+/* The rows that one index covers: a part, or a memtable's row journal. */
 struct source {
     struct part *part;
     struct row_journal *journal;
@@ -53,7 +55,7 @@ struct source {
 struct builder {
     const struct key_subject *subject;
     struct key_index *index;
-    struct key_entry *entries; /* this and the next two: of the current batch */
+    struct key_entry *entries; /* with 'count' and 'null_count', the current batch */
     size_t count;
     size_t null_count;
     size_t capacity;
@@ -75,7 +77,7 @@ static void end_batch(struct builder *b)
     b->null_count = 0;
 }
 
-/* The row has the key in b->key, which is cleared. */
+/* Adds an index entry for the row whose key is in b->key, and clears b->key. */
 static enum err_code add_row(struct builder *b, int64_t row_id, bool has_null, struct err *e)
 {
     const struct key_subject *s = b->subject;
@@ -95,7 +97,8 @@ static enum err_code add_row(struct builder *b, int64_t row_id, bool has_null, s
     return check_stop(s, e);
 }
 
-/* False: a field is null. The chunk may be of an earlier version of the table. */
+/* Appends the key of a row version, or returns false if a key field is null. The row may have been
+ * written under an earlier table version. */
 static bool put_version(const struct row_version *v, const struct key_columns *columns,
                         struct buf *key)
 {
@@ -186,7 +189,7 @@ static enum err_code build(const struct key_subject *s, const struct source *fro
 
 /* --- the indexes of a view --- */
 
-/* An index of a journal covers a number of its first versions. */
+/* Lists the view's row journals to index. A journal's index covers a prefix of its row versions. */
 static size_t list_journals(const struct key_subject *s, const struct key_columns *columns,
                             struct source *out)
 {
@@ -208,8 +211,9 @@ static size_t list_journals(const struct key_subject *s, const struct key_column
     return count;
 }
 
-/* An index of a part covers the series that its builder knew. An older view may still see rows of
- * a series that was removed before, so the coverage falls with each removal. */
+/* Lists the view's parts to index. A part's index covers only the series that existed when it was
+ * built. An older view may still see a series that was removed before then, so the coverage value
+ * decreases with each removal of series. */
 static size_t list_parts(const struct key_subject *s, const struct key_columns *columns,
                          struct source *out)
 {

@@ -16,7 +16,7 @@
 
 struct key_subject {
     const struct tsdb_view *view;
-    const struct table *table; /* of the view's catalog */
+    const struct table *table; /* must belong to the view's catalog */
     const struct key_fields *fields;
     struct scan_stop stop;
 };
@@ -24,19 +24,20 @@ struct key_subject {
 /* Whether the table is an ordinary one, and the fields are declared columns, each at most once. */
 bool key_is_indexable(const struct table *t, const struct key_fields *fields);
 bool key_is_ordered(const struct table *t, const struct key_fields *fields);
-/* Of a key without nulls. */
+/* Returns the 64-bit index code of a key, which must have no nulls. */
 int64_t key_code(const struct table *t, const struct key_fields *fields, struct bytes key);
 
 struct key_indexes {
     struct key_cache *cache;
     struct key_use *uses;
     size_t count;
-    bool is_complete; /* false: there is no memory for all, and it holds none */
+    bool is_complete; /* false if the indexes do not all fit in memory; none is held then */
 };
 
-/* The key must be indexable. ERR_CORRUPT, ERR_IO, ERR_CANCELLED; it then holds none. */
+/* Acquires or builds the indexes. The key must be indexable. After ERR_CORRUPT, ERR_IO or
+ * ERR_CANCELLED, no index is held. */
 MUST_CHECK enum err_code key_indexes_init(struct key_indexes *x, const struct key_subject *s,
                                           struct err *e);
-void key_indexes_deinit(struct key_indexes *x); /* one of zeros is fine */
+void key_indexes_deinit(struct key_indexes *x); /* accepts a zeroed struct */
 
 #endif

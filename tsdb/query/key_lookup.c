@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Looks up and counts rows by key, through the key indexes or by scanning. */
 #include "tsdb/query/key_lookup.h"
 
 #include "base/hash.h"
@@ -9,11 +10,13 @@
 #include "tsdb/view.h"
 
 enum {
-    SEARCHES_BEFORE_FRONTIERS = 4, /* a frontier costs about as much as a search */
+    /* Computing a struct frontier costs about as much as one search. */
+    SEARCHES_BEFORE_FRONTIERS = 4,
     FRONTIERS_SIZE_MAX = 16 * LIMIT_MIB,
 };
 
-/* What key_search_distinct_after() has said of the keys with these tags. */
+/* A cached result of key_search_distinct_after(): keys with these tags are known to be unique after
+ * 'time'. */
 struct frontier {
     struct frontier *next;
     int64_t time;
@@ -26,10 +29,10 @@ struct key_lookup {
     struct key_fields fields;
     const struct key_condition *condition; /* may be NULL */
     bool has_begun;
-    struct key_walk *walk;   /* NULL: it scans */
-    struct row_lookup *rows; /* with all columns; NULL: no row was asked for yet */
+    struct key_walk *walk;   /* NULL if the lookup scans instead of using indexes */
+    struct row_lookup *rows; /* reads whole rows; opened on first use */
     struct buf key;
-    size_t search_count; /* by key_lookup_repeats() */
+    size_t search_count; /* searches made by key_lookup_repeats() */
     struct frontier *frontiers;
     struct index_map by_tags;
     size_t frontiers_size;
@@ -78,7 +81,8 @@ static enum err_code begin(struct key_lookup *l, struct err *e)
     return code;
 }
 
-/* The newest rows come first, because the others are more often deleted. */
+/* Positions the walk at a key. It visits the newest rows first, because older rows are more often
+ * deleted. */
 static void seek(struct key_lookup *l, struct bytes key)
 {
     int64_t code = key_code(l->subject.table, &l->fields, key);
@@ -191,7 +195,8 @@ static bool has_tags(const void *item, const void *tags)
     return bytes_equal(bytes_of(f->tags, f->size), *(const struct bytes *)tags);
 }
 
-/* A load in the order of time has only such keys, which cannot repeat and need no search. */
+/* Returns whether the key's time is past the point after which keys with its tags are known to be
+ * unique, so that no search is needed. This holds for all keys of a bulk load in time order. */
 static bool is_beyond_frontier(struct key_lookup *l, struct bytes key)
 {
     int64_t time = split_key(l, key);
@@ -236,7 +241,7 @@ enum err_code key_lookup_repeats(struct key_lookup *l, struct bytes key, bool *r
     return code;
 }
 
-/* Of the rows of one time in a hypertable, moves to the first that has the key. */
+/* Among a hypertable's rows with the same time, advances to the first that has the key. */
 static void pick_row(struct key_lookup *l, struct bytes key, struct found_row *row)
 {
     while (row->count > 1 && !has_key(l, row, key)) {

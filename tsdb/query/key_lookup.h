@@ -14,25 +14,27 @@
 
 struct key_lookup;
 
-/* Borrows the view and 'table', which is of its catalog and of any kind. The fields need no declared
- * index. */
+/* Opens a lookup that borrows the view and 'table'. The table must belong to the view's catalog,
+ * and may be of any kind. The fields need no declared index. */
 struct key_lookup *key_lookup_open(const struct tsdb_view *v, const struct table *table,
                                    const struct key_fields *fields);
 void key_lookup_close(struct key_lookup *l); /* NULL is fine */
 /* Lets long work end with ERR_CANCELLED. Without it, every call runs to its end. */
 void key_lookup_set_stop(struct key_lookup *l, struct scan_stop stop);
-/* From now on, only the rows that meet the condition have a key. Borrows it; NULL: all rows do. The
- * indexes list all rows, so a lookup reads those with its key until enough have met it. */
+/* Restricts later lookups to rows that meet the condition, which is borrowed. NULL means all rows.
+ * The indexes still list all rows, so a lookup reads rows with the key until enough of them meet
+ * the condition. */
 void key_lookup_set_condition(struct key_lookup *l, const struct key_condition *condition);
 
 /* Counts the rows with that key, up to 'limit'. ERR_CORRUPT, ERR_IO. */
 MUST_CHECK enum err_code key_lookup_count(struct key_lookup *l, struct bytes key, size_t limit,
                                           size_t *count, struct err *e);
-/* Whether at least two rows have it. It reads no row if the indexes have fewer candidates. */
+/* Sets *repeats if at least two rows have the key. It reads no row if the indexes have fewer than
+ * two candidates. */
 MUST_CHECK enum err_code key_lookup_repeats(struct key_lookup *l, struct bytes key, bool *repeats,
                                             struct err *e);
-/* One row with that key and all its columns; out->rows NULL: there is none. Valid until the next
- * call. */
+/* Finds one row with the key, including all its columns. out->rows is NULL if there is none. The
+ * row is valid until the next call. */
 MUST_CHECK enum err_code key_lookup_find(struct key_lookup *l, struct bytes key,
                                          struct found_row *out, struct err *e);
 

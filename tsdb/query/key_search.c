@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the rows with a given key by turning the key into scan filters, and checking each row that
+ * passes them. */
 #include "tsdb/query/key_search.h"
 
 #include "base/check.h"
@@ -174,7 +176,7 @@ static int64_t find_distinct_after(const struct tsdb_view *v, const struct scan_
 {
     const struct tsdb_view committed = {.version = v->version, .index = v->index};
     struct series_span older = {0};
-    size_t own_count = 0; /* of series with rows of the transaction */
+    size_t own_count = 0; /* number of series with rows written by the transaction */
     bool rises = true;
     struct series_search search;
     series_search_init(&search, v, r);

@@ -11,7 +11,7 @@
 
 struct key_search {
     const struct tsdb_view *view;
-    const struct table *table; /* of the view's catalog */
+    const struct table *table; /* must belong to the view's catalog */
     const struct key_fields *fields;
     struct bytes key;
     size_t limit; /* the search ends when it has found so many rows; at least 1 */
@@ -21,16 +21,16 @@ struct key_search {
 
 struct key_matches {
     size_t count;
-    const struct series *series; /* this and the time: of the last row that was found */
+    const struct series *series; /* with 'time', identifies the last matching row */
     int64_t time;
 };
 
-/* ERR_CORRUPT, ERR_IO, ERR_CANCELLED. */
+/* Runs the search. Fails with ERR_CORRUPT, ERR_IO or ERR_CANCELLED. */
 MUST_CHECK enum err_code key_search_run(const struct key_search *q, struct key_matches *out,
                                         struct err *e);
-/* A time after which no two rows have both the same time and the tags of the key. It reads no block.
- * The rows after it are those that the view's transaction has appended to one series, in order.
- * INT64_MAX: none is known. */
+/* Returns a time after which the rows with the key's tags all have distinct times, or INT64_MAX if
+ * none is known. The later rows are those that the view's transaction has appended in order to one
+ * series. Reads no block. */
 int64_t key_search_distinct_after(const struct key_search *q);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Merges the sorted runs of a view's key indexes into one ordered stream of candidate rows. */
 #include "tsdb/query/key_walk.h"
 
 #include "base/mem.h"
@@ -6,7 +7,7 @@
 struct key_walk {
     struct key_subject subject;
     struct key_indexes indexes;
-    struct key_span *spans; /* what is left of each run; none is empty */
+    struct key_span *spans; /* the unread rest of each sorted run; none is empty */
     size_t span_count;
     bool descending;
     struct row_lookup *rows; /* NULL: no row was reread yet */

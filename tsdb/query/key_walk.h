@@ -10,20 +10,22 @@
 
 struct key_walk;
 
-/* Borrows what the subject points to. *out NULL: the key is not indexable, or there is no memory,
- * and the caller must scan. The errors are those of key_indexes_init(). */
+/* Opens a walk that borrows the members of 's'. *out NULL: the key is not indexable, or there is no
+ * memory, and the caller must scan. The errors are those of key_indexes_init(). */
 MUST_CHECK enum err_code key_walk_open(const struct key_subject *s, struct key_walk **out,
                                        struct err *e);
 void key_walk_close(struct key_walk *w); /* NULL is fine */
 
-/* Both count all versions, so the view has at most so many rows, and rows with a null in the key. */
+/* These return upper bounds on the view's rows, and on its rows with a null in the key. Both count
+ * all row versions. */
 size_t key_walk_row_count(const struct key_walk *w);
 size_t key_walk_null_count(const struct key_walk *w);
 
-/* Selects the candidates with a code from 'low' to 'high', both included. Returns their number, at
- * most. */
+/* Selects the candidates with a code from 'low' to 'high', both included. Returns an upper bound on
+ * their number. */
 size_t key_walk_seek(struct key_walk *w, int64_t low, int64_t high, bool descending);
-/* The next one by code and row id, each once. False: that was all. */
+/* Gets the next candidate in order of code and row id, without duplicates. Returns false at the
+ * end. */
 bool key_walk_next(struct key_walk *w, struct key_entry *out);
 /* The key that a row has in the view, valid until the next call. It is empty if the view has no such
  * row, or the key has a null. ERR_CORRUPT, ERR_IO. */

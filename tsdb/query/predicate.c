@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts a scan's column filter to a value range, and tests rows and block statistics against
+ * it. */
 #include "tsdb/query/predicate.h"
 
 #include <math.h>
@@ -12,9 +14,10 @@ static bool has_value(enum comparison c)
     return c != COMPARISON_IS_NULL && c != COMPARISON_IS_NOT_NULL;
 }
 
-/* --- reading --- */
+/* --- resolving a filter --- */
 
-/* Whether the range begins or ends with the value, and whether the value is in it. */
+/* For each comparison: whether its value is the lower bound, the upper bound, and included in the
+ * range. */
 static const struct bounds {
     bool low, high, included;
 } bounds_of[] = {
@@ -34,7 +37,7 @@ static void set_whole(struct predicate *p, int64_t v)
     if (b->included) {
         return;
     }
-    if (v == (b->low ? INT64_MAX : INT64_MIN)) { /* nothing lies beyond it */
+    if (v == (b->low ? INT64_MAX : INT64_MIN)) { /* no value lies beyond v, so the range is empty */
         p->low = 0;
         p->high = -1;
     } else if (b->low) {
@@ -44,7 +47,7 @@ static void set_whole(struct predicate *p, int64_t v)
     }
 }
 
-/* The double next to a finite one. */
+/* Returns the next double above or below the finite value 'v'. */
 static double next_to(double v, bool above)
 {
     uint64_t word = 0;
@@ -125,7 +128,7 @@ enum err_code predicate_init(struct predicate *p, const struct table *table,
     return has_value(p->comparison) ? read_value(p, column, filter->value, arena, e) : ERR_OK;
 }
 
-/* --- judging --- */
+/* --- evaluating --- */
 
 bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
                         const struct block_column *c)
@@ -145,7 +148,8 @@ bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
     if (value_is_real(c->type) && p->has_nan && isnan(decimal_value(DECIMAL_DOUBLE, s->sum_low))) {
         return true;
     }
-    if (value_is_real(c->type)) { /* of NaN alone both are NaN, which fails both comparisons */
+    /* If all values are NaN, both bounds are NaN and both comparisons fail. */
+    if (value_is_real(c->type)) {
         enum decimal_kind kind = decimal_kind_of(c->type);
         return decimal_value(kind, s->greatest) >= p->real_low &&
                decimal_value(kind, s->least) <= p->real_high;
@@ -171,7 +175,8 @@ bool predicate_must_hold(const struct predicate *p, const struct block_header *h
     if (value_is_real(c->type)) {
         double least = decimal_value(decimal_kind_of(c->type), s->least);
         double greatest = decimal_value(decimal_kind_of(c->type), s->greatest);
-        return !isnan(decimal_value(DECIMAL_DOUBLE, s->sum_low)) && /* else it may have a NaN */
+        /* A NaN sum means that the block may contain a NaN. */
+        return !isnan(decimal_value(DECIMAL_DOUBLE, s->sum_low)) &&
                (outside ? greatest < p->real_low || least > p->real_high
                         : least >= p->real_low && greatest <= p->real_high);
     }
@@ -203,7 +208,8 @@ bool predicate_holds_for_text(const struct predicate *p, struct bytes text)
     return p->comparison == COMPARISON_NOT_EQUAL || (order < 0 ? !b->low : !b->high);
 }
 
-/* Rows that have one string of a dictionary have one handle, and share its result. */
+/* Tests strings. Results are cached by handle, because rows with the same dictionary string share a
+ * handle. */
 static void judge_texts(const struct predicate *p, struct bytes heap, const uint64_t *words,
                         size_t n, uint8_t *keep)
 {

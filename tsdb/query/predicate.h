@@ -14,11 +14,11 @@
 
 struct predicate {
     uint32_t column_id;
-    size_t position; /* of the column in the table */
-    size_t column;   /* the same among those of the rows that are judged; set by the caller */
+    size_t position; /* position of the column in the table */
+    size_t column;   /* position of the column in the rows that are tested; set by the caller */
     enum value_type type;
     enum comparison comparison;
-    /* Both ends included; low > high: nothing is. */
+    /* The inclusive range of values. It is empty if low > high. */
     int64_t low, high;          /* integers, BOOL, TIMESTAMP */
     double real_low, real_high; /* DOUBLE, FLOAT */
     bool has_nan;
@@ -29,16 +29,16 @@ struct predicate {
 MUST_CHECK enum err_code predicate_init(struct predicate *p, const struct table *table,
                                         const struct query_column_filter *filter,
                                         struct arena *arena, struct err *e);
-/* Whether a row of a block may satisfy it, as far as the statistics of the column say; NULL: it
- * has no value there. */
+/* Returns whether the column's statistics allow some row of the block to match. 'c' is NULL if the
+ * block has no value in the column. */
 bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
                         const struct block_column *c);
-/* Whether the statistics prove that all its rows satisfy it. */
+/* Returns whether the statistics prove that all rows of the block match. */
 bool predicate_must_hold(const struct predicate *p, const struct block_header *h,
                          const struct block_column *c);
-/* For a comparison of STRING or BYTES with a value. */
+/* Evaluates a STRING or BYTES comparison for one value. */
 bool predicate_holds_for_text(const struct predicate *p, struct bytes text);
-/* Clears keep[i] of each row from + i, up to 'to', that does not satisfy it. */
+/* Tests rows [from, to), and clears keep[i] if row from + i does not match. */
 void predicate_judge(const struct predicate *p, const struct rows *rows, size_t from, size_t to,
                      uint8_t *keep);
 

@@ -15,7 +15,7 @@
 
 struct series;
 
-/* tidemark.v1.Comparison */
+/* The values match tidemark.v1.Comparison. */
 enum comparison {
     COMPARISON_EQUAL = 1,
     COMPARISON_NOT_EQUAL = 2,
@@ -27,7 +27,7 @@ enum comparison {
     COMPARISON_IS_NOT_NULL = 8,
 };
 
-/* tidemark.v1.Function */
+/* The values match tidemark.v1.Function. */
 enum aggregate_function {
     AGGREGATE_COUNT = 1,
     AGGREGATE_SUM = 2,
@@ -39,14 +39,14 @@ enum aggregate_function {
     AGGREGATE_STDDEV = 8,
 };
 
-/* tidemark.v1.Order */
+/* The values match tidemark.v1.Order. */
 enum scan_order {
     SCAN_BY_SERIES = 0, /* series by series or group by group, each in ascending time */
     SCAN_TIME_ASCENDING = 1,
     SCAN_TIME_DESCENDING = 2,
 };
 
-/* tidemark.v1.Fill */
+/* The values match tidemark.v1.Fill. */
 enum bucket_fill {
     BUCKET_FILL_NONE = 0,
     BUCKET_FILL_NULL = 1,
@@ -64,18 +64,18 @@ struct bucket_scale {
 struct query_tag_filter {
     struct bytes tag;
     const struct bytes *any_of;
-    size_t count; /* 0: the tag is null */
+    size_t count; /* 0 selects the series whose tag is null */
 };
 
 /* The values from 'low' to 'high', both included. */
 struct query_range {
-    int64_t low, high;          /* of signed integers, BOOL and TIMESTAMP */
-    double real_low, real_high; /* of DOUBLE and FLOAT */
+    int64_t low, high;          /* bounds for signed integers, BOOL and TIMESTAMP */
+    double real_low, real_high; /* bounds for DOUBLE and FLOAT */
     bool has_nan;
 };
 
-/* Selects the rows whose value satisfies the comparison. A null satisfies only
- * IS_NULL. A NaN satisfies only NOT_EQUAL and IS_NOT_NULL, unless a range has it. */
+/* Selects the rows whose value satisfies the comparison. A null satisfies only IS_NULL. A NaN
+ * satisfies only NOT_EQUAL and IS_NOT_NULL, unless a range sets 'has_nan'. */
 struct query_column_filter {
     struct bytes column; /* not the timestamp column */
     enum comparison comparison;
@@ -87,11 +87,12 @@ struct query_column_filter {
 
 struct word_set;
 
-/* The caller has no use for the rows with other values than these. The scan leaves them out where
- * that saves work. */
+/* An optional filter: the caller needs only the rows whose column has one of these values. The scan
+ * omits other rows only where that saves work. */
 struct query_sieve {
-    size_t column;                /* among those of the result, without the timestamp */
-    const struct word_set *words; /* tsdb/codec/flat_column.h; NULL: the column has strings */
+    size_t column; /* position among the result columns, not counting the timestamp */
+    /* The wanted numbers (tsdb/codec/flat_column.h); NULL for a string column. */
+    const struct word_set *words;
     const struct bytes *texts;
     size_t text_count;
 };
@@ -102,7 +103,8 @@ struct query_aggregate {
     bool with_nulls;     /* a partial FIRST or LAST takes the row even if its value is null */
 };
 
-/* Asked during long work, which ends with ERR_CANCELLED if it returns true. Zeros: never. */
+/* A cancellation callback, polled during long work. If it returns true, the work ends with
+ * ERR_CANCELLED. A zeroed struct never cancels. */
 struct scan_stop {
     bool (*is_due)(void *context);
     void *context;
@@ -161,8 +163,8 @@ struct tsdb_query {
     /* The batches have the states of the aggregates in place of their results, and only for
      * groups with rows. Floating-point values follow PostgreSQL's rules (aggregate.h). */
     bool partial;
-    /* Of rows with one time, FIRST and LAST take the greatest value, as in InfluxDB. FIRST of booleans
-     * takes the least. It does not apply with 'with_nulls'. */
+    /* Among rows with the same time, FIRST and LAST take the greatest value, as in InfluxDB. FIRST
+     * of booleans takes the least. It does not apply with 'with_nulls'. */
     bool ties_by_value;
     uint64_t rows_expected; /* the caller will probably stop after so many rows; 0: unknown */
     /* Rows may have one handle for equal strings. The size of a batch counts such a string once. */
@@ -170,13 +172,14 @@ struct tsdb_query {
     bool ignores_times;               /* rows in SCAN_BY_SERIES may have 0 for their timestamps */
     const struct query_sieve *sieves; /* the most selective first; they must outlive the scan */
     size_t sieve_count;
-    /* So many threads will read the partitions of a partial scan, if it has at least rows_min rows.
-     * The last bits of sums of floats depend on these. 0: the partitions are the VGroups. */
+    /* The number of threads that will read the partitions of a partial scan with at least
+     * 'rows_min' rows. The last bits of floating-point sums depend on both fields. 0: partition by
+     * VGroup. */
     size_t thread_count;
     uint64_t rows_min;
-    /* A partial scan reads the clean buckets of a fitting materialized view in place of their rows
-     * (tsdb/rollup/rollup_plan.h). */
-    bool without_rollups; /* it does not */
+    /* By default, a partial scan reads the clean buckets of a fitting materialized view in place of
+     * their rows (tsdb/rollup/rollup_plan.h). */
+    bool without_rollups; /* disables this use of materialized views */
     /* Not 0: the scan gives the content of this materialized view. That includes the frozen buckets
      * which start in the time range, and nothing past the view's retention. */
     uint64_t rollup_id;

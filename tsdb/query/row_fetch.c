@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Fetches a row of an ordinary table by row id. It searches memtables and parts from newest to
+ * oldest, and applies tombstones. */
 #include "tsdb/query/row_fetch.h"
 
 #include "base/check.h"
@@ -9,13 +11,13 @@ struct row_fetch {
     const struct tsdb_view *view;
     const struct table *table;
     struct part *const *parts;
-    struct part_source *sources; /* by part */
+    struct part_source *sources; /* one for each part */
     size_t part_count;
     struct buf key;
 
-    /* Of the series that was used last. */
-    int64_t block;               /* -1: none */
-    const struct series *series; /* NULL: the view has none */
+    /* Cached state of the most recently used series. */
+    int64_t block;               /* the series' block of row ids; -1: none */
+    const struct series *series; /* NULL if the view has no series for 'block' */
     struct view_memory memory[VIEW_MEMORY_MAX];
     size_t memory_count;
     struct series_tombstones marks;

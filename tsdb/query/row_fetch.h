@@ -10,7 +10,7 @@
 
 struct row_fetch;
 
-/* Borrows both. 'table' is of the view's catalog. */
+/* Borrows the view and the table, which must belong to the view's catalog. */
 struct row_fetch *row_fetch_open(const struct tsdb_view *v, const struct table *table);
 void row_fetch_close(struct row_fetch *f); /* NULL is fine */
 /* Appends the row with the columns that 'rows' has, and sets its series. *series NULL: the view has

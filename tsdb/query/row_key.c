@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes the key fields of a written or stored row as canonical bytes, and decodes them. */
 #include "tsdb/query/row_key.h"
 
 #include <math.h>
@@ -72,7 +73,7 @@ uint64_t key_next_word(struct cursor *key, enum value_type type)
     uint8_t stored[sizeof(uint64_t)];
     uint64_t word = cursor_u64(key);
     bytes_put_u64(stored, word);
-    /* A tag of that type is stored as a double too. */
+    /* Convert a FLOAT as for a tag, because both keys and tags store it as a double. */
     return type == VALUE_FLOAT ? value_word_of_tag(type, bytes_of(stored, sizeof stored)) : word;
 }
 

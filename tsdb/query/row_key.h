@@ -3,8 +3,8 @@
  *
  *   key:  for each field, 8 bytes (little-endian) or a blob
  *
- * Equal values give equal bytes, whatever the width of their type: a whole number or a time is its
- * 64 bits, and a floating-point number is a double with one zero and one NaN. The bytes are hashed
+ * Equal values give equal bytes, whatever the width of their type: an integer or a time is its 64
+ * bits, and a floating-point number is a double with one zero and one NaN. The bytes are hashed
  * into the log, so they never change. Any thread. */
 #ifndef TIDEMARK_TSDB_QUERY_ROW_KEY_H
 #define TIDEMARK_TSDB_QUERY_ROW_KEY_H
@@ -21,7 +21,8 @@ struct key_fields {
 struct key_condition {
     bool (*holds)(void *self, const struct found_row *row);
     void *self;
-    struct key_fields fields; /* that it reads; the row may lack the other columns */
+    /* The fields that the condition reads; the row may lack other columns. */
+    struct key_fields fields;
 };
 
 struct key_fields key_fields_of(const struct table *t, const struct constraint *k);
@@ -42,7 +43,8 @@ bool key_matches_found(const struct table *t, const struct found_row *row,
                        const struct key_fields *fields, const struct key_condition *condition,
                        struct bytes key, struct buf *scratch);
 
-/* Both append one field: a word of that type as rows have it, or the bytes of a long value. */
+/* These append one key field: a fixed-size value as a 64-bit word (rows.h), or the bytes of a
+ * variable-length value. */
 void key_put_word(struct buf *key, enum value_type type, uint64_t word);
 void key_put_long(struct buf *key, struct bytes value);
 /* The next field of a key, as rows have it: a word of the field's type, or its bytes. */

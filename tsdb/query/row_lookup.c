@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds single rows by series and time, and keeps the last rows that it read for the following
+ * lookups. */
 #include "tsdb/query/row_lookup.h"
 
 #include "base/check.h"
@@ -12,15 +14,16 @@ struct row_lookup {
     const struct table *table;
     uint32_t *places;
     struct row_merge *merge;
-    struct row_fetch *fetch; /* in its place, for an ordinary table */
-    /* The rows of one series at the times [first, last]. NULL: nothing is read. */
+    struct row_fetch *fetch; /* used instead of 'merge' for an ordinary table */
+    /* The cached rows of one series in the time range [first, last]. 'series' is NULL if nothing is
+     * cached. */
     const struct series *series;
     struct rows rows;
     int64_t first;
     int64_t last;
 };
 
-/* Takes 'places'. */
+/* Takes ownership of 'places'. */
 static struct row_lookup *open_with(const struct tsdb_view *v, const struct table *table,
                                     uint32_t *places, size_t count)
 {

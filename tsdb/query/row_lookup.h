@@ -14,18 +14,20 @@ struct row_lookup;
 
 enum { ROW_LOOKUP_SIZE_MAX = 256 * LIMIT_MIB };
 
-/* Valid until the next lookup. */
+/* The result of a lookup, valid until the next lookup. */
 struct found_row {
     const struct rows *rows; /* NULL: there is no such row */
     size_t at;
-    struct bytes tags; /* of its series */
-    size_t count;      /* of the rows from 'at' on that have its time; several in a hypertable */
+    struct bytes tags; /* encoded tags of the row's series */
+    size_t count; /* number of rows from 'at' on with this time; can exceed 1 in a hypertable */
 };
 
-/* Borrows both. 'table' is of the view's catalog. Without 'with_values', rows have no columns. */
+/* Borrows the view and the table, which must belong to the view's catalog. Without 'with_values',
+ * the found rows have no columns. */
 struct row_lookup *row_lookup_open(const struct tsdb_view *v, const struct table *table,
                                    bool with_values);
-/* The same with only the columns at those places, which differ and are not 0. */
+/* Like row_lookup_open(), but reads only the columns at 'places', which must be distinct and
+ * nonzero. */
 struct row_lookup *row_lookup_open_columns(const struct tsdb_view *v, const struct table *table,
                                            const uint32_t *places, size_t count);
 void row_lookup_close(struct row_lookup *l); /* NULL is fine */
@@ -39,8 +41,8 @@ bool row_lookup_find_tags(const struct row_lookup *l, struct bytes key, struct b
 /* As row_lookup_find() for an ordinary table, where the row id alone decides. */
 MUST_CHECK enum err_code row_lookup_find_id(struct row_lookup *l, int64_t row_id,
                                             struct found_row *out, struct err *e);
-/* Whether a row that is written to the table after the view may fall under a rule. The setting
- * takes effect only with the next checkpoint, so two rules can be possible. */
+/* Returns whether deduplication rule 'rule' may apply to a row that is written after the view. A
+ * changed setting takes effect only at the next checkpoint, so two rules can be possible. */
 bool row_lookup_may_use_rule(const struct tsdb_view *v, const struct table *table,
                              enum dedup_rule rule);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Returns or counts rows series by series, and splits such a scan by series and time for parallel
+ * readers. */
 #include "tsdb/query/row_scan.h"
 
 #include "base/check.h"
@@ -9,40 +11,44 @@
 #include "tsdb/query/series_search.h"
 #include "tsdb/query/series_span.h"
 
-enum { FEW_SERIES = 8 };          /* each may take the reading of a block */
-enum { LISTED_ROWS_STEP = 4096 }; /* the same */
+/* A scan of more series counts as long, because each may need a block read. */
+enum { FEW_SERIES = 8 };
+enum { LISTED_ROWS_STEP = 4096 }; /* row ids fetched per batch; each may need a block read */
 enum { BLOCK_BATCH_ROWS_MIN = 512, SMALL_BLOCKS_BATCH_ROWS = 2048 };
-/* The first rows of a batch wait for no more work, because a scan is divided between batches. */
+/* A batch that has rows ends after this much work, because a scan can be split among threads only
+ * between batches. */
 enum { WAIT_WORK = 32 * 1024 };
-enum { SERIES_PER_THREAD = 4 }; /* so many divide well enough as they are */
-enum { CUT_TRIAL_PART = 8 };    /* of the rows that are worth a cut, it reads this part first */
+/* With this many series per thread, splitting by time is unnecessary. */
+enum { SERIES_PER_THREAD = 4 };
+/* A series is split by time only after rows_min / CUT_TRIAL_PART of its rows were read. */
+enum { CUT_TRIAL_PART = 8 };
 
-/* Some times of a series, both ends included. */
+/* An inclusive time range of one series. */
 struct piece {
     const struct series *series;
     int64_t from;
     int64_t until;
-    uint64_t row_count; /* about */
+    uint64_t row_count; /* estimated */
 };
 
 struct row_scan {
     const struct tsdb_view *view;
     const struct scan_request *request;
     struct series_reader *reader;
-    struct row_fetch *fetch; /* in its place, for a list of row ids */
-    /* Where it is. */
+    struct row_fetch *fetch; /* used instead of 'reader' for a list of row ids */
+    /* The read position. */
     size_t listed_at;
     struct series_search search;
-    struct piece *pieces;        /* not NULL: the positions of the search refer to these */
+    struct piece *pieces;        /* if not NULL, the positions of 'search' index this array */
     bool is_fork;                /* another scan owns the pieces and the list of the search */
-    bool is_divided;             /* it has forks, or is one */
-    bool may_cut;                /* the current series was not found too short for that */
-    uint64_t series_work;        /* of the reader, when it began the current series */
-    const struct series *series; /* being read; NULL: none */
+    bool is_divided;             /* this scan has forks, or is a fork */
+    bool may_cut;                /* the current series may still be long enough to split by time */
+    uint64_t series_work;        /* series_reader_work() at the start of the current series */
+    const struct series *series; /* the current series, or NULL */
     bool ended;
     bool by_blocks; /* a large block is a batch of its own, which needs no copy */
     uint64_t total;
-    struct rows rows; /* of the current batch */
+    struct rows rows; /* rows of the current batch */
 };
 
 struct row_scan *row_scan_open(const struct tsdb_view *v, const struct scan_request *r)
@@ -103,7 +109,8 @@ bool row_scan_reads_parts(const struct row_scan *s)
     return reads;
 }
 
-/* For a divided scan: it is long, and its reader has no use for large batches. */
+/* Makes batches end at block boundaries. This suits a scan that is split among threads: it is long,
+ * and its consumer does not need large batches. */
 static void read_by_blocks(struct row_scan *s)
 {
     s->by_blocks = true;
@@ -122,7 +129,7 @@ struct scan_progress row_scan_progress(const struct row_scan *s)
     return p;
 }
 
-/* The times from 'from' on in which a series is likely to have rows, and their number. */
+/* Estimates the time range and number of a series' rows from time 'from' on. */
 static struct piece estimate(const struct row_scan *s, const struct series *series, int64_t from)
 {
     struct series_span x = {0};
@@ -243,8 +250,8 @@ static size_t count_enough(const struct row_scan *s, size_t max)
     return max - block_rows < SMALL_BLOCKS_BATCH_ROWS ? max - block_rows : SMALL_BLOCKS_BATCH_ROWS;
 }
 
-/* Up to 'max' rows, or as many as 'size_max' bytes of strings and tags allow, or a step of
- * work gives. */
+/* Collects rows until it has 'max' rows or 'size_max' bytes of strings and tags, or has done one
+ * step of work. */
 static enum err_code collect(struct row_scan *s, size_t max, size_t size_max,
                              struct batch_builder *out, struct err *e)
 {
@@ -294,7 +301,7 @@ static bool is_last_row_wanted(const struct row_scan *s, const struct series *se
     return keep != 0 && scan_request_matches(r, series);
 }
 
-/* The same for a list of row ids. */
+/* Like collect(), for a list of row ids. */
 static enum err_code collect_listed(struct row_scan *s, size_t max, size_t size_max,
                                     struct batch_builder *out, struct err *e)
 {

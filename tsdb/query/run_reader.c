@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Filters runs of rows directly on the compact columns of the column cache, and expands only the
+ * rows that pass. */
 #include "tsdb/query/run_reader.h"
 
 #include "base/check.h"
@@ -10,20 +12,21 @@
 
 enum {
     STEP_ROWS = 1024,
-    COLUMNS_MAX = 128,    /* a cursor holds several stripes of each */
-    VALUE_SIZE = 4,       /* in the cache, about */
-    BLOCK_ROWS_MIN = 256, /* for a stripe of its own */
-    SPARSE_ROWS_MAX = 32, /* of a step, whose cache misses in all columns should overlap */
-    IDLE_STEPS = 15,      /* that a sieve skips after one in which most rows have passed */
+    COLUMNS_MAX = 128,    /* limited because a cursor holds several cached stripes of each column */
+    VALUE_SIZE = 4,       /* estimated bytes of one cached value */
+    BLOCK_ROWS_MIN = 256, /* a smaller block is not worth its own stripe in the cache */
+    /* If a step keeps at most this many rows, all their columns are prefetched together. */
+    SPARSE_ROWS_MAX = 32,
+    IDLE_STEPS = 15, /* steps for which a sieve is skipped after it let most rows pass */
 };
 
 struct run_reader {
     const struct scan_request *request;
     struct column_cursor *cursor;
-    struct column_run run; /* what is left of it */
+    struct column_run run; /* the unread rest of the current run */
     uint8_t keep[STEP_ROWS];
     uint16_t listed[STEP_ROWS];
-    uint8_t idle[]; /* by sieve: the steps to skip */
+    uint8_t idle[]; /* for each sieve, the number of steps still to skip */
 };
 
 static bool fits_in_cache(const struct tsdb_view *v, const struct scan_request *r)
@@ -42,7 +45,8 @@ static bool fits_in_cache(const struct tsdb_view *v, const struct scan_request *
     return row_count <= size / VALUE_SIZE / (r->read_count + 1);
 }
 
-/* Small blocks gain from being read together. Large ones gain only if they stay in the cache. */
+/* Returns whether the request should use the column cache. Small blocks benefit from being read
+ * together. Large blocks benefit only if they stay cached. */
 static bool is_served(const struct tsdb_view *v, const struct scan_request *r)
 {
     bool needs_little = r->predicate_count == 0 && r->limit < STEP_ROWS;
@@ -104,7 +108,8 @@ void run_reader_drop_rows(struct run_reader *r)
 
 /* --- choosing rows --- */
 
-/* False: the codes cannot answer. */
+/* Evaluates a predicate directly on the column's codes. Returns false if it needs the decoded
+ * values. */
 static bool test_codes(struct run_reader *r, const struct predicate *p, struct flat_rows rows)
 {
     const struct flat_column *c = r->run.columns[p->column];
@@ -130,7 +135,8 @@ static bool test_codes(struct run_reader *r, const struct predicate *p, struct f
     return true;
 }
 
-/* Works in the free space behind 'space'. */
+/* Decodes the values and evaluates the predicate. It uses the spare capacity of 'space' as
+ * scratch. */
 static void test_values(struct run_reader *r, const struct predicate *p, struct flat_rows rows,
                         struct rows *space)
 {
@@ -164,7 +170,8 @@ static void sift_texts(struct run_reader *r, const struct query_sieve *s, struct
         flat_column_keep_entries(c, rows, passes, r->keep);
         return;
     }
-    /* Whether a stripe has a dictionary depends on its extent, and the result must not. */
+    /* Filter without a dictionary too. Whether a cached stripe has one depends on which rows it
+     * spans, and the result must not. */
     for (size_t i = 0; i < rows.count; i++) {
         r->keep[i] = r->keep[i] != 0 && is_among_texts(s, flat_column_text(c, rows.first + i));
     }
@@ -213,7 +220,8 @@ static struct flat_rows choose_rows(struct run_reader *r, struct flat_rows rows,
 
 /* --- reading --- */
 
-/* A step takes too little of each column for the processor to load the next one by itself. */
+/* Prefetches the filter columns. A step reads too little of each column for the hardware prefetcher
+ * to follow. */
 static void prefetch_tested(const struct run_reader *r, struct flat_rows rows)
 {
     const struct scan_request *q = r->request;
@@ -254,7 +262,7 @@ size_t run_reader_read(struct run_reader *r, struct rows *out, size_t count_max)
         struct rows_column *to = &out->columns[i];
         if (i < q->result_count || q->aggregate_count > 0 || !q->shares_strings) {
             flat_column_read(r->run.columns[i], rows, q->shares_strings, out, to);
-        } else { /* SQL has named it only in a filter */
+        } else { /* the SQL query uses this column only in a filter */
             memset(to->words + out->count, 0, rows.count * sizeof *to->words);
             memset(to->nulls + out->count, 0, rows.count);
         }

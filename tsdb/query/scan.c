@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Opens a scan, and dispatches its calls to the row scan, the time-ordered scan or the aggregating
+ * scan. */
 #include "tsdb/query/scan.h"
 
 #include "base/check.h"
@@ -11,10 +13,10 @@
 struct tsdb_scan {
     struct scan_request request;
     bool is_fork;      /* another scan owns the memory of the request */
-    size_t batch_rows; /* ts.scan.batch_size */
+    size_t batch_rows; /* value of the setting ts.scan.batch_size */
     bool started;      /* the first batch was returned */
     struct batch_builder builder;
-    struct row_scan *rows; /* one of these */
+    struct row_scan *rows; /* exactly one of 'rows', 'times' and 'groups' is set */
     struct time_scan *times;
     struct group_scan *groups;
 };

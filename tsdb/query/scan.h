@@ -49,11 +49,12 @@ MUST_CHECK enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_m
 
 void tsdb_scan_close(struct tsdb_scan *s); /* NULL is fine */
 
-/* What a partial scan has taken from a materialized view so far. The buckets are those of one series. */
+/* Statistics on a partial scan's use of a materialized view so far. Buckets are counted per
+ * series. */
 struct rollup_use {
-    const struct table *view; /* NULL: it uses none */
-    uint64_t stored_count;    /* buckets that it has read */
-    uint64_t computed_count;  /* buckets that it has computed from rows */
+    const struct table *view; /* NULL if the scan uses no materialized view */
+    uint64_t stored_count;    /* buckets read from the view */
+    uint64_t computed_count;  /* buckets computed from rows */
 };
 struct rollup_use tsdb_scan_rollup_use(const struct tsdb_scan *s);
 
@@ -65,7 +66,8 @@ bool tsdb_scan_is_long(const struct tsdb_scan *s);
 /* Whether a scan that is not long may read files. Such a scan must not run on the
  * apply lane either, because a hung disk would stall all writes. */
 bool tsdb_scan_reads_parts(const struct tsdb_scan *s);
-/* Whether it may wait for the object store (tsdb/cold/cold_wait.h). 'v' is its view. */
+/* Returns whether the scan may wait for the object store (tsdb/cold/cold_wait.h). 'v' is the scan's
+ * view. */
 bool tsdb_scan_touches_cold(const struct tsdb_scan *s, const struct tsdb_view *v);
 /* The approximate bytes held between two batches. 0 for rows in series order, which
  * are streamed. */
@@ -81,24 +83,25 @@ size_t tsdb_scan_partition_count(const struct tsdb_scan *s);
 MUST_CHECK enum err_code tsdb_scan_read_partition(struct tsdb_scan *s, size_t partition,
                                                   struct err *e);
 
-/* A scan of rows in series order visits the positions from 0 up to before 'end'. Each has at most
- * one series, or after tsdb_scan_cut() a range of its times. */
+/* A scan of rows in series order visits the positions [0, end). A position is at most one series,
+ * or after tsdb_scan_cut() a time range of one series. */
 struct scan_progress {
-    size_t next; /* the first position that it has not begun */
+    size_t next; /* the first position that the scan has not started */
     size_t end;
-    uint64_t work_left; /* an estimate for the positions from the next on, in rows */
+    uint64_t work_left; /* estimated rows in the positions from 'next' on */
 };
 
-/* Zeros: the scan cannot be divided. */
+/* Returns the scan's progress, or all zeros if the scan cannot be split. */
 struct scan_progress tsdb_scan_progress(const struct tsdb_scan *s);
 /* If few series are left and the current one has about 'rows_min' rows or more, cuts each into
  * 'count' ranges of time. That renumbers the positions, and happens at most once. Otherwise it is
- * quick. Only for a scan that can be divided, before it is. */
+ * quick. Call it only on a scan that can be split, and before the first fork. */
 void tsdb_scan_cut(struct tsdb_scan *s, size_t count, uint64_t rows_min);
-/* A new scan of the positions from 'first' up to before 'end', which any thread may use. After
- * 's' is closed, it can only be closed. */
+/* Returns a new scan of the positions [first, end), which any thread may use. Once 's' is closed,
+ * the fork can only be closed. */
 struct tsdb_scan *tsdb_scan_fork(const struct tsdb_scan *s, size_t first, size_t end);
-/* Leaves the positions from 'end' on to forks. It must not have begun them. */
+/* Ends the scan before position 'end', and leaves the rest to forks. The scan must not have started
+ * those positions. */
 void tsdb_scan_trim(struct tsdb_scan *s, size_t end);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads string values and tags from a scan's result batch. */
 #include "tsdb/query/scan_batch.h"
 
 #include "base/check.h"

@@ -20,7 +20,7 @@ struct aggregate_state;
 struct series;
 
 struct batch_column {
-    const char *name; /* of an aggregate: "avg(x)" */
+    const char *name; /* for an aggregate, a name such as "avg(x)" */
     enum value_type type;
     const uint64_t *words; /* one for each row */
     const uint8_t *nulls;  /* one byte for each row, 1 for null; NULL: no value is null */
@@ -28,14 +28,14 @@ struct batch_column {
 
 /* A series that has rows in the batch. With aggregates it stands for a group. */
 struct batch_series {
-    uint64_t id;                 /* the same in all batches of a scan; of a group: its ordinal */
-    struct bytes tags;           /* for scan_batch_tag(); valid as long as the view */
-    size_t first_row;            /* in series order, its rows end where those of the next begin */
+    uint64_t id;       /* series id or group number; the same in all batches of a scan */
+    struct bytes tags; /* for scan_batch_tag(); valid as long as the view */
+    size_t first_row;  /* in series order, the rows extend to the next series' 'first_row' */
     const struct series *series; /* for tsdb_query.series; NULL for a group */
 };
 
 struct scan_batch {
-    /* The same in all batches of a scan. */
+    /* These fields are the same in all batches of a scan. */
     const struct table *table;
     uint64_t index;                /* the result is the state after this log index */
     const uint32_t *tag_positions; /* the tags of the result, as positions in table->tags */
@@ -47,9 +47,10 @@ struct scan_batch {
     size_t row_count;
     const struct batch_series *series; /* in the order of their first rows */
     size_t series_count;
-    const uint32_t *series_of_row;        /* positions in 'series'; NULL if there is only one */
-    struct bytes strings;                 /* the heap that string handles refer to */
-    const struct aggregate_state *states; /* if partial: for each row, one of each aggregate */
+    const uint32_t *series_of_row; /* positions in 'series'; NULL if there is only one */
+    struct bytes strings;          /* the heap that string handles refer to */
+    /* Partial scans only: one state for each row and aggregate. */
+    const struct aggregate_state *states;
 
     /* Progress. */
     bool first;          /* this is the first batch */

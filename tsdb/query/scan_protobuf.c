@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes the protobuf requests for scans and deletes, and runs scans with protobuf responses. */
 #include "tsdb/query/scan_protobuf.h"
 
 #include "proto/tidemark/v1/data.fields.h"
@@ -7,7 +8,8 @@
 #include "tsdb/query/scan_response.h"
 #include "tsdb/view.h"
 
-/* An enum field. A number too large for a C enum becomes one that no enum here defines. */
+/* Converts a protobuf enum value. A value that is too large becomes INT8_MAX, which no enum here
+ * defines. */
 static unsigned enum_of(uint64_t number)
 {
     return number < INT8_MAX ? (unsigned)number : INT8_MAX;
@@ -60,7 +62,8 @@ static struct query_aggregate read_aggregate(struct bytes message)
     return is_read ? aggregate : (struct query_aggregate){0};
 }
 
-/* A delete has no limit on the values, because its log entry has a size limit. */
+/* Decodes a tag filter. 'limited' is false for a delete, whose number of values is bounded only by
+ * the size of its log entry. */
 static enum err_code read_tag_filter(struct bytes message, bool limited, struct arena *arena,
                                      struct query_tag_filter *filter, struct err *e)
 {
@@ -171,7 +174,8 @@ enum err_code scan_protobuf_decode(struct bytes message, struct arena *arena,
 
 /* --- DeleteRequest --- */
 
-/* The text "12" would select the stored form of 0.12. */
+/* Refuses filters on tags whose stored form only SQL understands. For such a tag, the text "12"
+ * could match the stored form of 0.12. */
 static enum err_code add_delete_filter(struct scan_request *r, const struct query_tag_filter *f,
                                        struct err *e)
 {
@@ -239,7 +243,7 @@ enum err_code tsdb_scan_open(struct tsdb_view *v, struct bytes request, struct t
     struct table *t = NULL;
     if (code == ERR_OK &&
         catalog_find(v->version->catalog, query.database, query.table, &t, NULL) == ERR_OK) {
-        code = table_need_time(t, e); /* before any complaint about its columns */
+        code = table_need_time(t, e); /* report this before any error about the table's columns */
     }
     if (code == ERR_OK) {
         code = tsdb_scan_open_query(v, &query, out, e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates a scan query, resolves its names and values against the catalog, and matches series
+ * against its tag filters. */
 #include "tsdb/query/scan_request.h"
 
 #include <stdlib.h>
@@ -134,7 +136,7 @@ static enum err_code add_tag_filters(struct scan_request *r, const struct tsdb_q
 
 /* --- conditions and groups --- */
 
-/* The position of a column among those that are read; one more of them, if it is new. */
+/* Returns the column's position in r->positions, and appends the column if it is not read yet. */
 static size_t read_too(struct scan_request *r, size_t position)
 {
     size_t i = 0;
@@ -266,7 +268,7 @@ static void set_range(struct scan_request *r, const struct tsdb_query *q)
     r->from = q->has_from ? q->from : INT64_MIN;
     r->until = INT64_MAX;
     if (q->has_until && q->until == INT64_MIN) {
-        r->empty = true; /* nothing lies before it */
+        r->empty = true; /* no time is below the exclusive bound INT64_MIN */
     } else if (q->has_until) {
         r->until = q->until - 1;
     }

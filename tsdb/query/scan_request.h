@@ -21,8 +21,8 @@
 struct rollup_plan;
 
 struct scan_filter {
-    size_t position;      /* of the tag in the table */
-    struct bytes *any_of; /* stored form, sorted; none: only null matches */
+    size_t position;      /* position of the tag in the table */
+    struct bytes *any_of; /* sorted values in stored form; if empty, only null matches */
     size_t count;
 };
 
@@ -30,26 +30,27 @@ struct scan_request {
     struct table *table; /* borrowed from the catalog */
     uint32_t *positions; /* columns that are read, without the timestamp */
     size_t read_count;
-    size_t result_count; /* the first ones: those of the result */
-    bool empty;          /* the time range holds nothing */
+    size_t result_count; /* how many of the first 'positions' are result columns */
+    bool empty;          /* the time range is empty */
     int64_t from;
-    int64_t until; /* both included */
+    int64_t until; /* 'from' and 'until' are inclusive */
     struct scan_filter *filters;
     size_t filter_count;
     struct predicate *predicates; /* all must hold */
     size_t predicate_count;
-    struct aggregate *aggregates; /* none: the result is rows as they are */
+    struct aggregate *aggregates; /* without aggregates, the scan returns raw rows */
     size_t aggregate_count;
     uint32_t *group_tags; /* positions of tags in the table */
     size_t group_tag_count;
-    struct bucket_scale scale; /* of time buckets */
+    struct bucket_scale scale; /* width and origin of the time buckets */
     enum bucket_fill fill;
     enum scan_order order;
     bool newest;    /* only the last row of each series */
-    uint64_t limit; /* UINT64_MAX: all */
-    uint64_t index; /* whose tags count; UINT64_MAX: those of now */
+    uint64_t limit; /* maximum result rows; UINT64_MAX: no limit */
+    uint64_t index; /* tags are matched as of this log index; UINT64_MAX: the current tags */
     bool count_only;
-    const struct series *const *series; /* this and the next eleven: as in the query */
+    /* The fields from here to 'rows_min' are copied from struct tsdb_query. */
+    const struct series *const *series;
     size_t series_count;
     const int64_t *row_ids;
     size_t row_id_count;
@@ -61,17 +62,19 @@ struct scan_request {
     size_t sieve_count;
     size_t thread_count;
     uint64_t rows_min;
-    uint64_t rows_expected;     /* at most the limit */
-    struct rollup_plan *rollup; /* set by the caller; NULL: only rows are read */
+    uint64_t rows_expected; /* at most the limit */
+    /* Materialized views to read, set by the caller; NULL: read only rows. */
+    struct rollup_plan *rollup;
     struct arena arena;
 };
 
-void scan_request_deinit(struct scan_request *r); /* one of zeros is fine */
+void scan_request_deinit(struct scan_request *r); /* accepts a zeroed struct */
 /* For a client other than SQL. ERR_INVALID: the scan reads a field whose stored form is not its
  * value. */
 MUST_CHECK enum err_code scan_request_need_plain(const struct scan_request *r, struct err *e);
-/* ERR_NOT_FOUND (database, table, column, tag), ERR_STATE (as for table_need_id()),
- * ERR_INVALID, ERR_RANGE. After an error there is nothing to free. */
+/* Resolves a query against the catalog. Fails with ERR_NOT_FOUND (database, table, column, tag),
+ * ERR_STATE (as for table_need_id()), ERR_INVALID, ERR_RANGE. After an error there is nothing to
+ * free. */
 MUST_CHECK enum err_code scan_request_init(struct scan_request *r, const struct catalog *catalog,
                                            const struct tsdb_query *query, struct err *e);
 
@@ -91,7 +94,8 @@ MUST_CHECK enum err_code scan_request_add_tag_filter(struct scan_request *r,
                                                      struct err *e);
 
 bool scan_request_matches(const struct scan_request *r, const struct series *s);
-/* The key of the only series that can match; false: several can. */
+/* Builds the series key if the filters allow only one series. Returns false if several can
+ * match. */
 bool scan_request_key(const struct scan_request *r, struct buf *key);
 
 #endif

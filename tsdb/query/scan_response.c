@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes the series and columns of a scan's batch as a protobuf ScanResponse. */
 #include "tsdb/query/scan_response.h"
 
 #include "base/check.h"

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Groups the matching series of a scan by their group_by tags, using a hash table and a counting
+ * sort. */
 #include "tsdb/query/series_groups.h"
 
 #include "base/check.h"
@@ -8,17 +10,17 @@
 
 /* A group while its series are being found. */
 struct group {
-    struct bytes key; /* the tags, as of a series' key */
+    struct bytes key; /* the group_by tags, encoded like a series key */
     size_t number;
 };
 
 struct finder {
     size_t group_count;
     const struct scan_request *request;
-    struct arena arena; /* of groups and keys */
+    struct arena arena; /* memory for groups and keys */
     struct index_map map;
     struct buf key;
-    const struct group *last; /* of the series before */
+    const struct group *last; /* group of the previous series */
 };
 
 static bool has_key(const void *item, const void *key)
@@ -76,7 +78,7 @@ static void find_series(struct series_groups *g, const struct tsdb_view *v,
     arena_deinit(&x.arena);
 }
 
-/* Each series behind those of its group that are older. */
+/* Sorts the series by group with a counting sort, which keeps creation order within a group. */
 static void arrange(struct series_groups *g)
 {
     g->series = mem_alloc((g->series_count + 1) * sizeof *g->series);
@@ -87,7 +89,7 @@ static void arrange(struct series_groups *g)
     size_t at = 0;
     for (size_t i = 0; i < g->count; i++) {
         size_t count = g->ends[i];
-        g->ends[i] = at; /* of its first series, until they are there */
+        g->ends[i] = at; /* the group's start; the loop below advances it to the end */
         at += count;
     }
     for (size_t i = 0; i < g->series_count; i++) {

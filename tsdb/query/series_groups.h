@@ -11,17 +11,18 @@
 #include "tsdb/view.h"
 
 struct series_groups {
-    const struct series **series; /* group after group */
+    const struct series **series; /* ordered by group */
     size_t series_count;
-    size_t *ends; /* of each group among the series */
+    size_t *ends; /* end position of each group in 'series' */
     size_t count;
     const struct series **by_age; /* the same series, in order of creation */
-    uint32_t *places;             /* of each of those: its group * HASH_VGROUP_COUNT + its share */
+    /* For each entry of 'by_age': its group * HASH_VGROUP_COUNT + its series_vgroup(). */
+    uint32_t *places;
 };
 
 void series_groups_init(struct series_groups *g, const struct tsdb_view *v,
                         const struct scan_request *r);
-void series_groups_deinit(struct series_groups *g); /* one of zeros is fine */
+void series_groups_deinit(struct series_groups *g); /* accepts a zeroed struct */
 
 static inline size_t series_groups_size(const struct series_groups *g)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads and filters the rows of one series. It takes them from the column cache, from whole blocks,
+ * or from a row merge. It also counts rows and finds the newest row. */
 #include "tsdb/query/series_reader.h"
 
 #include "base/check.h"
@@ -15,36 +17,38 @@ struct series_reader {
     const struct tsdb_view *view;
     const struct scan_request *request;
     struct row_merge *merge;
-    uint8_t *keep; /* a byte a row, for LIMIT_BLOCK_ROWS_MAX rows; NULL without predicates */
+    /* Filter results, one byte for each of LIMIT_BLOCK_ROWS_MAX rows; NULL without predicates. */
+    uint8_t *keep;
     enum verdict verdict;
     uint64_t work;
-    uint64_t rows_read;          /* of the merge, counted as work already */
-    const struct series *series; /* being read */
+    uint64_t rows_read;          /* rows of 'merge' that are already counted in 'work' */
+    const struct series *series; /* the current series */
     int64_t time;                /* see series_reader_time() */
-    int64_t until;               /* later rows are not wanted, or have been looked at */
-    /* Of whole blocks. The arrays have the columns that are read, and then the time. */
+    int64_t until;               /* rows after this time are unwanted or already examined */
+    /* State for decoding whole blocks. The arrays have an entry for each column that is read,
+     * followed by the time. */
     bool takes_blocks;
     uint32_t *ids;
-    const struct block_column **columns; /* of the current block */
+    const struct block_column **columns; /* columns of the current block */
     bool *are_decoded;
     uint16_t *kept; /* rows that pass; NULL without predicates */
 
-    struct run_reader *runs; /* NULL: it does not use the column cache */
+    struct run_reader *runs; /* NULL if the column cache is not used */
     bool has_tried_cache;
-    /* Of a request for the newest row. */
-    uint64_t reach; /* how far before the next rows to begin */
-    bool reading;   /* 'from' up to 'until' */
+    /* State of the backward search for the newest row. */
+    uint64_t reach; /* extra time by which the next window extends backward */
+    bool reading;   /* the window from 'from' to 'until' is being read */
     int64_t from;
     bool knows_cold;
     int64_t cold_until; /* the latest time in cold parts; INT64_MIN: none */
-    struct rows last;   /* of those, the last one that is wanted */
-    struct rows rows;   /* a batch of those that may be it; also the rows that are counted */
+    struct rows last;   /* the latest matching row of the window so far */
+    struct rows rows;   /* scratch batch for this search and for counting */
 };
 
-/* To find the rows of a series (and one more for each part), or look at a block's statistics, takes
- * as long as to read so many. */
+/* Costs in units of rows read. SERIES_WORK locates the rows of a series, plus 1 for each part.
+ * BLOCK_WORK examines a block's statistics. */
 enum { SERIES_WORK = 16, BLOCK_WORK = 512 };
-/* A scan of large blocks that ends before so much work leaves the column cache alone. */
+/* A scan of large blocks starts to use the column cache only after this much work. */
 enum { UNCACHED_WORK = 16 * 1024 };
 
 static bool wants_series(const void *context, uint64_t series_id)
@@ -179,7 +183,8 @@ static void judge_rows(struct series_reader *r, const struct rows *rows, size_t 
     }
 }
 
-/* Only a whole block may be judged: an older row could come up instead of one that is passed over. */
+/* Tests the filters against a block's statistics. This is valid only for a block that no other
+ * source overlaps. Otherwise skipping it could expose an older version of a row. */
 static enum verdict judge_head(const struct scan_request *r, const struct block_header *h,
                                const struct block_column *columns)
 {
@@ -218,10 +223,10 @@ enum err_code series_reader_open_block(struct series_reader *r, struct part_sour
 struct block_task {
     struct series_reader *reader;
     struct rows *out;
-    bool counts_only; /* 'out' is only space to work in */
+    bool counts_only; /* only count the rows; 'out' is scratch space */
     const struct block_input *in;
     const struct block_header *header;
-    struct block_choice choice; /* its count is always set */
+    struct block_choice choice; /* the rows that pass; choice.count is set even if all do */
     bool has_decoded;
 };
 
@@ -241,7 +246,8 @@ static enum err_code decode_column(struct block_task *t, size_t index, struct er
                                                 t->out, &t->out->columns[index], e);
 }
 
-/* Sets the choice. It decodes only the columns for which the statistics leave the answer open. */
+/* Sets t->choice to the rows that pass the filters. It decodes only the columns whose statistics do
+ * not decide the filter. */
 static enum err_code choose_rows(struct block_task *t, struct err *e)
 {
     struct series_reader *r = t->reader;
@@ -379,7 +385,7 @@ static bool has_run(struct series_reader *r)
            (run_reader_has_rows(r->runs) || run_reader_take(r->runs, r->merge, &r->time));
 }
 
-/* The rows of the merge that are wanted; there may be none although more follow. */
+/* Appends the next rows that pass the filters. It may append none although more rows follow. */
 static enum err_code next_rows(struct series_reader *r, struct rows *out, size_t max, bool *done,
                                struct err *e)
 {
@@ -396,7 +402,8 @@ static enum err_code next_rows(struct series_reader *r, struct rows *out, size_t
     if (r->request->predicate_count == 0) {
         return read_merge(r, out, max, done, e);
     }
-    if (block_rows > 1 && r->verdict == VERDICT_OPEN) { /* to read one row takes no longer */
+    /* For a single row, reading the statistics would save nothing. */
+    if (block_rows > 1 && r->verdict == VERDICT_OPEN) {
         struct block_header h;
         struct block_column *columns = NULL;
         enum err_code code = series_reader_open_block(r, s, &h, &columns, e);
@@ -419,8 +426,9 @@ static enum err_code next_rows(struct series_reader *r, struct rows *out, size_t
     return code;
 }
 
-/* Where to begin, when rows from 'from' on come next: further and further before them, each time
- * that nothing was wanted. So the rows in memory are not gone through for each of them. */
+/* Returns the start of the next window of the backward search. The window extends before 'from' by
+ * a distance that doubles after each miss. This avoids rescanning the rows in memory once for every
+ * row. */
 static int64_t reach_back(struct series_reader *r, int64_t from)
 {
     int64_t first = r->request->from;
@@ -431,7 +439,8 @@ static int64_t reach_back(struct series_reader *r, int64_t from)
         (void)series_span_cold_until(r->view, r->request->table, &r->cold_until);
     }
     if (reach > 0 && from > r->cold_until && first <= r->cold_until && r->cold_until > INT64_MIN) {
-        first = r->cold_until + 1; /* the newer rows may be enough */
+        /* Stop before the cold rows, because the newer rows may be enough. */
+        first = r->cold_until + 1;
     }
     r->reach = reach <= UINT64_MAX / 4 ? 2 * reach + 1 : reach;
     return from > first && (uint64_t)from - (uint64_t)first > reach
@@ -439,8 +448,8 @@ static int64_t reach_back(struct series_reader *r, int64_t from)
                : first;
 }
 
-/* A batch of the newest rows; once all of them are read, the last one that is wanted is given.
- * If there is none, the next call goes on with what is before. */
+/* Does one step of the backward search for the newest matching row. Once a window is fully read,
+ * its last matching row is returned. If there is none, the next call tries an earlier window. */
 static enum err_code next_newest(struct series_reader *r, struct rows *out, bool *done,
                                  struct err *e)
 {
@@ -512,7 +521,8 @@ static uint64_t count_wanted(struct series_reader *r)
     return column_loops()->count_kept(r->keep, r->rows.count);
 }
 
-/* Without filters, the index of the part has the answer. */
+/* Counts the matching rows of a whole block. Without filters, the part's index already has the
+ * count. */
 static enum err_code count_block(struct series_reader *r, struct part_source *s, uint64_t *count,
                                  struct err *e)
 {

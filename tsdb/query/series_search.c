@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the series that match tag filters: by key, through the tag index of the most selective
+ * filter, or by examining all series. */
 #include "tsdb/query/series_search.h"
 
 #include <stdlib.h>
@@ -7,9 +9,9 @@
 #include "base/mem.h"
 
 enum {
-    FEW = 8,                /* worth a list: at most one series of so many */
-    KEY_LOOKUP_MIN = 16,    /* so many candidates take longer than a lookup by key */
-    PREFETCHED_SERIES = 32, /* at once, so that the lookups of their pages overlap */
+    FEW = 8,             /* the tag index is used if it selects at most one in this many series */
+    KEY_LOOKUP_MIN = 16, /* checking this many candidates is slower than a lookup by key */
+    PREFETCHED_SERIES = 32, /* series prefetched together, so that their page lookups overlap */
 };
 
 static struct tagged_series find_tagged(const struct scan_request *r, const struct scan_filter *f,
@@ -19,8 +21,8 @@ static struct tagged_series find_tagged(const struct scan_request *r, const stru
                              f->any_of[i]);
 }
 
-/* How many series have one of the values, about: some may be newer than the view, or have
- * had it at another time. */
+/* Estimates how many series have one of the filter's values. It includes series newer than the
+ * view, and series that had the value at another time. */
 static size_t count_tagged(const struct scan_request *r, const struct scan_filter *f)
 {
     size_t count = 0;
@@ -37,8 +39,8 @@ static int compare_positions(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* Each once, from the oldest to the newest: a value may be named twice, and a series may have
- * had it twice. */
+/* Sorts the candidates from oldest to newest and removes duplicates. A filter may repeat a value,
+ * and a series may have had a value twice. */
 static void arrange(struct series_search *x)
 {
     size_t count = 0;
@@ -83,7 +85,8 @@ static void list_tagged(struct series_search *x, const struct scan_filter *f)
     }
 }
 
-/* False: the filters do not fix every primary tag. */
+/* Looks up the only possible series by its key. Returns false if the filters do not fix every
+ * primary tag. */
 static bool list_by_key(struct series_search *x)
 {
     const struct series_set *set = x->request->table->series;
@@ -101,7 +104,7 @@ static bool list_by_key(struct series_search *x)
     return fixed;
 }
 
-/* Among the first 'visible' series of the table. */
+/* Sets up a search among the first 'visible' series of the table. */
 static void search(struct series_search *x, const struct scan_request *r, size_t visible)
 {
     *x = (struct series_search){.request = r};

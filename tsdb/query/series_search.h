@@ -13,19 +13,19 @@
 
 struct series_search {
     const struct scan_request *request;
-    uint32_t *found; /* positions in the table's series; NULL: all are looked at */
+    uint32_t *found; /* candidate positions in the table's series set; NULL: examine all series */
     size_t at;
-    size_t end; /* of 'found', or of the table's series */
+    size_t end; /* number of entries in 'found', or of series if 'found' is NULL */
 };
 
 void series_search_init(struct series_search *x, const struct tsdb_view *v,
                         const struct scan_request *r);
 /* Apply lane only. Searches the series as they are now, also those of the current entry. */
 void series_search_init_current(struct series_search *x, const struct scan_request *r);
-void series_search_deinit(struct series_search *x); /* one of zeros is fine */
-/* The one at a position before 'end', whether it matches or not. */
+void series_search_deinit(struct series_search *x); /* accepts a zeroed struct */
+/* Returns the candidate at position 'at' (below x->end), whether or not it matches. */
 const struct series *series_search_at(const struct series_search *x, size_t at);
-const struct series *series_search_next(struct series_search *x); /* NULL: that was all */
+const struct series *series_search_next(struct series_search *x); /* returns NULL at the end */
 /* The position in the table's series of the one that series_search_next() returned last. Not for
  * a request with a list of series. */
 size_t series_search_position(const struct series_search *x);

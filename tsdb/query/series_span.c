@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Estimates where in time the rows of series lie, from part indexes and memtables. Scans use this
+ * to size windows, skip gaps and find the newest row. */
 #include "tsdb/query/series_span.h"
 
 enum { MANY_SERIES = 1000 };
@@ -17,8 +19,9 @@ static void add_times(struct series_span *x, int64_t first, int64_t last, uint64
     x->row_count += row_count;
 }
 
-/* Moves the source to all blocks of a series. Returns the table's extent; NULL: there is none.
- * If the source is lost, the part may have rows of any series, but only within that extent. */
+/* Positions the source at the blocks of a series. Returns the table's extent; NULL: there is none.
+ * If s->lost is set afterwards, the part may have rows of any series, but only within that
+ * extent. */
 static const struct extent *move_to(struct part_source *s, struct part *p, const struct table *t,
                                     uint64_t series_id)
 {
@@ -60,7 +63,8 @@ void series_span_add_memory(struct series_span *x, const struct memory_series *s
     }
 }
 
-/* What a part has of the request's table; NULL: nothing, or not in the request's times. */
+/* Returns the extent of the request's table in a part, or NULL if there is none or it lies outside
+ * the request's time range. */
 static const struct extent *find_extent(const struct part *p, const struct scan_request *r)
 {
     const struct extent *x = extents_find(part_extents(p), r->table->id);
@@ -108,7 +112,7 @@ static size_t add_parts(struct series_span *x, const struct tsdb_view *v,
     struct extent cold;
     if (view_cold_times(v, s->vgroup, r->table->id, &cold) && cold.time_last >= r->from &&
         cold.time_first <= r->until) {
-        /* It takes the series for an average one. */
+        /* Assume that the series has an average share of the cold rows. */
         uint64_t series_count = series_set_count(r->table->series) / HASH_VGROUP_COUNT + 1;
         add_times(x, cold.time_first, cold.time_last, cold.row_count / series_count + 1);
     }
@@ -166,9 +170,9 @@ uint64_t series_span_rows_within(const struct series_span *x, int64_t from, int6
     return part < 1 ? (uint64_t)(part * (double)x->row_count) + 1 : x->row_count;
 }
 
-/* --- the newest --- */
+/* --- finding the newest row --- */
 
-/* The greatest of some times that is not above 'until'. */
+/* Tracks the latest candidate time that is not after 'until'. */
 struct newest {
     bool found;
     int64_t until;
@@ -218,7 +222,8 @@ static void offer_part(struct newest *n, struct part *p, const struct table *t, 
         }
         offer(n, b->time_first);
         offer(n, b->time_last);
-        /* The last time may be another series', and a few samples cost less than a second try. */
+        /* In a shared block, the last time may belong to another series. Start at the block's first
+         * time, because reading a few extra rows costs less than a second attempt. */
         if (n->time == b->time_last && b->table_id != 0 && t->column_count == 2 &&
             part_block_series_rows(b) <= SHARED_SERIES_ROWS_MAX) {
             n->from = b->time_first;
@@ -248,7 +253,7 @@ bool series_span_newest(const struct tsdb_view *v, const struct table *t, const 
     for (size_t i = 0; i < parts->local_counts[s->vgroup]; i++) {
         offer_part(&n, parts->local[s->vgroup][i], t, s->id);
     }
-    /* Cold parts come last, so that later rows spare the reads. */
+    /* Check cold parts last, because a later local row makes reading them unnecessary. */
     const struct view_parts more =
         view_parts_from(v, s->vgroup, t->id, n.found ? n.time : INT64_MIN);
     for (size_t i = 0; i < more.count && more.count > parts->local_counts[s->vgroup]; i++) {
@@ -262,20 +267,20 @@ bool series_span_newest(const struct tsdb_view *v, const struct table *t, const 
     return n.found;
 }
 
-/* --- the nearest --- */
+/* --- finding the nearest row in the scan direction --- */
 
 struct nearest {
     bool down;
     bool found;
-    int64_t time;  /* where the way begins */
-    int64_t first; /* on it, of those that were offered */
+    int64_t time;  /* where the search starts */
+    int64_t first; /* the nearest candidate time so far */
 };
 
-/* Rows of [first, last]. */
+/* Considers the time range [first, last] as a candidate for the nearest row. */
 static void offer_times(struct nearest *n, int64_t first, int64_t last)
 {
     if (n->down ? first > n->time : last < n->time) {
-        return; /* behind us */
+        return; /* the scan has already passed this range */
     }
     int64_t at = n->down ? last : first;
     if ((n->down ? at > n->time : at < n->time)) {
@@ -301,7 +306,8 @@ static void offer_rows(struct nearest *n, const struct memory_series *s, uint64_
 
 static void offer_blocks(struct nearest *n, struct part_source *s)
 {
-    for (size_t first = s->at, end = s->end; first < end;) { /* they stand by time */
+    /* Binary search: the blocks are sorted by time. */
+    for (size_t first = s->at, end = s->end; first < end;) {
         size_t middle = first + (end - first) / 2;
         const struct part_block *b = part_source_block_at(s, middle);
         if (b == NULL) {
@@ -316,7 +322,7 @@ static void offer_blocks(struct nearest *n, struct part_source *s)
     }
 }
 
-/* Whether a part with such times can have any that are nearer than what was found. */
+/* Returns whether extent 'x' could contain a row nearer than the best candidate so far. */
 static bool may_be_nearer(const struct nearest *n, const struct extent *x)
 {
     struct nearest with = *n;
@@ -346,8 +352,8 @@ static void offer_part_of_all(struct nearest *n, struct part *p, const struct ta
     part_source_deinit(&s);
 }
 
-/* Parts in the order in which they come on the way, as a rule: then the series are looked up in
- * the first of them alone. */
+/* Visits the parts roughly in the scan direction, so that the series usually need to be looked up
+ * only in the first part. */
 bool series_span_nearest(const struct tsdb_view *v, const struct table *t,
                          const struct series_groups *groups, bool down, int64_t time, int64_t *out)
 {

@@ -12,40 +12,43 @@
 #include "tsdb/view.h"
 
 struct series_span {
-    uint64_t row_count; /* 0: there are none, and no times */
+    uint64_t row_count; /* if 0, 'first' and 'last' are meaningless */
     int64_t first;
     int64_t last;
 };
 
-/* Adds some series of the request's table to what is there; one of zeros is empty. Rows in parts
- * count where the part has some of the table in the request's times. Many series are not looked
- * up in parts: all rows that these have of the table count. Gives how often it looked for a series
- * somewhere. */
+/* Adds the rows of some series to the estimate 'x', which starts zeroed. A part counts if its rows
+ * of the table overlap the request's time range. If there are many series, they are not looked up
+ * in parts, and all the table's rows in those parts count. Returns the number of lookups, as a
+ * measure of work. */
 uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
                          const struct scan_request *r, const struct series *const *series,
                          size_t count);
-/* How many of its rows lie in these times, both included, if they are evenly spread. */
+/* Estimates how many of the span's rows lie in the inclusive time range, assuming an even
+ * spread. */
 uint64_t series_span_rows_within(const struct series_span *x, int64_t from, int64_t until);
-/* The rows of a series in one memory table, as of 'index'. */
+/* Adds a series' rows in one memory table, as of log index 'index', to the span. */
 void series_span_add_memory(struct series_span *x, const struct memory_series *s, uint64_t index);
-/* The time from which on, up to 'until', the newest rows of a series are: that of the newest,
- * or, if this can't be told, of the first that stands with it in a block. False: there are
- * none up to 'until'. */
+/* Finds where to start reading to get a series' newest row at or before 'until'. *from is the time
+ * of that row, or if that is unknown, the first time of its block. Returns false if there is no
+ * such row. */
 bool series_span_newest(const struct tsdb_view *v, const struct table *t, const struct series *s,
                         int64_t until, int64_t *from);
 
-/* The latest time that a cold part has of the table. False: none has rows of it. */
+/* Gets the table's latest time in cold parts. Returns false if no cold part has rows of the
+ * table. */
 bool series_span_cold_until(const struct tsdb_view *v, const struct table *t, int64_t *out);
 
-/* Whether its rows in memory came by rising time; else they are sorted before the first is read. */
+/* Returns whether the series' rows in memory arrived in time order. If not, a reader must sort them
+ * first. */
 bool series_span_is_ordered(const struct tsdb_view *v, const struct series *s);
 
-/* Whether a part may have rows of it in the request's times. */
+/* Returns whether a part may have rows of the series in the request's time range. */
 bool series_span_is_in_parts(const struct tsdb_view *v, const struct scan_request *r,
                              const struct series *s);
 
-/* Where on the way from 'time' on, up or down, the first rows of any of these series may be.
- * False: there are none. */
+/* Finds the nearest time at which any of the series may have a row. It searches forward from
+ * 'time', or backward with 'down'. Returns false if there is none. */
 bool series_span_nearest(const struct tsdb_view *v, const struct table *t,
                          const struct series_groups *groups, bool down, int64_t time, int64_t *out);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Returns rows in time order by reading one time window at a time and radix-sorting it. The window
+ * width adapts to the density of the rows. */
 #include "tsdb/query/time_scan.h"
 
 #include "base/check.h"
@@ -9,7 +11,7 @@
 #include "tsdb/query/series_span.h"
 #include "tsdb/query/time_windows.h"
 
-enum { FEW_ROWS = 1024 }; /* a first window for fewer would cost as much */
+enum { FEW_ROWS = 1024 }; /* minimum rows for the first window; a smaller one would cost as much */
 enum { DIGIT_MASK = 255 };
 
 enum state { READING, RETURNING, ENDED };
@@ -20,7 +22,8 @@ static const unsigned allowed[] = {
     [ENDED] = 0,
 };
 
-/* A row of the window, in the order of series, then of time. */
+/* The sort key of one row of the window. Before sorting, the keys are ordered by series and then
+ * time. */
 struct sort_key {
     int64_t time;
     uint32_t row;
@@ -32,21 +35,21 @@ struct time_scan {
     const struct tsdb_view *view;
     const struct scan_request *request;
     uint64_t total;
-    /* Reading. */
-    struct series_groups groups; /* one of all series */
+    /* State of the READING phase. */
+    struct series_groups groups; /* a single group with all series */
     struct series_reader *reader;
     struct time_windows windows;
-    struct time_windows before; /* as they were when this one was taken */
-    int64_t from, until;        /* the window */
-    size_t series;              /* being read, or to be begun */
+    struct time_windows before; /* 'windows' before the current window was taken, for a retry */
+    int64_t from, until;        /* the current window */
+    size_t series;              /* position of the current or next series */
     bool begun;
     struct rows batch;
     struct rows rows;
-    struct sort_key *keys; /* of the rows; sorted when all are there */
+    struct sort_key *keys; /* one for each row; sorted once the window is read */
     size_t capacity;
-    /* Returning. */
+    /* State of the RETURNING phase. */
     size_t given;
-    uint32_t *series_positions; /* of each series in a batch: 1 + its position, 0: not there */
+    uint32_t *series_positions; /* for each series: 1 + its position in the batch, or 0 if absent */
 };
 
 static void set_state(struct time_scan *s, enum state next)
@@ -92,7 +95,8 @@ static size_t row_size(const struct time_scan *s)
     return sizeof(struct sort_key) + 8 + 9 * s->request->read_count;
 }
 
-/* Wide enough for the rows that are wanted, if those that there are lie evenly. */
+/* Sizes the first window to hold the wanted number of rows, assuming that rows are spread evenly
+ * over time. */
 static void set_windows(struct time_scan *s)
 {
     const struct scan_request *r = s->request;
@@ -116,7 +120,8 @@ static void set_windows(struct time_scan *s)
     s->windows.has_cold = series_span_cold_until(s->view, r->table, &s->windows.cold_until);
 }
 
-/* One row with a wrong clock may be decades away from all others. */
+/* After an empty window, skips to the next time that may have rows. A single row from a wrong clock
+ * may be decades away from all others. */
 static void skip_gap(struct time_scan *s)
 {
     struct time_windows *w = &s->windows;
@@ -138,7 +143,7 @@ static bool next_window(struct time_scan *s)
 {
     skip_gap(s);
     if (size_of_rows(s) < LIMIT_SORTED_SIZE_MAX / 8) {
-        time_windows_widen(&s->windows); /* they were narrow for a time with more rows */
+        time_windows_widen(&s->windows); /* undo the narrowing for an earlier, denser period */
     }
     s->before = s->windows;
     s->series = 0;
@@ -147,7 +152,7 @@ static bool next_window(struct time_scan *s)
     return time_windows_next(&s->windows, &s->from, &s->until);
 }
 
-/* The same time once more, a quarter at a time. */
+/* Restarts the current window with a quarter of its width. */
 static void narrow(struct time_scan *s)
 {
     uint64_t width = (uint64_t)s->until - (uint64_t)s->from;
@@ -195,7 +200,7 @@ static enum err_code read_batch(struct time_scan *s, struct err *e)
     return ERR_OK;
 }
 
-/* How far a time is from the end at which the window starts. */
+/* Returns the distance of 'time' from the window's start in the scan direction. */
 static uint64_t rank_of(const struct time_scan *s, int64_t time)
 {
     return s->windows.down ? (uint64_t)s->until - (uint64_t)time
@@ -333,7 +338,8 @@ static void fill_batch(struct time_scan *s, size_t max, size_t size_max, struct 
     }
 }
 
-/* Not when it is opened: a large table has many series. */
+/* Lists the series and sets up the windows. This is deferred until the first batch, because it is
+ * slow for a table with many series. */
 static void begin_reading(struct time_scan *s)
 {
     s->reader = series_reader_new(s->view, s->request);

@@ -19,10 +19,10 @@ struct time_scan;
 
 struct time_scan *time_scan_open(const struct tsdb_view *v, const struct scan_request *r);
 void time_scan_close(struct time_scan *s);        /* NULL is fine */
-size_t time_scan_size(const struct time_scan *s); /* bytes of memory, about */
-/* Fills the next batch, of at most row_count_max rows and about size_max bytes of
- * strings; it has none while a window takes longer than a step.
- * ERR_CORRUPT, ERR_IO: a block can't be read. */
+size_t time_scan_size(const struct time_scan *s); /* approximate bytes of memory */
+/* Fills the next batch, of at most row_count_max rows and about size_max bytes of strings. The
+ * batch is empty if one step of work did not complete the window. ERR_CORRUPT, ERR_IO: a block
+ * can't be read. */
 MUST_CHECK enum err_code time_scan_next(struct time_scan *s, size_t row_count_max, size_t size_max,
                                         struct batch_builder *out, struct err *e);
 

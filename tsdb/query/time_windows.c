@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Splits a time range into consecutive, growing windows that end at bucket boundaries. */
 #include "tsdb/query/time_windows.h"
 
 #include "base/check.h"
 
 enum { GROWTH = 4 };
 
-/* 'distance' from one end towards the other, but not beyond that. */
+/* Returns the time 'distance' away from 'from' in the direction of 'to', but not past 'to'. */
 static int64_t go(int64_t from, int64_t to, uint64_t distance)
 {
     uint64_t room = from < to ? (uint64_t)to - (uint64_t)from : (uint64_t)from - (uint64_t)to;

@@ -12,23 +12,23 @@
 #include "tsdb/query/buckets.h"
 
 struct time_windows {
-    bool down;           /* the latest first */
+    bool down;           /* descending time order */
     bool ended;          /* nothing is left */
-    int64_t from, until; /* what is left, both included */
+    int64_t from, until; /* the remaining time range, inclusive */
     struct bucket_scale scale;
-    uint64_t width; /* of the next, in units of time; at least 1 */
+    uint64_t width; /* width of the next window in the table's time unit; at least 1 */
     uint64_t width_max;
-    /* On the way down, a window ends above the cold rows, so that a scan with a limit needs the
+    /* In descending order, a window ends above the cold rows, so that a scan with a limit needs the
      * object store only if the newer rows are too few. */
     bool has_cold;
     int64_t cold_until;
 };
 
-/* From now on they may be four times as wide. */
+/* Lets later windows be four times as wide. */
 void time_windows_widen(struct time_windows *w);
-/* On the way no row comes before that time. */
+/* Skips ahead to 'time' in the scan direction. The caller knows that no row lies in between. */
 void time_windows_skip(struct time_windows *w, int64_t time);
-/* Takes the next off what is left. False: there is none. */
+/* Takes the next window from the remaining range. Returns false if nothing is left. */
 bool time_windows_next(struct time_windows *w, int64_t *from, int64_t *until);
 
 #endif

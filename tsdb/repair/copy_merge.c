@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Searches the combinations of pieces from corrupt copies for one that matches the checksum.
+ * copy_merge.h describes the algorithm. */
 #include "tsdb/repair/copy_merge.h"
 
 #include <stdlib.h>
@@ -10,7 +12,7 @@
 
 enum {
     VERSIONS_MAX = COPY_MERGE_COPIES_MAX + 1, /* the copies and their majority */
-    SEARCHED_MAX = 20,                        /* pieces; each has at least two versions */
+    SEARCHED_MAX = 20, /* most pieces in one search; each has at least two versions */
     COMBINATIONS_CRC_MAX = 1 << SEARCHED_MAX,
     COMBINATIONS_OTHER_MAX = 256,
     PAGE_BYTES = 4096,
@@ -20,14 +22,15 @@ enum {
 
 static const size_t piece_sizes[] = {1 << 20, 1 << 18, 1 << 16, 1 << 14, PAGE_BYTES, 512};
 
-/* How much speaks for the first version of a piece. */
+/* The strength of the evidence for a piece's most likely version. */
 enum support { NO_MAJORITY, MAJORITY_IN_NO_COPY, MAJORITY_IN_A_COPY, SUPPORT_COUNT };
 
 struct piece {
-    size_t from; /* in the range */
+    size_t from; /* offset in the range */
     size_t size;
     const uint8_t *versions[VERSIONS_MAX]; /* all different, the most likely first */
-    uint32_t effects[VERSIONS_MAX];        /* on the CRC, compared with the first version */
+    /* How each version changes the CRC, relative to the first version. */
+    uint32_t effects[VERSIONS_MAX];
     size_t count;
     size_t chosen;
     enum support support;
@@ -49,7 +52,8 @@ static bool is_blank(const uint8_t *data, size_t size)
     return memcmp(data, data + 1, size - 1) == 0;
 }
 
-/* False if some byte has no value that more than half of the voters hold. */
+/* Writes the bytewise majority of the copies to 'out'. Returns false if some byte has no strict
+ * majority. */
 static bool vote(const uint8_t *const *voters, size_t count, size_t size, uint8_t *out)
 {
     for (size_t at = 0; at < size; at++) {
@@ -152,7 +156,8 @@ static void measure_effects(struct merge *m, uint32_t mismatch)
     }
 }
 
-/* Counts up like an odometer, and updates *mismatch by the effects. False after the last one. */
+/* Advances to the next combination of versions, like an odometer, and updates *mismatch
+ * incrementally. Returns false after the last combination. */
 static bool next_combination(struct merge *m, uint32_t *mismatch)
 {
     for (size_t i = 0; i < m->searched_count; i++) {
@@ -191,9 +196,9 @@ static bool search(struct merge *m)
 
 /* --- one or two pages of the whole range --- */
 
-/* Another version of a page than the most likely one. */
+/* A version of a page other than the most likely one. */
 struct alternative {
-    uint64_t effect; /* on the CRC */
+    uint64_t effect; /* how this version changes the CRC */
     size_t from;
     size_t size;
     const uint8_t *likely;
@@ -219,7 +224,8 @@ static struct alternative *list_alternatives(struct merge *m, size_t *count)
     return list;
 }
 
-/* Puts both in, which may be the same one. If the range is still wrong, takes them out again. */
+/* Substitutes alternatives 'a' and 'b', which may be identical, and returns the checksum mismatch.
+ * Undoes the substitution if the range is still wrong. */
 static uint32_t try_pair(struct merge *m, const struct alternative *a, const struct alternative *b)
 {
     memcpy(m->out + a->from, a->version, a->size);
@@ -277,7 +283,7 @@ static void compute_effects(struct merge *m, struct alternative *list, size_t co
                             uint32_t mismatch)
 {
     uint32_t factor = UINT32_C(1) << 31;
-    size_t end = m->range->size; /* the factor is that of a page which ends here */
+    size_t end = m->range->size; /* 'factor' applies to a page that ends at this offset */
     for (size_t i = count; i-- > 0;) {
         struct alternative *a = &list[i];
         if (a->from < CRC_HEADER_SIZE_MAX) {
@@ -303,7 +309,7 @@ static int compare_effects(const void *left, const void *right)
     return (a->from > b->from) - (a->from < b->from);
 }
 
-/* 'list' is sorted by effect. NULL: no alternative has it. */
+/* Returns the alternative with this effect on the CRC, or NULL. 'list' must be sorted by effect. */
 static const struct alternative *find_effect(const struct alternative *list, size_t count,
                                              uint64_t effect)
 {

@@ -27,7 +27,7 @@
 enum { COPY_MERGE_COPIES_MAX = 8 };
 
 struct checked_range {
-    uint64_t offset; /* in the file */
+    uint64_t offset; /* offset in the file */
     size_t size;
     /* Returns 0 if 'content' is what was written. */
     uint32_t (*mismatch)(const void *context, struct bytes content);

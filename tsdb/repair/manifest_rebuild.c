@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds a corrupt manifest, series file or list file in the newest checkpoint, and rebuilds it from
+ * the replicas' copies. */
 #include "tsdb/repair/manifest_rebuild.h"
 
 #include <stdlib.h>
@@ -13,7 +15,7 @@
 #include "tsdb/repair/part_rebuild.h"
 #include "tsdb/tsdb_install.h"
 
-/* Fields of the header (manifest.h). */
+/* Field offsets and size of the manifest header (manifest.h). */
 enum { SIZE_AT = 8, CRC_AT = 16, HEADER_SIZE = 20 };
 
 static uint64_t newest_index(struct io *io, const char *dir)
@@ -75,7 +77,7 @@ static bool is_manifest(uint64_t index, struct bytes file, uint64_t *term)
     return valid;
 }
 
-/* Adds a size that the manifest may have. */
+/* Adds a candidate for the manifest's true size, unless it is a duplicate or out of range. */
 static void add_size(size_t *sizes, size_t *count, uint64_t size, size_t size_max)
 {
     for (size_t i = 0; i < *count; i++) {

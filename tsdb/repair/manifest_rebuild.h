@@ -26,8 +26,8 @@ bool manifest_rebuild(uint64_t index, struct buf *copies, size_t count, struct b
  * sets *term and *file. Otherwise returns 0. */
 uint64_t manifest_rebuild_find_series(struct io *io, const char *dir, uint64_t *term,
                                       struct tsdb_file *file);
-/* Repairs that file in place from the replicas' copies, which may be corrupt or truncated.
- * ERR_CORRUPT: they are not enough. */
+/* Repairs the file from manifest_rebuild_find_series() in place, using the replicas' copies, which
+ * may be corrupt or truncated. ERR_CORRUPT: the copies do not suffice. */
 MUST_CHECK enum err_code manifest_rebuild_series(struct io *io, const char *dir,
                                                  const struct tsdb_file *file,
                                                  const struct buf *copies, size_t count,

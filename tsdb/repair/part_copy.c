@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the local copy of a corrupt part, and scans it for the next intact block head. */
 #include "tsdb/repair/part_copy.h"
 
 #include "base/check.h"
@@ -10,7 +11,7 @@ enum {
     PAGE_SIZE_MIN = 4096,
     CACHE_SIZE = 256 * LIMIT_KIB,
     SCAN_SIZE = 16 * LIMIT_KIB,
-    /* Fields of a block's head (block.h). */
+    /* Field offsets in a block's head (block.h). */
     HEAD_SIZE_AT = 4,
     HEAD_CRC_AT = 8,
     HEAD_COVERED_AT = 12,
@@ -102,7 +103,7 @@ bool part_copy_is_head(struct bytes start, uint64_t size_max)
     return intact;
 }
 
-/* Moves run_end to the next place that may hold a head, and checks that place. */
+/* Advances run_end to the next offset that may start a block head, and verifies that head. */
 static void scan(struct part_copy *c)
 {
     uint64_t left = c->blocks_end - c->run_end;

@@ -16,16 +16,16 @@ struct part_copy {
     struct file *file;   /* owned; NULL if it could not be opened */
     struct file *prefix; /* owned; holds what an earlier attempt has repaired, or NULL */
     uint64_t prefix_size;
-    uint64_t blocks_end; /* where the index starts; set by the user */
+    uint64_t blocks_end; /* offset at which the part's index starts; set by the caller */
     uint64_t cache_offset;
     struct buf cache;
-    uint64_t run_end;  /* of the run of corrupt heads that was scanned last */
+    uint64_t run_end;  /* end of the most recently scanned run of corrupt blocks */
     bool run_is_ended; /* false: the run may go on after run_end */
 };
 
 void part_copy_deinit(struct part_copy *c);
 
-/* The result is valid until the next call. */
+/* Reads a range of the local copy. The result is valid until the next call. */
 struct bytes part_copy_read(struct part_copy *c, uint64_t offset, size_t size);
 /* The head of the block at 'offset' is corrupt. Returns the offset of the next
  * intact head, or blocks_end, or any offset that is at least 'reach' bytes on. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Rebuilds a corrupt part block by block, and fetches from replicas only the ranges whose checksums
+ * fail. part_rebuild.h describes the stages. */
 #include "tsdb/repair/part_rebuild.h"
 
 #include <stdio.h>
@@ -30,20 +32,20 @@ struct part_rebuild {
     uint64_t offset;    /* everything before it is repaired */
     struct buf pending; /* ends at 'offset' and is not written yet */
     uint8_t footer[PART_FOOTER_SIZE];
-    struct index_builder index; /* of the blocks so far */
+    struct index_builder index; /* index of the blocks repaired so far */
 
     /* The block that starts at 'offset'. */
     struct buf block;
     struct block_header header;
-    struct block_column *columns; /* NULL: its head is not known yet */
+    struct block_column *columns; /* NULL until the block's head has been read */
     size_t column_next;
-    bool head_is_large; /* HEAD_SIZE_USUAL was tried in vain */
+    bool head_is_large; /* repairing the head with HEAD_SIZE_USUAL has failed */
 
-    unsigned whole_from;  /* STAGE_WHOLE: the replica */
+    unsigned whole_from;  /* STAGE_WHOLE: the replica that the file is fetched from */
     uint32_t whole_wrong; /* replicas whose file had the wrong hash */
 };
 
-/* --- life --- */
+/* --- opening and closing --- */
 
 static struct file *open_or_null(struct io *io, const char *dir, const char *name)
 {
@@ -269,7 +271,7 @@ static enum range_result end_file(struct part_rebuild *b)
     struct bytes index = index_builder_finish(&b->index);
     if (b->offset + index.size + sizeof b->footer != b->file.size ||
         crc32c_bytes(index) != bytes_get_u32(b->footer + FOOTER_INDEX_CRC_AT)) {
-        b->stage = STAGE_WHOLE; /* some intact block does not belong here */
+        b->stage = STAGE_WHOLE; /* some block has valid checksums but the wrong content */
         return RANGE_DONE;
     }
     emit(b, index);
@@ -325,7 +327,7 @@ static enum err_code restart_whole(struct part_rebuild *b, struct err *e)
     return tsdb_part_repair_drop(b->install, e);
 }
 
-/* Leaves out what an earlier attempt has written. */
+/* Writes the pending bytes, except those that an earlier attempt has already written. */
 static enum err_code write_pending(struct part_rebuild *b, struct err *e)
 {
     enum err_code code = ERR_OK;

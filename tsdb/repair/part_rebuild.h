@@ -25,8 +25,8 @@ struct part_rebuild;
 
 enum rebuild_progress {
     REBUILD_GOES_ON,     /* call part_rebuild_step() again */
-    REBUILD_NEEDS_RANGE, /* serve part_rebuild_ranges() first */
-    REBUILD_STUCK,       /* the replicas that answered cannot repair it */
+    REBUILD_NEEDS_RANGE, /* first fetch the range that part_rebuild_ranges() wants */
+    REBUILD_STUCK,       /* the replicas that responded cannot repair the part */
     REBUILD_DONE,        /* the file is in place, synced and read back */
 };
 
@@ -34,11 +34,12 @@ struct part_rebuild_options {
     struct io *io;
     const char *dir;
     struct tsdb_file file;
-    uint32_t replicas;       /* the set that may be asked */
+    uint32_t replicas;       /* bit mask of the replicas that may be asked */
     const atomic_bool *stop; /* as in struct tsdb_install_options */
 };
 
-/* Reads the file from the disk again. If it is intact, the first step finishes. */
+/* Starts a rebuild. It rereads the file from disk, and if the file is intact, the first step
+ * completes the rebuild. */
 MUST_CHECK enum err_code part_rebuild_open(const struct part_rebuild_options *o,
                                            struct part_rebuild **out, struct err *e);
 void part_rebuild_close(struct part_rebuild *b); /* NULL is fine */
@@ -47,7 +48,8 @@ void part_rebuild_close(struct part_rebuild *b); /* NULL is fine */
 MUST_CHECK enum err_code part_rebuild_step(struct part_rebuild *b, enum rebuild_progress *out,
                                            struct err *e);
 struct replica_ranges *part_rebuild_ranges(struct part_rebuild *b);
-/* Includes the replicas whose complete file had the wrong hash. */
+/* Returns the fetch statistics. Replicas whose complete file had the wrong hash count as
+ * corrupt. */
 struct replica_totals part_rebuild_totals(const struct part_rebuild *b);
 /* The disk space that the new file still needs. */
 uint64_t part_rebuild_size_left(const struct part_rebuild *b);

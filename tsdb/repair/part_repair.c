@@ -33,7 +33,7 @@ size_t tsdb_damaged(struct tsdb *db, struct tsdb_damage out[TSDB_DAMAGE_MAX])
     return count;
 }
 
-/* NULL: no part with a file is called so, or no longer. */
+/* Finds a local or thawed part by its file name. Returns NULL if the set has no such part. */
 static struct part *find_part(const struct part_set *parts, const char *name)
 {
     struct hash128 hash;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Buffers the file ranges fetched from each replica, and repairs a corrupt range from one good copy
+ * or from a merge of all copies. */
 #include "tsdb/repair/replica_ranges.h"
 
 #include "base/check.h"
@@ -13,7 +15,7 @@ struct window {
 };
 
 struct replica_ranges {
-    uint32_t replicas; /* that can still be asked */
+    uint32_t replicas; /* bit mask of the replicas that can still be asked */
     unsigned preferred;
     struct window windows[REPLICAS_MAX];
     struct replica_request wanted;

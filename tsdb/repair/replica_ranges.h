@@ -47,9 +47,10 @@ enum range_result replica_ranges_read(struct replica_ranges *r, struct replica_r
 
 /* These three may be called only after RANGE_WAITS. */
 struct replica_request replica_ranges_wanted(const struct replica_ranges *r);
-/* 'data' is the start of what was wanted. Empty: the replica could not read it. */
+/* Supplies the fetched bytes, a prefix of the wanted range. Empty 'data' means that the replica
+ * could not read it. */
 void replica_ranges_give(struct replica_ranges *r, struct bytes data);
-/* The replica does not have the file or does not answer. It is not asked again. */
+/* Reports that the wanted replica lacks the file or does not respond. It is not asked again. */
 void replica_ranges_drop(struct replica_ranges *r);
 
 struct replica_totals replica_ranges_totals(const struct replica_ranges *r);

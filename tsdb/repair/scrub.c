@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reading parts bit by bit. The place is kept by VGroup and first index, which say
- * where a part stands whatever is merged meanwhile; a part that was replaced while it
- * was being read is left. */
+/* The scrubber, which reads parts in small steps to verify their hashes. Its position is a VGroup
+ * and a first log index, which stays meaningful when parts are compacted. A part that is replaced
+ * while it is being read is abandoned. */
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/content_hash.h"
@@ -10,12 +10,12 @@
 
 struct tsdb_scrub {
     unsigned vgroup;
-    uint64_t index_from;    /* parts of the VGroup that begin before it were read */
-    struct hash128 reading; /* its name's hash; offset 0: none */
+    uint64_t index_from;    /* the VGroup's parts that begin before this index are done */
+    struct hash128 reading; /* hash of the part being read; unused if 'offset' is 0 */
     uint64_t offset;
     struct content_hash hash;
     bool only_new;
-    uint64_t index_verified; /* 0 after the first step */
+    uint64_t index_verified; /* see tsdb_scrub_open_new(); 0 after the first step */
 };
 
 struct tsdb_scrub *tsdb_scrub_open(const struct tsdb_scrub_position *start)
@@ -49,8 +49,8 @@ void tsdb_scrub_close(struct tsdb_scrub *s)
     }
 }
 
-/* The first part at or behind the place; NULL: none. Damaged ones are known, and the
- * objects of cold ones have a scrub of their own. */
+/* Returns the next part to scrub, or NULL. It skips parts already known to be corrupt, and cold
+ * parts, whose objects are scrubbed separately. */
 static struct part *find(const struct tsdb_scrub *s, const struct part_set *parts)
 {
     for (unsigned i = s->vgroup; i < PART_GROUP_COUNT; i++) {
@@ -66,7 +66,8 @@ static struct part *find(const struct tsdb_scrub *s, const struct part_set *part
     return NULL;
 }
 
-/* A reader that marks a part may tell nobody, as the search for empty series does. */
+/* Returns whether any part is marked as corrupt. Some readers, such as the search for empty series,
+ * mark a part without reporting it. */
 static bool has_damaged(const struct part_set *parts)
 {
     bool has = false;
@@ -82,7 +83,8 @@ static void mark_verified(const struct part_set *parts, uint64_t index)
 {
     for (unsigned i = 0; i < PART_GROUP_COUNT; i++) {
         for (size_t j = 0; j < parts->counts[i]; j++) {
-            /* The range of a series file counts ids, and does not tell its age. */
+            /* A series file's range consists of series ids, not log indexes, so it does not show
+             * the file's age. */
             if (i == PART_GROUP_SERIES || part_info(parts->items[i][j])->index_until <= index) {
                 part_set_scrubbed(parts->items[i][j]);
             }
@@ -105,7 +107,7 @@ static void go_on(struct tsdb_scrub *s, const struct part_info *info)
     s->index_from = info->index_from + 1;
 }
 
-/* Up to 'size_max' bytes of a part; what was read of it. */
+/* Reads and hashes up to 'size_max' more bytes of a part, and returns the number of bytes. */
 static size_t read_some(struct tsdb_scrub *s, struct part *p, size_t size_max)
 {
     const struct part_info *info = part_info(p);

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds the definition of a materialized view from the aggregates of its query, and maps
+ * aggregates to the words of a stored bucket. */
 #include "tsdb/rollup/rollup.h"
 
 #include "base/mem.h"
 #include "tsdb/catalog/table_edit.h"
 #include "tsdb/catalog/time_unit.h"
 
-/* False: no bucket can hold its state. */
+/* Maps an aggregate to the measure that a materialized view stores for it. Returns false if its
+ * state cannot be stored. */
 static bool measure_of(const struct aggregate *a, struct rollup_measure *out)
 {
     static const enum measure_function functions[] = {

@@ -8,26 +8,28 @@
 #include "tsdb/query/aggregate.h"
 
 struct rollup_wish {
-    struct bucket_scale scale;                /* in the precision of the table that has the rows */
-    const struct query_aggregate *aggregates; /* of columns of that table */
+    struct bucket_scale scale;                /* in the time precision of the base table */
+    const struct query_aggregate *aggregates; /* over columns of the base table */
     size_t aggregate_count;
-    /* Of a state view; else 0. Its aggregates are counts of the columns that it reads. A stacked
-     * one takes all from its source. */
+    /* Nonzero only for a state view, whose buckets the SQL executor computes. Its 'aggregates' are
+     * counts that merely list the columns that it reads. A stacked state view inherits all of this
+     * from its source. */
     uint64_t signature;
     bool reads_tags;
 };
 
-/* Makes a view that is not finished yet a materialized one, and adds its dependencies. 'from' is a
- * time-series table or a hypertable, or the materialized view to stack on. ERR_INVALID, ERR_RANGE
- * and ERR_NOT_FOUND say why it cannot be kept exact. */
+/* Turns an unfinished view into a materialized view, and adds its dependencies. 'from' is a
+ * time-series table, or the materialized view to stack on. ERR_INVALID, ERR_RANGE, ERR_NOT_FOUND:
+ * the message says why the view cannot be kept exact. */
 MUST_CHECK enum err_code rollup_define(struct table *view, const struct catalog *catalog,
                                        const struct table *from, const struct rollup_wish *wish,
                                        struct err *e);
 
-/* The first word of a bucket with the state of a partial aggregate. SIZE_MAX: it has none. */
+/* Returns the position in a bucket of the first word of an aggregate's state, or SIZE_MAX if the
+ * view does not store it. */
 size_t rollup_word_of(const struct rollup_definition *d, const struct aggregate *a);
 
-/* The number of words from there on that the state needs. */
+/* Returns how many words of a bucket the aggregate's state occupies. */
 size_t rollup_state_word_count(const struct aggregate *a);
 
 #endif

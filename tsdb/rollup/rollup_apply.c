@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Applies the log commands of materialized views: advancing watermarks, storing refreshed buckets,
+ * and user requests such as deleting or loading buckets. */
 #include "tsdb/rollup/rollup_apply.h"
 
 #include "base/check.h"
@@ -70,8 +72,8 @@ static bool has_valid_runs(const struct table *view, struct bytes series)
     return !in.bad;
 }
 
-/* Only what is still dirty changes. The rest may have been frozen since. A series that is gone had
- * no rows and no buckets left. */
+/* Stores the refreshed buckets that are still dirty. The others may have been frozen since they
+ * were computed. A removed series is skipped, because it had no rows and no buckets left. */
 static void put_runs(struct store_change *c, const struct rollup_state *s, struct bytes series)
 {
     const struct table *source =
@@ -129,7 +131,8 @@ enum err_code rollup_apply_refresh(struct tsdb *db, struct bytes body, uint64_t 
     if (r.index < s->refresh_index && !db_is_weakened(db, TSDB_WEAKEN_ROLLUP_ORDER)) {
         return err_set(e, ERR_STATE, "another refresh has overtaken this one");
     }
-    /* Its marks stay and hold up expiry, so the buckets are computed from the rows that are left. */
+    /* After a gap in the log, refuse the refresh. Its dirty marks stay and delay expiry, so the
+     * buckets are recomputed from the surviving rows. */
     if (index <= db->gaps_until) {
         return err_set(e, ERR_STATE, "the refresh may have read entries that are lost");
     }
@@ -141,9 +144,9 @@ enum err_code rollup_apply_refresh(struct tsdb *db, struct bytes body, uint64_t 
     return ERR_OK;
 }
 
-/* --- what a user asks --- */
+/* --- changes that a user requests --- */
 
-/* A ROLLUP, resolved against a catalog. */
+/* A ROLLUP command, resolved against a catalog. */
 struct request {
     struct rollup_change change;
     struct bytes body;
@@ -185,7 +188,8 @@ enum err_code rollup_check_change(const struct catalog *catalog, struct bytes bo
 {
     struct request r;
     enum err_code code = read_request(catalog, body, &r, e);
-    /* A rewrite copies the frozen buckets of a closed view, and would miss the change. */
+    /* Refuse changes to a closed view. A table rewrite is copying its frozen buckets and would miss
+     * them. */
     if (code == ERR_OK && !r.view->declared.is_filling && r.change.action != ROLLUP_AWAIT) {
         code = table_need_open(r.view, e);
     }
@@ -280,7 +284,8 @@ static void discard_dirty(const struct request *r, struct store_change *c,
     dirty_times_deinit(&dirty);
 }
 
-/* A stacked view may have counted what the dirty buckets lack, so it must read them again. */
+/* Freezes the stored buckets as they are. If some are dirty, views stacked on this one may have
+ * counted changes that these buckets lack, so those views are marked dirty. */
 static void keep(const struct request *r, const struct store_change *c, struct rollups **all)
 {
     int64_t dirty = rollup_first_dirty(rollups_find(*all, r->view->id));
@@ -303,8 +308,9 @@ static const struct series *make_series(const struct request *r, struct store_ch
     return s.series;
 }
 
-/* The refresher may have stored buckets from the imported rows before the load. Those that the load
- * is about to freeze would bring back what the exported view had deleted or never counted. */
+/* Removes the stored buckets that a load is about to freeze. A refresh may have computed them from
+ * the imported rows before the load. They would bring back data that the exported view had deleted
+ * or never counted. */
 static void remove_computed(const struct request *r, struct store_change *c,
                             const struct rollup_state *s, int64_t frozen)
 {
@@ -318,8 +324,8 @@ static void remove_computed(const struct request *r, struct store_change *c,
     }
 }
 
-/* The buckets whose rows have expired since the export become frozen too, but none that can still
- * take rows. */
+/* Loads exported buckets. Buckets whose rows have expired since the export are frozen too, unless
+ * they can still receive rows. */
 static void load(const struct request *r, struct store_change *c, struct rollups **all)
 {
     struct rollup_state *s = rollups_edit(all, r->view->id);

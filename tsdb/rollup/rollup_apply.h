@@ -7,22 +7,24 @@
 #include "proto/rollup_change.h"
 #include "tsdb/state/db.h"
 
-/* A ROLLUP_ADVANCE: moves each watermark to the last bucket that has ended, and marks what it
- * passes. */
+/* Applies a ROLLUP_ADVANCE. It moves each view's watermark to the last bucket that has ended, and
+ * marks the passed buckets as dirty. */
 MUST_CHECK enum err_code rollup_apply_advance(struct tsdb *db, struct bytes body, uint64_t index,
                                               struct err *e);
-/* Any thread. Where that command puts the watermark of a view. Rows that are on their way when a
- * bucket ends get ROLLUP_GRACE_MS to arrive. A time without a unit has no present, so all its
- * buckets count as ended. */
+/* rollup_watermark_at() returns the watermark that a ROLLUP_ADVANCE at 'time_ms' gives a view. Rows
+ * in flight when a bucket ends get ROLLUP_GRACE_MS to arrive. If the time column has no unit, all
+ * buckets count as ended. Any thread. */
 enum { ROLLUP_GRACE_MS = 1000 };
 int64_t rollup_watermark_at(const struct table *view, uint64_t time_ms);
 
-/* A ROLLUP_REFRESH (rollup_refresh.h). ERR_STATE: it was overtaken, or the view is gone. */
+/* Applies a ROLLUP_REFRESH (rollup_refresh.h). ERR_STATE: another refresh has overtaken it, or the
+ * view was dropped. */
 MUST_CHECK enum err_code rollup_apply_refresh(struct tsdb *db, struct bytes body, uint64_t index,
                                               struct err *e);
 
-/* Any thread. Checks a ROLLUP (proto/rollup_change.h), and adds at most how many series and bytes of
- * tags it creates. ERR_NOT_FOUND, ERR_STATE, ERR_INVALID. */
+/* Validates a ROLLUP command (proto/rollup_change.h). Adds upper bounds on the series and tag bytes
+ * that it creates to the two counters. Fails with ERR_NOT_FOUND, ERR_STATE or ERR_INVALID. Any
+ * thread. */
 MUST_CHECK enum err_code rollup_check_change(const struct catalog *catalog, struct bytes body,
                                              uint64_t *series_count, uint64_t *series_size,
                                              struct err *e);
@@ -30,7 +32,8 @@ MUST_CHECK enum err_code rollup_check_change(const struct catalog *catalog, stru
  * transaction must not have changed the source or the buckets before. */
 MUST_CHECK enum err_code rollup_check_freeze(const struct rollups *all, struct bytes body,
                                              struct err *e);
-/* Carries out one that both checks accept, and returns its action. */
+/* Applies a ROLLUP command that has passed rollup_check_change() and rollup_check_freeze(), and
+ * returns its action. */
 enum rollup_action rollup_apply_change(struct tsdb *db, struct bytes body, uint64_t index);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Computes the buckets of a materialized view, with storage aggregates or, for a state view,
+ * through the SQL executor. */
 #include "tsdb/rollup/rollup_compute.h"
 
 #include "base/check.h"
@@ -15,14 +17,15 @@
 enum { RUN_STATES_MAX = 32 * 1024 };
 
 struct rollup_compute {
-    struct scan_request request; /* the count of rows, and then the measures */
+    /* Its aggregates are the row count, followed by the view's measures. */
+    struct scan_request request;
     struct rollup_reader *reader;
     struct buckets buckets;
-    size_t count; /* of those that are complete */
+    size_t count; /* number of complete buckets */
     uint64_t words[ROLLUP_WORDS_MAX];
     size_t word_count;
 
-    /* Of a state view, in place of the request, the reader and the buckets. */
+    /* A state view uses these fields instead of 'request', 'reader' and 'buckets'. */
     struct rollup_window *window;
     struct rollup_engine *engine;
     struct rollup_task task;
@@ -91,7 +94,8 @@ void rollup_compute_close(struct rollup_compute *c)
     }
 }
 
-/* *reached is the last wanted time at first. */
+/* Computes one time window of a state view. *reached is the last wanted time on entry, and the last
+ * covered time on return. */
 static enum err_code run_window(struct rollup_compute *c, const struct series *const *series,
                                 size_t series_count, int64_t from, int64_t *reached, struct err *e)
 {
@@ -120,7 +124,8 @@ static enum err_code run_window(struct rollup_compute *c, const struct series *c
     return code;
 }
 
-/* Puts the primary tags before the text of an error. Long ones are cut, so that the reason fits. */
+/* Prefixes an error message with the series' primary tags. Long tags are truncated, so that the
+ * reason still fits. */
 static enum err_code name_series(const struct rollup_compute *c, const struct series *s,
                                  struct err *e)
 {
@@ -148,7 +153,8 @@ static enum err_code name_series(const struct rollup_compute *c, const struct se
     return ERR_INVALID;
 }
 
-/* Smaller windows give the buckets before one that fails, so that their rows can expire. */
+/* Runs the SQL engine, and retries with smaller windows after ERR_INVALID. That yields the buckets
+ * before the failing one, so that their rows can expire. */
 static enum err_code run_engine(struct rollup_compute *c, const struct series *const *series,
                                 size_t series_count, int64_t from, int64_t *reached, struct err *e)
 {

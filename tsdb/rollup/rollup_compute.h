@@ -9,7 +9,7 @@
 
 struct rollup_compute;
 
-/* The buckets of a state view for the sum of some series. */
+/* A request to compute the buckets of a state view over the combined rows of some series. */
 struct rollup_task {
     const struct tsdb_view *tsdb_view;
     const struct table *view;
@@ -24,25 +24,31 @@ struct rollup_engine {
     /* Gives the buckets that have rows, by ascending start. They are valid until the next task. ERR_INVALID: an expression fails for these rows. */
     enum err_code (*run)(struct rollup_engine *engine, const struct rollup_task *task,
                          const struct rollup_bucket **buckets, size_t *count, struct err *e);
-    bool hides_series; /* errors name no tags, because their reader may not read the table */
+    /* Omit tags from errors, because the user who sees them may lack the right to read the
+     * table. */
+    bool hides_series;
 };
 
-/* Reads through the materialized view 'through_id': the view itself for its content, or its parent
- * for a refresh. 0: only the rows. The engine must outlive it. It may be NULL unless the view has states. */
+/* Opens a computation that may use the stored buckets of view 'through_id'. Pass the view itself to
+ * get its content, its parent for a refresh, or 0 to read only rows. 'engine' must outlive the
+ * result, and may be NULL except for a state view. */
 struct rollup_compute *rollup_compute_open(const struct tsdb_view *v, const struct table *view,
                                            uint64_t through_id, struct rollup_engine *engine);
 void rollup_compute_close(struct rollup_compute *c); /* NULL is fine */
 
-/* Computes the whole buckets from 'from' on. It stops before 'until' when it has many or has read
- * much, but not before it has one. *reached: the last time that it has covered. ERR_CORRUPT,
- * ERR_IO: a block cannot be read. ERR_INVALID: a bucket of a state view has no value, or is too large.
- * That bucket is the first with rows, *reached is its last time, and the text names the series. */
+/* Computes a series' complete buckets from time 'from' on, and sets *reached to the last time
+ * covered. It stops before 'until' after many buckets or much reading, but computes at least one
+ * bucket.
+ *
+ * ERR_CORRUPT, ERR_IO: a block cannot be read. ERR_INVALID: the first bucket with rows of a state
+ * view cannot be evaluated, or is too large. *reached is then that bucket's last time, and the
+ * message names the series. */
 MUST_CHECK enum err_code rollup_compute_run(struct rollup_compute *c, const struct series *s,
                                             int64_t from, int64_t until, int64_t *reached,
                                             struct err *e);
 
-/* The same for the sum of several series. *reached is 'until' at first. ERR_FULL: they have too many
- * buckets. */
+/* Like rollup_compute_run(), but merges several series. On entry, *reached is the last wanted time.
+ * ERR_FULL: there are too many buckets. */
 MUST_CHECK enum err_code rollup_compute_run_merged(struct rollup_compute *c,
                                                    const struct series *const *series, size_t count,
                                                    int64_t from, int64_t *reached, struct err *e);
@@ -50,10 +56,12 @@ MUST_CHECK enum err_code rollup_compute_run_merged(struct rollup_compute *c,
 /* The buckets of the last run that have rows, by ascending start. */
 size_t rollup_compute_count(const struct rollup_compute *c);
 int64_t rollup_compute_start(const struct rollup_compute *c, size_t i);
-const uint64_t *rollup_compute_words(struct rollup_compute *c, size_t i); /* until the next call */
+/* Valid until the next call. */
+const uint64_t *rollup_compute_words(struct rollup_compute *c, size_t i);
 
 /* Appends bucket i to a run (rollup_words.h). */
 void rollup_compute_put(struct rollup_compute *c, size_t i, struct buf *run, int64_t *before);
-uint64_t rollup_compute_work(const struct rollup_compute *c); /* as series_reader_work() */
+/* In the units of series_reader_work(). */
+uint64_t rollup_compute_work(const struct rollup_compute *c);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Exports the frozen buckets of a materialized view for a table rewrite, and merges the series that
+ * get the same new tags. */
 #include "tsdb/rollup/rollup_copy.h"
 
 #include <stdlib.h>
@@ -10,7 +12,7 @@
 
 struct member {
     const struct series *series;
-    struct bytes tags; /* its new ones, as a record has them */
+    struct bytes tags; /* the series' new tags, encoded as in an export record */
 };
 
 struct rollup_copy {
@@ -19,11 +21,11 @@ struct rollup_copy {
     struct rollup_compute *compute;
     struct arena arena;
     struct member *members;       /* sorted by their tags */
-    const struct series **series; /* in the same order */
+    const struct series **series; /* parallel to 'members' */
     size_t count;
-    size_t group;     /* the first member of those whose buckets are computed */
-    size_t group_end; /* and the one after the last */
-    int64_t reached;  /* by the computed buckets */
+    size_t group;     /* first member of the current group of equal tags */
+    size_t group_end; /* end of the current group, exclusive */
+    int64_t reached;  /* last time that the computed buckets cover */
     size_t given;
     bool has_told_frozen;
     struct buf record;

@@ -14,13 +14,13 @@
 
 struct rollup_copy;
 
-/* The tsdb view must outlive it. 'view' belongs to its catalog. */
+/* 'v' must outlive the copy, and 'view' must belong to its catalog. */
 struct rollup_copy *rollup_copy_open(const struct tsdb_view *v, const struct table *view,
                                      const struct rollup_tag_source *tags, size_t tag_count,
                                      struct rollup_engine *engine);
 void rollup_copy_close(struct rollup_copy *x); /* NULL is fine */
 
-/* As rollup_export_next(). */
+/* Gets the next record, like rollup_export_next(). */
 MUST_CHECK enum err_code rollup_copy_next(struct rollup_copy *x, struct bytes *record, bool *done,
                                           struct err *e);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes the buckets of a materialized view as portable export records, and decodes and validates
+ * such records. */
 #include "tsdb/rollup/rollup_export.h"
 
 #include "base/hash.h"
@@ -16,18 +18,19 @@ struct rollup_export {
     int64_t first;
     int64_t frozen;
     struct rollup_compute *compute;
-    size_t position;             /* of the next series */
-    const struct series *series; /* of the computed buckets */
-    int64_t reached;             /* by them */
+    size_t position;             /* position of the next series */
+    const struct series *series; /* the series whose buckets were computed last */
+    int64_t reached;             /* last time that the computed buckets cover */
     size_t given;
-    bool has_told_frozen; /* a record has carried that boundary */
+    bool has_told_frozen; /* some record has already carried the frozen boundary */
     uint64_t omitted_count;
     struct err omission; /* why the first bucket was left out */
     struct buf record;
     struct rollup_tag_source tags[LIMIT_TAGS_MAX];
 };
 
-/* Ids differ between clusters, and names may change. */
+/* Hashes the bucket layout of a view. It omits ids, which differ between clusters, and names, which
+ * may change. */
 static uint64_t hash_definition(const struct rollup_definition *d)
 {
     struct buf b = {0};
@@ -91,7 +94,7 @@ void rollup_record_put_buckets(struct buf *record, struct rollup_compute *comput
     }
 }
 
-/* A run cannot be empty, so it has a bucket without rows. */
+/* An encoded run of buckets cannot be empty, so this writes one bucket without rows. */
 void rollup_record_put_no_bucket(struct buf *record, const struct rollup_definition *d,
                                  int64_t frozen)
 {
@@ -217,8 +220,8 @@ static enum err_code add_tag(struct rollup_record *r, const struct tag *tag, str
     return code == ERR_OK ? ERR_OK : err_wrap(e, "tag \"%s\" of exported buckets", tag->name);
 }
 
-/* The importing table may have its tags in another order. A hidden table takes the series of the
- * one that it replaces as they are. */
+/* Reads a record's tags by name, because the importing table may order them differently. The hidden
+ * table of a rewrite accepts the series of the table that it replaces unchanged. */
 static enum err_code read_tags(struct rollup_record *r, const struct table *t, struct cursor *in,
                                struct err *e)
 {

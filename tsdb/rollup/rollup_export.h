@@ -15,8 +15,8 @@
 
 struct rollup_export;
 
-/* The tsdb view must outlive it. 'view' belongs to its catalog. The buckets before 'first' are
- * left out. A load freezes at least the times before 'first' and before 'frozen'. */
+/* 'v' must outlive the export, and 'view' must belong to its catalog. The buckets before 'first'
+ * are left out. A load freezes at least the times before 'first' and before 'frozen'. */
 struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct table *view,
                                          int64_t first, int64_t frozen,
                                          struct rollup_engine *engine);
@@ -32,38 +32,42 @@ uint64_t rollup_export_omitted(const struct rollup_export *x, const char **reaso
 
 /* --- the parts of a record, in their order --- */
 
-/* What the series get in one tag of a record. With neither 'kept' nor 'text' it is null. */
+/* Says where one tag of an export record gets its value. If both 'kept' and 'text' are NULL, the
+ * tag is null. */
 struct rollup_tag_source {
     const char *name;
-    const struct tag *kept;   /* of their table: each series keeps that value */
-    const struct bytes *text; /* else the value of all series, in its text form */
+    const struct tag *kept;   /* a tag of the series' table, whose value is copied */
+    const struct bytes *text; /* without 'kept': one value for all series, in text form */
 };
 
 void rollup_record_begin(struct buf *record, const struct rollup_definition *d, int64_t frozen);
-/* 'stored' are the tags of a series. */
+/* Appends the tags of a record. 'stored' holds the series' encoded tags. */
 void rollup_record_put_tags(struct buf *record, struct bytes stored,
                             const struct rollup_tag_source *tags, size_t tag_count);
-/* The computed buckets from *given on, as many as suit one record. Advances *given. */
+/* Appends as many computed buckets as fit in one record, starting at *given. Advances *given. */
 void rollup_record_put_buckets(struct buf *record, struct rollup_compute *computed, size_t *given);
-/* In their place, for a record that only carries the frozen boundary. */
+/* Replaces rollup_record_put_buckets() in a record that carries only the frozen boundary. */
 void rollup_record_put_no_bucket(struct buf *record, const struct rollup_definition *d,
                                  int64_t frozen);
 
 /* --- reading --- */
 
-/* Zeros are empty and ready. It is reused for the next record. */
+/* A decoded export record. A zeroed struct is ready for use, and can be reused for the next
+ * record. */
 struct rollup_record {
-    struct buf key; /* of the series, as the source has them (tsdb/catalog/series.h) */
+    struct buf key; /* series key, encoded for the source table (tsdb/catalog/series.h) */
     struct buf tags;
     int64_t frozen;
-    int64_t start;    /* of its first bucket */
-    struct bytes run; /* borrowed from the record; it is valid */
-    /* The name of a primary tag that is null although it is NOT NULL, or NULL. No row can join such
-     * a series. A rewrite leaves them (rollup_copy.h), and only cluster version 4 loads them. */
+    int64_t start;    /* start time of the first bucket */
+    struct bytes run; /* the validated, encoded buckets; borrowed from the record */
+    /* The name of a NOT NULL primary tag that is null in this record, or NULL. No row can be
+     * written to such a series. Table rewrites produce them (rollup_copy.h), and loading them needs
+     * cluster version 4. */
     const char *lacking;
 };
 
-/* ERR_INVALID: it is malformed, or belongs to another definition. */
+/* Decodes a record. ERR_INVALID: it is malformed, or was exported from a view with a different
+ * definition. */
 MUST_CHECK enum err_code rollup_record_read(struct rollup_record *r, const struct table *view,
                                             const struct table *source, struct bytes record,
                                             struct err *e);

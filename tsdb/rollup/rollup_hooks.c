@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Marks the buckets of materialized views as dirty when their source rows change, and keeps rows
+ * from expiring before their buckets are up to date. */
 #include "tsdb/rollup/rollup_hooks.h"
 
 #include "base/mem.h"
 #include "tsdb/query/buckets.h"
 #include "tsdb/rollup/rollup_state.h"
 
-enum { WRITE_MARKS_MAX = 8 }; /* so that one stray row does not make years dirty */
+/* A write may add several dirty marks, so that one stray row does not make years dirty. */
+enum { WRITE_MARKS_MAX = 8 };
 
 struct rollup_mark rollup_mark_of_all(const struct tsdb *db, uint64_t index, int64_t first,
                                       int64_t last)
@@ -98,17 +101,19 @@ void rollup_note_loss(struct tsdb *db, uint64_t index)
 
 /* --- late rows --- */
 
-/* The marks of one batch, by ascending time. */
+/* Collects the dirty marks for the late rows of one batch, sorted by time. A row is late if its
+ * bucket is already stored. */
 struct late_rows {
-    int64_t first; /* a row is late from here */
-    int64_t end;   /* up to before here */
+    int64_t first; /* rows with a time in [first, end) are late */
+    int64_t end;
     struct bucket_scale scale;
     struct rollup_mark marks[WRITE_MARKS_MAX + 1];
     size_t count;
     size_t recent;
 };
 
-/* False: the table has no materialized view. */
+/* Finds the time range in which the table's rows are late. Returns false if it has no materialized
+ * view. */
 static bool begin_late(struct late_rows *l, const struct rollups *all, uint64_t table_id)
 {
     l->first = INT64_MAX;
@@ -176,7 +181,8 @@ static void add_late(struct late_rows *l, int64_t time, uint64_t series_id)
     }
 }
 
-/* 'ids' NULL: the series of the batch are set. An id of 0 stands for a series that is not there. */
+/* Adds dirty marks for the batch's late rows. 'ids' has the id of each series, or 0 if it does not
+ * exist. If 'ids' is NULL, the batch's series are already resolved. */
 static void mark_late(struct tsdb *db, struct late_rows *l, const struct write_batch *w,
                       const uint64_t *ids, uint64_t index)
 {
@@ -211,7 +217,7 @@ int64_t rollup_admit_insert(struct tsdb *db, const struct write_batch *w, uint64
     for (size_t row = 0; row < w->row_count; row++) {
         lowest = write_batch_time(w, row) < lowest ? write_batch_time(w, row) : lowest;
     }
-    /* By the voters' time, so that the clock of one leader cannot drop rows. */
+    /* Use the time that the voters agreed on, so that one leader's wrong clock cannot drop rows. */
     int64_t cutoff = all->time_ms > 0
                          ? rollup_floor_at(db->versions.current, w->table, all->time_ms)
                          : INT64_MIN;
@@ -234,8 +240,8 @@ static int64_t first_kept(const struct version *v, const struct rollup_state *s,
                            table_floor_at(catalog_table_of_id(v->catalog, s->id)->store, now_ms));
 }
 
-/* Rows before the cutoff of the table are reported as expired. Those past the retention of the view
- * are not missed. */
+/* Does not count rows before the table's cutoff, which are reported as expired, or rows past the
+ * view's own retention. */
 void rollup_count_frozen(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,
                          struct write_losses *losses)
 {
@@ -323,7 +329,8 @@ struct expiry {
     bool is_rounded;
 };
 
-/* How far the input of a view may expire, if 'due' is due. */
+/* Returns the highest retention cutoff that view 's' allows for its input, when the retention alone
+ * would give 'due'. */
 static int64_t floor_for(const struct expiry *x, const struct rollup_state *s, int64_t due)
 {
     int64_t floor = x->is_held && s->watermark < due ? s->watermark : due;
@@ -356,8 +363,8 @@ int64_t rollup_floor_at(const struct version *v, const struct table *t, uint64_t
                     t);
 }
 
-/* The floor is a boundary of the view that holds it. It may lie within a bucket of another view,
- * which is then clean and past the due cutoff, and freezes as a whole. */
+/* The new cutoff is a bucket boundary of the view that limits it. It may fall inside a bucket of
+ * another view. That bucket is then clean and due to expire, so it is frozen whole. */
 void rollup_expire(const struct tsdb *db, struct version *next, uint64_t now_ms)
 {
     const struct expiry x = {next->rollups, now_ms, !db_is_weakened(db, TSDB_WEAKEN_ROLLUP_HOLD),

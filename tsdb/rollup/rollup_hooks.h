@@ -1,53 +1,57 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What changes of rows, expiry and lost data mean for materialized views
- * (docs/internals/safety-rules-rollups.md). A function that adds marks makes a new version current,
- * with the same catalog. Apply lane only, unless a function says otherwise. */
+/* Updates materialized views when rows change, expire or are lost
+ * (docs/internals/safety-rules-rollups.md). A function that adds dirty marks makes a new version
+ * current, with the same catalog. Apply lane only, unless a function says otherwise. */
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_HOOKS_H
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_HOOKS_H
 
 #include "tsdb/rollup/rollup_marks.h"
 #include "tsdb/state/db.h"
 
-/* A mark of all series that exist. */
+/* Returns a dirty mark for the times [first, last] of all existing series. */
 struct rollup_mark rollup_mark_of_all(const struct tsdb *db, uint64_t index, int64_t first,
                                       int64_t last);
 
-/* Marks the late rows of an insert whose series are set. Returns the time before which its rows
- * must be dropped, or INT64_MIN. */
+/* Marks the stored buckets that an insert's rows fall into as dirty. The batch's series must be
+ * resolved. Returns the time before which its rows must be dropped, or INT64_MIN. */
 int64_t rollup_admit_insert(struct tsdb *db, const struct write_batch *w, uint64_t index);
-/* The commit time for write_losses_count(). It is 0 for a table with views, which count a row that
- * is older than the retention until its whole bucket expires. */
+/* Returns the commit time to pass to write_losses_count(). It is 0 for a table with materialized
+ * views, because they still count a row past the retention until its whole bucket expires. */
 uint64_t rollup_expiry_time_us(const struct tsdb *db, const struct table *t);
-/* Adds the rows of an insert or update which the table keeps, and a view misses in a frozen bucket. */
+/* Adds to 'losses' the inserted or updated rows that the table keeps, but that a view misses
+ * because their bucket is frozen. */
 void rollup_count_frozen(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,
                          struct write_losses *losses);
-/* Both add a delete, if a view of the table keeps frozen buckets within its times. */
+/* These add one loss to 'losses' if a delete overlaps frozen buckets, which a view of the table
+ * keeps unchanged. */
 void rollup_count_frozen_delete(const struct tsdb *db, uint64_t table_id, struct time_range times,
                                 struct write_losses *losses);
 void rollup_count_frozen_removal(const struct tsdb *db, const struct write_batch *w,
                                  struct write_losses *losses);
-/* Marks the late ones among rows that are changed or removed. Their series need not be set. */
+/* Marks the stored buckets of updated or deleted rows as dirty. The batch's series need not be
+ * resolved. */
 void rollup_note_rows(struct tsdb *db, const struct write_batch *w, uint64_t index);
-/* Marks what a delete has taken from a table. */
+/* Marks the buckets that a range delete affects as dirty, in the views of the table. */
 void rollup_note_delete(struct tsdb *db, uint64_t table_id, struct rollup_mark mark);
-/* Marks the series from 'first' to 'last', whose tags have changed, in the views whose buckets depend
- * on such tags. */
+/* Marks the series with ids 'first' to 'last', whose tags have changed, as dirty in the views whose
+ * buckets depend on such tags. */
 void rollup_note_tags(struct tsdb *db, uint64_t table_id, uint64_t first, uint64_t last,
                       uint64_t index);
-/* Marks all buckets that are not frozen. */
+/* Marks all buckets that are not frozen as dirty, after data was lost. */
 void rollup_note_loss(struct tsdb *db, uint64_t index);
 
 /* Whether a materialized view is computed from the table. Any thread. */
 bool rollup_is_source(const struct version *v, uint64_t table_id);
 
-/* Whether the buckets of one depend on a tag that can change. Any thread. */
+/* Returns whether a materialized view of the table depends on a tag that can change. Any thread. */
 bool rollup_reads_tags(const struct version *v, uint64_t table_id);
-/* Any thread. The floor that a stored table gets at a time, unless a view holds it up. */
+/* Returns the retention cutoff that a stored table gets at 'now_ms' if no materialized view delays
+ * it. Any thread. */
 int64_t rollup_floor_at(const struct version *v, const struct table *t, uint64_t now_ms);
-/* Raises the floors in 'next', and freezes the buckets that lose their rows. */
+/* Advances the retention cutoffs in 'next', and freezes the buckets whose rows expire. */
 void rollup_expire(const struct tsdb *db, struct version *next, uint64_t now_ms);
 
-/* After 'next' has got another catalog. */
+/* Adds and removes view states after the catalog of 'next' has changed. */
 void rollup_follow_catalog(const struct tsdb *db, struct version *next);
 
 #endif

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maintains a materialized view's list of dirty marks. Each mark is a rectangle of time and series
+ * ids. A refresh cuts its slice out of the marks, and a full list merges the neighbors that grow
+ * least. */
 #include "tsdb/rollup/rollup_marks.h"
 
 #include <math.h>
@@ -7,7 +10,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 
-enum { MERGED_SHARE = 4 }; /* so many of the marks merge at a time */
+enum { MERGED_SHARE = 4 }; /* one pass merges up to count / MERGED_SHARE pairs of marks */
 
 void rollup_marks_deinit(struct rollup_marks *m)
 {
@@ -51,7 +54,7 @@ static double area_of(const struct rollup_mark *m)
            ((double)(m->series_last - m->series_first) + 1);
 }
 
-/* Two neighbours, and what their merge makes dirty beyond the larger of them. */
+/* Two adjacent marks, and how much larger their merged area is than the larger of the two. */
 struct pair {
     double growth;
     size_t first;
@@ -67,8 +70,8 @@ static int compare_pairs(const void *a, const void *b)
     return (x->first > y->first) - (x->first < y->first);
 }
 
-/* The pairs that grow least merge. Otherwise a stream of late rows could keep widening the mark of
- * a fill over the series that it has done. */
+/* Merges the adjacent marks whose area grows least. Otherwise a stream of late rows could keep
+ * extending the mark of an initial fill over series that are already done. */
 static void merge_neighbours(struct rollup_marks *m)
 {
     struct pair *pairs = mem_array(m->count, sizeof *pairs);
@@ -248,7 +251,8 @@ const struct time_ranges *dirty_times_of(struct dirty_times *d, uint64_t series_
     d->series_last = UINT64_MAX;
     for (size_t i = 0; i < d->marks.count; i++) {
         const struct rollup_mark *m = &d->marks.items[i];
-        uint64_t first = m->series_first; /* the series for which this mark does the same */
+        /* The range of ids that this mark treats like 'series_id'. */
+        uint64_t first = m->series_first;
         uint64_t last = m->series_last;
         if (series_id < first) {
             last = first - 1;

@@ -2,7 +2,7 @@
 /* The marks of one materialized view: which of its buckets are dirty.
  *
  * A mark is a range of whole buckets and a range of series ids of the source. It may cover clean
- * buckets too, which costs only time. The marks stand in log order.
+ * buckets too, which costs only time. The marks are kept in log order.
  *
  *   encoded:  count | (index | time_ms | first i64 | last i64 | series first | series last
  *                      | kind u8) ...                         numbers without a size are varints
@@ -16,32 +16,33 @@
 
 #include "base/bytes.h"
 
-enum { ROLLUP_MARKS_MAX = 1024 }; /* beyond it, neighbours merge */
+enum { ROLLUP_MARKS_MAX = 1024 }; /* beyond this count, adjacent marks are merged */
 
 enum mark_kind {
     MARK_CHANGE,
     MARK_FILL, /* the buckets have never been computed */
-    MARK_THAW, /* frozen buckets that a user wants computed again; it never merges */
+    MARK_THAW, /* frozen buckets that a user wants recomputed; such a mark is never merged */
 };
 
 struct rollup_mark {
-    uint64_t index;   /* of the entry that has made it */
-    uint64_t time_ms; /* the commit time of that entry; of merged marks, the earlier one */
-    int64_t first;    /* all four are included */
+    uint64_t index;   /* log index of the entry that created the mark */
+    uint64_t time_ms; /* commit time of that entry; merged marks keep the earlier time */
+    int64_t first;    /* the time range and the series range are both inclusive */
     int64_t last;
     uint64_t series_first;
     uint64_t series_last;
     enum mark_kind kind;
 };
 
-/* Zeros are an empty list. */
+/* A zeroed struct is an empty list. */
 struct rollup_marks {
     struct rollup_mark *items;
     size_t count;
     size_t capacity;
 };
 
-/* What a refresh has computed: all times of the series before the last one, and some of that. */
+/* The work of one refresh: all times of the series from 'series_first' to before 'series_last', and
+ * 'series_last' up to 'time_last'. */
 struct rollup_slice {
     uint64_t series_first;
     uint64_t series_last;
@@ -51,9 +52,9 @@ struct rollup_slice {
 void rollup_marks_deinit(struct rollup_marks *m);
 struct rollup_marks rollup_marks_copy(const struct rollup_marks *m);
 
-/* No mark of the list has a higher index. */
+/* Appends a mark, whose index must not be below that of any mark in the list. */
 void rollup_marks_add(struct rollup_marks *m, const struct rollup_mark *mark);
-/* Takes the slice out of the marks up to 'index'. */
+/* Removes the refreshed slice from the marks whose log index is at most 'index'. */
 void rollup_marks_clear(struct rollup_marks *m, const struct rollup_slice *slice, uint64_t index);
 /* Takes the times before 'frozen' out of all marks other than MARK_THAW. */
 void rollup_marks_freeze(struct rollup_marks *m, int64_t frozen);
@@ -62,14 +63,14 @@ void rollup_marks_encode(const struct rollup_marks *m, struct buf *out);
 /* Sets in->bad if they are malformed. */
 void rollup_marks_decode(struct cursor *in, struct rollup_marks *out);
 
-/* --- the dirty times of one series after the other --- */
+/* --- computing the dirty time ranges of each series --- */
 
 struct time_range {
-    int64_t first; /* both included */
+    int64_t first; /* 'first' and 'last' are inclusive */
     int64_t last;
 };
 
-/* Zeros are empty. */
+/* A zeroed struct is an empty list. */
 struct time_ranges {
     struct time_range *items;
     size_t count;
@@ -79,15 +80,15 @@ struct time_ranges {
 void time_ranges_add(struct time_ranges *r, int64_t first, int64_t last);
 
 struct dirty_times {
-    struct rollup_marks marks; /* by their first time */
+    struct rollup_marks marks; /* sorted by start time */
     struct time_ranges ranges; /* ascending; they neither overlap nor touch */
-    uint64_t series_first;     /* the ranges hold for these series */
+    uint64_t series_first;     /* 'ranges' is valid for the ids from here to 'series_last' */
     uint64_t series_last;
 };
 
 void dirty_times_init(struct dirty_times *d, const struct rollup_marks *m);
-void dirty_times_deinit(struct dirty_times *d); /* one of zeros is fine */
-/* Valid until the next call. */
+void dirty_times_deinit(struct dirty_times *d); /* accepts a zeroed struct */
+/* Returns the dirty time ranges of a series. They are valid until the next call. */
 const struct time_ranges *dirty_times_of(struct dirty_times *d, uint64_t series_id);
 
 #endif

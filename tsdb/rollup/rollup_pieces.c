@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Assigns each time range of a series to the first level of materialized views that has clean
+ * buckets for it, and the rest to the raw rows. */
 #include "tsdb/rollup/rollup_pieces.h"
 
 #include "base/mem.h"
@@ -26,8 +28,9 @@ static void add_piece(struct rollup_pieces *r, struct rollup_piece piece)
     r->items[r->count++] = piece;
 }
 
-/* The part of a piece for which a level has buckets. A frozen bucket has no rows to serve a ragged
- * edge, so it belongs to the piece that has its start. False: there is none. */
+/* Finds the part of a piece that a level's stored buckets cover, or returns false. A partly covered
+ * frozen bucket cannot be computed from rows, so it belongs to the piece that contains its
+ * start. */
 static bool find_stored(const struct rollup_plan *plan, size_t level, struct rollup_piece p,
                         struct time_range *out)
 {
@@ -50,7 +53,7 @@ static void divide(struct rollup_pieces *r, size_t level, struct rollup_piece p,
                    const struct time_ranges *dirty, size_t *at)
 {
     struct time_range rest;
-    int64_t from = p.first; /* of the times that have no piece yet */
+    int64_t from = p.first; /* first time not yet assigned to a piece */
     bool has_rest = find_stored(r->plan, level, p, &rest);
     while (has_rest) {
         while (*at < dirty->count && dirty->items[*at].last < rest.first) {
@@ -64,7 +67,7 @@ static void divide(struct rollup_pieces *r, size_t level, struct rollup_piece p,
                 add_piece(r, (struct rollup_piece){ROLLUP_FROM_ROWS, from, rest.first - 1});
             }
             add_piece(r, (struct rollup_piece){level, rest.first, last});
-            from = last + 1; /* a stored bucket ends before the watermark */
+            from = last + 1; /* cannot overflow, because stored buckets end before the watermark */
         }
         has_rest = next != NULL && next->last < rest.last;
         if (has_rest) {

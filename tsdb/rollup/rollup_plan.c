@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Picks the widest materialized view that can answer a scan, and lists the views beneath it as
+ * fallback levels. */
 #include "tsdb/rollup/rollup_plan.h"
 
 #include "base/mem.h"
@@ -24,7 +26,8 @@ bool rollup_source_is_changed(const struct tsdb_view *v, uint64_t table_id)
     return false;
 }
 
-/* A view that is newer than a transaction's snapshot has no state, and nothing stored. */
+/* Adds a view and its parents as levels. A view created after the transaction's snapshot has no
+ * state and no buckets, and is skipped. */
 static void add_levels(struct rollup_plan *p, const struct tsdb_view *v, const struct table *view,
                        bool only_frozen)
 {
@@ -39,7 +42,8 @@ static void add_levels(struct rollup_plan *p, const struct tsdb_view *v, const s
     }
 }
 
-/* A bucket stands for the table's rows only if nothing beneath it is frozen. */
+/* Restricts each level to the buckets that match the table's current rows: those that are not
+ * frozen at this level or any level beneath it. */
 static void leave_out_frozen(struct rollup_plan *p, const struct table *source)
 {
     int64_t first = source->time_floor;
@@ -57,7 +61,8 @@ static bool has_whole_bucket(const struct rollup_level *l, const struct scan_req
     return first < (r->until < l->end ? rollup_round_down(scale, r->until + 1) : l->end);
 }
 
-/* A state view has counted only the rows that meet its conditions. */
+/* Returns whether a view may serve the scan. A state view counts only the rows that meet its
+ * conditions, so it must be view 'family_id' or be stacked on it. */
 static bool is_of_family(const struct rollups *all, const struct table *view, uint64_t family_id)
 {
     return family_id == 0 ? !rollup_has_states(&view->declared.rollup)
@@ -65,7 +70,8 @@ static bool is_of_family(const struct rollups *all, const struct table *view, ui
                                 rollups_is_stacked_on(all, rollups_find(all, view->id), family_id);
 }
 
-/* 'family_id' is the lowest of the state views that may serve. 0: the views of storage may. */
+/* Chooses the usable view with the widest buckets. 'family_id' is the base of the state views that
+ * may be used. With 0, only views that storage computes may be used. */
 static bool choose_widest(struct rollup_plan *p, const struct tsdb_view *v,
                           const struct scan_request *r, uint64_t family_id)
 {
@@ -95,7 +101,8 @@ static bool choose_widest(struct rollup_plan *p, const struct tsdb_view *v,
 enum err_code rollup_plan_choose(struct scan_request *r, const struct tsdb_view *v,
                                  uint64_t rollup_id, bool without_rollups, struct err *e)
 {
-    /* No mark tells of the transaction's own rows (safety-rules-rollups.md R11). */
+    /* Dirty marks do not cover the transaction's own changes, so after such changes only frozen
+     * buckets may be read (safety-rules-rollups.md R11). */
     bool only_frozen = without_rollups || rollup_source_is_changed(v, r->table->id);
     if (rollup_id == 0 && (only_frozen || !r->partial || v->version->rollups == NULL)) {
         return ERR_OK;

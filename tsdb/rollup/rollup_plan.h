@@ -2,8 +2,9 @@
 /* Chooses the materialized views that a partial scan reads. It is done when the scan opens, because
  * the marks change with every late row.
  *
- * A plan is a list of levels: a view, and then the views that it is stacked on. What is dirty or
- * ragged at one level comes from the next one, and after the last from the rows (rollup_reader.h).
+ * A plan is a list of levels: a view, and then the views that it is stacked on. Buckets that are
+ * dirty or only partly in range at one level are read from the next level, and finally from the
+ * rows (rollup_reader.h).
  *
  * A scan of the table takes the widest view that has its aggregates and divides its buckets. It
  * reads no frozen bucket, so it never shows expired rows. A scan that names a view reads them too.
@@ -22,15 +23,15 @@
 struct rollup_level {
     const struct table *view;
     const struct rollup_state *state;
-    int64_t first; /* the stored buckets from this start on may be read, */
-    int64_t end;   /* up to before this one */
+    int64_t first; /* stored buckets that start in [first, end) may be read */
+    int64_t end;
 };
 
 struct rollup_plan {
     bool reads_frozen;
     struct rollup_level levels[ROLLUP_LEVELS_MAX];
     size_t level_count;
-    _Atomic uint64_t stored_count; /* as in struct rollup_use */
+    _Atomic uint64_t stored_count; /* statistics for struct rollup_use */
     _Atomic uint64_t computed_count;
 };
 
@@ -40,34 +41,35 @@ MUST_CHECK enum err_code rollup_plan_choose(struct scan_request *r, const struct
                                             uint64_t rollup_id, bool without_rollups,
                                             struct err *e);
 
-/* What a reader wants of state views. */
+/* A request to read from state views, the materialized views whose buckets the SQL executor
+ * computes. */
 struct rollup_demand {
     const struct table *source;
     uint64_t view_id;
-    /* The content of that view, with its frozen buckets. Else the table's, from that view or from
-     * one that is stacked on it. */
+    /* If true, read the content of view 'view_id', including its frozen buckets. Otherwise read the
+     * table's content, using that view or one stacked on it. */
     bool is_content;
     bool without_rollups; /* as in struct tsdb_query */
-    int64_t from;         /* both included */
+    int64_t from;         /* 'from' and 'until' are inclusive */
     int64_t until;
-    struct bucket_scale scale; /* of the reader's buckets */
+    struct bucket_scale scale; /* width and origin of the query's buckets */
     int64_t stored_from;       /* earlier times come from the rows */
 };
 
-/* The plan has no level if no view helps. */
+/* Builds the plan for a demand. The plan has no levels if no view helps. */
 void rollup_plan_for_states(struct rollup_plan *p, const struct tsdb_view *v,
                             const struct rollup_demand *demand);
 
 /* Whether the scan may give buckets at times that have no rows any more. 'p' may be NULL. */
 bool rollup_plan_has_frozen(const struct rollup_plan *p);
 
-/* Adds the frozen buckets of the series to a span of their rows. */
+/* Extends the estimate 'x' of the series' rows by their frozen buckets. */
 void rollup_plan_add_span(struct series_span *x, const struct tsdb_view *v,
                           const struct scan_request *r, const struct series *const *series,
                           size_t count);
 
-/* Whether the view is that of a transaction which has changed the rows of that table, or the buckets
- * of its materialized views. */
+/* Returns whether 'v' belongs to a transaction that has changed the table's rows or the buckets of
+ * its materialized views. */
 bool rollup_source_is_changed(const struct tsdb_view *v, uint64_t table_id);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Detects changes that reach buckets older than a materialized view's start_offset, so that the
+ * writer can be warned. */
 #include "tsdb/rollup/rollup_policy.h"
 
 #include "tsdb/rollup/rollup_state.h"
@@ -12,7 +14,8 @@ static void add_loss(struct write_losses *losses, enum write_loss_kind kind, uin
     write_losses_add(losses, &one);
 }
 
-/* The first time that is not older than the offset. The sums fit, because the fields have 32 bits. */
+/* Returns now minus the view's start_offset, in the view's time unit. The sums cannot overflow,
+ * because the month and day fields have 32 bits. */
 static int64_t offset_start(const struct table *view, uint64_t now_ms)
 {
     const struct rollup_offset *o = &view->declared.rollup.start_offset;
@@ -21,8 +24,9 @@ static int64_t offset_start(const struct table *view, uint64_t now_ms)
     return rollup_time_at(view->store, ms);
 }
 
-/* The times older than its offset at which a view follows a table or a view beneath it. A frozen
- * bucket on the way up hides the change. False: there are none. */
+/* Finds the times older than the view's start_offset at which a change of 'input_id' still reaches
+ * the view. 'input_id' is the table or a view beneath it. A frozen bucket at any level in between
+ * blocks the change. Returns false if there are no such times. */
 static bool find_followed(const struct tsdb *db, const struct rollup_state *s, uint64_t input_id,
                           struct time_range *out)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Aggregates a series from the clean stored buckets of materialized views, and from the raw rows
+ * everywhere else. */
 #include "tsdb/rollup/rollup_reader.h"
 
 #include "base/check.h"
@@ -10,10 +12,10 @@
 
 enum { STATE_WORDS_MAX = 3 };
 
-/* Reads the store of one level. */
+/* Reads the stored buckets of one level of the plan. */
 struct level_reader {
-    struct scan_request request; /* of the store */
-    size_t *columns;             /* of each aggregate's first word, among those that are read */
+    struct scan_request request; /* scans the view's store table */
+    size_t *columns;             /* for each aggregate, the column of its first word in 'rows' */
     struct series_reader *reader;
     struct rows rows;
 };
@@ -23,7 +25,7 @@ struct rollup_reader {
     struct rollup_plan *plan; /* may be NULL */
     struct level_reader levels[ROLLUP_LEVELS_MAX];
     size_t level_count;
-    struct series_reader *reader; /* of the rows */
+    struct series_reader *reader; /* reads the raw rows */
     struct rows rows;
     size_t batch_max;
     uint64_t work;
@@ -31,12 +33,12 @@ struct rollup_reader {
     const struct series *series;
     struct rollup_pieces pieces;
     size_t at;
-    bool begun;           /* that piece is */
-    bool has_counted;     /* a computed bucket, */
-    int64_t counted_last; /* which ends at this time */
+    bool begun;           /* reading of piece 'at' has started */
+    bool has_counted;     /* 'counted_last' is valid */
+    int64_t counted_last; /* end time of the last bucket counted in plan->computed_count */
 };
 
-/* The words of a measure are read side by side. */
+/* Opens the reader of a level. The words of one measure become adjacent columns. */
 static void open_level(struct level_reader *l, const struct tsdb_view *v,
                        const struct scan_request *r, const struct rollup_level *level)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds refresh commands on the leader. It recomputes the dirty buckets of a slice of series,
+ * compares them with the stored buckets, and encodes only the differences. */
 #include "tsdb/rollup/rollup_refresh.h"
 
 #include "base/check.h"
@@ -8,7 +10,8 @@
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_words.h"
 
-/* A slice ends at whichever comes first. They bound a log entry and the time of a job. */
+/* A slice of a refresh ends at either limit. They bound the size of its log entry and the duration
+ * of its job. */
 enum { SLICE_SIZE = LIMIT_ENTRY_SIZE_MAX / 4, SLICE_WORK = 4 * SERIES_READER_STEP };
 _Static_assert(SLICE_SIZE + LIMIT_SERIES_KEY_SIZE_MAX + (16 * ROLLUP_WORDS_MAX) <
                    LIMIT_ENTRY_SIZE_MAX - LIMIT_ENTRY_OVERHEAD_SIZE_MAX,
@@ -22,9 +25,9 @@ struct refresher {
     struct dirty_times dirty;
     uint64_t work;
     bool has_progress; /* the slice clears a mark */
-    struct buf series; /* of the body */
-    struct buf run;    /* of the current series */
-    int64_t run_start; /* of its last bucket */
+    struct buf series; /* the encoded series of the command body */
+    struct buf run;    /* the encoded buckets of the current series */
+    int64_t run_start; /* start time of the last bucket in 'run' */
     /* The stored buckets. */
     struct scan_request request;
     struct series_reader *reader;
@@ -80,7 +83,7 @@ static bool is_full(const struct refresher *r)
 
 /* --- comparing with the stored buckets --- */
 
-/* Afterwards the next stored bucket is at 'old_at', if there is one. */
+/* Reads more stored buckets if necessary, so that the next one, if any, is at 'old_at'. */
 static enum err_code read_old(struct refresher *r, struct err *e)
 {
     enum err_code code = ERR_OK;
@@ -123,7 +126,8 @@ static int64_t compare_next(struct refresher *r, size_t *at)
     return start;
 }
 
-/* Puts what differs between 'from' and *reached. Lowers *reached if the slice becomes too large. */
+/* Encodes the buckets between 'from' and *reached that differ from the stored ones. Lowers *reached
+ * if the slice becomes too large. */
 static enum err_code put_differences(struct refresher *r, const struct series *s, int64_t from,
                                      int64_t *reached, struct err *e)
 {
@@ -150,7 +154,8 @@ static enum err_code put_differences(struct refresher *r, const struct series *s
 
 /* --- a slice --- */
 
-/* *time_last: as in struct rollup_slice. */
+/* Refreshes the dirty time ranges of one series. *time_last gets the last time covered, as in
+ * struct rollup_slice. */
 static enum err_code put_ranges(struct refresher *r, const struct series *s,
                                 const struct time_ranges *dirty, int64_t *time_last, struct err *e)
 {
@@ -160,7 +165,8 @@ static enum err_code put_ranges(struct refresher *r, const struct series *s,
         int64_t from = next > range->first ? next : range->first;
         int64_t reached = from;
         enum err_code code = rollup_compute_run(r->compute, s, from, range->last, &reached, e);
-        if (code == ERR_INVALID && next > INT64_MIN) { /* the next slice begins with the failure */
+        /* Keep the progress; the next slice starts at the failing bucket. */
+        if (code == ERR_INVALID && next > INT64_MIN) {
             *time_last = next - 1;
             return ERR_OK;
         }
@@ -173,7 +179,7 @@ static enum err_code put_ranges(struct refresher *r, const struct series *s,
             *time_last = reached;
             return code;
         }
-        next = reached + 1; /* a mark ends before the watermark */
+        next = reached + 1; /* cannot overflow, because marks end before the watermark */
     }
     return ERR_OK;
 }
@@ -193,8 +199,9 @@ static enum err_code put_series(struct refresher *r, const struct series *s, int
     return code;
 }
 
-/* The series at 'at' cannot be computed. A slice that has done something ends before it. Any other
- * fails, and covers the series that follow and fail too, so that the pass gets past them. */
+/* Ends a slice because the series at 'at' cannot be computed. A slice that has made progress ends
+ * before that series. Otherwise the slice fails and also covers the following series that fail, so
+ * that the pass gets past them. */
 static enum err_code stop_at_failure(struct refresher *r, const struct table *source, size_t at,
                                      size_t count, struct rollup_slice *slice)
 {
@@ -229,7 +236,8 @@ static enum err_code put_slice(struct refresher *r, const struct tsdb_view *v,
             slice->series_last = s->id;
             return code;
         }
-        if (r->dirty.ranges.count == 0) { /* nor have those up to the next mark */
+        /* This series is clean, and so are all series up to the next mark. */
+        if (r->dirty.ranges.count == 0) {
             uint64_t last = r->dirty.series_last;
             at = last < UINT64_MAX ? series_set_position(source->series, last + 1) : count;
         }
@@ -237,14 +245,15 @@ static enum err_code put_slice(struct refresher *r, const struct tsdb_view *v,
     return ERR_OK;
 }
 
-/* Its query names the table that the hidden one will replace, so it waits for that. */
+/* The hidden state view of a rewrite cannot be refreshed yet, because its query still names the
+ * table that the rewrite will replace. */
 static bool is_hidden_state_view(const struct version *v, uint64_t id)
 {
     const struct declarations *d = &catalog_table_of_id(v->catalog, id)->declared;
     return d->is_filling && rollup_has_states(&d->rollup);
 }
 
-/* NULL: the pass is at its end. */
+/* Advances the pass to the next view with dirty buckets. Returns NULL at the end of the pass. */
 static const struct rollup_state *find_dirty(const struct version *v, struct rollup_pass *pass)
 {
     const struct rollups *all = v->rollups;
@@ -301,7 +310,7 @@ enum err_code rollup_refresh_find_stuck(const struct tsdb_view *v, struct rollup
     const struct rollup_state *state = rollups_find(v->version->rollups, walk->view_id);
     CHECK(state != NULL);
     const struct table *source = catalog_table_of_id(v->version->catalog, state->source_id);
-    struct rollup_marks earlier = state->marks; /* they stand in log order */
+    struct rollup_marks earlier = state->marks; /* the marks are sorted by log index */
     while (earlier.count > 0 && earlier.items[earlier.count - 1].index > walk->index) {
         earlier.count--;
     }

@@ -15,7 +15,7 @@
 
 #include "tsdb/rollup/rollup_compute.h"
 
-/* Zeros: the start of a pass. */
+/* The position of a refresh pass. All zero at its start. */
 struct rollup_pass {
     uint64_t view_id;
     uint64_t series_id;
@@ -30,16 +30,18 @@ MUST_CHECK enum err_code rollup_refresh_make(const struct tsdb_view *v,
                                              struct rollup_engine *engine, struct rollup_pass *pass,
                                              struct buf *body, struct err *e);
 
-/* A walk over the series of a state view, which waits for the marks up to an index. */
+/* The position of a walk over the series of a state view, for a caller that waits until the dirty
+ * marks up to 'index' are cleared. */
 struct rollup_walk {
     uint64_t view_id;
     uint64_t index;
-    uint64_t series_id; /* the next; 0 at first, UINT64_MAX at the end */
+    uint64_t series_id; /* the next series; 0 at the start, UINT64_MAX at the end */
 };
 
-/* Passes the series that have no such mark, and those that are stuck: no refresh gets past their
- * first dirty bucket. Appends the keys of the stuck ones to the body of a ROLLUP. Stops at a series
- * that a refresh can advance, or after a slice's work. Errors: a block cannot be read. */
+/* Advances the walk past the series that have no awaited mark or are stuck. A series is stuck if
+ * its first dirty bucket cannot be computed. Appends the keys of stuck series to the body of a
+ * ROLLUP. Stops at a series that a refresh can advance, or after one slice of work. Fails if a
+ * block cannot be read. */
 MUST_CHECK enum err_code rollup_refresh_find_stuck(const struct tsdb_view *v,
                                                    struct rollup_engine *engine,
                                                    struct rollup_walk *walk, struct buf *body,
@@ -52,7 +54,8 @@ struct rollup_refresh {
     struct bytes series; /* borrowed from the body */
 };
 
-/* Reads up to the series. ERR_INVALID. */
+/* Decodes the header of a ROLLUP_REFRESH body, and leaves the series encoded. ERR_INVALID: it is
+ * malformed. */
 MUST_CHECK enum err_code rollup_refresh_read(struct bytes body, struct rollup_refresh *out,
                                              struct err *e);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The effect of ACCEPT_CLOCK on materialized views. */
+/* Implements ACCEPT_CLOCK for materialized views: moves back the watermarks and frozen boundaries
+ * that a wrong clock has put into the future. */
 #include "tsdb/rollup/rollup_rewind.h"
 
 #include "base/check.h"
@@ -15,7 +16,7 @@ static int64_t later(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-/* The last time that a right clock may show. */
+/* Returns the latest time that a correct clock may show now, allowing for clock skew. */
 static int64_t present_end(const struct table *view, uint64_t now_ms)
 {
     return rollup_has_clock(&view->declared.rollup)
@@ -79,7 +80,8 @@ static int64_t choose_frozen(const struct store_change *c, const struct version 
     const struct catalog *before = c->db->versions.current->catalog;
     int64_t frozen = later(stored_end_of(s, body), c->view->time_floor);
     frozen = later(frozen, catalog_table_of_id(next->catalog, rollup_input_id(s))->time_floor);
-    /* The view's own buckets have expired, so nothing shows which past buckets have lost rows. */
+    /* The wrong clock has expired the view's own buckets, so it is unknown which past buckets have
+     * lost their rows. Keep everything up to the present frozen. */
     if (catalog_table_of_id(before, s->id)->time_floor > c->view->time_floor) {
         frozen = later(
             frozen, rollup_time_at(c->view->store, (int64_t)(tsdb_commit_time_us(c->db) / 1000)));
@@ -107,7 +109,8 @@ static void cut_marks(struct rollup_state *s, uint64_t now_ms)
     s->marks.count = count;
 }
 
-/* No delete marks a bucket past the watermark, so a stored one would outlive its rows. */
+/* Removes the stored buckets from the new watermark on. Deletes do not mark such buckets as dirty,
+ * so they would outlive their rows. */
 static void remove_unstored(struct store_change *c, struct version *next, int64_t watermark)
 {
     for (size_t i = 0; i < series_set_count(c->view->series); i++) {
@@ -123,7 +126,7 @@ static void rewind_view(struct store_change *c, struct version *next, struct byt
     struct rollup_state *s = rollups_edit(&next->rollups, c->view->id);
     int64_t frozen =
         rollup_is_frozen_ahead(next, c->view, now_ms) ? choose_frozen(c, next, body) : s->frozen;
-    /* The next advance marks the buckets that are no longer frozen. */
+    /* The next ROLLUP_ADVANCE marks the buckets that are no longer frozen as dirty. */
     int64_t watermark =
         frozen < s->frozen ? frozen : later(frozen, rollup_watermark_at(c->view, now_ms));
     CHECK(watermark <= s->watermark);

@@ -9,16 +9,17 @@
 
 #include "tsdb/view.h"
 
-/* Any thread. Whether a materialized view has frozen a bucket that has not begun. */
+/* Any thread. Whether a materialized view has frozen a bucket that lies in the future. */
 bool rollup_is_frozen_ahead(const struct version *v, const struct table *view, uint64_t now_ms);
 /* Whether the bucket of this time is frozen. */
 bool rollup_is_frozen_at(const struct version *v, const struct table *view, uint64_t now_ms);
 
-/* Any thread. Appends the body of an ACCEPT_CLOCK. It has the errors of a scan. */
+/* Appends the body of an ACCEPT_CLOCK command. Fails like a scan. Any thread. */
 MUST_CHECK enum err_code rollup_rewind_prepare(const struct tsdb_view *v, uint64_t now_ms,
                                                struct buf *body, struct err *e);
 
-/* Apply lane. Carries out a valid body in 'next', whose future cutoffs are already cleared. */
+/* Applies a valid ACCEPT_CLOCK body to 'next', whose future retention cutoffs are already cleared.
+ * Apply lane only. */
 void rollup_rewind(struct tsdb *db, struct version *next, struct bytes body, uint64_t index);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps the watermark, frozen boundary and dirty marks of each materialized view in a copy-on-write
+ * set, and encodes that set. */
 #include "tsdb/rollup/rollup_state.h"
 
 #include <stdlib.h>
@@ -87,7 +89,8 @@ static void own_set(struct rollups **r)
     }
 }
 
-/* It leaves the count of references unread, because the apply lane may be changing that. */
+/* Copies field by field, to avoid reading the reference count, which the apply lane may be
+ * changing. */
 static struct rollup_state *copy_state(const struct rollup_state *s)
 {
     struct rollup_state *copy = mem_alloc(sizeof *copy);
@@ -148,7 +151,8 @@ static struct rollup_state *new_state(const struct table *view)
     return s;
 }
 
-/* A bucket that has lost some of its rows already is computed from the rest. */
+/* Creates the state of a new view. Buckets that lie entirely before the input's cutoff start
+ * frozen. A partly expired bucket is computed from its remaining rows. */
 static struct rollup_state *first_state(const struct catalog *c, const struct table *view)
 {
     struct rollup_state *s = new_state(view);
@@ -273,7 +277,7 @@ int64_t rollup_round_up(const struct bucket_scale *scale, int64_t time)
 
 int64_t rollup_time_at(const struct table *store, int64_t ms)
 {
-    int64_t ms_per_unit = table_time_ms(store, 1); /* 0 for a finer unit */
+    int64_t ms_per_unit = table_time_ms(store, 1); /* 0 if the unit is shorter than a millisecond */
     int64_t time = 0;
     if (ms_per_unit > 1) {
         return calendar_floor_div(ms, ms_per_unit);
@@ -284,7 +288,7 @@ int64_t rollup_time_at(const struct table *store, int64_t ms)
     return time;
 }
 
-/* --- twins --- */
+/* --- twins: the store's series for each source series --- */
 
 struct bytes rollup_twin_key(const struct table *store, uint64_t series_id,
                              uint8_t key[ROLLUP_TWIN_KEY_SIZE])

@@ -21,21 +21,21 @@
 
 struct rollup_state {
     unsigned references;
-    uint64_t id; /* of the view. The next three repeat its definition */
+    uint64_t id; /* id of the view. The next three fields are copies from its definition */
     uint64_t source_id;
     uint64_t parent_id;
     struct bucket_scale scale;
     int64_t watermark;
     int64_t frozen;
-    uint64_t refresh_index; /* of the last entry that has changed stored buckets */
-    uint64_t awaited_index; /* the marks up to it are awaited by a user */
+    uint64_t refresh_index; /* log index of the last change to the stored buckets */
+    uint64_t awaited_index; /* a user waits for the dirty marks up to this index to be cleared */
     struct rollup_marks marks;
 };
 
-/* NULL is an empty set. */
+/* The states of all materialized views. NULL is an empty set. */
 struct rollups {
     unsigned references;
-    uint64_t time_ms; /* of the voters, as the log has last stated it; 0: it has not */
+    uint64_t time_ms; /* the voters' time as last recorded in the log; 0: none yet */
     size_t count;
     struct rollup_state **items; /* one reference each */
 };
@@ -52,12 +52,12 @@ static inline size_t rollups_count(const struct rollups *r)
 
 const struct rollup_state *rollups_find(const struct rollups *r, uint64_t id); /* NULL: none */
 
-/* The state of view 'id', to be changed. *r is first replaced by a copy, if it is shared. Pointers
- * to states that were found before may then be those of the old set. */
+/* Returns a writable state of view 'id'. If *r is shared, it is first replaced by a copy. State
+ * pointers obtained earlier may then refer to the old set. */
 struct rollup_state *rollups_edit(struct rollups **r, uint64_t id);
 void rollups_set_time(struct rollups **r, uint64_t time_ms);
 
-/* Gives *r a state for exactly the materialized views of the catalog. */
+/* Adds and removes states, so that *r matches the materialized views of the catalog. */
 void rollups_follow(struct rollups **r, const struct catalog *c);
 
 /* The table or view whose rows or buckets a view is computed from. */
@@ -69,37 +69,43 @@ static inline uint64_t rollup_input_id(const struct rollup_state *s)
 /* Whether 's' is stacked on view 'id', directly or not. */
 bool rollups_is_stacked_on(const struct rollups *r, const struct rollup_state *s, uint64_t id);
 
-/* Marks the whole buckets around the mark's times, as far as they are stored and not frozen. */
+/* Marks the buckets of view 'id' that overlap the mark's times as dirty, if they are stored and not
+ * frozen. */
 void rollups_mark(struct rollups **r, uint64_t id, struct rollup_mark mark);
-/* Marks the views above view 'id', whose frozen buckets change without a write. */
+/* Adds a dirty mark to the views stacked on view 'id'. Use it when that view's frozen buckets
+ * change without a write. */
 void rollups_mark_stacked(struct rollups **r, uint64_t id, struct rollup_mark mark);
 
-/* Raises the frozen boundary to a start of a bucket. */
+/* Raises the frozen boundary to 'frozen', which must be the start of a bucket. */
 void rollup_freeze(struct rollup_state *s, int64_t frozen);
 /* Whether all buckets with times up to 'last' are frozen, or stored and clean. */
 bool rollup_can_freeze(const struct rollup_state *s, int64_t last);
 /* The start of the first dirty bucket that is not frozen. INT64_MAX: there is none. */
 int64_t rollup_first_dirty(const struct rollup_state *s);
-/* Freezes those buckets of view 'id', as far as they are stored. */
+/* Freezes the stored buckets of view 'id' up to time 'last'. */
 void rollups_freeze_stored(struct rollups **r, uint64_t id, int64_t last);
 
-/* The start of the bucket around a time, and the first start that is not before it. */
+/* These round a time down or up to the start of a bucket. */
 int64_t rollup_round_down(const struct bucket_scale *scale, int64_t time);
 int64_t rollup_round_up(const struct bucket_scale *scale, int64_t time);
 
-/* The stored time of a store at a time since 1970 in ms, or the nearest that fits. It needs a unit. */
+/* Converts milliseconds since 1970 to the time unit of a view's store, and saturates on overflow.
+ * The store's time must have a unit. */
 int64_t rollup_time_at(const struct table *store, int64_t ms);
 
-/* The twin of a series of the source (tsdb/catalog/rollup_definition.h). NULL: it has none. */
+/* A "twin" is the series in a view's store that holds the buckets of one source series
+ * (tsdb/catalog/rollup_definition.h). rollup_twin() returns NULL if there is none. */
 enum { ROLLUP_TWIN_KEY_SIZE = 10 };
 struct bytes rollup_twin_key(const struct table *store, uint64_t series_id,
                              uint8_t key[ROLLUP_TWIN_KEY_SIZE]);
 struct series *rollup_twin(const struct table *store, uint64_t series_id);
-/* Whether any materialized view has a twin of that series of table 'source_id'. */
+/* Returns whether the store of any materialized view has a series for the given series of table
+ * 'source_id'. */
 bool rollups_have_twin(const struct rollups *r, const struct catalog *c, uint64_t source_id,
                        uint64_t series_id);
 
-void rollups_encode(const struct rollups *r, struct buf *out); /* an empty set gives nothing */
+/* Appends nothing for an empty set. */
+void rollups_encode(const struct rollups *r, struct buf *out);
 /* Sets in->bad if it is malformed, or does not fit the catalog. */
 struct rollups *rollups_decode(struct cursor *in, const struct catalog *c);
 

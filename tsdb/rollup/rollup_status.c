@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Computes the size, lag and fill progress of materialized views, and determines whether they need
+ * maintenance. */
 #include "tsdb/rollup/rollup_status.h"
 
 #include "base/mem.h"
@@ -6,7 +8,7 @@
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/state/db.h"
 
-/* What the parts have of a table. */
+/* Sums a table's extents over all parts. */
 static struct extent extent_of(const struct version *v, uint64_t table_id)
 {
     struct extent all = {.time_first = INT64_MAX};
@@ -23,7 +25,8 @@ static struct extent extent_of(const struct version *v, uint64_t table_id)
     return all;
 }
 
-/* A mark without a lower end counts from the first row in a part. */
+/* Counts the time buckets that are dirty for any series. A mark without a lower bound counts from
+ * the source's first row in a part. */
 static uint64_t count_dirty(const struct version *v, const struct rollup_state *s)
 {
     struct dirty_times dirty;
@@ -82,7 +85,7 @@ static void describe_marks(const struct version *v, const struct rollup_state *s
                            struct rollup_status *out)
 {
     const struct table *source = catalog_table_of_id(v->catalog, s->source_id);
-    uint64_t unfilled = UINT64_MAX; /* the first series */
+    uint64_t unfilled = UINT64_MAX; /* lowest series id that is not filled yet */
     for (size_t i = 0; i < s->marks.count; i++) {
         const struct rollup_mark *m = &s->marks.items[i];
         uint64_t age_ms = now_ms > m->time_ms && m->time_ms > 0 ? now_ms - m->time_ms : 0;
@@ -118,7 +121,7 @@ struct rollup_status rollup_status_of(const struct version *v, const struct tabl
                                    .is_filling = true};
     memcpy(status.database, view->database, sizeof status.database);
     memcpy(status.name, view->name, sizeof status.name);
-    if (s == NULL) { /* a transaction has created it */
+    if (s == NULL) { /* the view was created by the current transaction */
         return status;
     }
     int64_t due = rollup_watermark_at(view, now_ms);

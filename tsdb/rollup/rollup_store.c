@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Stores the buckets of a materialized view as rows of its store table, and removes them with row
+ * tombstones. */
 #include "tsdb/rollup/rollup_store.h"
 
 #include "base/mem.h"
@@ -6,7 +8,7 @@
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_words.h"
 
-enum { MANIFEST_MARK_SIZE = 8 }; /* about */
+enum { MANIFEST_MARK_SIZE = 8 }; /* approximate bytes that a row tombstone adds to the manifest */
 
 void store_change_remove(struct store_change *c, const struct series *twin, struct time_range range)
 {
@@ -15,7 +17,8 @@ void store_change_remove(struct store_change *c, const struct series *twin, stru
                              range.first, range.last);
 }
 
-/* Gives the batch the columns of the pieces that any row has, and leaves the others null. */
+/* Splits each row's states into pieces of LIMIT_STRING_SIZE_MAX bytes, one in each column. Columns
+ * that no row needs are left null. */
 static void add_pieces(const struct store_change *c, struct write_batch *w)
 {
     size_t size_max = 0;
@@ -42,7 +45,7 @@ static void add_pieces(const struct store_change *c, struct write_batch *w)
     }
 }
 
-/* Stores the rows that have gathered in the columns. */
+/* Writes the bucket rows that are buffered in c->columns to the store. */
 static void store_rows(struct store_change *c, uint64_t series_id)
 {
     struct table *store = c->view->store;

@@ -6,14 +6,15 @@
 #include "tsdb/rollup/rollup_marks.h"
 #include "tsdb/state/db.h"
 
-/* One command's changes of one store. It begins with the first three fields and zeros. */
+/* One command's changes to the stored buckets of one view. Set the first three fields and zero the
+ * rest. */
 struct store_change {
     struct tsdb *db;
     const struct table *view;
     uint64_t index;
     struct row_tombstones_draft removed;
     struct buf *columns;  /* scratch */
-    struct bytes *states; /* the same, of a state view: one for each row */
+    struct bytes *states; /* scratch for a state view: the states of each row */
     size_t states_capacity;
 };
 
@@ -22,11 +23,11 @@ struct store_change {
 void store_change_put_run(struct store_change *c, const struct series *series, struct bytes run,
                           const struct time_ranges *ranges);
 
-/* Removes the buckets of a twin that start in the range. */
+/* Removes the buckets that start in the range from one series of the view's store. */
 void store_change_remove(struct store_change *c, const struct series *twin,
                          struct time_range range);
 
-/* Gives the removals to 'next', which the caller then makes current. */
+/* Adds the row tombstones of the removed buckets to 'next', which the caller then makes current. */
 void store_change_end(struct store_change *c, struct version *next);
 
 #endif

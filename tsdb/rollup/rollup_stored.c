@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the stored buckets of a state view, and reassembles states that span several columns. Also
+ * counts stored buckets. */
 #include "tsdb/rollup/rollup_stored.h"
 
 #include "base/mem.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup_state.h"
 
-enum { FIRST_PIECE = 1 + STATE_WORD_COUNT }; /* among the columns of the store */
+/* The store's column with the first piece of the states. */
+enum { FIRST_PIECE = 1 + STATE_WORD_COUNT };
 enum { HEAD_ROWS, HEAD_SIZE, HEAD_PIECE, HEAD_COUNT };
 enum { BATCH_ROWS = 256 };
 
@@ -19,7 +22,8 @@ struct column_reader {
     bool is_done;
 };
 
-/* Few buckets have a second piece, so the further pieces have a reader of their own. */
+/* A bucket's states rarely need more than one column, so the further columns have a separate
+ * reader, 'tails'. */
 struct rollup_stored {
     const struct tsdb_view *view;
     struct table *store;
@@ -88,7 +92,7 @@ void rollup_stored_begin(struct rollup_stored *r, uint64_t series_id, int64_t fi
     begin_columns(r, &r->heads, first);
 }
 
-/* Afterwards the next row is at c->at, if there is one. */
+/* Reads more rows if necessary, so that the next row, if any, is at c->at. */
 static enum err_code fill(struct column_reader *c, struct err *e)
 {
     enum err_code code = ERR_OK;

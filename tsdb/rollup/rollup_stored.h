@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the stored buckets of a state view (tsdb/catalog/rollup_definition.h), one series at a time.
+/* Reads the stored buckets of a state view (tsdb/catalog/rollup_definition.h), one series at a
+ * time.
  *
  *   rollup_stored_begin() ── rollup_stored_next() until there is none ── again
  *
- * It knows no marks, so its caller takes the times from rollup_pieces.h. One thread at a time. The
- * tsdb view must outlive it. */
+ * It ignores dirty marks, so its caller takes the times from rollup_pieces.h. One thread at a time.
+ * The tsdb view must outlive it. */
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_STORED_H
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_STORED_H
 
@@ -20,20 +21,20 @@ struct rollup_bucket {
 
 struct rollup_stored *rollup_stored_open(const struct tsdb_view *v, const struct table *view);
 void rollup_stored_close(struct rollup_stored *r); /* NULL is fine */
-/* The buckets of a series of the source that start within these times, which are both included. */
+/* Starts reading the buckets of a source series that start in the inclusive time range. */
 void rollup_stored_begin(struct rollup_stored *r, uint64_t series_id, int64_t first, int64_t last);
-/* The states are valid until the next call. ERR_CORRUPT, ERR_IO, ERR_UNAVAILABLE: a block cannot
- * be read. */
+/* Reads the next bucket. Its states are valid until the next call. ERR_CORRUPT, ERR_IO,
+ * ERR_UNAVAILABLE: a block cannot be read. */
 MUST_CHECK enum err_code rollup_stored_next(struct rollup_stored *r, struct rollup_bucket *out,
                                             struct err *e);
 
 struct rollup_tally {
-    uint64_t count; /* one for each series and bucket */
+    uint64_t count; /* buckets, counted per series */
     int64_t start_last;
 };
 
 /* Counts the stored buckets of any kind of view that start up to 'last'. It stops soon after
- * 'count_max'. The errors of rollup_stored_next(). */
+ * 'count_max'. Fails like rollup_stored_next(). */
 MUST_CHECK enum err_code rollup_stored_tally(const struct tsdb_view *v, const struct table *view,
                                              int64_t last, uint64_t count_max,
                                              struct rollup_tally *out, struct err *e);

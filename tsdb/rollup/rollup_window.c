@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Estimates the cost of computing a state view's buckets, and ends each window when it reaches the
+ * work limit. */
 #include "tsdb/rollup/rollup_window.h"
 
 #include "base/mem.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup_pieces.h"
 
-/* In rows of a scan. The executor takes longer for a row, and has a cost for each run. */
+/* Costs of the SQL executor for each row, bucket and run, in units of one scanned row. */
 enum { ROW_WORK = 4, BUCKET_WORK = 1024, RUN_WORK = 4096, BATCH_ROWS = 1024 };
 
 /* Reads the rows, or the store of one level. */
@@ -23,7 +25,7 @@ struct rollup_window {
     struct source sources[ROLLUP_FROM_ROWS + 1];
     uint64_t work;
     uint64_t work_max;
-    /* Of the current series. */
+    /* State for the current series. */
     uint64_t work_end;
     bool has_bucket;
     int64_t bucket_last;
@@ -86,7 +88,8 @@ static bool is_full(const struct rollup_window *w)
     return w->work >= w->work_end;
 }
 
-/* A byte of stored states counts as a row. */
+/* Adds the cost of a batch to w->work. Each byte of stored states costs as much as a scanned
+ * row. */
 static void count_rows(struct rollup_window *w, const struct rows *rows)
 {
     for (size_t row = 0; row < rows->count && !is_full(w);) {

@@ -12,13 +12,15 @@ struct rollup_window;
 struct rollup_window *rollup_window_open(const struct tsdb_view *v, const struct table *view,
                                          uint64_t through_id);
 void rollup_window_close(struct rollup_window *w); /* NULL is fine */
-/* The work that a window may take from now on. It has at least one bucket. */
+/* Sets the work limit of later windows. A window always has at least one bucket. */
 void rollup_window_limit(struct rollup_window *w, uint64_t work_max);
-/* Lowers *until to the end of a bucket, if the series has much before it. Sets *has_data if the
- * series has a row or a bucket up to then, and else leaves it. Errors as in series_reader_next(). */
+/* Lowers *until to the end of a bucket if the series' data would exceed the work limit. Sets
+ * *has_data if the series has a row or bucket up to then, and otherwise leaves it unchanged. Fails
+ * like series_reader_next(). */
 MUST_CHECK enum err_code rollup_window_narrow(struct rollup_window *w, const struct series *s,
                                               int64_t from, int64_t *until, bool *has_data,
                                               struct err *e);
-uint64_t rollup_window_work(const struct rollup_window *w); /* that computing them takes, in rows */
+/* Estimated cost of computing the windows, in rows. */
+uint64_t rollup_window_work(const struct rollup_window *w);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts aggregate states to and from the words of a stored bucket, and encodes and validates
+ * runs of buckets. */
 #include "tsdb/rollup/rollup_words.h"
 
 #include "base/check.h"

@@ -14,27 +14,30 @@
 #include "tsdb/query/aggregate.h"
 #include "tsdb/rollup/rollup_stored.h"
 
-/* Equal content gives equal words. 'start' is that of the bucket. */
+/* Converts an aggregate state to the words of the bucket that begins at 'start'. Equal states give
+ * equal words. */
 void rollup_words_of_state(const struct aggregate *a, const struct aggregate_state *s,
                            int64_t start, uint64_t *words);
 void rollup_words_of_bucket(const struct rollup_bucket *b, uint64_t words[STATE_WORD_COUNT]);
-/* A row is a stored bucket of the source's series rows->series_id. The aggregate's words are in the
- * columns from 'column' on. */
+/* Restores an aggregate state from a stored bucket, which is row 'row' of 'rows'. Its words begin
+ * at 'column'. rows->series_id must be the id of the source series. */
 void rollup_state_of_words(const struct aggregate *a, const struct rows *rows, size_t column,
                            size_t row, struct aggregate_state *s);
 
-/* 'words' NULL: the bucket is removed. *before starts as INT64_MIN. */
+/* Appends a bucket to an encoded run. If 'words' is NULL, it encodes the bucket's removal. *before
+ * tracks the previous start, and begins as INT64_MIN. */
 void rollup_run_put(struct buf *run, int64_t *before, int64_t start, const uint64_t *words,
                     size_t word_count);
 
 struct rollup_run {
     const struct rollup_definition *definition;
     size_t word_count;
-    struct cursor in; /* bad: the run is malformed */
-    size_t count;     /* of the buckets that were read */
+    struct cursor in; /* marked bad if the run is malformed */
+    size_t count;     /* number of buckets read so far */
     int64_t start;
-    uint64_t words[ROLLUP_WORDS_MAX]; /* the first is 0: the bucket is removed */
-    struct bytes states;              /* borrowed from the run */
+    /* words[0] is the row count; 0 means that the bucket is removed. */
+    uint64_t words[ROLLUP_WORDS_MAX];
+    struct bytes states; /* borrowed from the run */
 };
 
 void rollup_run_begin(struct rollup_run *r, const struct rollup_definition *d, struct bytes run);

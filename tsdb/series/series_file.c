@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes and loads series files, which store the ids and tags of series in the format of a part.
+ * series_file.h describes the layout. */
 #include "tsdb/series/series_file.h"
 
 #include "base/check.h"
@@ -10,7 +12,7 @@
 
 enum { CREATED, TAGS }; /* the columns of the rows, without the time */
 
-/* Rows of the table that a series file pretends to hold. */
+/* The rows of a series file, with the synthetic table definition that the block codec needs. */
 struct series_rows {
     struct table table;
     struct rows rows;
@@ -63,7 +65,7 @@ static void add_row(struct rows *rows, const struct series *s, struct bytes stor
     }
 }
 
-/* Writes a block of the series from position *at on, and advances it. */
+/* Writes a block of the series from position *at on, and advances *at. */
 static enum err_code write_block(struct part_writer *w, const struct table *t,
                                  const struct series_file_content *c, size_t *at, size_t end,
                                  struct err *e)
@@ -137,8 +139,8 @@ enum err_code series_file_write(struct io *io, const char *dir,
 
 /* --- loading --- */
 
-/* The key of a series: of its tags the primary ones. Tags that the table has dropped
- * since are still there, and never were primary. */
+/* Builds a series key from the primary tags in 'tags'. The input may contain dropped tags, which
+ * were never primary. */
 static bool make_key(const struct table *t, struct bytes tags, struct buf *key)
 {
     buf_reset(key);
@@ -179,7 +181,7 @@ bool series_file_add(const struct table *t, const struct stored_series *s, struc
 /* The tags of all series of a block. */
 struct block_tags {
     struct buf text;
-    size_t *starts; /* of each, and the end of the last */
+    size_t *starts; /* offset of each series' tags in 'text', followed by the end offset */
 };
 
 static bool read_tags(const struct rows *rows, uint16_t part_version, struct block_tags *out)
@@ -216,7 +218,8 @@ static bool add_rows(const struct table *t, const struct rows *rows, const struc
     bool good = t != NULL && x != NULL && read_tags(rows, x->version, &tags);
     for (size_t i = 0; i < rows->count && good; i++) {
         if (i + SERIES_PREFETCH_DISTANCE < rows->count) {
-            /* Mostly all tags are primary, and then they are the key. */
+            /* Prefetch by the tags, which equal the key in the usual case that all tags are
+             * primary. */
             struct bytes ahead = tags_at(&tags, i + SERIES_PREFETCH_DISTANCE);
             series_set_prefetch_new(t->series, series_key_hash(ahead), ahead);
         }

@@ -22,18 +22,20 @@
 #include "tsdb/store/part.h"
 
 struct series_file_content {
-    const struct compaction_rules *tables; /* by id */
-    uint64_t index;                        /* of the state, which is pinned */
+    const struct compaction_rules *tables; /* looks up tables by id */
+    uint64_t index;                        /* log index of the state, which must be pinned */
     uint64_t id_first;
     uint64_t id_last;
     uint16_t part_version;
 };
 
-/* The range must have a series. The part is the caller's. The directory is not yet synced. */
+/* Writes a series file. The id range must contain a series. The caller owns *out. The directory is
+ * not yet synced. */
 MUST_CHECK enum err_code series_file_write(struct io *io, const char *dir,
                                            const struct series_file_content *content,
                                            struct part **out, struct err *e);
-/* Adds the file's series to their tables, which have only lower ids. ERR_CORRUPT, ERR_IO. */
+/* Adds the file's series to their tables, whose existing series must all have lower ids. Fails with
+ * ERR_CORRUPT or ERR_IO. */
 MUST_CHECK enum err_code series_file_load(struct part *file, const struct compaction_rules *tables,
                                           uint64_t index, struct err *e);
 
@@ -44,8 +46,8 @@ struct stored_series {
     struct bytes tags;
 };
 
-/* Adds it to the table. False: it is malformed, is there already, or is not the newest. 'key' is
- * scratch memory. */
+/* Adds a stored series to its table. Returns false if it is malformed, is a duplicate, or is not
+ * newer than all existing series. 'key' is scratch memory. */
 bool series_file_add(const struct table *t, const struct stored_series *s, struct buf *key);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Counts the distinct new series in all writes of a command, and checks them against the series
+ * limits. */
 #include "tsdb/series/series_growth.h"
 
 #include "proto/transaction.h"
@@ -7,7 +9,8 @@
 #include "tsdb/core/index_map.h"
 #include "tsdb/store/write_batch.h"
 
-/* A new series, or with no key the count of a table's new series. */
+/* A hash table entry: either one new series, or, with an empty key, the count of a table's new
+ * series. */
 struct item {
     uint64_t table_id;
     struct bytes key;
@@ -30,7 +33,7 @@ static bool is_same(const void *item, const void *key)
     return a->table_id == b->table_id && bytes_equal(a->key, b->key);
 }
 
-/* Returns how often the item has been counted. */
+/* Increments the item's count and returns the new value. */
 static uint64_t count(struct growth *g, struct index_map *map, uint64_t hash, struct item wanted)
 {
     struct item *item = index_map_find(map, hash, is_same, &wanted);
@@ -50,7 +53,7 @@ static enum err_code check_write(struct growth *g, struct bytes request, struct 
         return ERR_OK;
     }
     const struct table *t = w->table;
-    uint64_t added = 0; /* to the table, by all writes so far */
+    uint64_t added = 0; /* series added to this table by all writes so far */
     for (size_t i = 0; i < w->series_count; i++) {
         const struct write_series *s = &w->series[i];
         if (s->used && series_set_find(t->series, s->hash, s->key) == NULL &&

@@ -8,7 +8,8 @@
 #include "proto/command.h"
 #include "tsdb/series/series_limits.h"
 
-/* ERR_FULL. A malformed command passes, because applying it gives the better error. */
+/* Returns ERR_FULL if the command would exceed a series limit. A malformed command passes, because
+ * applying it gives a better error. */
 MUST_CHECK enum err_code series_growth_check(const struct series_limits *limits,
                                              const struct catalog *catalog,
                                              const struct command *command, struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Checks the limits on the number and size of series, and builds error messages that name the
+ * largest table and its tag with the most values. */
 #include "tsdb/series/series_limits.h"
 
 #include <inttypes.h>
@@ -8,8 +10,8 @@
 #include "tsdb/catalog/series.h"
 
 enum {
-    SIZE_PER_SERIES = 1024,  /* of keys and tags, on average over ts.series.max_count */
-    MEMORY_PER_SERIES = 160, /* without its tags */
+    SIZE_PER_SERIES = 1024,  /* bytes of keys and tags allowed per series of ts.series.max_count */
+    MEMORY_PER_SERIES = 160, /* bytes, excluding the tags */
     NAME_SIZE_SHOWN = 48,    /* so that the advice still fits into the text */
     CULPRIT_SIZE = 4 * NAME_SIZE_SHOWN + 64,
 };
@@ -51,7 +53,7 @@ struct series_usage series_usage_of(const struct catalog *c)
     return usage;
 }
 
-/* The size counts the primary tags twice, and memory holds them once. */
+/* usage.size counts the primary tags twice, although memory holds them once. */
 uint64_t series_usage_memory(struct series_usage usage)
 {
     return usage.count * MEMORY_PER_SERIES + usage.size;
@@ -84,7 +86,8 @@ const struct table *series_largest_table(const struct catalog *c)
     return largest;
 }
 
-/* Checkpoints store this text, so it is the same on every node. */
+/* Builds the error for a series limit. Checkpoints store the text, so it must be identical on every
+ * node. */
 static enum err_code refuse(const struct table *t, const char *limit, const char *advice,
                             struct err *e)
 {
@@ -124,7 +127,7 @@ void series_limits_hide_table(char *text, const struct table *shown)
     if (own != NULL && own < culprit) {
         return;
     }
-    const char *advice = ""; /* a long text has lost it */
+    const char *advice = ""; /* stays empty if truncation has cut off the advice */
     for (const char *p = strstr(culprit, ADVICE_START); p != NULL;
          p = strstr(p + 1, ADVICE_START)) {
         advice = p;

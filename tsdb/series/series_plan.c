@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Plans and writes the series files of a checkpoint. Unchanged files are kept, and small adjacent
+ * files are merged. */
 #include "tsdb/series/series_plan.h"
 
 #include "base/check.h"
@@ -7,9 +9,10 @@
 #include "tsdb/series/series_file.h"
 
 enum {
-    INLINE_SHARE = 64, /* the manifest holds fewer series than this share of a full file */
+    INLINE_SHARE = 64, /* the manifest holds fewer series than 1 / INLINE_SHARE of a full file */
     INLINE_SIZE_MAX = 256 * LIMIT_KIB,
-    FULL_FILES_MAX = 4096, /* more series make the files larger than the setting says */
+    /* Beyond this many full files, the files grow larger than the setting specifies. */
+    FULL_FILES_MAX = 4096,
     MERGE_GROWTH = 2,
 };
 
@@ -25,14 +28,15 @@ struct series_plan {
     struct series_plan_state state;
     struct compaction_rules tables;
     uint16_t part_version;
-    uint64_t count_max; /* of one file */
+    uint64_t count_max; /* most series in one file */
     struct planned_file *files;
     size_t count;
     size_t capacity;
-    size_t next; /* those before it exist */
+    size_t next; /* the next file to write; all earlier files exist */
 };
 
-/* Where two files have about the same size, or the newer one is larger, they become one. */
+/* Appends a file to the plan. It merges with the previous file while that is at most twice as large
+ * and the result fits in one file. */
 static void add_file(struct series_plan *p, struct planned_file file)
 {
     if (file.count == 0) {
@@ -70,7 +74,8 @@ static void add_old_file(struct series_plan *p, struct part *part)
     const struct extents *extents = part_extents(part);
     struct planned_file file = {.id_first = info->index_from, .id_last = info->index_until};
     const struct part_indexes *x = part_indexes(part);
-    /* No node keeps an older format, which a node with a corrupt copy would not write again. */
+    /* Always rewrite a file in an older format. A node with a corrupt copy would rewrite it in the
+     * new format, and all nodes must have the same bytes. */
     bool changed = part_is_damaged(part) || x == NULL || x->version != p->part_version;
     for (size_t i = 0; i < extents->count; i++) {
         const struct table *t = compaction_rules_table(&p->tables, extents->items[i].table_id);
@@ -111,7 +116,8 @@ static bool fit_in_manifest(const struct series_plan *p, uint64_t id_first)
     return size <= INLINE_SIZE_MAX;
 }
 
-/* The lowest id of a series from 'id' on, or the id of the next series. */
+/* Returns the lowest existing series id that is at least 'id', or series_id_next if there is
+ * none. */
 static uint64_t next_id(const struct series_plan *p, uint64_t id)
 {
     uint64_t next = p->state.series_id_next;

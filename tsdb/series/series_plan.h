@@ -20,21 +20,22 @@ struct series_plan;
 struct series_plan_state {
     const struct version *version; /* pinned while the plan is open */
     uint64_t index;
-    uint64_t index_before; /* of the checkpoint that lists the version's files */
+    uint64_t index_before; /* index of the checkpoint that lists the version's files */
     uint64_t series_id_next;
 };
 
 struct series_plan *series_plan_open(const struct series_plan_state *state);
-void series_plan_close(struct series_plan *p); /* owner; NULL is fine */
+void series_plan_close(struct series_plan *p); /* owner thread only; NULL is fine */
 
 bool series_plan_is_written(const struct series_plan *p);
 /* Writes the next file, and gives its size. After an error it can be called again. */
 MUST_CHECK enum err_code series_plan_write(struct series_plan *p, struct io *io, const char *dir,
                                            uint64_t *size, struct err *e);
 size_t series_plan_count(const struct series_plan *p);
-/* By ascending ids; borrowed. NULL: it is not written yet. */
+/* Returns file i in order of series ids, or NULL if it is not written yet. The part is borrowed. */
 struct part *series_plan_file(const struct series_plan *p, size_t i);
-/* The manifest holds the series with higher ids than this. */
+/* Returns the last series id that the files cover. The manifest holds the series with higher
+ * ids. */
 uint64_t series_plan_id_last(const struct series_plan *p);
 
 #endif

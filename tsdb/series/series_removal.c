@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes the list of empty series for a CHECKPOINT command, and removes those that are still empty
+ * when it is applied. */
 #include "tsdb/series/series_removal.h"
 
 #include "base/mem.h"
@@ -30,8 +32,8 @@ void series_removal_put_table(struct buf *out, uint64_t table_id, const uint64_t
 
 struct removal {
     const struct version *version;
-    uint64_t index;    /* of the list */
-    size_t *positions; /* of the series that go, in one table */
+    uint64_t index;    /* log index at which the listed series were found empty */
+    size_t *positions; /* positions of the series to remove from the current table */
     size_t count;
     size_t capacity;
 };
@@ -61,7 +63,8 @@ static void add_run(struct removal *r, const struct table *t, uint64_t first, ui
     }
 }
 
-/* 't' NULL: the table was dropped. */
+/* Reads one table's id ranges and collects the series to remove. 't' is NULL if the table was
+ * dropped. */
 static void read_runs(struct removal *r, const struct table *t, struct cursor *in)
 {
     uint64_t count = cursor_varint(in);

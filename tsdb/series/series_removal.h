@@ -22,9 +22,9 @@
 void series_removal_put_table(struct buf *out, uint64_t table_id, const uint64_t *ids, size_t count,
                               size_t size_max);
 
-/* Apply lane. The catalog without the listed series, which the caller owns. NULL: none goes.
- * The frozen memory has the rows since the checkpoint at checkpoint_index. A malformed list counts up to
- * the table in which it is malformed. */
+/* Returns a catalog without the listed series, or NULL if none is removed. The caller owns it. The
+ * frozen memory tables must hold all rows since the checkpoint at 'checkpoint_index'. A malformed
+ * list takes effect up to the malformed table. Apply lane only. */
 struct catalog *series_removal_apply(const struct version *v, uint64_t checkpoint_index,
                                      struct bytes list);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The leader's incremental search for series without rows. series_sweep.h describes its states. */
 #include "tsdb/series/series_sweep.h"
 
 #include "base/check.h"
@@ -17,7 +18,8 @@ enum {
     EMPTY_SHARE = 16,
     GROWTH_SHARE = 8,
     FIND_STEP = 4096,
-    FOUND_MAX = 4 * 1024 * 1024, /* the search ends there, and a later one finds the rest */
+    /* A search stops after this many series, and a later search finds the rest. */
+    FOUND_MAX = 4 * 1024 * 1024,
     LIST_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX / 2,
 };
 
@@ -30,7 +32,7 @@ static const unsigned allowed[] = {
     [CONFIRMING] = 1U << READY | 1U << IDLE,
 };
 
-/* Series ids by ascending table id and id. */
+/* The empty series found, sorted by table id and series id. */
 struct found {
     uint64_t *table_ids;
     uint64_t *ids;
@@ -42,14 +44,15 @@ struct found {
 struct series_sweep {
     enum state state;
     uint64_t searched_index; /* the last search saw all deletes up to here; 0: search again */
-    uint64_t index;          /* of the first view of this search or confirmation */
-    uint64_t wanted_index;   /* the last request of an erasure that a search has taken up */
-    bool is_wanted;          /* the last search has taken one up */
-    uint64_t table_id;       /* SEARCHING: where to go on */
+    uint64_t index;          /* log index of the first view of this search or confirmation */
+    uint64_t wanted_index;   /* index of the last erasure request that a search has taken up */
+    bool is_wanted;          /* the last search serves an erasure request */
+    uint64_t table_id;       /* SEARCHING: with 'series_id', where to resume */
     uint64_t series_id;
-    uint64_t memory_size; /* of the series, when the last search began */
-    size_t table_first;   /* SEARCHING: the first of 'found' that belongs to that table */
-    size_t checked;       /* CONFIRMING: of 'found'; the first 'confirmed' of them stay */
+    uint64_t memory_size; /* memory of all series when the last search began */
+    size_t table_first;   /* SEARCHING: first entry of 'found' for the current table */
+    /* CONFIRMING: entries of 'found' rechecked so far; the first 'confirmed' are still empty. */
+    size_t checked;
     size_t confirmed;
     struct found found;
 };
@@ -61,8 +64,8 @@ struct probe {
     struct row_merge *merge;
     struct rows rows;
     bool failed;
-    struct err *failure; /* gets the reason; may be NULL */
-    bool is_store_down;  /* nothing more is asked of it in this step */
+    struct err *failure; /* receives a read error; may be NULL */
+    bool is_store_down;  /* the object store has failed, and is not asked again in this step */
     bool ignores_cold;   /* test switch for rule O8 */
 };
 
@@ -99,7 +102,7 @@ static void leave_table(struct probe *p)
     p->merge = NULL;
 }
 
-/* Rule O8. Whether an unexpired cold part lists the series, or cannot be asked. */
+/* Rule O8. Whether an unexpired cold part lists the series, or has an unreadable summary. */
 static bool is_listed(struct probe *p, const struct table *t, const struct series *s)
 {
     const struct tier_state *tier = tier_state_of(p->view->version);
@@ -166,7 +169,7 @@ static bool search_table(struct series_sweep *s, struct probe *p, const struct t
         const struct series *series = series_set_at(t->series, at);
         s->series_id = series->id + 1;
         if (series->index_created > s->index) {
-            return true; /* a search that followed the new ones might never end */
+            return true; /* stop at series newer than the search, or it might never end */
         }
         if (is_empty(p, t, series)) {
             add_found(&s->found, t->id, series->id);
@@ -208,8 +211,9 @@ static void search(struct series_sweep *s, struct probe *p, const struct compact
     end_pass(s);
 }
 
-/* The series of that id, or NULL. The ids mostly follow each other, so *at, the position of the
- * last one, spares the search. A confirmation must end before the next checkpoint. */
+/* Returns the series with that id, or NULL. Ids are mostly consecutive, so it starts from the
+ * previous position *at and usually avoids a binary search. Speed matters, because a confirmation
+ * must finish before the next checkpoint. */
 static const struct series *find_near(const struct series_set *set, uint64_t id, size_t *at)
 {
     size_t count = series_set_count(set);

@@ -31,7 +31,8 @@ void series_sweep_close(struct series_sweep *s); /* NULL is fine */
 
 /* Whether a new search may find something. */
 bool series_sweep_may_find(const struct series_sweep *s, const struct tsdb *db);
-/* Whether an erasure waits for a search, or for the removal of what it has found. */
+/* Returns whether a request to erase data is waiting for a search, or for the removal of the series
+ * found. */
 bool series_sweep_is_awaited(const struct series_sweep *s, const struct tsdb *db);
 /* Whether the series take an eighth more memory than when the last search began. */
 bool series_sweep_is_outgrown(const struct series_sweep *s, const struct tsdb *db);
@@ -42,12 +43,12 @@ void series_sweep_step(struct series_sweep *s, struct tsdb *db, const struct tsd
                        size_t count);
 /* How many series the list has. 0: there is no current list. */
 size_t series_sweep_found(const struct series_sweep *s, const struct tsdb *db);
-/* Appends the list. There must be a current one. */
+/* Appends the encoded list of empty series. series_sweep_found() must not be 0. */
 void series_sweep_put_list(const struct series_sweep *s, struct buf *out);
 
-/* For one who waits for the sweep. Any thread. Advances *id to the first empty series of the table
- * from *id on, or else by some thousand series. UINT64_MAX: none is left that was created up to
- * 'index'. The errors are those of reading rows. */
+/* Searches for an empty series, for a caller that waits for the sweep. Advances *id to the table's
+ * next empty series, or by a few thousand series if it finds none. *id becomes UINT64_MAX when no
+ * series created up to 'index' is left. Fails if rows cannot be read. Any thread. */
 MUST_CHECK enum err_code series_sweep_find(const struct tsdb_view *v, const struct table *t,
                                            uint64_t index, uint64_t *id, bool *found,
                                            struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Translates setting values between PostgreSQL's syntax and units and the form that the log
+ * stores. */
 #include "tsdb/settings/parameter.h"
 
 #include <inttypes.h>
@@ -63,7 +65,7 @@ bool parameter_find(const char *name, struct parameter *out)
     return false;
 }
 
-/* 0: there is no such unit. */
+/* Returns the bytes in a size unit, or 0 for an unknown unit. */
 static int64_t factor_of(const char *name, size_t size)
 {
     const struct unit *u = size_units;
@@ -85,7 +87,8 @@ static bool is_bare_number(const char *text)
     return text[strspn(text, "0123456789.+ ")] == '\0';
 }
 
-/* A forgotten "d" would send all rows to the object store. */
+/* ts.tier.cold_after requires a unit, because a forgotten "d" would send all rows to the object
+ * store. */
 static bool lacks_unit(const struct parameter *p, const char *text)
 {
     return p->setting->key == SETTING_KEY_TIER_COLD_AFTER && is_bare_number(text);
@@ -146,10 +149,11 @@ const char *parameter_translate(const struct parameter *p, const char *text, boo
         return text;
     }
     if (strcmp(text, "-1") == 0 && p->setting->key == SETTING_KEY_WAL_BUFFERS) {
-        return NULL; /* automatic */
+        return NULL; /* -1 means automatic, so use the default */
     }
     if (strcmp(text, "-1") == 0 && p->setting->key == SETTING_KEY_MAX_SLOT_WAL_KEEP_SIZE) {
-        (void)snprintf(room, PARAMETER_NUMBER_SIZE, "%" PRId64, p->setting->max); /* no limit */
+        /* -1 means no limit. */
+        (void)snprintf(room, PARAMETER_NUMBER_SIZE, "%" PRId64, p->setting->max);
         return room;
     }
     if (p->setting->type == SETTING_DURATION) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The cluster settings as PostgreSQL's parameters: their other names, and values in its units.
+/* Presents the cluster settings as PostgreSQL parameters, with PostgreSQL's alias names and units.
  *
  * The log holds only the names and the grammar of settings.h, which every release can apply. The
  * node that receives a request translates it first. Any thread. */
@@ -13,20 +13,22 @@ enum { PARAMETER_NUMBER_SIZE = 32 };
 /* A setting under one of its names. */
 struct parameter {
     const char *name;
-    size_t index; /* in the table of settings */
+    size_t index; /* position in the table of settings */
     const struct setting *setting;
-    const char *unit; /* of a number without one; NULL: it is neither a time nor a size */
+    /* Unit assumed for a bare number; NULL unless the setting is a time or size. */
+    const char *unit;
 };
 
-/* All settings by key, then their other names. False after the last. */
+/* Gets parameter i. All settings come first, in key order, followed by their aliases. Returns false
+ * past the end. */
 bool parameter_at(size_t i, struct parameter *out);
-/* Ignores letter case. False: there is none. */
+/* Finds a parameter by name, ignoring case. Returns false if it does not exist. */
 bool parameter_find(const char *name, struct parameter *out);
 
 /* Translates a value such as "10min", "1.5 GB" or "-1". Returns the text to propose, which is
- * 'text' or 'room', or NULL for the default. An invalid text is returned as it is.
- * With 'own_first', a text that settings_parse() can read keeps that meaning. That matters for a
- * size without a unit, which counts bytes there. */
+ * 'text' or the buffer 'room', or NULL for the default. An invalid text is returned as it is. With
+ * 'own_first', a text that settings_parse() can read keeps that meaning. That matters for a size
+ * without a unit, which settings_parse() reads as bytes. */
 const char *parameter_translate(const struct parameter *p, const char *text, bool own_first,
                                 char room[PARAMETER_NUMBER_SIZE]);
 
@@ -38,7 +40,8 @@ void parameter_warn_of_unit(const struct parameter *p, const char *text,
 /* A time or size as SHOW prints it: "10min", "4GB". Returns dst. */
 const char *parameter_print(const struct parameter *p, int64_t number,
                             char dst[PARAMETER_NUMBER_SIZE]);
-/* Read and print a size that belongs to no cluster setting. False: the text is no size. */
+/* These parse and print a size that is not tied to a cluster setting. Parsing returns false if the
+ * text is not a size. */
 bool parameter_read_size(const char *text, const char *bare_unit, int64_t *out);
 const char *parameter_print_size(int64_t number, char dst[PARAMETER_NUMBER_SIZE]);
 /* A number as pg_settings has it: a time or size is rounded up to p->unit. Returns dst. */

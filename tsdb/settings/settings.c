@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses, validates, stores and encodes the values of cluster settings. */
 #include "tsdb/settings/settings.h"
 
 #include <inttypes.h>
@@ -37,7 +38,7 @@ struct value {
 
 struct settings {
     atomic_uint references;
-    struct value values[]; /* of each setting in the table */
+    struct value values[]; /* one for each setting, in table order */
 };
 
 /* --- names --- */
@@ -168,7 +169,7 @@ static void print_with_unit(int64_t number, const struct unit *units, char dst[S
     (void)snprintf(dst, SETTING_VALUE_SIZE, "%" PRId64 "%s", number / best->factor, best->name);
 }
 
-/* Not negative, in thousandths; without zeros at its end. */
+/* Prints a non-negative number of thousandths as a decimal without trailing zeros. */
 static void print_fraction(int64_t number, char dst[SETTING_VALUE_SIZE])
 {
     (void)snprintf(dst, SETTING_VALUE_SIZE, "%" PRId64 ".%03" PRId64, number / FRACTION_ONE,
@@ -248,7 +249,7 @@ static const struct unit *take_unit(struct bytes *text, const struct unit *units
     return NULL;
 }
 
-/* One or more of number and unit, added up. */
+/* Parses one or more pairs of number and unit, such as "1m30s", and adds them up. */
 static bool parse_with_units(struct bytes text, const struct unit *units, int64_t *number)
 {
     *number = 0;
@@ -324,7 +325,7 @@ static bool parse_bool(struct bytes text, int64_t *number)
     return false;
 }
 
-/* Place of the choice in "a|b|c", and its word. */
+/* Finds 'text' in a list such as "a|b|c". Sets *word to the choice and *number to its position. */
 static bool parse_choice(const char *choices, struct bytes text, struct bytes *word,
                          int64_t *number)
 {
@@ -503,7 +504,7 @@ const char *settings_value_text(const struct settings *s, enum setting_key key)
     return settings_text(s, key);
 }
 
-/* What must hold between settings, whichever of them is changed. */
+/* Checks the constraints between settings, regardless of which one was changed. */
 static enum err_code check_relations(const struct settings *s, struct err *e)
 {
     int64_t heartbeat = settings_value(s, SETTING_KEY_RAFT_HEARTBEAT_INTERVAL);

@@ -43,14 +43,15 @@ struct setting {
     enum setting_key key;
     const char *name;
     enum setting_type type;
-    int64_t min, max;         /* INT, DURATION, BYTES, FRACTION; both included */
+    int64_t min, max;         /* inclusive range for INT, DURATION, BYTES and FRACTION */
     const char *choices;      /* ENUM: "auto|manual" */
-    const char *initial;      /* the default, canonical */
+    const char *initial;      /* the default value, in canonical form */
     const char *unit;         /* "", "ms", "rows", ... */
     const char *scope;        /* "cluster": one value for all nodes */
     bool restart;             /* takes effect only after a restart */
-    uint32_t cluster_version; /* the first that has it; 0: all */
-    /* DURATION, BYTES: the unit in which PostgreSQL counts it, such as "s" or "MB". NULL: "ms" or "B". */
+    uint32_t cluster_version; /* first cluster version with this setting; 0: all versions */
+    /* For DURATION and BYTES: PostgreSQL's unit for a bare number, such as "s" or "MB". NULL means
+     * "ms" or "B". */
     const char *postgres_unit;
     const char *description;
 };
@@ -60,7 +61,7 @@ enum setting_wal_level { SETTING_WAL_MINIMAL, SETTING_WAL_REPLICA, SETTING_WAL_L
 
 /* The values of the setting synchronous_commit. */
 enum setting_commit {
-    SETTING_COMMIT_AUTO, /* as ts.wal.wal_level says */
+    SETTING_COMMIT_AUTO, /* determined by ts.wal.wal_level */
     SETTING_COMMIT_OFF,
     SETTING_COMMIT_LOCAL,
     SETTING_COMMIT_REMOTE_WRITE,
@@ -68,15 +69,16 @@ enum setting_commit {
     SETTING_COMMIT_REMOTE_APPLY,
 };
 
-/* --- the table --- */
+/* --- the definitions of the settings --- */
 
 size_t settings_count(void);
-const struct setting *settings_at(size_t i);         /* sorted by name */
-enum setting_key settings_key_of(struct bytes name); /* SETTING_KEY_COUNT: there is none */
+const struct setting *settings_at(size_t i); /* sorted by name */
+/* Returns SETTING_KEY_COUNT for an unknown name. */
+enum setting_key settings_key_of(struct bytes name);
 /* The setting that was probably meant: one that ends with 'name', or differs in few letters. NULL:
  * none is near. */
 const char *settings_suggest(struct bytes name);
-/* ERR_NOT_FOUND, with a name that may have been meant. */
+/* Finds a setting by name. ERR_NOT_FOUND: the message may suggest a similar name. */
 MUST_CHECK enum err_code settings_find(struct bytes name, size_t *i, struct err *e);
 /* Whether a cluster of that version has the setting. */
 bool settings_exists_at(const struct setting *s, uint32_t cluster_version);
@@ -84,9 +86,10 @@ bool settings_exists_at(const struct setting *s, uint32_t cluster_version);
 MUST_CHECK enum err_code settings_find_at(struct bytes name, uint32_t cluster_version, size_t *i,
                                           struct err *e);
 const char *settings_type_name(enum setting_type type);
-/* What values are allowed, for people: "0..3", "auto | manual". */
+/* Describes the allowed values for users, such as "0..3" or "auto | manual". */
 void settings_range(const struct setting *s, char dst[SETTING_RANGE_SIZE]);
-/* ERR_INVALID (not of the type) or ERR_RANGE, naming the range. */
+/* Parses a value into its canonical text and number. ERR_INVALID: it has the wrong type. ERR_RANGE:
+ * the message gives the allowed range. */
 MUST_CHECK enum err_code settings_parse(const struct setting *s, struct bytes text,
                                         char canonical[SETTING_VALUE_SIZE], int64_t *number,
                                         struct err *e);
@@ -100,36 +103,39 @@ bool settings_needs_checkpoint(enum setting_key key);
 
 struct settings;
 
-/* All as by default; one reference, the caller's. */
+/* Returns the default settings. The caller owns one reference. */
 struct settings *settings_new(void);
 struct settings *settings_ref(struct settings *s);
 void settings_unref(struct settings *s); /* NULL is fine */
 
-/* The values after a change at log index 'index'; 'text' NULL sets the default
- * again. ERR_NOT_FOUND, ERR_INVALID, ERR_RANGE (also: against another setting). */
+/* Builds the settings after a change at log index 'index'. A NULL 'text' restores the default.
+ * Fails with ERR_NOT_FOUND, ERR_INVALID or ERR_RANGE, which also covers a conflict with another
+ * setting. */
 MUST_CHECK enum err_code settings_change(const struct settings *s, struct bytes name,
                                          const struct bytes *text, uint64_t index,
                                          struct settings **out, struct err *e);
-/* A log.v1.SetSetting; borrows from it. */
+/* A decoded log.v1.SetSetting. It borrows from the encoded message. */
 struct setting_change {
     struct bytes name;
     enum setting_key key; /* as settings_key_of() gives it */
     struct bytes value;
     bool reset;
 };
-/* Whoever learns of a change from the log reads it here: what the state has taken for valid is
- * so for all. ERR_INVALID. */
+/* Decodes a log.v1.SetSetting, or returns ERR_INVALID. All readers of the log use this function, so
+ * that they agree with the state on which changes are valid. */
 MUST_CHECK enum err_code settings_read_change(struct bytes request, struct setting_change *out,
                                               struct err *e);
 const char *settings_text(const struct settings *s, size_t i);
-int64_t settings_number(const struct settings *s, size_t i);   /* ENUM: place among its choices */
-uint64_t settings_changed(const struct settings *s, size_t i); /* index; 0: never */
-/* The same for a setting that the code names. */
+/* For an ENUM, the position among its choices. */
+int64_t settings_number(const struct settings *s, size_t i);
+/* Log index of the last change; 0: never changed. */
+uint64_t settings_changed(const struct settings *s, size_t i);
+/* Like settings_number(), but selects the setting by key. */
 int64_t settings_value(const struct settings *s, enum setting_key key);
 const char *settings_value_text(const struct settings *s,
                                 enum setting_key key); /* borrows from 's' */
 
-/* Only what differs from the defaults or was ever changed:
+/* Encodes only the settings that differ from their defaults or were ever changed:
  *   count varint | (name str | value str | changed_index varint) ... */
 void settings_encode(const struct settings *s, struct buf *out);
 /* ERR_CORRUPT; ERR_UNSUPPORTED for a name or value that this program does not know. */

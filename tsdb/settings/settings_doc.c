@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes the Markdown reference page of the cluster settings. */
 #include "tsdb/settings/settings_doc.h"
 
 #include "tsdb/settings/settings.h"

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Assigns applied entries to archive files, and tracks which files are pending, stored or lost. All
+ * of this is replicated state. */
 #include "tsdb/state/archive_state.h"
 
 #include <pthread.h>
@@ -9,20 +11,22 @@
 #include "proto/cluster_version.h"
 #include "tsdb/state/db.h"
 
-/* What a record takes in a log beyond its size in a file. */
+/* How many more bytes a record takes in a log than in an archive file. */
 enum { LOG_RECORD_EXTRA_SIZE = 72 };
 
-enum { LEVEL_RAFT = 3 }; /* of ts.wal.wal_level */
+enum { LEVEL_RAFT = 3 }; /* the value of ts.wal.wal_level that commits through Raft */
 
 struct archive_state {
     pthread_mutex_t mutex; /* the apply lane holds it to change 'now' or 'pending' */
     struct archive_status now;
-    struct archive_range *pending; /* now.pending_count of them, the oldest first */
+    /* The now.pending_count files that wait to be stored, oldest first. */
+    struct archive_range *pending;
     size_t pending_capacity;
 
-    /* Not replicated. */
-    bool seal_wanted;          /* by the entry that is being applied */
-    struct settings *settings; /* that the following are of; one reference */
+    /* The following fields are not replicated. */
+    bool seal_wanted; /* the entry that is being applied must end the open file */
+    /* The settings that file_size and keep_size were read from; one reference. */
+    struct settings *settings;
     uint64_t file_size;
     uint64_t keep_size;
 };
@@ -187,7 +191,8 @@ static void note_failed(struct archive_state *a, const struct archive_event *eve
     a->now.lost_place_id = event->lost_place_id;
 }
 
-/* A report about a file that is no longer the next one came late, from an earlier leader. */
+/* Applies an archive event. A report about any file but the next one is a late one from an earlier
+ * leader, and is ignored. */
 static void take_event(struct archive_state *a, const struct archive_event *event, uint64_t time_us)
 {
     bool is_next = a->now.pending_count > 0 && a->pending[0].number == event->number;
@@ -244,7 +249,8 @@ static void turn_on(struct archive_state *a, uint64_t index)
 {
     a->now.on = true;
     if (a->now.holds) {
-        /* A file of their own, because the nodes that have joined since may lack them. */
+        /* The entries kept since the restore get their own file, because nodes that have joined
+         * since may lack them. */
         a->now.holds = false;
         if (a->now.open.count > 0) {
             seal(a);
@@ -278,7 +284,9 @@ static bool is_changed(const struct settings *settings, enum setting_key key, ui
     return settings_changed(settings, key) == index;
 }
 
-/* A restored node has level 2. Only the step to Raft is sure to keep the rows in its logs. */
+/* Whether a settings change ends the keeping of a restored cluster's first entries for the archive.
+ * A restored node has WAL level 2, and only a change to level 3 is sure to keep the rows in its
+ * logs. */
 static bool ends_holding(const struct settings *settings, uint64_t index)
 {
     return is_changed(settings, SETTING_KEY_ARCHIVE_MODE, index) ||
@@ -301,11 +309,13 @@ static void follow_settings(struct archive_state *a, struct settings *settings, 
     } else if (a->now.holds && ends_holding(settings, index)) {
         stop_holding(a);
     }
-    /* The log of the level before is needed until its last entries are stored. */
+    /* A WAL level change ends the open file, because the previous level's log is needed until its
+     * last entries are archived. */
     a->seal_wanted = a->seal_wanted || is_changed(settings, SETTING_KEY_TS_WAL_LEVEL, index);
 }
 
-/* Else archive_timeout would make files of the reports about files for ever. */
+/* Whether the entry is only housekeeping, which does not start archive_timeout. Otherwise the
+ * report of each stored file would cause another file, forever. */
 static bool is_upkeep(const struct tsdb_results *results)
 {
     if (results->count != 1) {
@@ -316,7 +326,8 @@ static bool is_upkeep(const struct tsdb_results *results)
            kind == COMMAND_RECORD_BACKUP;
 }
 
-/* Several files fit within the bound, or the first one would exceed it at once. */
+/* Whether the open file has reached a quarter of archive_keep_size. Several files must fit within
+ * that limit, or the first one would exceed it at once. */
 static bool is_largest(const struct archive_state *a)
 {
     return log_size_of(&a->now.open) >= a->keep_size / 4;
@@ -376,8 +387,9 @@ void archive_state_add_entry(struct tsdb *db, const struct archive_record *entry
     a->seal_wanted = false;
 }
 
-/* The raising entry ends the last file of format 1. A restore by release 0.2.0 thus meets that
- * entry and refuses it, and does not take the change of names for the end of the archive. */
+/* The entry that raises the cluster version to 3 ends the last file of format 1. A restore by
+ * release 0.2.0 thus meets that entry and refuses it, and does not take the change of names for the
+ * end of the archive. */
 void archive_state_raise_version(struct tsdb *db, uint32_t version)
 {
     struct archive_state *a = db->archive;
@@ -412,7 +424,7 @@ void archive_state_begin_timeline(struct tsdb *db, const struct archive_timeline
     unlock(a);
 }
 
-/* --- the section: every number is a varint --- */
+/* --- the manifest section, in which every number is a varint --- */
 
 static void put_range(struct buf *out, const struct archive_range *r)
 {

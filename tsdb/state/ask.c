@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Answers to the Admin service's questions about settings and catalog. */
+/* Answers the Admin service's requests to list settings, databases and tables. */
 #include "tsdb/state/ask.h"
 
 #include <stdlib.h>
@@ -16,8 +16,8 @@
 /* A page of tables ends with the table that reaches this size. Most gRPC clients accept 4 MiB. */
 enum { PAGE_FULL_SIZE = 1024 * 1024 };
 
-/* The fields of a tidemark.v1.Setting, without a tag around them. A free text, such as a shell
- * command, may hold a secret, so only an admin sees it. */
+/* Appends the fields of a tidemark.v1.Setting, without an enclosing tag. A free-text value, such as
+ * a shell command, may hold a secret, so only an admin sees it. */
 static void put_setting(const struct version *v, struct actor actor, size_t i, struct buf *b)
 {
     const struct settings *s = v->settings;
@@ -92,10 +92,10 @@ static enum err_code get_setting(const struct version *v, struct actor actor, st
     return code;
 }
 
-/* What the parts hold of a table. */
+/* The number of parts, rows and bytes that one table has on disk. */
 struct table_storage {
     uint64_t table_id;
-    size_t place; /* of the table in the catalog */
+    size_t place; /* the table's position in the catalog */
     struct tsdb_storage held;
 };
 
@@ -113,7 +113,8 @@ static int compare_places(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* Both are in the order of table ids: one walk serves all tables. */
+/* Adds a part's rows and bytes to the tables' totals. Both lists are sorted by table id, so one
+ * pass is enough. */
 static void add_part(const struct extents *part, struct table_storage *tables, size_t count)
 {
     size_t at = 0;
@@ -130,7 +131,7 @@ static void add_part(const struct extents *part, struct table_storage *tables, s
     }
 }
 
-/* Of all tables, in the order of the catalog; the caller's. */
+/* Returns the storage totals of all tables, in catalog order. The caller frees the array. */
 static struct table_storage *find_storage(const struct version *v)
 {
     size_t count = catalog_table_count(v->catalog);
@@ -204,7 +205,8 @@ static enum err_code list_tables(const struct version *v, struct asker asker, st
             !access_may_see(v->access, asker.actor, bytes_str(t->database), bytes_str(t->name))) {
             continue;
         }
-        /* Clients of earlier releases take the first column of every table for its time. */
+        /* Hide tables without a time column from older clients, which take every table's first
+         * column for its time. */
         if (!l.all_kinds && table_has_row_ids(t)) {
             if (l.names_table && end - first == 1) {
                 code = table_need_time(t, e);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The questions of tsdb_ask(), on behalf of a user. */
+/* Runs the settings and catalog queries of tsdb_ask() with a user's rights. */
 #ifndef TIDEMARK_TSDB_ASK_H
 #define TIDEMARK_TSDB_ASK_H
 

@@ -52,7 +52,8 @@ struct clearing {
     uint64_t now_ms;
 };
 
-/* As with a longer retention, a tombstone keeps the expired rows hidden. */
+/* Resets a retention cutoff that lies in the future, and returns the new one. As when a retention
+ * is extended, a tombstone keeps the expired rows hidden. */
 static int64_t clear_cutoff(const void *clearing, const struct table *t)
 {
     const struct clearing *c = clearing;
@@ -99,7 +100,7 @@ enum err_code clock_state_accept(struct tsdb *db, struct bytes body, uint64_t in
     return ERR_OK;
 }
 
-/* --- the section --- */
+/* --- the manifest section --- */
 
 void clock_state_encode(const struct tsdb *db, struct buf *out)
 {

@@ -13,11 +13,12 @@ struct table;
 
 struct clock_state {
     uint64_t time_us;  /* the commit time; 0: there is none */
-    uint64_t index;    /* of the last HOLD_CLOCK or ACCEPT_CLOCK; 0: none */
-    uint64_t ahead_ms; /* as that entry has stated it */
+    uint64_t index;    /* log index of the last HOLD_CLOCK or ACCEPT_CLOCK; 0: none */
+    uint64_t ahead_ms; /* the size of the untrusted clock jump that entry 'index' has recorded */
 };
 
-/* Any thread. The other fields are at least as new as 'index'. */
+/* Returns the clock state. Any thread may call it. The other fields of the result are at least as
+ * new as its 'index'. */
 struct clock_state clock_state_of(const struct tsdb *db);
 
 /* Runs before the commands of each entry. The state follows the entry whatever its result, because
@@ -28,10 +29,11 @@ void clock_state_note_entry(struct tsdb *db, uint64_t index, struct bytes entry)
  * retention cutoff stays if the tombstones are at their limit. ERR_INVALID. */
 MUST_CHECK enum err_code clock_state_accept(struct tsdb *db, struct bytes body, uint64_t index,
                                             struct err *e);
-/* Any thread. Whether the retention cutoff of a table, or of a view's store, is in the future. */
+/* Whether the retention cutoff of a table, or of a materialized view's storage, is in the future.
+ * Any thread may call it. */
 bool clock_state_is_cutoff_ahead(const struct table *t, uint64_t now_ms);
 
-/* The codec of its section (sections.h). */
+/* These encode and decode the clock's section of the manifest (sections.h). */
 void clock_state_encode(const struct tsdb *db, struct buf *out);
 void clock_state_decode(struct tsdb *db, struct cursor *in);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps the record of the last reported backup, for the status and the metrics. */
 #include "tsdb/state/last_backup.h"
 
 #include <pthread.h>

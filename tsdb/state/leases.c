@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maintains the replicated list of live lock leases, which fences the commands of nodes that have
+ * lost their locks. */
 #include "tsdb/state/leases.h"
 
 #include "base/check.h"
@@ -11,7 +13,7 @@
 
 struct lease {
     uint64_t id;
-    uint64_t node; /* 0: its TAKE was lost */
+    uint64_t node; /* the holder; 0: unknown, because the LEASE_TAKE entry was lost */
 };
 
 struct leases {
@@ -52,7 +54,7 @@ bool leases_is_live(const struct leases *l, uint64_t id)
 
 /* --- changes --- */
 
-/* The next version, with leases of its own. */
+/* Returns a copy of the current version with a private, writable copy of the leases. */
 static struct version begin_version(struct tsdb *db)
 {
     struct version next = versions_copy(&db->versions);
@@ -78,7 +80,8 @@ static void add_lease(struct tsdb *db, struct lease lease)
     sections_update(db);
 }
 
-/* Every lease ends here, and so does whatever else the state keeps for it. */
+/* Ends a lease, together with its write bans and hidden tables. Every lease ends through this
+ * function. */
 static void end_lease(struct tsdb *db, uint64_t id, uint64_t index)
 {
     definitions_end_lease(db, id, index);
@@ -135,7 +138,8 @@ enum err_code leases_apply(struct tsdb *db, struct bytes body, uint64_t index, s
         while (count_of(db->versions.current->leases) > 0) {
             end_lease(db, db->versions.current->leases->items[0].id, index);
         }
-        definitions_end_lease(db, 0, index); /* also of leases that a gap in the log has lost */
+        /* Also covers leases whose entries were lost from the log. */
+        definitions_end_lease(db, 0, index);
         db->lease_ended_max = index;
         break;
     }
@@ -148,7 +152,8 @@ bool leases_admit(struct tsdb *db, uint64_t id, uint64_t index)
     if (leases_is_live(l, id)) {
         return true;
     }
-    /* Otherwise one lost record would cost every later change of the node's lock holders. */
+    /* Accept a lease whose LEASE_TAKE entry may be lost. Otherwise one lost record would cost every
+     * later change of that node's lock holders. */
     bool may_be_lost = index <= db->gaps_until && id > db->lease_ended_max && id < index;
     if (may_be_lost && count_of(l) < LEASES_MAX && tsdb_cluster_version(db) >= CLUSTER_VERSION_3) {
         add_lease(db, (struct lease){.id = id});
@@ -156,7 +161,7 @@ bool leases_admit(struct tsdb *db, uint64_t id, uint64_t index)
     return may_be_lost;
 }
 
-/* --- the section --- */
+/* --- the manifest section --- */
 
 void leases_encode(const struct tsdb *db, struct buf *out)
 {

@@ -18,7 +18,8 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 
-enum { LEASES_MAX = 4 * LIMIT_NODES_MAX }; /* removed nodes keep theirs for a few seconds */
+/* More than one per member, because removed nodes keep their leases for a few seconds. */
+enum { LEASES_MAX = 4 * LIMIT_NODES_MAX };
 
 struct leases;
 struct tsdb;
@@ -27,18 +28,19 @@ struct leases *leases_ref(struct leases *l);
 void leases_unref(struct leases *l);
 bool leases_is_live(const struct leases *l, uint64_t id);
 
-/* A LEASE command. Ending a lease that is not live has no effect. ERR_INVALID. ERR_FULL. */
+/* Applies a LEASE command. Ending a lease that is not live has no effect. ERR_INVALID: the body is
+ * malformed. ERR_FULL: there are too many leases. */
 MUST_CHECK enum err_code leases_apply(struct tsdb *db, struct bytes body, uint64_t index,
                                       struct err *e);
 /* Whether the command at 'index' may name this lease. In a log with gaps (tsdb_expect_gaps()), a
  * lease whose TAKE may be lost becomes live. */
 bool leases_admit(struct tsdb *db, uint64_t id, uint64_t index);
 
-/* The codec of their section (sections.h). */
+/* These encode and decode the leases' section of the manifest (sections.h). */
 void leases_encode(const struct tsdb *db, struct buf *out);
 void leases_decode(struct tsdb *db, struct cursor *in);
 
-/* Any thread. */
+/* Any thread may call these two functions. */
 size_t tsdb_lease_count(struct tsdb *db);
 bool tsdb_lease_is_live(struct tsdb *db, uint64_t id);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* After data loss, advances sequences past the surviving rows, marks constraints as not valid, and
+ * has materialized views recomputed. */
 #include "tsdb/state/loss_recovery.h"
 
 #include "base/check.h"
@@ -10,7 +12,8 @@
 
 /* --- counters --- */
 
-/* A value at the end of the range, or outside it, is taken for one that a user has chosen. */
+/* Advances the counter to 'value' if that is ahead of it. A value at or beyond the end of the
+ * sequence's range is ignored, as one that a user has chosen. */
 static void pass_value(struct counter *c, const struct sequence_options *s, int64_t value)
 {
     bool is_ahead = s->increment > 0 ? value >= c->value && value < s->maximum
@@ -20,7 +23,8 @@ static void pass_value(struct counter *c, const struct sequence_options *s, int6
     }
 }
 
-/* NULL: the field's values say nothing about a sequence. */
+/* Returns the sequence that generates the field's values, or NULL if the values imply nothing about
+ * a sequence. */
 static const struct table *sequence_of(const struct tsdb *db, const struct declared_field *f,
                                        enum value_type type)
 {
@@ -70,7 +74,8 @@ void loss_recovery_raise_sequences(struct tsdb *db, const struct write_batch *w)
     for (size_t i = 1; i < w->column_count; i++) {
         pass_column(db, w, &w->columns[i]);
     }
-    /* Nodes of release 0.3.0 pass no tags, and all nodes must reach the same state. */
+    /* Tags advance sequences only from cluster version 4 on. Release 0.3.0 ignores them, and all
+     * nodes must reach the same state. */
     bool passes_tags = catalog_cluster_version(db->versions.current->catalog) >= CLUSTER_VERSION_4;
     for (size_t i = 0; passes_tags && i < w->table->tag_count; i++) {
         pass_tag(db, w, &w->table->tags[i]);
@@ -130,7 +135,8 @@ bool loss_recovery_body(struct tsdb *db, struct buf *body)
     return is_needed;
 }
 
-/* The version stays, so later definitions still apply if this entry is lost in its turn. */
+/* Returns a copy of the table with its constraints marked as not valid. The table version is
+ * unchanged, so later schema changes still apply if this entry is lost too. */
 static struct table *with_doubts(const struct tsdb *db, const struct table *t)
 {
     struct table *n = table_copy(t);
@@ -169,7 +175,7 @@ uint64_t loss_recovery_apply(struct tsdb *db, uint64_t index)
             "column draws from\"");
     }
     enum err_code code = definitions_install(db, c, index, NULL);
-    CHECK(code == ERR_OK); /* no retention has changed */
+    CHECK(code == ERR_OK); /* cannot fail, because no retention has changed */
     rollup_note_loss(db, index);
     return count;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a state needs after log entries or parts were lost, in a salvage or in a replay with gaps.
+/* Repairs the state after log entries or parts were lost, in a salvage or in a replay with gaps.
  *
  * A lost entry may have reserved row ids or values of a sequence, so the rows after a gap raise
  * those counters. It may also have deleted or added a row on which a constraint depended. The table
@@ -14,17 +14,20 @@
 
 struct write_batch;
 
-/* Moves the sequences of the batch's defaults and identity columns past its values. */
+/* Advances the sequences behind the table's defaults and identity columns past the values in the
+ * batch. */
 void loss_recovery_raise_sequences(struct tsdb *db, const struct write_batch *w);
 
-/* Any thread. Whether there are valid constraints or sequences, and materialized views. */
+/* loss_recovery_has_doubts() tells whether there are valid constraints or sequences, and
+ * loss_recovery_has_views() whether there are materialized views. Any thread may call them. */
 bool loss_recovery_has_doubts(struct tsdb *db);
 bool loss_recovery_has_views(struct tsdb *db);
 
-/* Any thread. Appends the body of that TABLE_CONTROL. False: there is no constraint, sequence or
- * materialized view. */
+/* Appends the body of the TABLE_CONTROL command DOUBT_CONSTRAINTS. Returns false if there is no
+ * constraint, sequence or materialized view. Any thread may call it. */
 bool loss_recovery_body(struct tsdb *db, struct buf *body);
-/* Applies it, and logs what to run. Returns the number of constraints that it has marked. */
+/* Applies DOUBT_CONSTRAINTS, and logs the statements that the operator should run. Returns the
+ * number of constraints marked as not valid. */
 uint64_t loss_recovery_apply(struct tsdb *db, uint64_t index);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Applies the commands that record node starts, node removals and the forming of the cluster, and
+ * encodes the node list. */
 #include "tsdb/state/nodes.h"
 
 #include <inttypes.h>
@@ -15,7 +17,8 @@ void nodes_deinit(struct nodes *n)
     *n = (struct nodes){0};
 }
 
-/* The place of an id, or where it would stand. */
+/* Returns whether the id is in the list. *place gets its index, or the index at which to insert
+ * it. */
 static bool find(const struct nodes *n, uint64_t directory_id, size_t *place)
 {
     for (*place = 0; *place < n->count; (*place)++) {
@@ -43,7 +46,7 @@ static struct tsdb_node *insert(struct nodes *n, size_t place, uint64_t director
 
 struct removals {
     size_t count;
-    size_t first; /* the place of the one that was removed first, if any was */
+    size_t first; /* index of the node that was removed first, if count > 0 */
     uint64_t last;
 };
 
@@ -82,7 +85,7 @@ enum err_code nodes_read_start(struct bytes request, struct tsdb_node *out, stru
     return ERR_OK;
 }
 
-/* Whether a start may follow what is known of its directory. */
+/* Refuses the start of a removed node, and a start that shows a rolled-back data directory. */
 static enum err_code check_start(const struct tsdb_node *known, const struct tsdb_node *start,
                                  struct err *e)
 {
@@ -127,8 +130,8 @@ enum err_code nodes_start(struct nodes *n, struct bytes request, struct err *e)
     return ERR_OK;
 }
 
-/* Its log lacks all removals since its own, which a majority has stored: should it come back,
- * it gets no vote (safety-rules.md B3). */
+/* Drops the record of a long-removed node. If that node returns, it gets no votes, because its log
+ * lacks all later removals, which a majority has stored (safety-rules.md B3). */
 static void forget(struct nodes *n, size_t place)
 {
     CHECK(place < n->count);
@@ -154,7 +157,7 @@ enum err_code nodes_remove(struct nodes *n, struct bytes request, struct err *e)
     }
     const struct tsdb_node *known = nodes_find(n, id);
     if (known != NULL && known->removed != 0) {
-        return ERR_OK; /* told again */
+        return ERR_OK; /* the removal is already recorded */
     }
     struct removals r = find_removals(n);
     if (r.count >= LIMIT_REMOVED_NODES_MAX) {

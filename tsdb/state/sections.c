@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes, hashes and loads the sections of the manifest through a table of codecs. */
 #include "tsdb/state/sections.h"
 
 #include <inttypes.h>
@@ -123,7 +124,7 @@ static void encode_tier(const struct tsdb *db, struct buf *out)
     tier_section_encode(db->versions.current->tier, out);
 }
 
-/* tier_load() has read it, because the part set depends on it. */
+/* Skips the section. tier_load() has read it earlier, because the set of parts depends on it. */
 static void decode_tier(struct tsdb *db, struct cursor *in)
 {
     (void)db;
@@ -159,7 +160,8 @@ void sections_update(struct tsdb *db)
             buf_put_varint(&db->sections, section);
             buf_put_blob(&db->sections, buf_bytes(&body));
         }
-        /* Like the applied index, these three are positions in the log and not content. */
+        /* Leave these three sections out of the state hash. Like the applied index, they describe
+         * positions in the log and not content. */
         if (body.size > 0 && section != SECTION_COMMIT_TIME && section != SECTION_ARCHIVE &&
             section != SECTION_BACKUP) {
             buf_put_varint(&hashed, section);
@@ -172,7 +174,8 @@ void sections_update(struct tsdb *db)
     buf_deinit(&hashed);
 }
 
-/* 'bodies' starts empty, and stays so for a section that is absent. */
+/* Splits the encoded sections into 'bodies', which must start empty. The body of an absent section
+ * stays empty. */
 static enum err_code split(struct bytes encoded, struct bytes bodies[SECTION_END], struct err *e)
 {
     struct cursor in = cursor_of(encoded);

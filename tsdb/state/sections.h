@@ -25,28 +25,31 @@ enum section {
     SECTION_UPGRADE = 1, /* index varint: the entry that last raised the cluster version */
     SECTION_COMMIT_TIME, /* time_us varint; current only in a checkpoint, and not hashed */
     SECTION_ACCESS,      /* tsdb/access/access_state.h */
-    SECTION_ARCHIVE,     /* archive_state.h; treated like the commit time */
+    SECTION_ARCHIVE,     /* archive_state.h; current only in a checkpoint, and not hashed */
     SECTION_SLOTS,       /* changes/slots.h; between checkpoints its end and marks may lag */
     SECTION_UNDO,        /* tsdb/vacuum/undo_list.h; current only in a checkpoint */
-    SECTION_VACUUM,      /* tsdb/vacuum/vacuum_state.h; the same */
-    SECTION_COUNTERS,    /* tsdb/catalog/counters.h; the same */
+    SECTION_VACUUM,      /* tsdb/vacuum/vacuum_state.h; current only in a checkpoint */
+    SECTION_COUNTERS,    /* tsdb/catalog/counters.h; current only in a checkpoint */
     SECTION_LEASES,      /* leases.h; cluster version 3 */
-    SECTION_ROLLUPS,     /* tsdb/rollup/rollup_state.h; the same, and treated like the undo */
-    SECTION_TIER,        /* tsdb/tier/tier_state.h; cluster version 3 */
-    SECTION_LIMITS,      /* tsdb/access/access_state.h; cluster version 4 */
-    SECTION_BACKUP,      /* last_backup.h; cluster version 4, and not hashed */
-    SECTION_CLOCK,       /* clock_state.h; cluster version 5 */
+    /* tsdb/rollup/rollup_state.h; cluster version 3; current only in a checkpoint. */
+    SECTION_ROLLUPS,
+    SECTION_TIER,   /* tsdb/tier/tier_state.h; cluster version 3 */
+    SECTION_LIMITS, /* tsdb/access/access_state.h; cluster version 4 */
+    SECTION_BACKUP, /* last_backup.h; cluster version 4, and not hashed */
+    SECTION_CLOCK,  /* clock_state.h; cluster version 5 */
     SECTION_END
 };
 
 /* Encodes all sections into db->sections and hashes them. */
 void sections_update(struct tsdb *db);
-/* Checks the framing. ERR_CORRUPT. ERR_UNSUPPORTED: a section that this program does not know. */
+/* Checks the framing of the sections. ERR_CORRUPT: it is malformed. ERR_UNSUPPORTED: a section is
+ * unknown to this program. */
 MUST_CHECK enum err_code sections_check(struct bytes encoded, struct err *e);
-/* The body of one of the sections, which sections_check() has accepted. Empty: it is absent. */
+/* Returns the body of one section, which is empty if the section is absent. 'encoded' must have
+ * passed sections_check(). */
 struct bytes sections_find(struct bytes encoded, enum section section);
-/* Gives each section to its decoder, after the rest of the manifest was loaded into 'db'. The
- * errors of sections_check(). */
+/* Gives each section to its decoder, after the rest of the manifest was loaded into 'db'. Returns
+ * the errors of sections_check(). */
 MUST_CHECK enum err_code sections_load(struct tsdb *db, struct bytes encoded, struct err *e);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Stores client sessions and their recent results in a fixed-size hash table with LRU eviction, to
+ * detect retried requests. */
 #include "tsdb/state/sessions.h"
 
 #include <inttypes.h>
@@ -12,7 +14,7 @@
 enum {
     NONE = LIMIT_SESSIONS, /* no slot */
     BUCKETS = 2 * LIMIT_SESSIONS,
-    ID_BITS = 48 /* short as a varint, exact as a double */
+    ID_BITS = 48 /* keeps a session id short as a varint and exact as a double */
 };
 
 _Static_assert((BUCKETS & (BUCKETS - 1)) == 0, "a power of two");
@@ -35,7 +37,7 @@ struct session {
     size_t count;
     size_t capacity;
     unsigned chain;        /* next slot of the bucket, or of the free list */
-    unsigned newer, older; /* by use */
+    unsigned newer, older; /* neighboring slots in the LRU list */
 };
 
 struct sessions {
@@ -47,7 +49,7 @@ struct sessions {
     uint64_t use_next;
     struct hash128 hash; /* sum of the hashes of all sessions and answers */
     bool gaps;
-    uint64_t *closed; /* owned; while 'gaps' */
+    uint64_t *closed; /* owned; ids of the sessions closed while 'gaps' is set */
     size_t closed_count, closed_capacity;
 };
 
@@ -58,7 +60,7 @@ static void check_invariants(const struct sessions *s)
     CHECK((s->count == 0) == (s->oldest == NONE));
 }
 
-/* --- hash: a sum, so that one change costs one term --- */
+/* --- state hash: a sum of per-item hashes, updated incrementally --- */
 
 static struct hash128 session_term(const struct session *x)
 {
@@ -70,8 +72,8 @@ static struct hash128 session_term(const struct session *x)
     return hash128(bytes_of(b, sizeof b));
 }
 
-/* Not its text: two versions of this program may word one refusal differently, and nodes whose
- * states differ in their hash throw one away. */
+/* Hashes a stored result without its error text. Two releases may word an error differently, and a
+ * hash mismatch between nodes makes one of them discard its state. */
 static struct hash128 answer_term(const struct session *x, const struct answer *a)
 {
     uint8_t b[35];
@@ -103,7 +105,7 @@ struct sessions *sessions_new(void)
 {
     struct sessions *s = mem_zalloc(sizeof *s);
     for (unsigned i = 0; i < LIMIT_SESSIONS; i++) {
-        s->slots[i].chain = i + 1; /* the last one's is NONE */
+        s->slots[i].chain = i + 1; /* the last slot links to NONE */
     }
     for (unsigned i = 0; i < BUCKETS; i++) {
         s->buckets[i] = NONE;
@@ -204,7 +206,8 @@ static void close_slot(struct sessions *s, unsigned i)
     check_invariants(s);
 }
 
-/* The newest by use; the least used one makes room. */
+/* Adds a session as the most recently used. If no slot is free, evicts the least recently used
+ * session. */
 static struct session *open_slot(struct sessions *s, uint64_t id, uint64_t floor, uint64_t used)
 {
     if (s->free == NONE) {
@@ -233,7 +236,8 @@ static uint64_t make_id(uint64_t nonce, uint64_t index, uint64_t use, uint64_t a
     return hash64(bytes_of(b, sizeof b)) >> (64 - ID_BITS);
 }
 
-/* Not who had to make room: that one may go on, and be restored. */
+/* Records that a client closed its session. Evicted sessions are not recorded, because their
+ * clients may continue and sessions_restore() may then recreate them. */
 static void note_closed(struct sessions *s, uint64_t id)
 {
     if (s->gaps) {
@@ -288,9 +292,9 @@ void sessions_restore(struct sessions *s, uint64_t session)
     }
 }
 
-/* --- judging --- */
+/* --- detecting retries --- */
 
-/* Place of the first answer of a sequence not below 'sequence'. */
+/* Returns the position of the first stored answer whose sequence is at least 'sequence'. */
 static size_t answer_place(const struct session *x, uint64_t sequence)
 {
     return sorted_place(x->answers, x->count, SORTED_BY(struct answer, sequence), sequence);
@@ -417,7 +421,7 @@ struct hash128 sessions_hash(const struct sessions *s)
     return h;
 }
 
-/* --- files --- */
+/* --- encoding and decoding --- */
 
 void sessions_encode(const struct sessions *s, struct buf *out)
 {

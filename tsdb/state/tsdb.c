@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Opens the replicated state from a checkpoint, closes it, and implements its accessors. */
 #include "tsdb/tsdb.h"
 
 #include <inttypes.h>
@@ -51,7 +52,8 @@ bool tsdb_name_is_valid(const char *name)
 
 /* --- opening --- */
 
-/* The listed parts that have no file. Only the tier state tells which of them are damage. */
+/* The parts in the manifest that have no local file. The tier state determines for which of them
+ * that is corruption. */
 struct missing_parts {
     struct missing_part {
         const struct part_info *info;
@@ -65,8 +67,8 @@ static void log_damage(const struct tsdb *db, const struct err *why)
     log_error(db->log, "tsdb", "part-damaged", "reason=\"%s\"", why->text);
 }
 
-/* A part that is damaged, or gone, is refilled from another node (safety-rules.md E4);
- * the rest of the state can be used meanwhile. */
+/* Opens a part. A corrupt or missing part gets a placeholder and is later repaired from another
+ * node (safety-rules.md E4). The rest of the state is usable meanwhile. */
 static enum err_code open_part(struct tsdb *db, const struct part_info *info, struct part **out,
                                struct missing_parts *missing, struct err *e)
 {
@@ -112,7 +114,7 @@ static enum err_code open_parts(struct tsdb *db, struct manifest *m, struct part
     return code;
 }
 
-/* Takes over what the manifest holds. */
+/* Moves the contents of a loaded manifest into 'db'. */
 static void adopt(struct tsdb *db, struct manifest *m, struct part_set *parts,
                   struct tier_state *tier)
 {
@@ -206,7 +208,8 @@ static void open_empty(struct tsdb *db)
     db_update_nodes_hash(db);
 }
 
-/* Its name is synced also when it was there: who made it may not have come to that. */
+/* Creates a directory and syncs its parent. The sync also runs if the directory exists, because its
+ * creator may have stopped before syncing. */
 enum err_code db_make_dir(struct io *io, const char *dir, struct err *e)
 {
     struct err why;
@@ -296,7 +299,7 @@ void tsdb_close(struct tsdb *db)
     mem_free(db);
 }
 
-/* --- looking --- */
+/* --- accessors --- */
 
 uint64_t tsdb_applied_index(const struct tsdb *db)
 {
@@ -421,7 +424,7 @@ struct access *tsdb_access(struct tsdb *db)
     return a;
 }
 
-/* --- what the modules share --- */
+/* --- helpers for the other tsdb modules --- */
 
 void db_put_access(struct tsdb *db, struct access *access)
 {
@@ -439,7 +442,8 @@ void db_update_nodes_hash(struct tsdb *db)
     buf_deinit(&b);
 }
 
-/* No limit refuses the series of a materialized view, but they use up the budget for new ones. */
+/* Counts the series of all materialized views. They are never refused by a limit, but they reduce
+ * the budget for new series. */
 static uint64_t count_twins(const struct version *v)
 {
     uint64_t count = 0;

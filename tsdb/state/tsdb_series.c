@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reports the number and memory use of series, and checks commands against the series limits and
+ * memory budget. */
 #include "tsdb/tsdb_series.h"
 
 #include "tsdb/series/series_growth.h"

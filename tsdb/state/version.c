@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Manages the lifetime of state versions and of their memory tables and part sets. Memory is freed
+ * once no pinned version can reach it. */
 #include "tsdb/state/version.h"
 
 #include "base/check.h"
@@ -205,9 +207,9 @@ uint64_t part_set_size(const struct part_set *s, unsigned group)
 
 struct discarded {
     struct discarded *next;
-    uint64_t number; /* of the last version whose readers may know it */
+    uint64_t number; /* the last version whose readers may access 'memory' */
     void *memory;
-    size_t size; /* with this */
+    size_t size; /* bytes, including this struct */
     void (*release)(void *memory);
 };
 
@@ -230,7 +232,7 @@ void versions_discard(struct versions *v, void *memory, size_t size, void (*rele
     v->discarded_last = x;
 }
 
-/* What only versions before 'oldest' knew. */
+/* Frees the discarded memory that only versions before 'oldest' could access. */
 static void free_discarded(struct versions *v, uint64_t oldest)
 {
     while (v->discarded != NULL && v->discarded->number < oldest) {
@@ -277,7 +279,7 @@ void versions_deinit(struct versions *v)
         v->current = NULL;
     }
     versions_reap(v);
-    CHECK(v->all == NULL); /* a view is still pinned */
+    CHECK(v->all == NULL); /* fails if a view is still pinned */
     (void)pthread_mutex_destroy(&v->mutex);
 }
 
@@ -303,7 +305,7 @@ void versions_put(struct versions *v, struct version pieces)
     x->frozen = pieces.frozen;
     x->active = pieces.active;
     x->number = ++v->number_last;
-    atomic_init(&x->pins, 1); /* of being current */
+    atomic_init(&x->pins, 1); /* the current version always holds one pin */
     x->next = v->all;
     v->all = x;
 
@@ -395,7 +397,8 @@ void versions_reap(struct versions *v)
     free_discarded(v, oldest);
 }
 
-/* Not a checkpoint, which ends by itself. */
+/* Returns whether all pins belong to readers of rows. A checkpoint's pin is different, because it
+ * ends by itself. */
 static bool is_kept_by_readers_alone(const struct version *x)
 {
     return atomic_load_explicit(&x->readers, memory_order_acquire) ==
@@ -406,7 +409,7 @@ size_t versions_retained(const struct versions *v)
 {
     const struct version *current = v->current;
     const struct memory *oldest = current->frozen != NULL ? current->frozen : current->active;
-    uint64_t generation = oldest->generation; /* those before it are yet to be counted */
+    uint64_t generation = oldest->generation; /* only older generations remain to be counted */
     size_t size = 0;
     const struct version *last = current;
     for (const struct version *x = v->all; x != NULL; x = x->next) { /* the newest first */
@@ -419,7 +422,7 @@ size_t versions_retained(const struct versions *v)
             }
         }
     }
-    /* All that is discarded waits for the oldest version. */
+    /* The oldest version determines when discarded memory can be freed. */
     return size + (is_kept_by_readers_alone(last) ? v->discarded_size : 0);
 }
 
@@ -428,7 +431,7 @@ static bool is_same_part(const void *item, const void *part)
     return item == part;
 }
 
-/* Adds the parts to those seen. Returns the bytes of those that are new. */
+/* Adds the local parts to 'seen'. Returns the total bytes of the parts that were not yet in it. */
 static uint64_t add_parts(struct index_map *seen, const struct part_set *parts)
 {
     uint64_t size = 0;

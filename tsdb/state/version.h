@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a reader needs to stay as it is: catalog, settings, parts and memory
- * tables of one moment. Immutable, except that rows are appended to the memory
- * tables in use, each with its log index.
+/* A version is a consistent snapshot for readers: the catalog, settings, parts and memory tables of
+ * one moment. Immutable, except that rows are appended to the memory tables in use, each with its
+ * log index.
  *
  *   versions_put() makes a version current; the one before stays for those who
  *   pinned it. Pins are taken by any thread and given back by any thread; the
  *   owner frees what nobody pins in versions_reap(), never a reader.
  *
- * Shared pieces (parts, memory tables) are counted by the owner alone. */
+ * Shared pieces (parts, memory tables) are reference-counted by the owner thread only. */
 #ifndef TIDEMARK_TSDB_VERSION_H
 #define TIDEMARK_TSDB_VERSION_H
 
@@ -40,12 +40,12 @@ struct part_set {
     size_t counts[PART_GROUP_COUNT];
     struct part **local[PART_GROUP_COUNT]; /* those of 'items' that are not cold */
     size_t local_counts[PART_GROUP_COUNT];
-    uint64_t index; /* of the checkpoint that it comes from */
+    uint64_t index; /* index of the checkpoint that produced this set */
     /* The local files of the thawed parts, for compaction and repair. 'items' has these parts as
      * cold ones. One reference each. */
     struct part **thawed;
     size_t thawed_count;
-    /* The parts that the checkpoint has decided to merge, or goes on merging. */
+    /* The VGroup and log index range of the merge that the checkpoint has started or continued. */
     unsigned merge_vgroup;
     uint64_t merge_from;
     uint64_t merge_until; /* 0: none */
@@ -60,15 +60,15 @@ struct vacuum_state;
 
 struct version {
     atomic_uint pins;
-    atomic_uint readers;  /* pins of those who read rows */
-    struct version *next; /* of all that are not freed yet */
-    uint64_t number;      /* one more than that of the one before */
+    atomic_uint readers;  /* how many of the pins belong to readers of rows */
+    struct version *next; /* list of all versions not yet freed */
+    uint64_t number;      /* increases by one with each version */
     struct catalog *catalog;
     struct settings *settings;
     struct access *access;
     struct leases *leases;
     struct part_set *parts;
-    struct tombstones *tombstones; /* deletes that hide rows of what follows, and of parts */
+    struct tombstones *tombstones; /* deletes that hide rows in memory tables and parts */
     struct undo_list *undo;
     struct vacuum_state *vacuum;
     struct counters *counters;
@@ -87,9 +87,9 @@ uint64_t memory_row_count(const struct memory *m);
 struct part_set *part_set_new(void);
 struct part_set *part_set_ref(struct part_set *s);
 void part_set_unref(struct part_set *s);                  /* NULL is fine */
-struct part_set *part_set_copy(const struct part_set *s); /* the caller's */
-/* Before others know of the set. Takes the reference to the part, which has the same index range as
- * the one at that position of its VGroup. */
+struct part_set *part_set_copy(const struct part_set *s); /* the caller owns the copy */
+/* Replaces the part at 'position' of p's VGroup with 'p', which must cover the same index range.
+ * Takes over the reference to 'p'. The set must not be shared yet. */
 void part_set_replace(struct part_set *s, size_t position, struct part *p);
 /* Gives an empty group its parts, newest first, and adds a reference to each. */
 void part_set_fill(struct part_set *s, unsigned group, struct part *const *parts, size_t count);
@@ -97,49 +97,53 @@ void part_set_fill(struct part_set *s, unsigned group, struct part *const *parts
 size_t part_set_position(const struct part_set *s, unsigned group, uint64_t index);
 /* The entry of 'thawed' for a cold part; NULL: there is none. */
 struct part *part_set_thawed(const struct part_set *s, const struct part_info *cold);
-size_t part_set_count(const struct part_set *s);                  /* of the VGroups */
+size_t part_set_count(const struct part_set *s); /* number of parts in all VGroups */
 uint64_t part_set_size(const struct part_set *s, unsigned group); /* bytes of its files */
 
 struct discarded; /* memory that readers of old versions may still look at */
 
 /* The versions of one tsdb. */
 struct versions {
-    pthread_mutex_t mutex; /* of 'current' */
+    pthread_mutex_t mutex; /* guards 'current' */
     struct version *current;
     struct version *all;
     uint64_t number_last;
-    struct discarded *discarded; /* by version */
+    struct discarded *discarded; /* memory waiting to be freed, in version order */
     struct discarded *discarded_last;
-    size_t discarded_size; /* bytes of all of them */
+    size_t discarded_size; /* total bytes in 'discarded' */
 };
 
 void versions_init(struct versions *v);
 /* No version may be pinned. */
 void versions_deinit(struct versions *v);
-/* Owner. Takes one reference to each piece. */
+/* Publishes a new current version. Takes over one reference to each member of 'pieces'. Owner
+ * thread only. */
 void versions_put(struct versions *v, struct version pieces);
-/* Owner. The current pieces with one more reference each, to change and put. */
+/* Copies the current version and adds a reference to each member. The caller modifies the copy and
+ * passes it to versions_put(). Owner thread only. */
 struct version versions_copy(const struct versions *v);
-/* Any thread. */
+/* Pins and returns the current version. Any thread. */
 struct version *versions_pin(struct versions *v);
 void version_unpin(struct version *x);
-/* Owner. A pin for one who reads rows, also those that are still to come into
- * the memory tables in use. */
+/* Pins the current version for a reader of rows, including rows that are later added to the active
+ * memory tables. Owner thread only. */
 struct version *versions_pin_reader(struct versions *v);
 void version_unpin_reader(struct version *x); /* any thread */
-/* Owner. Nobody reads the memory tables in use. */
+/* Returns true if the active memory tables have no reader. Owner thread only. */
 bool versions_active_is_unread(const struct versions *v);
-/* Owner. Gives 'memory', of about 'size' bytes, to release() once neither the current version
- * nor one before it is pinned; put another one after it. NULL is fine. */
+/* Defers release(memory) until neither the current version nor an older one is pinned. The caller
+ * must then publish a new version. 'size' is approximate, in bytes. 'memory' may be NULL. Owner
+ * thread only. */
 void versions_discard(struct versions *v, void *memory, size_t size, void (*release)(void *memory));
-/* Owner. Frees what is neither current nor pinned. */
+/* Frees the versions that are neither current nor pinned. Owner thread only. */
 void versions_reap(struct versions *v);
-/* Owner. Bytes of memory tables that only versions before the current one keep, and of what was
- * discarded, if readers of rows alone keep that. */
+/* Returns the bytes of memory tables that only older versions keep alive. Includes memory passed to
+ * versions_discard() if only readers of rows delay its release. Owner thread only. */
 size_t versions_retained(const struct versions *v);
-/* Owner. Bytes of the parts that only versions before the current one keep. */
+/* Returns the bytes of the parts that only older versions keep alive. Owner thread only. */
 uint64_t versions_held_part_size(const struct versions *v);
-/* Owner. The oldest checkpoint whose parts a version has. */
+/* Returns the index of the oldest checkpoint whose parts a version still uses. Owner thread
+ * only. */
 uint64_t versions_oldest_parts(const struct versions *v);
 
 #endif

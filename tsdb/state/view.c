@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Pins read views, finds the memory tables and parts that hold a series, and hashes the whole state
+ * of a view. */
 #include "tsdb/view.h"
 
 #include "base/check.h"
@@ -50,7 +52,7 @@ void tsdb_view_unpin(struct tsdb_view *v)
     mem_free(v);
 }
 
-/* Field by field, because other threads change the counts of pins. */
+/* Copies field by field, because other threads concurrently change the pin counts. */
 void view_borrow(struct tsdb_view *v, struct version *version, const struct tsdb_view *from)
 {
     const struct version *x = from->version;
@@ -125,7 +127,8 @@ bool view_cold_times(const struct tsdb_view *v, unsigned vgroup, uint64_t table_
     }
     const struct tier_state *tier = tier_state_of(v->version);
     struct extents all = {0};
-    /* While a checkpoint is written, the state lacks the cold parts that leave with it. */
+    /* While a checkpoint is being written, the tier state already lacks the cold parts that the
+     * checkpoint removes. */
     bool is_known = tier->part_counts[vgroup] == cold_count;
     for (size_t i = 0; i < parts->counts[vgroup] && !is_known; i++) {
         const struct part *p = parts->items[vgroup][i];
@@ -191,7 +194,8 @@ void view_add_local_sources(const struct tsdb_view *v, const struct series *s, s
     const struct part_set *parts = v->version->parts;
     struct part *const *local = parts->local[s->vgroup];
     size_t count = parts->local_counts[s->vgroup];
-    /* While a checkpoint replaces thawed parts by their rewrite, their files stand for it. */
+    /* While a checkpoint is replacing thawed parts with their rewritten part, their local files
+     * supply its rows. */
     size_t ending = v->version->frozen != NULL ? parts->thawed_count : 0;
     uint64_t index_before = UINT64_MAX;
     for (size_t i = 0; i <= count; i++) {
@@ -214,8 +218,8 @@ void view_add_local_sources(const struct tsdb_view *v, const struct series *s, s
 
 enum { HASH_PIECE_SIZE = 64 * 1024 };
 
-/* Content in the order of catalog, series and time, in pieces that end where
- * the content says, never where a batch or a block ended. */
+/* Incremental hash of the state in catalog, series and time order. The input is hashed in pieces
+ * whose boundaries depend only on the content, never on batch or block boundaries. */
 struct state_hash {
     struct hash128 state;
     struct buf piece;
@@ -323,7 +327,7 @@ enum err_code tsdb_view_hash(struct tsdb_view *v, struct hash128 *hash, struct e
     if (catalog_cluster_version(v->version->catalog) >= CLUSTER_VERSION_2) {
         add_hash(&h, v->sections_hash);
     }
-    if (v->version->tier != NULL) { /* the entries stand for the rows of cold parts */
+    if (v->version->tier != NULL) { /* cold parts are hashed by their metadata, not their rows */
         add_hash(&h, v->version->tier->parts_hash);
     }
     buf_put_u64(&h.piece, v->series_id_next);

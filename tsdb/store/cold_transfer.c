@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Uploads a part and its summary to the object store, and downloads and verifies them, one request
+ * at a time. */
 #include "tsdb/store/cold_transfer.h"
 
 #include <stdio.h>
@@ -23,8 +25,8 @@ struct cold_upload {
     bool rereads;
     struct part *part; /* NULL until the first step */
     uint64_t sent_count;
-    struct content_hash hash; /* of the objects that were sent */
-    struct buf object;        /* the next one; empty: it is not read yet */
+    struct content_hash hash; /* running hash of the objects sent so far */
+    struct buf object;        /* the next object to send; empty if it is not read yet */
     bool is_done;
 };
 
@@ -130,13 +132,13 @@ struct cold_download {
     char *dir; /* NULL: no file is kept */
     struct cold_location location;
     uint64_t size;
-    uint64_t offset; /* in the part, which the summary follows */
+    uint64_t offset; /* read position, counting the part and then its summary */
     struct content_hash hash;
     struct content_hash summary_hash;
     struct buf bytes;
-    bool has_mismatch;       /* an earlier pass gave wrong bytes, which had these hashes: */
-    struct hash128 wrong[2]; /* of the part and of the summary */
-    struct file *file;       /* under its temporary name, which is: */
+    bool has_mismatch;       /* an earlier pass returned wrong bytes */
+    struct hash128 wrong[2]; /* the hashes of the part and the summary in that failed pass */
+    struct file *file;       /* open under the temporary name 'path' */
     char path[IO_PATH_MAX];
 };
 
@@ -157,7 +159,8 @@ void cold_download_close(struct cold_download *d)
     }
     if (d->file != NULL) {
         file_close(d->file);
-        (void)!io_unlink(d->io, d->path, NULL); /* cold_download_clean() removes it otherwise */
+        /* If this fails, cold_download_clean() removes the file. */
+        (void)!io_unlink(d->io, d->path, NULL);
     }
     content_hash_deinit(&d->hash);
     content_hash_deinit(&d->summary_hash);
@@ -281,7 +284,8 @@ enum err_code cold_download_step(struct cold_download *d, const struct cold_plac
         out->done = code == ERR_OK;
         return code;
     }
-    /* A step that is taken again, because the identity could not be read, comes here too. */
+    /* A step that is retried because the cluster's identity object was unreadable also ends up
+     * here. */
     char key[COLD_KEY_TEXT_SIZE];
     cold_key_text(&l->key, key);
     (void)err_set(e, ERR_CORRUPT, "checksum mismatch in the objects below %.200s/%s", place->url,

@@ -21,14 +21,15 @@ struct cold_upload;
 
 struct cold_upload_options {
     struct io *io;
-    const char *dir; /* of the part's file; copied */
+    const char *dir; /* directory of the part's file; copied */
     struct part_info info;
-    struct cold_key key;  /* has the part's hash, and no upload has used it (rule O2) */
+    /* Must contain the part's hash, and be unused by earlier uploads (rule O2). */
+    struct cold_key key;
     uint32_t object_size; /* 0: COLD_OBJECT_SIZE */
     bool rereads;         /* test switch for rule O3 */
 };
 
-/* No I/O. The caller owns the result. */
+/* Prepares an upload, without any I/O. The caller owns the result. */
 struct cold_upload *cold_upload_open(const struct cold_upload_options *options);
 void cold_upload_close(struct cold_upload *u); /* NULL is fine */
 /* Sends the next object, and the summary last. A step that is taken again sends the same buffer
@@ -36,7 +37,7 @@ void cold_upload_close(struct cold_upload *u); /* NULL is fine */
  * given up. */
 MUST_CHECK enum err_code cold_upload_step(struct cold_upload *u, const struct cold_place *place,
                                           struct cold_progress *out, struct err *e);
-/* Once it is done. */
+/* Returns the location of the uploaded part. The upload must be done. */
 struct cold_location cold_upload_location(const struct cold_upload *u);
 
 /* --- downloading --- */
@@ -45,19 +46,19 @@ struct cold_download;
 
 struct cold_download_options {
     struct cold_location location;
-    uint64_t size; /* of the part */
-    /* With a directory, the part becomes the file of its name there. It is written under a
-     * temporary name, and is durable when the download is done. NULL: it is only verified. */
+    uint64_t size; /* size of the part in bytes */
+    /* The directory in which to store the part, or NULL to only verify it. The file is written
+     * under a temporary name, and is durable under the part's name when the download is done. */
     const char *dir; /* copied */
     struct io *io;
 };
 
-/* No I/O. The caller owns the result. */
+/* Prepares a download, without any I/O. The caller owns the result. */
 struct cold_download *cold_download_open(const struct cold_download_options *options);
 void cold_download_close(struct cold_download *d); /* NULL is fine; removes an unfinished file */
-/* Fetches up to 8 MiB, past every cache. It is done when the part and its summary have their hashes.
- * After a mismatch it begins again, because the bytes may have changed in transit.
- * ERR_CORRUPT: an object is missing, or two passes in a row gave the same wrong bytes.
+/* Fetches up to 8 MiB, bypassing all caches. The download is done when the part and its summary
+ * match their hashes. After a mismatch it begins again, because the bytes may have changed in
+ * transit. ERR_CORRUPT: an object is missing, or two passes in a row gave the same wrong bytes.
  * ERR_IO, ERR_NO_SPACE: the local file cannot be written. */
 MUST_CHECK enum err_code cold_download_step(struct cold_download *d, const struct cold_place *place,
                                             struct cold_progress *out, struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds and looks up stripes, the cached decoded columns of adjacent blocks, and returns runs of
+ * rows from them. */
 #include "tsdb/store/column_cache.h"
 
 #include "base/check.h"
@@ -8,34 +10,36 @@
 
 enum {
     RUN_BLOCKS = 4,
-    STRIPE_SIZE_MAX = 2 * LIMIT_MIB, /* of its blocks in the file */
+    STRIPE_SIZE_MAX = 2 * LIMIT_MIB, /* limit on the encoded bytes of a stripe's blocks */
     MISSES_BEFORE_FILLING = 8,
-    HELD_MAX = 2 * VGROUP_COUNT, /* a scan takes the VGroups in turn, or parts that overlap */
-    POSITION_END = 1 << 24,      /* of a block in the key of a stripe */
+    /* A scan alternates between VGroups, and between overlapping parts. */
+    HELD_MAX = 2 * VGROUP_COUNT,
+    POSITION_END = 1 << 24, /* limit on the block position that fits in a stripe's cache key */
 };
 
-/* The stripes of all columns at one place of an index. */
+/* The stripes of all columns for one range of blocks in a part's index. */
 struct held_stripes {
     const struct part_index *index;
-    size_t first;    /* block */
-    bool is_whole;   /* they serve all blocks of that place */
-    bool may_return; /* the scan has come from another part, and may alternate between many */
-    uint64_t used;   /* when */
+    size_t first;  /* index position of the first block */
+    bool is_whole; /* the stripes cover the whole range, not only the requested blocks */
+    /* The scan came from another part, so it may leave and return to these stripes. */
+    bool may_return;
+    uint64_t used; /* 'use_count' at the last use */
     struct stripe **stripes;
 };
 
 struct column_cursor {
     struct stripe_user user;
-    size_t count;       /* of the columns, with the times */
-    size_t block_count; /* of a stripe */
+    size_t count;       /* number of columns, including the time */
+    size_t block_count; /* blocks per stripe */
     size_t miss_count;
     bool has_failed;
     uint64_t use_count;
     struct held_stripes held[HELD_MAX];
-    const struct flat_column **columns; /* of the last run */
-    struct flat_column row_ids;         /* the same, if the stripe does not store them */
+    const struct flat_column **columns; /* columns of the last run returned */
+    struct flat_column row_ids; /* row ids of the last run, if the stripe does not store them */
 
-    /* To make stripes. */
+    /* Scratch state for building stripes. */
     struct index_cursor items;
     struct buf bytes;
     struct rows rows;
@@ -77,7 +81,7 @@ void column_cursor_close(struct column_cursor *c)
     mem_free(c);
 }
 
-/* NULL: the times. */
+/* Returns column i, or NULL for the time column, which comes last. */
 static struct rows_column *column_at(const struct column_cursor *c, size_t i)
 {
     return i < c->rows.column_count ? &c->rows.columns[i] : NULL;
@@ -101,7 +105,7 @@ static struct cache_key key_of(const struct column_cursor *c, const struct held_
 
 /* --- making stripes --- */
 
-/* Positions in a stripe. */
+/* A range of block positions within a stripe. */
 struct block_range {
     size_t first;
     size_t end;
@@ -109,7 +113,7 @@ struct block_range {
 
 struct block_list {
     struct stripe_layout layout;
-    struct part_block items[STRIPE_BLOCKS]; /* those that are present */
+    struct part_block items[STRIPE_BLOCKS]; /* the blocks in layout.present */
     size_t count;
 };
 
@@ -178,7 +182,8 @@ static bool decode_block(struct column_cursor *c, const struct held_stripes *h,
     return ok;
 }
 
-/* Blocks that are adjacent in the file take one read. Of a single one, only the columns are read. */
+/* Decodes blocks that are adjacent in the file with a single read. For a lone block, it reads only
+ * the needed columns. */
 static bool decode_adjacent(struct column_cursor *c, const struct held_stripes *h,
                             const struct part_block *items, size_t count)
 {
@@ -199,7 +204,8 @@ static bool decode_adjacent(struct column_cursor *c, const struct held_stripes *
     return ok;
 }
 
-/* Whether the row ids of each series have no gaps, so that the layout tells them. */
+/* Whether the row ids of each series have no gaps, so that they can be computed from the stripe's
+ * layout. */
 static bool has_consecutive_ids(const struct column_cursor *c, const struct block_list *list)
 {
     bool has = table_has_row_ids(c->rows.table);
@@ -243,9 +249,9 @@ static bool make_missing(struct column_cursor *c, struct held_stripes *h, struct
     return ok;
 }
 
-/* --- finding them --- */
+/* --- finding stripes --- */
 
-/* Those of that index, or else those that were used least recently. */
+/* Returns the held stripes of index 'x', or else the least recently used entry. */
 static struct held_stripes *choose_held(struct column_cursor *c, const struct part_index *x)
 {
     struct held_stripes *h = c->held;
@@ -261,7 +267,8 @@ static struct held_stripes *choose_held(struct column_cursor *c, const struct pa
     return h;
 }
 
-/* Views may differ in the series of a table, and so may the stripes that they have made. */
+/* Returns whether all columns' stripes contain the same blocks. They may not if they were built
+ * under views with different series. */
 static bool are_aligned(const struct column_cursor *c, const struct held_stripes *h)
 {
     bool are = true;

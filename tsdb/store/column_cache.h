@@ -22,19 +22,20 @@ struct column_cursor;
 
 /* Adjacent rows of one series. */
 struct column_run {
-    const struct flat_column *const *columns; /* those of the cursor, and then the times */
+    const struct flat_column *const *columns; /* the cursor's columns, followed by the times */
     size_t first;
     size_t end;
-    int64_t time_last; /* if it has rows */
+    int64_t time_last; /* valid only if the run has rows */
 };
 
-/* For the columns of these rows. Borrows the cache. The parts that it reads must outlive it. */
+/* Opens a cursor for the columns of 'like'. It borrows the cache. The parts that it reads must
+ * outlive it. */
 struct column_cursor *column_cursor_open(struct part_cache *cache, const struct rows *like);
 void column_cursor_close(struct column_cursor *c); /* NULL is fine */
 
-/* After part_source_peek() has given a block of one series in a local part. Takes some of the next
- * rows up to the time 'until', possibly none, and moves the source behind them. The run is valid
- * until the next call. False: the block is refused. */
+/* Takes a run of rows, possibly empty, up to time 'until', and advances the source past them.
+ * part_source_peek() must have returned a single-series block of a local part. The run is valid
+ * until the next call. Returns false if the caller must read the block itself. */
 bool column_cursor_take(struct column_cursor *c, struct part_source *s, int64_t until,
                         struct column_run *out);
 

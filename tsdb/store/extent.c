@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maintains and encodes the per-table summaries of a part: time range, row count and size. */
 #include "tsdb/store/extent.h"
 
 #include "base/check.h"
@@ -12,7 +13,7 @@ void extents_deinit(struct extents *x)
     *x = (struct extents){0};
 }
 
-/* Where the table is, or belongs. */
+/* Returns the position of the table's extent, or its insertion point. */
 static size_t place_of(const struct extents *x, uint64_t table_id)
 {
     return sorted_place(x->items, x->count, SORTED_BY(struct extent, table_id), table_id);

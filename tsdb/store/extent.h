@@ -21,25 +21,27 @@ struct extent {
     int64_t time_first; /* in the table's precision */
     int64_t time_last;
     uint64_t row_count;
-    uint64_t size; /* of its blocks */
+    uint64_t size; /* bytes of the table's blocks */
 };
 
-/* Of one part, by rising table id. */
+/* The extents of one part, sorted by table id. */
 struct extents {
     struct extent *items;
     size_t count;
     size_t capacity;
 };
 
-void extents_deinit(struct extents *x); /* one of zeros is fine */
-/* Puts more rows of a table to what is there. */
+void extents_deinit(struct extents *x); /* accepts a zeroed struct */
+/* Merges 'more' into the extent of its table, and adds that extent if it is missing. */
 void extents_add(struct extents *x, const struct extent *more);
 void extents_add_all(struct extents *x, const struct extents *more);
-struct extents extents_copy(const struct extents *x); /* the caller's, without spare room */
-/* NULL: it holds nothing of that table. */
+/* The caller owns the copy, which has no spare capacity. */
+struct extents extents_copy(const struct extents *x);
+/* Returns the table's extent, or NULL if there is none. */
 const struct extent *extents_find(const struct extents *x, uint64_t table_id);
 void extents_encode(const struct extents *x, struct buf *out);
-/* Sets in->bad if they are malformed or don't have 'row_count' rows together. */
+/* Decodes extents. Sets in->bad if they are malformed, or if their rows do not add up to
+ * 'row_count'. */
 void extents_decode(struct cursor *in, uint64_t row_count, struct extents *out);
 
 #endif

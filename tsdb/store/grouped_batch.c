@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reorders the rows of a write batch by series with a stable counting sort. */
 #include "tsdb/store/grouped_batch.h"
 
 #include "base/mem.h"
 
 enum {
     ROWS_MIN = 256,
-    RUN_ROWS_MIN = 3,                /* by this factor, grouping must lower the number of runs */
-    VALUES_SIZE_MAX = 4 * LIMIT_MIB, /* no limit on memory counts the copy */
+    RUN_ROWS_MIN = 3, /* grouping must reduce the number of same-series runs by this factor */
+    VALUES_SIZE_MAX = 4 * LIMIT_MIB, /* capped because no memory limit accounts for the copy */
 };
 
 static size_t count_runs(const struct write_batch *w)
@@ -18,7 +19,8 @@ static size_t count_runs(const struct write_batch *w)
     return count;
 }
 
-/* A request may name a series twice, and the rows under both names must keep their order. */
+/* Detects a request that may list the same series twice. It cannot be grouped, because the rows of
+ * both entries must keep their relative order. */
 static bool has_equal_hashes(const struct write_batch *w)
 {
     size_t mask = 1;
@@ -40,7 +42,7 @@ static bool has_equal_hashes(const struct write_batch *w)
     return found;
 }
 
-/* For each new place, the row that goes there. The caller frees it. */
+/* Returns the original row for each position in grouped order. The caller frees the array. */
 static uint32_t *sort_rows(const struct write_batch *w, uint32_t *series_of_row)
 {
     uint32_t *starts = mem_array(w->series_count + 1, sizeof *starts);
@@ -60,7 +62,8 @@ static uint32_t *sort_rows(const struct write_batch *w, uint32_t *series_of_row)
     return order;
 }
 
-/* Of the values of a column, and then of its null bits. Both keep the alignment. */
+/* These return the bytes for a column's values and for its null bitmap. Both sizes preserve
+ * alignment. */
 static size_t values_size(const struct write_column *c, size_t row_count)
 {
     return row_count * (value_is_long(c->type) ? sizeof(struct bytes) : sizeof(uint64_t));
@@ -71,7 +74,8 @@ static size_t nulls_size(const struct write_column *c)
     return (c->nulls.size + 7) / 8 * 8;
 }
 
-/* Moves the column's views to 'place'. */
+/* Copies a column's values in the given order into the buffer 'place', and points the column at the
+ * copy. */
 static void copy_column(struct write_column *c, const uint32_t *order, size_t count, uint8_t *place)
 {
     const struct write_column from = *c;

@@ -15,8 +15,8 @@ struct grouped_batch {
     uint8_t *values;
 };
 
-/* False: the rows are too few or grouped already, or they must keep their order. 'g' then needs no
- * deinit. */
+/* Builds the grouped copy. Returns false if the rows are too few, are already grouped, or must keep
+ * their order. 'g' then needs no deinit. */
 bool grouped_batch_init(struct grouped_batch *g, const struct write_batch *w);
 void grouped_batch_deinit(struct grouped_batch *g);
 

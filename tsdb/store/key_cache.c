@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A memory-limited LRU cache of key indexes, which lets only one thread build each index. */
 #include "tsdb/store/key_cache.h"
 
 #include <pthread.h>
@@ -6,18 +7,18 @@
 #include "base/check.h"
 #include "base/mem.h"
 
-enum { INDEX_OVERHEAD_SIZE = 512 }; /* its slot, and the heads of its runs */
+enum { INDEX_OVERHEAD_SIZE = 512 }; /* bytes for an index's slot and the headers of its runs */
 
 struct key_slot {
     struct key_holder *holder;
-    struct key_slot *next; /* of the holder */
+    struct key_slot *next; /* next slot of the same holder */
     struct key_columns columns;
     struct key_index *index; /* NULL: none yet */
     uint64_t coverage;
-    size_t size; /* during a build: of the result, at most */
+    size_t size; /* bytes charged; during a build, an upper bound for the result */
     size_t user_count;
     bool is_building;
-    struct key_slot *newer; /* this and the next: among the slots without users */
+    struct key_slot *newer; /* with 'older', the LRU list of unused slots */
     struct key_slot *older;
 };
 
@@ -145,7 +146,7 @@ static bool has_columns(const struct key_slot *s, const struct key_columns *k)
            memcmp(s->columns.ids, k->ids, k->count * sizeof *k->ids) == 0;
 }
 
-/* With one more user. */
+/* Finds or creates the slot for a request, and adds one user to it. */
 static struct key_slot *take_slot(struct key_cache *c, const struct key_request *r)
 {
     struct key_holder *h = r->holder;
@@ -171,7 +172,8 @@ static void give_slot(struct key_cache *c, struct key_slot *s)
     }
 }
 
-/* It drops nothing unless that is enough. */
+/* Reserves memory for a slot by evicting unused indexes. It evicts nothing if that would not free
+ * enough. */
 static bool reserve(struct key_cache *c, struct key_slot *s, uint64_t size)
 {
     size = size > s->size ? size : s->size;

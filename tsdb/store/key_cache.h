@@ -24,19 +24,20 @@ struct key_cache;
 struct key_slot;
 
 struct key_cache *key_cache_new(size_t size_max);
-void key_cache_close(struct key_cache *c); /* after all its holders; NULL is fine */
+/* Call it after all holders are deinitialized; NULL is fine. */
+void key_cache_close(struct key_cache *c);
 size_t key_cache_size(struct key_cache *c);
 size_t key_cache_limit(const struct key_cache *c);
 
-/* Zeros: it has no index. */
+/* Lists the cached indexes of one part or journal. A zeroed struct has none. */
 struct key_holder {
     struct key_cache *cache;
     struct key_slot *slots;
 };
 
-void key_holder_deinit(struct key_holder *h); /* none of its indexes is in use */
+void key_holder_deinit(struct key_holder *h); /* none of the holder's indexes may be in use */
 
-/* What an index is of. Ids stay the same when a table is altered. */
+/* Identifies the table and columns of an index. It uses ids, which survive ALTER TABLE. */
 struct key_columns {
     uint64_t table_id;
     size_t count;
@@ -46,8 +47,8 @@ struct key_columns {
 struct key_request {
     struct key_holder *holder;
     const struct key_columns *columns;
-    uint64_t coverage;  /* an index that was built for this number or a higher one will do */
-    uint64_t row_count; /* that it would have */
+    uint64_t coverage;  /* any index built with at least this coverage value is acceptable */
+    uint64_t row_count; /* number of rows that the index would have */
 };
 
 /* The memory that the cache counts for an index of so many rows. */
@@ -57,14 +58,16 @@ enum key_outcome { KEY_READY, KEY_BUILD, KEY_AGAIN, KEY_FULL };
 
 struct key_use {
     struct key_slot *slot;
-    struct key_index *index; /* with BUILD: one with less coverage, or NULL */
-    uint64_t coverage;       /* of that index */
+    /* After KEY_BUILD: the existing index with too little coverage, or NULL. */
+    struct key_index *index;
+    uint64_t coverage; /* coverage of 'index' */
 };
 
-/* Sets *out for READY and BUILD. */
+/* Acquires an index, or the right to build it. Sets *out only for KEY_READY and KEY_BUILD. */
 enum key_outcome key_cache_use(struct key_cache *c, const struct key_request *r,
                                struct key_use *out);
-/* The builder calls it now and then. Those who wait get AGAIN, and may give up. */
+/* The building thread calls this periodically. Waiting threads then get KEY_AGAIN, which lets them
+ * cancel. */
 void key_cache_note_progress(struct key_cache *c);
 /* Takes the reference to 'built', which becomes use->index. NULL: the build has failed. */
 void key_cache_finish(struct key_cache *c, struct key_use *use, struct key_index *built,

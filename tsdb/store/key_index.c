@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* An in-memory index made of immutable sorted runs, which are merged when they reach similar
+ * sizes. */
 #include "tsdb/store/key_index.h"
 
 #include <stdatomic.h>
@@ -101,7 +103,7 @@ static struct key_run *sort_into_run(struct key_entry *entries, size_t count)
     return drop_repeated(run);
 }
 
-/* Takes both references. */
+/* Merges two runs, and releases the references to both. */
 static struct key_run *merge_runs(struct key_run *a, struct key_run *b)
 {
     struct key_run *run = new_run(a->count + b->count);

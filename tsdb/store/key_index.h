@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Runs are not merged beyond it, which bounds the time and the extra memory of a merge. */
+/* Runs are not merged beyond this size, which bounds the time and extra memory of a merge. */
 enum { KEY_RUN_ENTRIES_MAX = 1024 * 1024 };
 
 struct key_entry {
@@ -28,7 +28,8 @@ static inline bool key_entry_is_before(struct key_entry a, struct key_entry b)
 
 struct key_index;
 
-/* With the entries of 'older', which may be NULL. One reference, the caller's. */
+/* Returns an index that starts with the entries of 'older', which may be NULL. The caller owns one
+ * reference. */
 struct key_index *key_index_new(const struct key_index *older);
 struct key_index *key_index_ref(struct key_index *x);
 void key_index_unref(struct key_index *x); /* NULL is fine */
@@ -40,7 +41,7 @@ size_t key_index_entry_count(const struct key_index *x);
 size_t key_index_null_count(const struct key_index *x);
 size_t key_index_run_count(const struct key_index *x);
 
-/* Rising entries, borrowed from the index. */
+/* A sorted range of entries, borrowed from the index. */
 struct key_span {
     const struct key_entry *first;
     const struct key_entry *end;

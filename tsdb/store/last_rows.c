@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A sharded hash table that caches the last rows of blocks. Each shard is one buffer, which is
+ * emptied when it is full. */
 #include "tsdb/store/last_rows.h"
 
 #include <pthread.h>
@@ -10,14 +12,14 @@
 enum {
     SHARDS = 64,
     SHARD_SIZE = LIMIT_LAST_ROWS_SIZE_MAX / SHARDS,
-    LISTS = SHARD_SIZE / 128, /* about two rows of a column or two in each */
+    LISTS = SHARD_SIZE / 128, /* gives about two narrow rows per hash chain */
     LISTS_SIZE = LISTS * sizeof(uint32_t),
     ROW_SIZE_MAX = SHARD_SIZE / 8,
     ALIGNMENT = 8
 };
 
 struct kept_value {
-    uint64_t word; /* as in rows; of a string: its size */
+    uint64_t word; /* the value as in rows.h; for a string, its size */
     uint32_t column_id;
     uint8_t type;
     uint8_t null;
@@ -26,15 +28,15 @@ struct kept_value {
 struct kept_row {
     struct last_rows_key key;
     int64_t time;
-    uint32_t next; /* place in the shard of another row of the same list; 0: none */
+    uint32_t next; /* shard offset of the next row in the hash chain; 0: none */
     uint32_t column_count;
-    struct kept_value values[]; /* and behind them the strings */
+    struct kept_value values[]; /* followed by the bytes of the strings */
 };
 
 struct shard {
     pthread_mutex_t mutex;
-    uint8_t *data; /* places of the first rows of each list, then rows; NULL: it has no row */
-    size_t size;   /* in use */
+    uint8_t *data; /* the hash chain heads, followed by the rows; NULL if the shard is empty */
+    size_t size;   /* bytes of 'data' in use */
     size_t capacity;
 };
 
@@ -77,7 +79,7 @@ static struct kept_row *row_at(struct shard *s, uint32_t place)
     return row;
 }
 
-/* --- keeping --- */
+/* --- inserting --- */
 
 static void empty(struct shard *s)
 {
@@ -92,7 +94,7 @@ static size_t row_size(size_t column_count, size_t string_size)
     return (size + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
 }
 
-/* Adds the row that was written behind the last one to its list. */
+/* Links the row that was just written at the end of the shard into its hash chain. */
 static void link_row(struct shard *s, uint64_t hash, size_t size)
 {
     uint32_t *list = list_of(s, hash);

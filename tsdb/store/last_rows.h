@@ -18,20 +18,24 @@
 #include "base/hash.h"
 #include "tsdb/codec/rows.h"
 
-/* A block of a part, in its file as it was opened. */
+/* Identifies one block of one opened part file. */
 struct last_rows_key {
-    struct hash128 part; /* of its content */
-    uint64_t reopened;   /* after a refill: what the damaged file said is not asked for again */
-    uint64_t block;      /* its position in the own index; for a series of a bundle, ~id */
+    struct hash128 part; /* content hash of the part */
+    /* Changes after a repair, so that rows from the corrupt file are not reused. */
+    uint64_t reopened;
+    /* Position in the part's single-series index; for a series in a bundle, the complement of its
+     * id. */
+    uint64_t block;
 };
 
 struct last_rows;
 
 struct last_rows *last_rows_new(void);
 void last_rows_close(struct last_rows *l); /* NULL is fine */
-/* Keeps the only one of 'rows', if it is not too large. */
+/* Caches the single row in 'rows', unless it is too large. */
 void last_rows_put(struct last_rows *l, const struct last_rows_key *key, const struct rows *rows);
-/* Puts the row in place of what 'rows' holds; false: it was not kept with just these columns. */
+/* Replaces the contents of 'rows' with the cached row. Returns false if it is not cached with
+ * exactly these columns. */
 bool last_rows_find(struct last_rows *l, const struct last_rows_key *key, struct rows *rows);
 /* Frees the rows of the parts that 'keeps' rejects. It calls 'keeps' with a lock held. */
 void last_rows_sweep(struct last_rows *l, bool (*keeps)(const void *context, struct hash128 part),

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads one series from a memtable. It sorts late rows, applies deduplication and deletes, and
+ * converts rows of older table versions. */
 #include "tsdb/store/memory_source.h"
 
 #include <stdlib.h>
@@ -7,7 +9,8 @@
 #include "base/mem.h"
 #include "tsdb/store/row_journal.h"
 
-enum { MOVES_PER_PLACE_MAX = 32 }; /* take about as long as qsort() */
+/* At this many moves per row, insertion sort is about as slow as qsort(). */
+enum { MOVES_PER_PLACE_MAX = 32 };
 
 void memory_source_deinit(struct memory_source *s)
 {
@@ -16,7 +19,7 @@ void memory_source_deinit(struct memory_source *s)
     *s = (struct memory_source){0};
 }
 
-/* The place of the first of 'count' rising times not before 'time'. */
+/* Returns the first position in the sorted 'times' whose time is at least 'time'. */
 static size_t lower_bound(const int64_t *times, size_t count, int64_t time)
 {
     size_t low = 0;
@@ -38,13 +41,13 @@ static void add_piece(struct memory_source *s, size_t *capacity, const struct me
     s->pieces[s->piece_count++] = (struct memory_piece){c, from, to};
 }
 
-/* The place of the first of 'count' rising times after 'time'. */
+/* Returns the first position in the sorted 'times' whose time is greater than 'time'. */
 static size_t upper_bound(const int64_t *times, size_t count, int64_t time)
 {
     return time == INT64_MAX ? count : lower_bound(times, count, time + 1);
 }
 
-/* Rows in order: each chunk's part of the time range. */
+/* For a series in time order, lists the rows of each chunk that lie in the time range. */
 static void list_ordered(struct memory_source *s, const struct memory_series *series,
                          const struct memory_range *r)
 {
@@ -67,7 +70,7 @@ static void list_ordered(struct memory_source *s, const struct memory_series *se
     }
 }
 
-/* Equal times keep the order in which they came: chunk and row rise. */
+/* Orders by time. Equal times keep their arrival order, which is by chunk and then row. */
 static int compare_places(const void *a, const void *b)
 {
     const struct memory_place *x = a;
@@ -81,7 +84,8 @@ static int compare_places(const void *a, const void *b)
     return x->row < y->row ? -1 : x->row > y->row;
 }
 
-/* Of rows of one time, the first or the last one stays; all, if they are merged or kept. */
+/* Among rows with the same time, keeps the first (DEDUP_DISCARD) or the last (DEDUP_OVERRIDE). The
+ * other rules keep all. */
 static void drop_repeated(struct memory_source *s, enum dedup_rule rule)
 {
     if (rule == DEDUP_MERGE || rule == DEDUP_KEEP) {
@@ -98,8 +102,8 @@ static void drop_repeated(struct memory_source *s, enum dedup_rule rule)
     s->place_count = kept + 1;
 }
 
-/* Concurrent requests leave few rows out of order, and not by far. False: there is more disorder,
- * and the places are not sorted yet. */
+/* Tries insertion sort, because concurrent requests usually displace few rows, and not far. Gives
+ * up and returns false if there is more disorder. */
 static bool sort_by_insertion(struct memory_place *places, size_t count)
 {
     size_t moves = 0;
@@ -168,7 +172,8 @@ static void list_unordered(struct memory_source *s, const struct memory_series *
     sort_places(s, series->rule);
 }
 
-/* A delete that hides the newest version of a row hides the older ones too. */
+/* Lists the newest version of each row of an ordinary table. A delete that hides the newest version
+ * hides the older ones too. */
 static void list_newest(struct memory_source *s, const struct row_directory *d,
                         const struct memory_range *r)
 {
@@ -202,7 +207,8 @@ static bool may_hide(const struct memory_series *series, const struct memory_ran
     if (first == NULL || r->tombstones == NULL) {
         return false;
     }
-    /* Tombstones before rows that came in order are those of older rows, and may be very many. */
+    /* If the rows are in time order, ignore tombstones before the first row's time. They concern
+     * older rows and may be very numerous. */
     bool ordered = memory_series_is_ordered(series, r->index) &&
                    memory_chunk_rows(first, r->index) > 0 && memory_chunk_times(first)[0] > r->from;
     return series_tombstones_touch(r->tombstones, first->index_base,
@@ -231,7 +237,8 @@ void memory_source_init(struct memory_source *s, const struct memory_series *ser
 
 /* --- copying rows out --- */
 
-/* Where a column stands in the chunk's version of the table. SIZE_MAX: nowhere. */
+/* Returns the column's position in the chunk's version of the table, or SIZE_MAX if that version
+ * lacks it. */
 static size_t place_in(const struct memory_chunk *c, const struct rows *rows,
                        const struct rows_column *column)
 {
@@ -240,7 +247,8 @@ static size_t place_in(const struct memory_chunk *c, const struct rows *rows,
                : table_place_of_id(c->table, rows->table->columns[column->place].id);
 }
 
-/* 'place': in the chunk. */
+/* Copies one value from chunk row 'from' to output row 'to'. 'place' is the column's position in
+ * the chunk. */
 static inline void put_value(struct rows *rows, struct rows_column *column,
                              const struct memory_chunk *c, size_t place, size_t from, size_t to)
 {
@@ -276,7 +284,8 @@ void memory_chunk_append_row(const struct memory_chunk *c, size_t row, struct ro
     put_row(rows, c, row);
 }
 
-/* Also true if only a row beside them is null. The apply lane may be setting later bits. */
+/* Tests whole bytes of the null bitmap, so a null in a neighboring row also gives true. The loads
+ * are atomic, because the apply lane may be setting later bits. */
 static bool may_have_nulls(const struct memory_chunk *c, size_t place, size_t from, size_t to)
 {
     const uint8_t *bits = memory_chunk_nulls(c, place);
@@ -336,7 +345,8 @@ void memory_series_append_rows(const struct memory_series *s, uint64_t index, st
     }
 }
 
-/* Rows that are copied at once: so few that a batch can end in time, however long their strings. */
+/* Returns how many rows to copy at once, so that even maximum-length strings do not take a batch
+ * far past ROWS_HEAP_SIZE. */
 static size_t step_of(const struct rows *rows, size_t max)
 {
     size_t size = 0;
@@ -360,7 +370,7 @@ static void next_ordered(struct memory_source *s, struct rows *rows, size_t max)
     }
 }
 
-/* Whether the piece behind 'at' begins with 'time'. */
+/* Returns whether the piece after 'at' begins with 'time'. */
 static bool goes_on(const struct memory_source *s, size_t at, int64_t time)
 {
     if (at + 1 == s->piece_count) {
@@ -370,7 +380,7 @@ static bool goes_on(const struct memory_source *s, size_t at, int64_t time)
     return memory_chunk_times(next->chunk)[next->from] == time;
 }
 
-/* As above; of rows of one time, which follow each other, the last. */
+/* Like next_ordered(), but returns only the last of consecutive rows with the same time. */
 static void next_repeated(struct memory_source *s, struct rows *rows, size_t max)
 {
     while (s->piece_at < s->piece_count && rows->count < max && rows->heap.size < ROWS_HEAP_SIZE) {
@@ -386,7 +396,7 @@ static void next_repeated(struct memory_source *s, struct rows *rows, size_t max
     }
 }
 
-/* Values that the last of 'rows' lacks, from an older row of its time. */
+/* Fills the nulls in the last row of 'rows' from an older row with the same time. */
 static void fill_row(struct rows *rows, const struct memory_chunk *c, size_t row)
 {
     for (size_t i = 0; i < rows->column_count; i++) {
@@ -397,7 +407,8 @@ static void fill_row(struct rows *rows, const struct memory_chunk *c, size_t row
     }
 }
 
-/* How many of the next places, at most 'max', are neighbours in one chunk and need no merging. */
+/* How many of the next sorted rows, at most 'max', are neighbours in one chunk and need no
+ * merging. */
 static size_t count_neighbours(const struct memory_source *s, size_t max)
 {
     const struct memory_place *p = &s->places[s->place_at];

@@ -21,23 +21,25 @@ struct memory_place {
 
 struct memory_piece {
     const struct memory_chunk *chunk;
-    size_t from; /* rows [from, to) of it */
+    size_t from; /* rows [from, to) of the chunk */
     size_t to;
 };
 
 struct memory_source {
-    bool repeats;                /* in order: some rows have the same time */
-    bool merges;                 /* the rule is DEDUP_MERGE */
-    struct memory_piece *pieces; /* in order: what is left to read. Else: all chunks */
+    bool repeats; /* for rows in time order: some have the same time */
+    bool merges;  /* the rule is DEDUP_MERGE */
+    /* For rows in time order, the ranges left to read; otherwise all chunks. */
+    struct memory_piece *pieces;
     size_t piece_count;
     size_t piece_at;
-    struct memory_place *places; /* not in order: the rows, sorted; NULL: in order. Several
-                                    of one time only where they are merged or kept */
+    /* Row positions sorted by time; NULL if the rows are read in place. A time repeats only under
+     * DEDUP_MERGE or DEDUP_KEEP. */
+    struct memory_place *places;
     size_t place_count;
     size_t place_at;
 };
 
-/* Rows of the state after 'index' with time in [from, until], but those that are hidden. */
+/* Selects the rows as of log index 'index' with a time in [from, until], except deleted rows. */
 struct memory_range {
     uint64_t index;
     int64_t from;
@@ -50,8 +52,7 @@ struct memory_range {
 void memory_source_init(struct memory_source *s, const struct memory_series *series,
                         const struct memory_range *range);
 void memory_source_deinit(struct memory_source *s);
-/* Puts the next rows, at most 'max', into 'rows', which is cleared first. None:
- * that was all. */
+/* Replaces the contents of 'rows' with up to 'max' further rows. An empty result means the end. */
 void memory_source_next(struct memory_source *s, struct rows *rows, size_t max);
 /* Appends one row of a chunk, which may be of an earlier version of the table. */
 void memory_chunk_append_row(const struct memory_chunk *c, size_t row, struct rows *rows);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Appends rows to the columnar chunks of a memtable, and publishes them to lock-free readers.
+ * memtable.h describes the layout. */
 #include "tsdb/store/memtable.h"
 
 #include "base/check.h"
@@ -14,16 +16,18 @@ enum {
     SPARSE_SERIES_MIN = 4096,
     CHUNK_ROWS_MAX = 4096,
     PREFETCHED_COLUMNS_MAX = 16,
-    EXPECTED_SHARE = 32,          /* once this part of the expected series has come, all get room */
-    CHUNK_SHARE = 4,              /* a chunk has room for a quarter of the rows before it */
-    CHUNK_SIZE_MAX = 1024 * 1024, /* of wide tables; but at least CHUNK_ROWS_FIRST rows */
+    /* Once 1 / EXPECTED_SHARE of the expected series has arrived, space for all is reserved. */
+    EXPECTED_SHARE = 32,
+    CHUNK_SHARE = 4, /* a new chunk holds a quarter as many rows as the series' earlier chunks */
+    /* Byte limit for wide tables; a chunk still has CHUNK_ROWS_FIRST rows. */
+    CHUNK_SIZE_MAX = 1024 * 1024,
 };
 
 _Static_assert((CHUNK_SHARE + 1) * CHUNK_ROWS_MAX <= UINT16_MAX, "capacities have 16 bits");
 _Static_assert(sizeof(struct row_directory) % sizeof(uint64_t) == 0, "a chunk follows it");
 
 struct held_table {
-    struct table *table; /* a reference, which also keeps its series */
+    struct table *table; /* one reference, which also keeps the table's series alive */
     struct held_table *next;
 };
 
@@ -31,11 +35,11 @@ struct memtable {
     uint64_t generation;
     enum dedup_rule rule;
     struct arena arena;     /* chunks, strings, held tables */
-    struct id_array series; /* of memory_series */
+    struct id_array series; /* the items are struct memory_series */
     struct held_table *tables;
     struct index_map tables_by_version;
     size_t series_expected;
-    size_t first_capacity; /* of the first chunks of a series */
+    size_t first_capacity; /* rows in each of the first chunks of a series */
     uint64_t row_count;
     struct row_journals journals;
 };
@@ -71,7 +75,8 @@ void memtable_follow(struct memtable *m, const struct memtable *before)
     size_t count = memtable_series_count(before);
     m->series_expected = count;
     if (count >= SPARSE_SERIES_MIN) {
-        /* Mostly rounded down: with chunks that are too large, not all series fit. */
+        /* The average rows per series, rounded mostly down. With oversized chunks, not all series
+         * would fit in the memtable. */
         uint64_t rows = (before->row_count + count / 4) / count;
         rows = rows > CHUNK_ROWS_SPARSE ? rows : CHUNK_ROWS_SPARSE;
         m->first_capacity = rows < CHUNK_ROWS_FIRST ? rows : CHUNK_ROWS_FIRST;
@@ -106,7 +111,8 @@ enum dedup_rule memtable_rule(const struct memtable *m)
 
 enum dedup_rule memtable_rule_for(const struct table *t, enum dedup_rule rule)
 {
-    if (table_has_row_ids(t) || t->is_store) { /* safety-rules-rollups.md R10 */
+    /* These tables ignore the setting (safety-rules-rollups.md R10). */
+    if (table_has_row_ids(t) || t->is_store) {
         return DEDUP_OVERRIDE;
     }
     if (table_traits(t)->keeps_equal_times) {
@@ -115,7 +121,8 @@ enum dedup_rule memtable_rule_for(const struct table *t, enum dedup_rule rule)
     return rule == DEDUP_OVERRIDE && t->joins_rows ? DEDUP_MERGE : rule;
 }
 
-/* By id, because the overlay of a transaction has its own copies of series. */
+/* Looks up by id rather than by pointer, because a transaction's overlay has its own copies of
+ * series. */
 struct memory_series *memtable_find(const struct memtable *m, const struct series *series)
 {
     return id_array_find(&m->series, series->id);
@@ -126,7 +133,7 @@ struct row_journal *memtable_journal(const struct memtable *m, uint64_t table_id
     return row_journals_find(&m->journals, table_id);
 }
 
-/* It stands in front of the first chunk. */
+/* The row directory is allocated directly before the series' first chunk. */
 static struct row_directory *directory_of(const struct memory_series *s)
 {
     void *end = s->first;
@@ -140,7 +147,7 @@ const struct row_directory *memory_series_directory(const struct memory_series *
 
 /* --- appending --- */
 
-/* As memtable_find(), without looking it up: the series itself knows. */
+/* Like memtable_find(), but uses the pointer that is cached in the series. */
 static struct memory_series *known_rows(const struct memtable *m, const struct series *series)
 {
     uint64_t generation = atomic_load_explicit(&series->memory_generation, memory_order_relaxed);
@@ -183,8 +190,8 @@ static size_t chunk_size(const struct table *t, size_t capacity)
     return head_words(t, capacity) * 8 + capacity * t->row_size;
 }
 
-/* Each node refuses a committed write that takes too much: all must find the same, whatever
- * version of this program they run. So these are numbers of their own, not what memory takes now. */
+/* Every node refuses a committed write whose estimate is too large, so all releases must compute
+ * the same value. The constants are therefore fixed, and do not follow the actual memory layout. */
 uint64_t memtable_write_size(size_t column_count, size_t series_count, size_t row_count)
 {
     enum { SERIES_SIZE = 136, SERIES_ROWS = 8, ROW_SIZE = 4 };
@@ -192,8 +199,8 @@ uint64_t memtable_write_size(size_t column_count, size_t series_count, size_t ro
     return series_count * (SERIES_SIZE + SERIES_ROWS * row) + row_count * row;
 }
 
-/* Thousands of series that report at the same time need new chunks at the same
- * time, and all of them may stay as good as empty: so they grow slowly. */
+/* Returns the row capacity of a series' next chunk. Chunks grow slowly, because thousands of series
+ * that report together need new chunks at once, and all may stay nearly empty. */
 static size_t next_capacity(const struct memtable *m, const struct table *t,
                             const struct memory_series *s)
 {
@@ -210,7 +217,7 @@ static size_t next_capacity(const struct memtable *m, const struct table *t,
     return capacity > 0 ? capacity : CHUNK_ROWS_FIRST;
 }
 
-/* An empty chunk at the end of the series' list. */
+/* Appends an empty chunk to the series' list. */
 static struct memory_chunk *add_chunk(struct memtable *m, struct memory_series *s, struct table *t,
                                       uint64_t index)
 {
@@ -238,7 +245,7 @@ static struct memory_chunk *add_chunk(struct memtable *m, struct memory_series *
     return c;
 }
 
-/* With an empty chunk, for that row of the batch. */
+/* Adds a series to the memtable, with an empty chunk for row 'row' of the batch. */
 static struct memory_series *add_series(struct memtable *m, struct series *series, uint64_t index,
                                         const struct write_batch *w, size_t row)
 {
@@ -300,7 +307,8 @@ void memtable_prefetch(const struct memtable *m, const struct series *series,
     }
 }
 
-/* Readers look at the bits of earlier rows in the same byte meanwhile. */
+/* Uses atomic accesses, because readers concurrently read the bits of earlier rows in the same
+ * byte. */
 static void set_null(struct memory_chunk *c, size_t place, size_t row)
 {
     uint8_t *byte = memory_chunk_nulls(c, place) + row / 8;
@@ -308,11 +316,11 @@ static void set_null(struct memory_chunk *c, size_t place, size_t row)
     __atomic_store_n(byte, (uint8_t)(bits | 1U << (row % 8)), __ATOMIC_RELAXED);
 }
 
-/* Numbers in the request are little-endian, here they are the machine's. */
+/* Copies 64-bit values from the request's little-endian order to native byte order. */
 static void copy_words(void *dst, const uint8_t *src, size_t count)
 {
 #if __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
-    if (count == 1) { /* needs no call */
+    if (count == 1) { /* a constant size lets the compiler inline memcpy() */
         memcpy(dst, src, 8);
     } else {
         memcpy(dst, src, count * 8);
@@ -325,7 +333,7 @@ static void copy_words(void *dst, const uint8_t *src, size_t count)
 #endif
 }
 
-/* A string stands in the arena behind its size; the chunk has its address. */
+/* Copies a string into the arena with a length prefix. The chunk stores the returned address. */
 static const uint8_t *store_string(struct memtable *m, struct bytes b)
 {
     uint32_t size = (uint32_t)b.size;
@@ -381,7 +389,8 @@ static void note_index(const struct memory_series *s, _Atomic uint32_t *from, ui
     }
 }
 
-/* Noted before the rows are published: who sees them sees this. */
+/* Records whether the new rows repeat a time or are out of order. This happens before they are
+ * published, so a reader that sees the rows also sees the flags. */
 static void note_order(struct memory_series *s, uint64_t index, const struct write_batch *w,
                        size_t from, size_t to)
 {
@@ -403,7 +412,7 @@ static void note_order(struct memory_series *s, uint64_t index, const struct wri
     }
 }
 
-/* As many rows as fit in the chunk; they must. */
+/* Appends 'count' rows, which must fit in the chunk. */
 static void append_rows(struct memtable *m, struct memory_chunk *c, uint64_t index,
                         const struct write_batch *w, size_t from, size_t count)
 {
@@ -482,8 +491,9 @@ bool memtable_replace(struct memtable *m, struct series *series, uint64_t index,
 
 /* --- reading --- */
 
-/* For rows up to a pinned index these were set before the view was pinned; what
- * is set meanwhile is above it, seen or not. */
+/* Returns whether the marker *from applies to the rows up to 'index'. A relaxed load suffices: a
+ * marker at or below a pinned index was set before the pin, and a later marker does not affect the
+ * result. */
 static bool is_noted(const struct memory_series *s, const _Atomic uint32_t *from, uint64_t index)
 {
     uint32_t number = atomic_load_explicit(from, memory_order_relaxed);

@@ -26,14 +26,15 @@
 #include "tsdb/codec/rows.h"
 #include "tsdb/store/write_batch.h"
 
-/* A million series with two rows each fit in 128 MiB only while these two structs stay small. */
+/* Keep memory_chunk and memory_series small, so that a million series with two rows each fit in 128
+ * MiB. */
 struct memory_chunk {
     _Atomic(struct memory_chunk *) next;
-    struct table *table;    /* version of its rows; the memtable has a reference */
-    uint64_t index_base;    /* of its first row */
+    struct table *table;    /* table version of the chunk's rows; the memtable holds a reference */
+    uint64_t index_base;    /* log index of the first row */
     uint16_t capacity;      /* rows; a multiple of 8 if a column is BOOL */
-    _Atomic uint16_t count; /* rows that are whole */
-    uint16_t head_words;    /* of 8 bytes, in front of the times */
+    _Atomic uint16_t count; /* fully written rows */
+    uint16_t head_words;    /* offset of the times from the chunk's start, in 8-byte words */
     uint8_t nulls[];        /* see memory_chunk_nulls() */
 };
 
@@ -41,54 +42,62 @@ struct memory_chunk {
 struct memory_series {
     uint64_t series_id;
     struct memory_chunk *first;
-    struct memory_chunk *last; /* apply lane only, until the table is frozen */
-    /* Index of the first row at the time of the one before it, and of the first before that one,
-     * counted from 1 for the series' first row; 0: none. Each is set once. */
+    struct memory_chunk *last; /* only the apply lane may use it until the memtable is frozen */
+    /* 'repeated_from' is the log index of the first row with the same time as its predecessor.
+     * 'unordered_from' is that of the first row earlier than its predecessor. Both are stored as 1
+     * + the offset from the series' first log index, or 0 for none. Each is set once. */
     _Atomic uint32_t repeated_from;
     _Atomic uint32_t unordered_from;
-    enum dedup_rule rule; /* of the memory table, as the series' table takes it */
-    uint16_t capacity;    /* as 'last'; rows of all chunks, until those stop growing */
-    bool has_directory;   /* see memory_series_directory() */
+    enum dedup_rule rule; /* the memtable's rule, adjusted for this table by memtable_rule_for() */
+    /* Row capacity of all chunks, counted until chunk sizes stop growing; same access rule as
+     * 'last'. */
+    uint16_t capacity;
+    bool has_directory; /* see memory_series_directory() */
 };
 
 struct memtable;
 struct row_directory;
 struct row_journal;
 
-/* 'generation' differs from that of every memory table before. The rule holds for its
- * rows among themselves, and for them over older ones elsewhere. */
+/* Creates a memtable. 'generation' must differ from that of all earlier memtables. 'rule' applies
+ * to duplicates within the memtable, and between its rows and older rows elsewhere. */
 struct memtable *memtable_new(uint64_t generation, enum dedup_rule rule);
 void memtable_close(struct memtable *m); /* NULL is fine */
-/* Apply lane only. Prepares it for about as many series and rows as the one before has. */
+/* Sizes a new memtable for about as many series and rows as 'before' has. Apply lane only. */
 void memtable_follow(struct memtable *m, const struct memtable *before);
 
-/* Apply lane only. Rows [from, to) of the batch, all of 'series'. */
+/* Appends rows [from, to) of the batch, which all belong to 'series'. Apply lane only. */
 void memtable_append(struct memtable *m, struct series *series, uint64_t index,
                      const struct write_batch *w, size_t from, size_t to);
-/* What an append reads, in this order. Each holds the address of the next. */
+/* The chain of objects that an append accesses, for prefetching. Each holds the address of the
+ * next. */
 enum memtable_stage { MEMTABLE_SERIES, MEMTABLE_CHUNK, MEMTABLE_SLOTS };
-/* Apply lane only. Starts to load the memory of that stage for an append to the series. */
+/* Apply lane only. Prefetches the memory of that stage for an append to the series. */
 void memtable_prefetch(const struct memtable *m, const struct series *series,
                        enum memtable_stage stage);
-/* Memory that a write takes at most, strings aside, whatever is given of the columns. */
+/* Returns an upper bound on a write's memory, excluding strings. It does not depend on which
+ * columns the write supplies. */
 uint64_t memtable_write_size(size_t column_count, size_t series_count, size_t row_count);
-/* Apply lane only, while nobody reads the table: if the newest row of 'series' has
- * the time of row 'at' of the batch, that row takes its place. False: not done, append it
- * (always, where the rule is another one than override).
- * Keeps a row that is written again and again from being kept each time. Never for an ordinary
- * table: its journal and the indexes would miss the change (safety-rules.md N1). */
+/* Overwrites the series' newest row with row 'at' of the batch if both have the same time. This
+ * keeps a repeatedly written row from being stored many times. Returns false if the caller must
+ * append the row, which is always so unless the rule is DEDUP_OVERRIDE.
+ *
+ * Apply lane only, while the memtable has no readers. Never use it for an ordinary table, whose
+ * journal and indexes would miss the change (safety-rules.md N1). */
 bool memtable_replace(struct memtable *m, struct series *series, uint64_t index,
                       const struct write_batch *w, size_t at);
 size_t memtable_size(const struct memtable *m);        /* bytes; apply lane */
-uint64_t memtable_row_count(const struct memtable *m); /* appended; apply lane */
-/* All series that have rows, in the order of their first rows. Once the table is frozen. */
+uint64_t memtable_row_count(const struct memtable *m); /* rows appended; apply lane only */
+/* These list the series that have rows, in order of their first rows. The memtable must be
+ * frozen. */
 size_t memtable_series_count(const struct memtable *m);
 struct memory_series *memtable_series_at(const struct memtable *m, size_t position);
 
 /* --- any thread --- */
 
 enum dedup_rule memtable_rule(const struct memtable *m);
-/* The rule for the rows of one table in a memory table with that rule. */
+/* Returns the deduplication rule that applies to table 't' in a memtable whose general rule is
+ * 'rule'. */
 enum dedup_rule memtable_rule_for(const struct table *t, enum dedup_rule rule);
 /* NULL: the series has no rows here. */
 struct memory_series *memtable_find(const struct memtable *m, const struct series *series);
@@ -99,9 +108,9 @@ const struct row_directory *memory_series_directory(const struct memory_series *
 /* Rows of a chunk that belong to the state after 'index'. */
 size_t memory_chunk_rows(const struct memory_chunk *c, uint64_t index);
 struct memory_chunk *memory_chunk_next(const struct memory_chunk *c);
-/* Whether the rows of the state after 'index' came by time, none before the one
- * before it; and whether some of them have the same time. Both may report disorder early, 2^32
- * indexes after the first row. */
+/* These return whether the series' rows as of 'index' arrived in non-decreasing time order, and
+ * whether some have the same time. From 2^32 log indexes after the first row on, both may report
+ * disorder too early. */
 bool memory_series_is_ordered(const struct memory_series *s, uint64_t index);
 bool memory_series_repeats(const struct memory_series *s, uint64_t index);
 struct memory_chunk *memory_series_first(const struct memory_series *s);
@@ -117,22 +126,22 @@ static inline uint32_t *memory_chunk_index_deltas(const struct memory_chunk *c)
     return (uint32_t *)(uintptr_t)memory_chunk_times(c) - c->capacity;
 }
 
-/* A bit for each row. */
+/* Returns the null bitmap of a column, with one bit per row. */
 static inline uint8_t *memory_chunk_nulls(const struct memory_chunk *c, size_t place)
 {
     return (uint8_t *)(uintptr_t)c->nulls + (((size_t)c->capacity + 7) / 8 * place);
 }
 
-/* The log index that wrote a row; of the rows of a series they rise. */
+/* Returns the log index that wrote a row. These indexes never decrease within a series. */
 static inline uint64_t memory_chunk_index(const struct memory_chunk *c, size_t row)
 {
     return c->index_base + memory_chunk_index_deltas(c)[row];
 }
 
 bool memory_chunk_is_null(const struct memory_chunk *c, size_t place, size_t row);
-/* Of a whole column: 8 bytes a row, BOOL 1. Not for strings. */
+/* Returns the value array of a column: 8 bytes per row, or 1 for BOOL. Not for strings. */
 const uint8_t *memory_chunk_values(const struct memory_chunk *c, size_t place);
-/* As in rows. Not for strings and bytes, nor for nulls. */
+/* Returns a non-null value as a 64-bit word (rows.h). Not for STRING or BYTES. */
 uint64_t memory_chunk_word(const struct memory_chunk *c, size_t place, size_t row);
 struct bytes memory_chunk_string(const struct memory_chunk *c, size_t place, size_t row);
 

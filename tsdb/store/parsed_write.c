@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps a parsed write request for reuse at apply time. It checks that the table is unchanged, and
+ * rebases the pointers when the request was copied. */
 #include "tsdb/store/parsed_write.h"
 
 #include "base/check.h"
@@ -39,7 +41,7 @@ enum err_code parsed_write_open(const struct catalog *catalog, struct bytes requ
 void parsed_write_close(struct parsed_write *p)
 {
     if (p != NULL) {
-        struct write_batch w = p->batch; /* its arena holds 'p' */
+        struct write_batch w = p->batch; /* a copy, because 'p' itself lives in the batch's arena */
         buf_deinit(&p->packed);
         table_unref(w.table);
         write_batch_deinit(&w);
@@ -63,9 +65,10 @@ bool parsed_write_is_bulky(const struct parsed_write *p)
     return p->batch.arena.size > BULKY_SIZE_MIN + BULKY_FACTOR * p->request_size;
 }
 
-/* --- use --- */
+/* --- reusing a parsed write --- */
 
-/* Values that the parser has put together are in the arena, and stay there. */
+/* Rebases a pointer into the old request onto the new copy. Values that the parser assembled in the
+ * arena are left alone. */
 static void move_view(const struct parsed_write *p, struct bytes request, struct bytes *view)
 {
     uintptr_t offset = (uintptr_t)view->data - p->request_address;
@@ -80,7 +83,8 @@ static void move_views(struct parsed_write *p, struct bytes request)
 {
     for (size_t i = 0; i < p->batch.column_count; i++) {
         struct write_column *c = &p->batch.columns[i];
-        struct bytes *strings = (struct bytes *)(uintptr_t)c->strings; /* in the batch's arena */
+        /* Writable, because the array is in the batch's arena. */
+        struct bytes *strings = (struct bytes *)(uintptr_t)c->strings;
         move_view(p, request, &c->values);
         move_view(p, request, &c->nulls);
         for (size_t row = 0; strings != NULL && row < p->batch.row_count; row++) {
@@ -90,8 +94,8 @@ static void move_views(struct parsed_write *p, struct bytes request)
     p->request_address = (uintptr_t)request.data;
 }
 
-/* The catalog's table of the same definition. It is another struct once its floor has risen or
- * series were removed. */
+/* Returns the catalog's table with the same id and version, or NULL. It is a different struct after
+ * the retention cutoff advances or series are removed. */
 static struct table *find_same(const struct catalog *catalog, const struct table *parsed)
 {
     struct table *now = NULL;
@@ -113,7 +117,8 @@ struct write_batch *parsed_write_batch(struct parsed_write *p, const struct cata
     if (now == NULL) {
         return NULL;
     }
-    if (now != p->batch.table && p->batch.arena.blocks != NULL) { /* it has a reference */
+    /* A batch that owns its arena also holds a table reference. */
+    if (now != p->batch.table && p->batch.arena.blocks != NULL) {
         (void)table_ref(now);
         table_unref(p->batch.table);
     }
@@ -155,7 +160,7 @@ struct parsed_writes parsed_writes_read(struct write_batch *reader, const struct
         if ((command.kind == COMMAND_WRITE || command.kind == COMMAND_TRANSACTION) &&
             request.size > 0 && write_batch_read_next(reader, catalog, request, NULL) == ERR_OK) {
             p = keep(reader, catalog, request);
-            p->batch.arena = (struct arena){0}; /* it owns nothing */
+            p->batch.arena = (struct arena){0}; /* the reader keeps ownership of the arena */
         }
         out.items[out.count++] = p;
     }

@@ -16,13 +16,14 @@
 struct parsed_write {
     struct write_batch batch;
     uint32_t cluster_version;
-    uintptr_t request_address; /* where the values that the batch borrows were last */
+    /* Address of the request that the batch's values currently point into. */
+    uintptr_t request_address;
     size_t request_size;
-    struct buf packed; /* see parsed_write_pack(); may be empty */
+    struct buf packed; /* the compressed log entry from parsed_write_pack(); may be empty */
 };
 
-/* The parsed writes of one log entry, by the place of their commands. Any item may be NULL, and
- * the entry may have more commands. */
+/* The parsed writes of one log entry, indexed by command position. Any item may be NULL, and the
+ * entry may have more commands. */
 struct parsed_writes {
     struct parsed_write **items;
     size_t count;
@@ -35,7 +36,8 @@ void parsed_write_close(struct parsed_write *p); /* NULL is fine */
 /* Compresses a large request with lz4, so that the proposer need not. 'packed' becomes the payload of
  * an entry with only this WRITE command, without a session or a lease. */
 void parsed_write_pack(struct parsed_write *p, struct bytes request);
-/* Whether it holds so much more memory than its request that it should not wait in a queue. */
+/* Returns whether the parsed write takes so much more memory than its request that it should not be
+ * kept in a queue. */
 bool parsed_write_is_bulky(const struct parsed_write *p);
 
 /* The batch that write_batch_read() would give for this catalog, or NULL if the request must be

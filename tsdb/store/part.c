@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Opens and verifies part files, reads their blocks, and tracks whether they are corrupt. part.h
+ * describes the format. */
 #include "tsdb/store/part.h"
 
 #include <inttypes.h>
@@ -13,11 +15,12 @@
 #include "tsdb/cold/cold_layout.h"
 #include "tsdb/store/key_cache.h"
 
-/* Of a block: its head, and of few columns all, in one call. */
+/* The minimum read from a block. One call then gets its head, or the whole block if it has few
+ * columns. */
 enum { READ_SIZE_MIN = 16 * 1024 };
 
-/* The file as it was opened. One that was opened anew after a refill leaves the
- * older ones to those who are reading them, until the part is closed. */
+/* One opened instance of a part's file. After a repair reopens the file, the older instances stay
+ * open for their readers until the part is closed. */
 struct content {
     struct content *before;
     struct part_file file; /* owns its file */
@@ -27,7 +30,7 @@ struct content {
 struct part {
     unsigned references;
     struct part_info info;
-    _Atomic(struct content *) content; /* NULL: it could not be opened */
+    _Atomic(struct content *) content; /* NULL if the file could not be opened */
     atomic_bool damaged;
     atomic_bool scrubbed;
     struct extents extents;
@@ -35,7 +38,7 @@ struct part {
     struct key_holder keys;
     char name[PART_NAME_SIZE];
     bool was_awaited;
-    bool is_cold; /* then it has no content */
+    bool is_cold; /* a cold part has no 'content' */
     struct cold_store *store;
     struct cold_location location;
 };
@@ -347,7 +350,7 @@ void part_set_scrubbed(struct part *p)
     atomic_store_explicit(&p->scrubbed, true, memory_order_relaxed);
 }
 
-/* What is wrong with the file is damage, whether its bytes are wrong or can't be had. */
+/* Both wrong bytes and I/O errors mark the part as corrupt. */
 static void note_failure(struct part *p, enum err_code code)
 {
     if (code == ERR_CORRUPT || code == ERR_IO) {
@@ -425,8 +428,8 @@ const struct part_indexes *part_indexes(const struct part *p)
 
 /* --- blocks --- */
 
-/* The load() of a block_input. Reads on in growing steps, so that a few columns cost a
- * few bytes, and all of them few calls. */
+/* The load() callback of a block_input. The read size grows geometrically, so that a few columns
+ * cost few bytes and all columns cost few calls. */
 static enum err_code load_block(void *context, size_t from, size_t to, struct err *e)
 {
     struct block_reader *r = context;

@@ -8,22 +8,22 @@
  *   footer:  index offset u64 | own blocks u64 | rows u64 | crc32c of both indexes u32
  *            | shared blocks u64 | zeros | magic u32 | crc32c u32
  *
- * A series has blocks of its own (block.h), or all its rows stand in one shared block
+ * A series has blocks of its own (block.h), or all its rows are in one shared block
  * (shared_block.h). Shared blocks need part version 4 and cluster version 2. Part version 5 needs
  * cluster version 3. In it, a series of a hypertable may have several rows of one time, and they
  * may span blocks. It also adds the encoding of small_steps.h. Part version 6 needs cluster version
  * 4. In it, a shared block may be a bundle (bundle.h), and the other blocks of a table with the tag
- * __name__ have strands (strand.h). part_index.h describes the indexes, and
- * part_source.h reads rows.
+ * __name__ have strands (strand.h). part_index.h describes the indexes, and part_source.h reads
+ * rows.
  *
- * A part holds the result of log entries index_from to index_until. The index ranges of a
- * VGroup's parts do not overlap. If two parts have a row of the same series and time, the part
- * with the higher indexes has the newer row.
+ * A part holds the result of log entries index_from to index_until. The index ranges of a VGroup's
+ * parts do not overlap. If two parts have a row of the same series and time, the part with the
+ * higher indexes has the newer row.
  *
  * Part versions 1 and 2 were never released and are refused.
  *
- * A part is marked DAMAGED when a read of its file fails (safety rule E4). Its intact blocks
- * stay readable until the file is repaired and reopened.
+ * A part is marked DAMAGED when a read of its file fails (safety rule E4). Its intact blocks stay
+ * readable until the file is repaired and reopened.
  *
  *   part_open ──► WHOLE ── a read failed ──► DAMAGED ── part_reopen ──► WHOLE
  *                  part_lost ──────────────────┘
@@ -56,7 +56,7 @@ enum {
     PART_VERSION_EQUAL_TIMES = 5,
     PART_VERSION_BUNDLES = 6,
     PART_FOOTER_SIZE = 64,
-    PART_CRC_AT = 60, /* in header and footer */
+    PART_CRC_AT = 60, /* offset of the checksum in the header and the footer */
     PART_NAME_SIZE = 64,
 };
 
@@ -68,17 +68,17 @@ enum { PART_GROUP_SERIES = VGROUP_COUNT, PART_GROUP_LIST, PART_GROUP_COUNT };
 /* A part as a manifest lists it. */
 struct part_info {
     struct hash128 hash;
-    uint64_t size; /* of the file */
+    uint64_t size; /* file size in bytes */
     uint64_t row_count;
     uint64_t index_from;
     uint64_t index_until;
-    uint64_t index_deletes; /* rows that deletes up to it hide are left out */
+    uint64_t index_deletes; /* the part omits the rows deleted up to this log index */
     unsigned vgroup;
 };
 
-/* "part-<32 hex digits>" */
+/* Formats a part's file name: "part-<32 hex digits>". */
 void part_name(struct hash128 hash, char dst[PART_NAME_SIZE]);
-/* The hash in such a name; false: it is none. */
+/* Parses the hash from a part's file name. Returns false for any other name. */
 bool part_hash(const char *name, struct hash128 *hash);
 
 /* --- reading --- */
@@ -95,13 +95,13 @@ MUST_CHECK enum err_code part_open(struct io *io, const char *dir, const struct 
  * ERR_CORRUPT, ERR_IO, ERR_NOT_FOUND. */
 MUST_CHECK enum err_code part_read_range(struct io *io, const char *dir, struct part_info *info,
                                          struct err *e);
-/* One whose file can't be opened stands in for it: every read of its VGroup fails
- * with ERR_CORRUPT, because it may have rows of any series. */
+/* Returns a placeholder for a part whose file cannot be opened. Every read of its VGroup then fails
+ * with ERR_CORRUPT, because the part may have rows of any series. */
 struct part *part_lost(const struct part_info *info);
-/* The same for a thawed part, whose file the node may never have had. */
+/* Like part_lost(), for a thawed part whose file this node may never have had. */
 struct part *part_awaited(const struct part_info *info);
-bool part_is_awaited(const struct part *p); /* until part_reopen() */
-/* Its file is whole again: opened anew. On failure the part is as before. */
+bool part_is_awaited(const struct part *p); /* true from part_awaited() until part_reopen() */
+/* Reopens a part after its file was repaired. On failure the part is unchanged. */
 MUST_CHECK enum err_code part_reopen(struct io *io, const char *dir, struct part *p, struct err *e);
 bool part_is_damaged(const struct part *p); /* any thread */
 void part_set_damaged(struct part *p);      /* any thread */
@@ -109,12 +109,13 @@ void part_set_damaged(struct part *p);      /* any thread */
 bool part_is_scrubbed(const struct part *p);
 void part_set_scrubbed(struct part *p);
 struct part *part_ref(struct part *p); /* references are counted by one thread */
-void part_close(struct part *p);       /* gives one back; NULL is fine */
+void part_close(struct part *p);       /* releases one reference; NULL is fine */
 const struct part_info *part_info(const struct part *p);
-/* What the manifest says that it holds; takes *x. Before others know of the part. */
+/* Sets the part's extents from the manifest, and takes ownership of *x. The part must not be shared
+ * yet. */
 void part_set_extents(struct part *p, struct extents *x);
 const struct extents *part_extents(const struct part *p);
-/* Before others know of the part. The cache must outlive all reads. */
+/* Sets the part's cache, which must outlive all reads. The part must not be shared yet. */
 void part_use_cache(struct part *p, struct part_cache *cache);
 struct part_cache *part_cache_of(const struct part *p);
 
@@ -128,10 +129,10 @@ struct key_holder *part_key_holder(struct part *p); /* see key_cache.h */
 struct part *part_cold(struct cold_store *store, const struct part_info *info,
                        const struct cold_location *location);
 bool part_is_cold(const struct part *p);
-const struct cold_location *part_location(const struct part *p); /* NULL: it is local */
+const struct cold_location *part_location(const struct part *p); /* NULL for a local part */
 struct cold_store *part_store(const struct part *p);
 /* Whether a cold part has rows of a series, deleted or not. It reads the part's summary, so it may
- * wait for the store (cold_wait.h) and fail as in cold_objects.h. *lists is then true.
+ * wait for the store (cold_wait.h) and fail as in cold_objects.h. After a failure, *lists is true.
  * Any thread. */
 MUST_CHECK enum err_code part_lists_series(struct part *p, uint64_t series_id, bool *lists,
                                            struct err *e);
@@ -139,14 +140,15 @@ MUST_CHECK enum err_code part_lists_series(struct part *p, uint64_t series_id, b
 /* --- indexes and raw bytes --- */
 
 struct part_indexes {
-    uint16_t version; /* of the part */
+    uint16_t version; /* format version of the part */
     struct part_index own;
     struct part_index shared;
 };
 
-/* Valid while the part is open. NULL: its file could not be opened, or it is cold. */
+/* Returns the block indexes, valid while the part is open. Returns NULL for a cold part, or if the
+ * file could not be opened. */
 const struct part_indexes *part_indexes(const struct part *p);
-/* Bytes of the file as the disk has them, whatever is cached. A failure is damage. */
+/* Reads bytes from the disk, bypassing cached data. A failure marks the part as corrupt. */
 MUST_CHECK enum err_code part_read_raw(struct part *p, uint64_t offset, void *dst, size_t size,
                                        struct err *e);
 /* Reads the whole file, checks its hash and every block. */
@@ -154,24 +156,25 @@ MUST_CHECK enum err_code part_verify(struct part *p, struct err *e);
 
 /* --- blocks, for part_source.h --- */
 
-/* A block of which only what is needed is read. */
+/* Reads the needed byte ranges of a block on demand. */
 struct block_reader {
     struct file *file;
     uint64_t offset;
     size_t size;
     uint8_t *data;
-    size_t from; /* bytes [from, until) are there */
+    size_t from; /* bytes [from, until) of the block are loaded */
     size_t until;
 };
 
-/* The input reads into 'scratch', and borrows 'r'. */
+/* Returns an input that loads block 'b' into 'scratch' on demand. It borrows 'r'. */
 struct block_input part_block_input(struct block_reader *r, const struct part_file *file,
                                     const struct part_block *b, struct buf *scratch);
-/* Opens the block that the item names, and with 'whole' checks all its columns. */
+/* Opens the block of index item 'b'. With 'whole', also verifies all its columns. */
 MUST_CHECK enum err_code part_open_block(const struct block_input *in, const struct part_block *b,
                                          bool whole, struct block_header *h,
                                          struct block_column **columns, struct err *e);
-/* Returns 'code'. A failure marks the part as damaged, and the text then names part and block. */
+/* Records the result of reading a block, and returns 'code'. A failure marks the part as corrupt,
+ * and adds the part and block to the error message. */
 MUST_CHECK enum err_code part_note_read(struct part *p, const struct part_block *b,
                                         enum err_code code, struct err *e);
 

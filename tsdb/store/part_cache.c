@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A sharded, size-limited cache of reference-counted items read from parts, with second-chance
+ * eviction. */
 #include "tsdb/store/part_cache.h"
 
 #include <pthread.h>
@@ -15,7 +17,7 @@ struct shard {
     struct cached *oldest;
     struct cached **lists;
     size_t list_mask;
-    uint8_t padding[CACHE_LINE_SIZE]; /* other threads change the next shard */
+    uint8_t padding[CACHE_LINE_SIZE]; /* avoids false sharing with the next shard */
 };
 
 struct part_cache {
@@ -77,7 +79,8 @@ static struct shard *lock_shard(struct part_cache *c, size_t hash)
     return s;
 }
 
-/* The link to the item of that key, or the one at the end of its list. */
+/* Returns the hash chain link that points to the key's item, or the chain's final link if the key
+ * is absent. */
 static struct cached **find_link(struct shard *s, const struct cache_key *key)
 {
     struct cached **link = &s->lists[hash_of(key) / SHARDS & s->list_mask];

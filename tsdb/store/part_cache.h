@@ -15,9 +15,9 @@
 #include "base/hash.h"
 
 struct cache_key {
-    struct hash128 part; /* of its content */
+    struct hash128 part; /* content hash of the part */
     uint64_t reopened;   /* how often the file was opened before, as in last_rows.h */
-    uint64_t offset;     /* in the file */
+    uint64_t offset;     /* offset in the part's file */
     uint64_t variant;    /* which columns were decoded */
 };
 
@@ -27,7 +27,7 @@ struct cached {
     size_t size;
     void (*release)(struct cached *item); /* frees the whole object */
     atomic_uint references;
-    /* The rest is the cache's. */
+    /* The remaining fields are private to the cache. */
     bool was_found;
     struct cached *next_in_list, *newer, *older;
 };
@@ -36,10 +36,10 @@ struct part_cache;
 
 struct part_cache *part_cache_new(size_t size_max);
 void part_cache_close(struct part_cache *c); /* NULL is fine */
-/* A reference for the caller, or NULL. A cache of NULL has nothing. */
+/* Returns the item with a new reference for the caller, or NULL on a miss. 'c' may be NULL. */
 struct cached *part_cache_find(struct part_cache *c, const struct cache_key *key);
-/* Key, size and release are set. The item gets one reference for the caller, and one for the cache
- * unless that is NULL or has the key already. */
+/* Inserts an item whose 'key', 'size' and 'release' are set. The caller gets one reference. The
+ * cache gets another, unless 'c' is NULL or already has the key. */
 void part_cache_put(struct part_cache *c, struct cached *item);
 /* Evicts an item to which the caller has a reference, if the cache still has it. */
 void part_cache_remove(struct part_cache *c, struct cached *item);

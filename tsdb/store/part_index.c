@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds the block indexes of a part, and searches them through in-memory page heads and cached
+ * pages. */
 #include "tsdb/store/part_index.h"
 
 #include <stdlib.h>
@@ -13,7 +15,7 @@
 enum { PAGE_ITEMS = 256, OPEN_READ_ITEMS = 32 * PAGE_ITEMS, HEAD_SIZE_MIN = 6 };
 
 struct index_page_head {
-    uint64_t table_id; /* of its first item */
+    uint64_t table_id; /* with 'series_id', the key of the page's first item */
     uint64_t series_id;
     uint32_t crc;
 };
@@ -73,7 +75,8 @@ bool part_block_follows(const struct part_block *b, const struct part_block *bef
            (b->series_id > before->series_id || (b->series_id == before->series_id && is_later));
 }
 
-/* The index does not count the series of a shared block. Their VGroup has its share of the ids. */
+/* The index does not store how many series a shared block has. Estimate that from its id range, of
+ * which one VGroup holds 1 / HASH_VGROUP_COUNT. */
 uint64_t part_block_series_rows(const struct part_block *b)
 {
     if (b->table_id == 0 || b->row_count <= SHARED_SERIES_ROWS_MAX) {
@@ -161,7 +164,7 @@ struct opening {
     struct part_index *index;
     struct index_totals *totals;
     uint64_t blocks_end;
-    size_t count; /* of the items so far */
+    size_t count; /* items read so far */
     struct part_block last;
 };
 
@@ -329,7 +332,7 @@ static bool find_page(const struct part_index *x, struct index_cursor *c,
     return c->page != NULL;
 }
 
-/* NULL: it failed, with *code. */
+/* Loads page 'number' into the cursor. On failure, returns NULL and sets *code. */
 static const struct index_page *move_to(const struct part_index *x, struct index_cursor *c,
                                         size_t number, enum err_code *code, struct err *e)
 {
@@ -352,7 +355,7 @@ enum err_code part_index_find(const struct part_index *x, struct index_cursor *c
                               uint64_t series_id, size_t *out, struct err *e)
 {
     const struct part_block key = {.series_id = series_id, .table_id = table_id};
-    size_t pages = 0; /* that start before the key */
+    size_t pages = 0; /* number of pages that start before the key */
     for (size_t n = count_pages(x); n > 0; n /= 2) {
         const struct index_page_head *head = &x->pages[pages + n / 2];
         pages += is_before(head->table_id, head->series_id, &key) ? n - n / 2 : 0;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Locates and decodes the blocks of one series in a local or cold part, including shared blocks and
+ * bundles. */
 #include "tsdb/store/part_source.h"
 
 #include "base/check.h"
@@ -6,12 +8,12 @@
 #include "tsdb/cold/cold_file.h"
 #include "tsdb/store/part_summary.h"
 
-/* Some columns of a block. Only a shared block has series ids. The table of its rows may be gone, and
- * is not used. */
+/* A cached block with some columns decoded. Only a shared block has series ids. The table pointer
+ * in its rows may dangle and must not be used. */
 struct decoded_block {
     struct cached cached;
     struct shared_rows shared;
-    struct bundle *bundle; /* in place of the rows */
+    struct bundle *bundle; /* used instead of 'shared' for a bundle */
 };
 
 /* --- finding the blocks --- */
@@ -107,7 +109,8 @@ static void release_summary(struct part_source *s)
     }
 }
 
-/* NULL: the part does not have the series, or the source is lost. */
+/* Returns the indexes of a cold part. Returns NULL if the part lacks the series, or if its summary
+ * is unreadable. */
 static const struct part_indexes *open_cold(struct part_source *s)
 {
     if (s->summary == NULL) {
@@ -217,7 +220,8 @@ static struct block_input open_input(struct part_source *s, struct block_reader 
     return in;
 }
 
-/* Takes the result of reading s->block. True: the cache may have been wrong, so read it again. */
+/* Handles the result of reading s->block. Returns true if a cold block may be corrupt only in the
+ * cache, so that the caller must read it again. */
 static bool rereads(struct part_source *s, enum err_code *code, struct err *e)
 {
     const struct part_file *f = s->index->file;
@@ -303,7 +307,8 @@ static enum err_code read_own(struct part_source *s, bool only_last, struct rows
 
 /* --- decoded blocks --- */
 
-/* Never 0, which is the variant of index pages. */
+/* Hashes the set of decoded columns for the cache key. The result is never 0, which index pages
+ * use. */
 static uint64_t variant_of(const struct rows *rows)
 {
     uint64_t hash = 0;
@@ -387,7 +392,8 @@ static size_t find_rows(const struct part_source *s, const struct shared_rows *s
     return follows ? next : shared_rows_find(shared, s->series_id);
 }
 
-/* Finding a series reads one place of a bundle after another. A small one is loaded at once. */
+/* Finding a series in a bundle makes a chain of dependent loads, so a small bundle is prefetched
+ * whole. */
 static void prefetch_bundle(const struct decoded_block *d)
 {
     enum { CACHE_LINE_SIZE = 64, PREFETCHED_SIZE_MAX = 2048 };
@@ -444,7 +450,8 @@ static enum err_code read_shared(struct part_source *s, struct rows *rows, struc
 
 /* --- rows --- */
 
-/* Whether it is a bundle whose series take longer to decode than to look up in last_rows.h. */
+/* Returns whether the block is a bundle whose series take longer to decode than a lookup in the
+ * last-row cache (last_rows.h). */
 static bool has_long_series(const struct part_block *b)
 {
     return b->row_count > LIMIT_BLOCK_ROWS_MAX &&

@@ -16,65 +16,70 @@ struct decoded_block;
 struct part_summary;
 
 struct part_range {
-    uint64_t table_id; /* 0: shared blocks are not looked for */
+    uint64_t table_id; /* 0: do not search shared blocks */
     uint64_t series_id;
-    int64_t from; /* both included */
+    int64_t from; /* 'from' and 'until' are inclusive */
     int64_t until;
 };
 
 struct part_source {
     struct part *part;
-    bool lost; /* its index cannot be read, so it may have any rows */
+    bool lost; /* the part's index is unreadable, so the part may have any rows */
     size_t at; /* blocks [at, end) of the index are left */
     size_t end;
-    int64_t from; /* both included */
+    int64_t from; /* 'from' and 'until' are inclusive */
     int64_t until;
-    uint64_t rows_read;          /* so far, wanted or not: blocks are read whole */
-    struct last_rows *last_rows; /* asked first, and told; NULL: none */
-    struct read_ahead *ahead;    /* of the whole scan; NULL: each block is fetched alone */
+    uint64_t rows_read;          /* includes unwanted rows, because blocks are read whole */
+    struct last_rows *last_rows; /* cache of last rows to consult and fill; may be NULL */
+    struct read_ahead *ahead; /* the scan's read-ahead state; NULL: fetch each block separately */
     struct buf scratch;
-    /* The rest is the module's. */
+    /* The remaining fields are private to part_source.c. */
     uint64_t table_id;
     uint64_t series_id;
-    struct part_summary *summary;   /* of a cold part; one reference */
-    struct err *failure;            /* why a cold part is lost */
-    bool reads_origin;              /* the cache has given wrong bytes of this block */
-    const struct part_index *index; /* that 'at' and 'end' refer to */
-    struct part_block block;        /* of that index, */
-    size_t block_at;                /* at this position plus one; 0: none */
+    struct part_summary *summary; /* set for a cold part; one reference */
+    struct err *failure;          /* the error that set 'lost' for a cold part */
+    bool reads_origin; /* bypass the cache, which returned corrupt bytes for this block */
+    const struct part_index *index; /* the index that 'at' and 'end' refer to */
+    struct part_block block;        /* the most recently loaded item of 'index' */
+    size_t block_at;                /* position of 'block' plus one; 0: none */
     struct index_cursor own;
     struct index_cursor shared;
     struct decoded_block *decoded;
-    size_t decoded_next; /* the row behind those that were taken last */
+    size_t decoded_next; /* the row of 'decoded' after those returned last */
     struct bundle_cursor bundle;
 };
 
-/* Sets a source of zeros, or moves one on. The parts that it has read must still be open. */
+/* Positions a zeroed or used source at a series in part 'p'. The parts that it read before must
+ * still be open. */
 void part_source_move(struct part_source *s, struct part *p, const struct part_range *range);
-/* For a series with blocks of its own. */
+/* Initializes a source for a series that is not in a shared block. */
 void part_source_init(struct part_source *s, struct part *p, uint64_t series_id, int64_t from,
                       int64_t until);
 void part_source_deinit(struct part_source *s);
-/* Gives back what it keeps for the next series. */
+/* Releases the cached data that the source holds for the next series. */
 void part_source_release(struct part_source *s);
-/* The next rows in place of what 'rows' holds. None: that was all. ERR_CORRUPT names the file. */
+/* Replaces the contents of 'rows' with the next rows. An empty result means the end. ERR_CORRUPT:
+ * the message names the file. */
 MUST_CHECK enum err_code part_source_next(struct part_source *s, struct rows *rows, struct err *e);
 
-/* After a move to a single time, in place of the other functions: appends that row, if the part has
- * it. Its block stays decoded in the cache. Errors as above. */
+/* Point lookup: appends the row at the single time that the source was moved to, if the part has
+ * it. Use it instead of the other read functions. The decoded block stays in the cache. Fails like
+ * part_source_next(). */
 MUST_CHECK enum err_code part_source_append_row(struct part_source *s, struct rows *rows,
                                                 struct err *e);
 
-/* The block that is read next; NULL: there is none, or the source is lost from now on. A shared
- * block may have few or no rows of the series. Valid until the next call. */
+/* The block that is read next; NULL: there is none, or the index is unreadable and s->lost is now
+ * set. A shared block may have few or no rows of the series. Valid until the next call. */
 const struct part_block *part_source_peek(struct part_source *s);
-/* Any block from 'at' to before 'end', whatever its times are. NULL as above. */
+/* Returns block i in [s->at, s->end), regardless of its times. Returns NULL and sets s->lost if the
+ * index is unreadable. */
 const struct part_block *part_source_block_at(struct part_source *s, size_t i);
-/* After part_source_peek(): what the head of that block says of its columns; *columns is the caller's, as of
- * block_open(), their data are not there. */
+/* Reads the head of the block that part_source_peek() returned. The caller frees *columns, as for
+ * block_open(). Their data is not loaded. */
 MUST_CHECK enum err_code part_source_columns(struct part_source *s, struct block_header *h,
                                              struct block_column **columns, struct err *e);
-/* The same and the whole block, checked; a view of s->scratch. */
+/* Like part_source_columns(), but also loads and verifies the whole block. *block points into
+ * s->scratch. */
 MUST_CHECK enum err_code part_source_block(struct part_source *s, struct block_header *h,
                                            struct block_column **columns, struct bytes *block,
                                            struct err *e);
@@ -82,9 +87,10 @@ MUST_CHECK enum err_code part_source_block(struct part_source *s, struct block_h
 typedef enum err_code part_source_decoder(void *context, const struct block_input *in,
                                           const struct block_header *h,
                                           const struct block_column *columns, struct err *e);
-/* Reads that block's head, and calls the decoder. The block remains the next one. */
+/* Reads the head of the block that part_source_peek() returned, and calls the decoder. It does not
+ * advance the source. */
 MUST_CHECK enum err_code part_source_decode(struct part_source *s, part_source_decoder *decoder,
                                             void *context, struct err *e);
-void part_source_skip(struct part_source *s); /* passes over it */
+void part_source_skip(struct part_source *s); /* skips the next block */
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes, fetches and searches the summary of a cold part: its index page heads and its
+ * delta-encoded series ids. */
 #include "tsdb/store/part_summary.h"
 
 #include <stdlib.h>
@@ -14,10 +16,11 @@
 
 enum { SUMMARY_VERSION = 1, MARK_DISTANCE = 32 };
 
-/* One of every MARK_DISTANCE series. */
+/* A seek point in the delta-encoded list of series ids, one for every MARK_DISTANCE series. It has
+ * nothing to do with deletes. */
 struct seek_mark {
     uint64_t id;
-    size_t next_at; /* where the difference to the next id stands */
+    size_t next_at; /* offset of the delta to the next id */
 };
 
 /* --- encoding --- */
@@ -241,7 +244,7 @@ bool part_summary_lists(const struct part_summary *s, uint64_t series_id)
 
 /* --- opening --- */
 
-/* No block or index page stands at offset 0. */
+/* The summary's cache key uses offset 0, which no block or index page has. */
 static struct cache_key key_of(const struct cold_location *l)
 {
     return (struct cache_key){.part = l->key.hash, .reopened = l->key.random | UINT64_C(1) << 63};

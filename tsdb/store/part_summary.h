@@ -18,10 +18,10 @@
 struct seek_mark;
 
 struct part_summary {
-    struct cached cached;  /* first; cached_unref() gives a reference back */
-    struct part_file file; /* owns its file, which is one of cold_file.h */
+    struct cached cached;  /* must be the first member; release the summary with cached_unref() */
+    struct part_file file; /* owns its cold file (cold_file.h) */
     struct part_indexes indexes;
-    /* The rest is the module's. */
+    /* The remaining fields are private to part_summary.c. */
     size_t series_count;
     uint8_t *differences;
     size_t differences_size;
@@ -30,7 +30,8 @@ struct part_summary {
 
 /* Appends the summary of an open local part. It reads the index and the shared blocks. */
 MUST_CHECK enum err_code part_summary_encode(struct part *p, struct buf *out, struct err *e);
-/* The caller owns a reference to *out, which has no file yet. ERR_CORRUPT, ERR_UNSUPPORTED. */
+/* Decodes a summary. The caller owns a reference to *out, whose 'file' is not set yet. Fails with
+ * ERR_CORRUPT or ERR_UNSUPPORTED. */
 MUST_CHECK enum err_code part_summary_decode(struct bytes encoded, uint64_t part_size,
                                              struct part_summary **out, struct err *e);
 
@@ -38,7 +39,8 @@ MUST_CHECK enum err_code part_summary_decode(struct bytes encoded, uint64_t part
  * Errors as in cold_objects.h. */
 MUST_CHECK enum err_code part_summary_open(const struct part *p, struct part_summary **out,
                                            struct err *e);
-/* Starts to fetch it, and the end of the part, where the index is. False: it is open already. */
+/* Prefetches a cold part's summary and the end of the part, which holds the index. Returns false if
+ * the summary is already open. */
 bool part_summary_plan(const struct part *p);
 bool part_summary_lists(const struct part_summary *s, uint64_t series_id);
 

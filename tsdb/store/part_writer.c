@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes the blocks, indexes and footer of a part. Short series are buffered per table, and written
+ * together as shared blocks or bundles. */
 #include "tsdb/store/part_writer.h"
 
 #include <inttypes.h>
@@ -11,26 +13,30 @@
 #include "tsdb/codec/bundle.h"
 #include "tsdb/core/index_map.h"
 
-/* So many waiting values, of all tables together, make all their blocks end. */
+/* When all tables together have buffered this many values, all their shared blocks are written. */
 enum { WAITING_VALUES_MAX = 1024 * 1024 };
 
-/* So does space for so many, which their buffers keep after a bundle. */
+/* All shared blocks are also written when the buffers retain capacity for this many values from
+ * earlier bundles. */
 enum { KEPT_VALUES_MAX = 2 * WAITING_VALUES_MAX };
 
-/* For tables other than those of metrics. */
+/* Limits on bundling the series of tables that do not hold metrics. */
 enum {
     BUNDLED_ROWS_MAX = 1024, /* scans read a longer series faster from a block of its own */
-    UNBUNDLED_SERIES = 8,    /* so that a table with few series keeps the statistics of each */
+    /* This many long series get their own blocks first, so that a table with few series keeps
+     * per-series statistics. */
+    UNBUNDLED_SERIES = 8,
 };
 
 /* The rows of one table that wait for their shared block. */
 struct waiting {
     struct shared_rows shared;
     bool is_bundle;
-    struct bundle_tally tally; /* of zeros if the table gets no bundles */
-    size_t long_count;         /* of its series so far, those that only a bundle could take */
-    size_t kept_values;        /* of its largest bundle */
-    struct waiting *next;      /* in the order of their first series */
+    struct bundle_tally tally; /* all zero if the table uses no bundles */
+    /* Series so far that are too long for a plain shared block but fit a bundle. */
+    size_t long_count;
+    size_t kept_values;   /* values in the table's largest bundle so far */
+    struct waiting *next; /* tables are listed in the order of their first series */
 };
 
 struct part_writer {
@@ -38,19 +44,19 @@ struct part_writer {
     struct file *file; /* owned; NULL once finished */
     struct part_info info;
     struct content_hash hash;
-    struct buf pending; /* not yet written, at 'written' */
+    struct buf pending; /* buffered output, which starts at file offset 'written' */
     uint64_t written;
     struct index_builder index;
-    struct part_block last; /* of the own index; size 0: none yet */
+    struct part_block last; /* the last single-series block; size 0: none yet */
     uint16_t version;
     struct index_map waiting_by_table;
     struct waiting *waiting_first;
     struct waiting *waiting_last;
-    size_t waiting_values; /* a string counts its bytes in eights */
+    size_t waiting_values; /* buffered values; eight bytes of strings count as one */
     size_t kept_values;
     struct extents extents;
     char dir[IO_PATH_MAX];
-    char path[IO_PATH_MAX]; /* of the unfinished file */
+    char path[IO_PATH_MAX]; /* path of the unfinished file */
 };
 
 static enum err_code write_pending(struct part_writer *w, struct err *e)
@@ -118,7 +124,7 @@ enum err_code part_writer_open(struct io *io, const char *dir, const struct part
         code = io_open(io, w->path, IO_WRITE | IO_CREATE, &w->file, e);
     }
     if (code == ERR_OK) {
-        code = file_resize(w->file, 0, e); /* an earlier attempt may have left it */
+        code = file_resize(w->file, 0, e); /* an earlier attempt may have left data in the file */
     }
     if (code != ERR_OK) {
         (void)err_wrap(e, "writing a part");
@@ -144,7 +150,7 @@ static bool has_small_steps(uint16_t version)
     return version >= PART_VERSION_EQUAL_TIMES;
 }
 
-/* Metrics are kept for long and mostly never read, so their size counts more than fast scans. */
+/* Metrics are kept for a long time and rarely read, so small size matters more than fast scans. */
 static bool favours_size(uint16_t version, const struct table *t)
 {
     return version >= PART_VERSION_BUNDLES &&
@@ -159,7 +165,8 @@ bool part_writer_encodes_like(const struct part_writer *w, const struct part *p,
            favours_size(x->version, t) == favours_size(w->version, t);
 }
 
-/* A block that now ends what is pending: into index and counts. */
+/* Adds the block that was just appended to w->pending to the index, the row count and the
+ * extents. */
 static enum err_code add_block(struct part_writer *w, uint64_t table_id, struct part_block b,
                                struct err *e)
 {
@@ -305,7 +312,7 @@ static struct waiting *find_waiting(struct part_writer *w, const struct rows *ro
     return x;
 }
 
-/* Whether a series of a narrow table makes a bundle of the block that it joins. */
+/* Returns whether this series of a narrow table requires its shared block to be a bundle. */
 static bool needs_bundle(struct part_writer *w, const struct rows *rows)
 {
     if (favours_size(w->version, rows->table)) {
@@ -369,7 +376,7 @@ enum err_code part_writer_sync(struct part_writer *w, struct err *e)
     return code == ERR_OK ? ERR_OK : err_wrap(e, "writing %s", w->path);
 }
 
-/* Index and footer, then durable under the name of its hash. */
+/* Writes the index and footer, syncs the file, and renames it to its content hash. */
 static enum err_code seal(struct part_writer *w, struct err *e)
 {
     uint64_t index_offset = w->written + w->pending.size;
@@ -431,7 +438,7 @@ void part_writer_close(struct part_writer *w)
     }
     if (w->file != NULL) {
         file_close(w->file);
-        (void)!io_unlink(w->io, w->path, NULL); /* tsdb_clean() removes it otherwise */
+        (void)!io_unlink(w->io, w->path, NULL); /* if this fails, tsdb_clean() removes the file */
     }
     content_hash_deinit(&w->hash);
     buf_deinit(&w->pending);

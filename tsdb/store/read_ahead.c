@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Prefetches the blocks of a cold part that a scan will need, and combines nearby blocks into
+ * larger range requests. */
 #include "tsdb/store/read_ahead.h"
 
 #include "tsdb/catalog/series.h"
@@ -7,14 +9,14 @@
 enum {
     GROWTH = 4,
     ITEMS_MAX = 16 * 1024,
-    SHARED_IDS_MAX = 64, /* of a shared block, so many ids are asked for */
+    SHARED_IDS_MAX = 64, /* most series ids of a shared block that are tested with wants() */
 };
 
 struct plan {
     struct file *file;
     uint64_t gap_size;
-    uint64_t size; /* of the ranges that are requested */
-    uint64_t from; /* the open range */
+    uint64_t size; /* bytes requested so far */
+    uint64_t from; /* the file range being extended, not yet requested */
     uint64_t until;
 };
 
@@ -47,7 +49,7 @@ static bool wants_block(const struct read_ahead *a, const struct part_block *b)
 
 static void grow(struct read_ahead *a, const struct cold_plan_limits *limits)
 {
-    /* The other VGroups of the scan plan as much. */
+    /* Divide the prefetch budget among all VGroups and cold parts of the scan. */
     uint64_t most = limits->room_size / HASH_VGROUP_COUNT / (a->part_count > 0 ? a->part_count : 1);
     most = most < limits->ahead_size ? most : limits->ahead_size;
     a->size = a->size * GROWTH < most ? a->size * GROWTH : most;

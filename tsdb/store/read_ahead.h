@@ -9,12 +9,12 @@
 
 #include "tsdb/store/part_index.h"
 
-/* One of zeros plans only the reader's own series. */
+/* The read-ahead state of a scan. If zeroed, it prefetches only the current series. */
 struct read_ahead {
     bool (*wants)(const void *context, uint64_t series_id); /* whether the scan reads that series */
     const void *context;
-    size_t part_count; /* of the cold parts that the scan reads side by side */
-    uint64_t size;     /* of the last plan */
+    size_t part_count; /* number of cold parts that the scan reads at the same time */
+    uint64_t size;     /* bytes of the last read-ahead */
 };
 
 struct read_position {
@@ -22,11 +22,12 @@ struct read_position {
     size_t at; /* the reader wants the items [at, end) */
     size_t end;
     uint64_t table_id;
-    int64_t from; /* both included */
+    int64_t from; /* 'from' and 'until' are inclusive */
     int64_t until;
 };
 
-/* It waits for no index page. Failures are left to the reads that follow. */
+/* Starts prefetching from position 'p'. It never waits for an index page. The later reads report
+ * any failures. */
 void read_ahead_plan(struct read_ahead *a, const struct read_position *p);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A hash table from key hashes to the log index of their last reservation, which detects conflicts
+ * between concurrent constraint checks. */
 #include "tsdb/store/reservations.h"
 
 #include "base/check.h"
@@ -8,8 +10,8 @@ enum { SLOTS_MIN = 64 };
 
 struct reservation {
     uint64_t key;
-    uint64_t exclusive_index; /* of the last such reservation; 0: none */
-    uint64_t index;           /* of the last reservation of either sort; 0: the slot is free */
+    uint64_t exclusive_index; /* log index of the last exclusive reservation; 0: none */
+    uint64_t index; /* log index of the last shared or exclusive reservation; 0: the slot is free */
 };
 
 void reservations_deinit(struct reservations *c)

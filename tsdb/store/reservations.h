@@ -14,7 +14,7 @@
 
 struct reservation;
 
-/* Zeros: none. */
+/* A zeroed struct is an empty set. */
 struct reservations {
     struct reservation *slots;
     size_t slot_count; /* a power of two, or 0 */
@@ -24,7 +24,8 @@ struct reservations {
 void reservations_deinit(struct reservations *c);
 size_t reservations_size(const struct reservations *c); /* bytes */
 
-/* Whether a rival reservation is newer than the view of the step. */
+/* Returns whether a conflicting reservation was committed after the view that the step was checked
+ * against. */
 bool reservations_are_contested(const struct reservations *c, const struct reservations_step *step);
 void reservations_record(struct reservations *c, const struct reservations_step *step,
                          uint64_t index);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Records the row versions of ordinary tables in a memtable. The versions of a row form a list with
+ * skew-binary skip links, so an old version is found in logarithmic time. */
 #include "tsdb/store/row_journal.h"
 
 #include "base/check.h"
@@ -7,14 +9,15 @@
 
 struct row_journal {
     uint64_t table_id;
-    struct row_journal *next; /* of the memtable */
+    struct row_journal *next; /* next journal of the same memtable */
     struct stable_array versions;
-    atomic_size_t count; /* of versions that are complete */
+    atomic_size_t count; /* fully written versions */
     struct key_holder keys;
 };
 
 struct row_leaf {
-    _Atomic uint32_t newest[ROW_LEAF_IDS]; /* links */
+    /* For each row id, the journal position of its newest version plus one. */
+    _Atomic uint32_t newest[ROW_LEAF_IDS];
 };
 
 /* --- journals --- */
@@ -75,7 +78,8 @@ static const struct row_version *follow(const struct row_journal *j, uint32_t li
     return link == 0 ? NULL : row_journal_at(j, link - 1);
 }
 
-/* Two skips of one length become one, as the digits of a skew binary number do. Returns the link. */
+/* Appends a version and returns its link. Two consecutive skips of equal length are combined into
+ * one, like the digits of a skew binary number. */
 static uint32_t add_version(struct row_journal *j, const struct memory_chunk *c, size_t row,
                             uint32_t older)
 {

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A k-way merge of one series' rows from memtables and parts. Each step copies rows from the
+ * earliest source up to the next time of any other source. Rows with equal times are combined by
+ * the deduplication rule. Blocks are read only when their rows are next. */
 #include "tsdb/store/row_merge.h"
 
 #include "base/check.h"
@@ -6,55 +9,56 @@
 #include "tsdb/codec/shared_block.h"
 #include "tsdb/store/part_summary.h"
 
-/* So many sources keep their index pages and shared blocks for the next series. */
+/* Up to this many sources keep their index pages and shared blocks for the next series. */
 enum { KEEPING_SOURCES_MAX = 32 };
 
-/* When a summary must be fetched, those of so many more cold parts are requested. */
+/* When a cold part's summary must be fetched, the summaries of this many further parts are
+ * prefetched. */
 enum { SUMMARIES_AHEAD = 3 };
-/* Fewer rows of a block are quicker to merge than to take as a run. */
+/* Below this many rows, merging a piece of a block is faster than returning it as a run. */
 enum { ROW_RUN_ROWS_MIN = 32 };
 
-/* One place that holds rows. */
+/* One input of the merge: a memtable or a part. */
 struct source {
     bool is_part;
-    bool beneath; /* asked only for the times of those above */
+    bool beneath; /* read only at times where a newer source has a row (row_merge_add_beneath()) */
     enum dedup_rule rule;
     struct memory_source memory;
     struct part_source part;
-    struct rows head; /* the batch being used up */
+    struct rows head; /* the current batch */
     size_t at;
-    bool keeps; /* it is one of the first */
+    bool keeps; /* keeps its cached pages between series (KEEPING_SOURCES_MAX) */
     bool ended;
-    bool waits;     /* a part whose next block is not read yet: */
-    int64_t begins; /* no row of it comes before */
+    bool waits;     /* the part's next block has not been read yet */
+    int64_t begins; /* while 'waits' is set, a lower bound on the next row's time */
     /* A cold part is opened only when its rows may be next. Until then 'part' is not in use. */
     struct part *unopened;
     uint64_t series_id;
-    size_t position; /* among the sources */
+    size_t position; /* position in row_merge.sources */
 };
 
 struct row_merge {
     struct row_range range;
     bool keeps_all;          /* the rule is DEDUP_KEEP */
-    bool begun;              /* rows of this series were asked for */
-    bool narrowed;           /* by row_merge_set_times(), from: */
-    int64_t from, until;     /* the times that it was made for */
+    bool begun;              /* reading of the current series has started */
+    bool narrowed;           /* row_merge_set_times() has narrowed 'range' */
+    int64_t from, until;     /* the original time range */
     struct source **sources; /* newest first; those beyond 'count' are kept for use again */
     size_t count;
     size_t kept;
     size_t capacity;
-    struct hidden *hidden; /* rows of this series that are deleted */
+    struct hidden *hidden; /* the deleted time ranges of the current series */
     size_t hidden_count;
     size_t hidden_capacity;
-    struct series_tombstones tombstones; /* more of them */
+    struct series_tombstones tombstones; /* the row tombstones of the current series */
     struct buf kept_rows;                /* a byte for each row of a block */
     uint64_t rows_read;
     bool stops_at_blocks;
     bool stops_at_runs;
-    struct last_rows *last_rows; /* NULL: none */
+    struct last_rows *last_rows; /* cache of last rows; may be NULL */
     struct read_ahead ahead;
-    struct buf scratch;         /* to read a block into; lent to: */
-    struct part_source *reader; /* NULL: nobody */
+    struct buf scratch;         /* block read buffer, lent to one source at a time */
+    struct part_source *reader; /* the source that has borrowed 'scratch', or NULL */
 };
 
 struct row_merge *row_merge_new(const struct row_range *range)
@@ -106,7 +110,7 @@ void row_merge_stop_at_runs(struct row_merge *m)
     m->stops_at_runs = true;
 }
 
-/* All parts read into the same buffer, one at a time. NULL: it is taken back. */
+/* Lends the block read buffer, which all parts share, to 'reader'. NULL only takes it back. */
 static void lend_scratch(struct row_merge *m, struct part_source *reader)
 {
     if (m->reader != NULL) {
@@ -218,7 +222,8 @@ static void open_part(struct row_merge *m, struct source *s, struct part *part)
     s->part.ahead = &m->ahead;
 }
 
-/* Newer parts mostly have the later rows, so they are opened next. */
+/* Opens a cold part, and prefetches the summaries of the next newer parts. Those usually have the
+ * later rows and are needed next. */
 static void open_cold(struct row_merge *m, struct source *s)
 {
     bool is_held = s->part.summary != NULL && s->part.part == s->unopened;
@@ -234,7 +239,7 @@ static void open_cold(struct row_merge *m, struct source *s)
     s->waits = false;
 }
 
-/* NULL: it has no rows of the table and time. */
+/* Adds a part as a source. Returns NULL if it has no rows of the table in the time range. */
 static struct source *add_part(struct row_merge *m, struct part *part, uint64_t series_id)
 {
     const struct extent *x = extents_find(part_extents(part), m->range.table->id);
@@ -270,7 +275,8 @@ void row_merge_add_beneath(struct row_merge *m, struct part *part, uint64_t seri
     }
 }
 
-/* Rows that earlier deletes hide were left out when the part was written. */
+/* Removes deleted rows from a part's batch. Deletes up to the part's index_deletes were already
+ * applied when it was written. */
 static void remove_hidden(struct row_merge *m, struct source *s)
 {
     struct rows *rows = &s->head;
@@ -293,7 +299,7 @@ static void remove_hidden(struct row_merge *m, struct source *s)
     }
 }
 
-/* The next batch; it may have no row left although more follow. */
+/* Loads the next batch of a part. Deletes may leave it empty although more rows follow. */
 static enum err_code load_part(struct row_merge *m, struct source *s, struct err *e)
 {
     lend_scratch(m, &s->part);
@@ -309,9 +315,9 @@ static enum err_code load_part(struct row_merge *m, struct source *s, struct err
     return code;
 }
 
-/* The rows of a block may take megabytes. So a place without room for them gets that of one whose
- * rows are used up: all have as much as those that are read at one time. The oldest come first,
- * because their rows mostly do. */
+/* Gives a source without a row buffer the buffer of an exhausted source. A decoded block may take
+ * megabytes, so only the sources in use at one time should have buffers. The oldest sources are
+ * tried first, because their rows usually come first. */
 static void take_room(struct row_merge *m, struct source *s)
 {
     for (size_t i = m->kept; i-- > 0 && s->head.capacity == 0;) {
@@ -323,8 +329,8 @@ static void take_room(struct row_merge *m, struct source *s)
     }
 }
 
-/* After it, the source has a row at 'at', or has ended; or it is a part and look_ahead() finds out
- * whether more follow. */
+/* Refills a source. Afterwards it has a row at s->at or has ended. A part may instead need
+ * look_ahead() to find out whether more rows follow. */
 static enum err_code load(struct row_merge *m, struct source *s, struct err *e)
 {
     if (s->ended || s->at < s->head.count) {
@@ -346,7 +352,7 @@ static enum err_code load(struct row_merge *m, struct source *s, struct err *e)
     return ERR_OK;
 }
 
-/* One that was read. */
+/* Returns whether the source has a loaded row that is not consumed yet. */
 static bool has_row(const struct source *s)
 {
     return s->at < s->head.count;
@@ -377,8 +383,8 @@ static bool hides_all(const struct row_merge *m, const struct part *p, const str
                                    b->time_last);
 }
 
-/* Finds out when the next block begins. Those that are deleted are passed over unread: there may
- * be a gigabyte of them, and a scan could not be given up before their end. */
+/* Finds the start time of a part's next block. Fully deleted blocks are skipped unread. There may
+ * be a gigabyte of them, and a scan could not be cancelled while reading them. */
 static void look_ahead(const struct row_merge *m, struct source *s)
 {
     const struct part_block *b = part_source_peek(&s->part);
@@ -389,7 +395,7 @@ static void look_ahead(const struct row_merge *m, struct source *s)
     s->waits = s->part.lost || b != NULL;
     s->ended = !s->waits;
     if (s->part.lost) {
-        s->begins = INT64_MIN; /* which rows it has is not known */
+        s->begins = INT64_MIN; /* without its index, the part may have rows at any time */
     } else if (b != NULL) {
         s->begins = b->time_first > s->part.from ? b->time_first : s->part.from;
     } else if (!s->keeps) {
@@ -397,7 +403,8 @@ static void look_ahead(const struct row_merge *m, struct source *s)
     }
 }
 
-/* No row of the source comes before it; false: none comes at all. Parts are not read for it. */
+/* Sets *bound to a lower bound on the source's next time, without reading a block. Returns false if
+ * the source has ended. */
 static bool find_bound(struct row_merge *m, struct source *s, int64_t *bound)
 {
     if (!has_row(s) && !s->waits && !s->ended) {
@@ -405,15 +412,16 @@ static bool find_bound(struct row_merge *m, struct source *s, int64_t *bound)
             look_ahead(m, s);
         } else {
             enum err_code code = load(m, s, NULL);
-            CHECK(code == ERR_OK); /* from memory */
+            CHECK(code == ERR_OK); /* reading a memtable cannot fail */
         }
     }
     *bound = has_row(s) ? head_time(s) : s->begins;
     return !s->ended;
 }
 
-/* Where the next row may stand: of equal times a part that is not read yet, then the newest
- * place, because it comes first. If all rows are kept, the oldest place. NULL: all have ended. */
+/* Returns the source with the lowest bound on its next time, or NULL if all have ended. A tie goes
+ * to a part whose block is unread, and then to the newest source. Under DEDUP_KEEP it goes to the
+ * oldest source. */
 static struct source *find_first(struct row_merge *m)
 {
     struct source *first = NULL;
@@ -433,9 +441,9 @@ static struct source *find_first(struct row_merge *m)
     return first;
 }
 
-/* Moves on from the result of find_first() to the place of the next row; NULL: there is none.
- * A part that begins later waits for its turn:
- * else a scan would read a block of each part, and hold them all, before it gives a row. */
+/* Loads blocks until *first, a result of find_first(), has the next row, or is NULL at the end.
+ * Parts that begin later stay unread. Otherwise a scan would read and hold a block of every part
+ * before returning a row. */
 static enum err_code load_first(struct row_merge *m, struct source **first, struct err *e)
 {
     enum err_code code = ERR_OK;
@@ -446,16 +454,17 @@ static enum err_code load_first(struct row_merge *m, struct source **first, stru
     return code;
 }
 
-/* Whether a part whose index is lost has no row of 'time' or later, of any series: the
- * manifest says so. A checkpoint of newer rows then writes what it would with the part, and
- * does not wait for it. */
+/* Returns whether a part has an unreadable index, but the manifest shows that it has no row at or
+ * after 'time'. A checkpoint of newer rows can then write the same bytes without waiting for the
+ * repair. */
 static bool is_passed(const struct row_merge *m, const struct source *s, int64_t time)
 {
     return s->part.lost &&
            extents_find(part_extents(s->part.part), m->range.table->id)->time_last < time;
 }
 
-/* Moves the places beneath on to 'time'; blocks without it are not read. */
+/* Advances the sources from row_merge_add_beneath() to 'time'. Blocks that do not span that time
+ * are not read. */
 static enum err_code follow_beneath(struct row_merge *m, int64_t time, struct err *e)
 {
     enum err_code code = ERR_OK;
@@ -476,8 +485,8 @@ static enum err_code follow_beneath(struct row_merge *m, int64_t time, struct er
     return code;
 }
 
-/* What to take next: rows of 'winner', up to before 'limit' (or only one, where
- * an older place has a row of the same time). */
+/* The next rows to take: those of 'winner' before time 'limit'. With 'tie', an older source has a
+ * row at the same time, and only one row is taken. */
 struct choice {
     struct source *winner;
     bool has_limit;
@@ -494,7 +503,8 @@ static struct choice choose(struct row_merge *m, struct source *winner)
         if (s == c.winner || !find_bound(m, s, &bound)) {
             continue;
         }
-        c.tie = c.tie || bound == head_time(c.winner); /* all that may have its time are read */
+        /* Exact, because every source that may have this time is loaded. */
+        c.tie = c.tie || bound == head_time(c.winner);
         if (!c.has_limit || bound < c.limit) {
             c.has_limit = true;
             c.limit = bound;
@@ -503,7 +513,8 @@ static struct choice choose(struct row_merge *m, struct source *winner)
     return c;
 }
 
-/* If all rows are kept, those of the winner precede the equal times of newer places. */
+/* Like choose(), for DEDUP_KEEP: the winner's rows come before rows with equal times in newer
+ * sources. */
 static struct choice choose_kept(struct row_merge *m, struct source *winner)
 {
     struct choice c = {.winner = winner};
@@ -524,7 +535,8 @@ static struct choice choose_kept(struct row_merge *m, struct source *winner)
     return c;
 }
 
-/* Where the row of a time begins: what is older than a row that overrides does not count. */
+/* Returns the oldest source that contributes to the row at 'time'. Sources older than an overriding
+ * row do not contribute. */
 static size_t find_base(const struct row_merge *m, int64_t time)
 {
     size_t base = m->count;
@@ -540,7 +552,8 @@ static size_t find_base(const struct row_merge *m, int64_t time)
     return base;
 }
 
-/* Makes one row of those of one time, unless all of it stands beneath already. */
+/* Combines all rows at 'time' into one output row. Outputs nothing if the result is just the
+ * unchanged row of a source from row_merge_add_beneath(). */
 static void take_tied(struct row_merge *m, int64_t time, struct rows *out)
 {
     size_t base = find_base(m, time);
@@ -573,7 +586,8 @@ static void take(struct row_merge *m, const struct choice *c, struct rows *out, 
     size_t end = c->has_limit ? rows_find(&w->head, w->at, c->limit) : w->head.count;
     CHECK(end > w->at);
     if (out->count == 0 && w->at == 0 && end == w->head.count && end <= max) {
-        rows_swap(out, &w->head); /* the usual case: no other place has rows in the batch's time */
+        /* The usual case: no other source overlaps the batch, so it needs no copy. */
+        rows_swap(out, &w->head);
         return;
     }
     end = end - w->at < max - out->count ? end : w->at + (max - out->count);
@@ -581,12 +595,13 @@ static void take(struct row_merge *m, const struct choice *c, struct rows *out, 
     w->at = end;
 }
 
-/* A series with few rows mostly has them in one shared block of each part, one after the other.
- * Takes the oldest sources as they are, for as long as that holds. */
+/* Fast path for a short series, which usually has one shared block in each part, without overlap in
+ * time. Concatenates the sources from the oldest on, for as long as that holds. */
 static enum err_code take_in_sequence(struct row_merge *m, struct rows *out, size_t max,
                                       struct err *e)
 {
-    int64_t limits[KEEPING_SOURCES_MAX]; /* no newer source has a row before it */
+    /* For each source, the earliest time in any newer source. */
+    int64_t limits[KEEPING_SOURCES_MAX];
     const struct source *oldest = m->count == 0 ? NULL : m->sources[m->count - 1];
     if (oldest == NULL || oldest->beneath || !oldest->is_part || m->count > KEEPING_SOURCES_MAX) {
         return ERR_OK;
@@ -719,7 +734,8 @@ struct part_source *row_merge_whole_block(struct row_merge *m)
         if (s->beneath || (s->is_part && s->unopened == NULL && s->part.lost)) {
             return NULL;
         }
-        s->waits = s->unopened != NULL; /* the block may have been passed over */
+        /* The caller may have skipped a block, so recompute the bound. */
+        s->waits = s->unopened != NULL;
         if (!find_bound(m, s, &bound)) {
             continue;
         }
@@ -748,7 +764,8 @@ struct part_source *row_merge_whole_block(struct row_merge *m)
     return &first->part;
 }
 
-/* Whether few rows of the block are likely to have these times, which end within it. */
+/* Returns whether [from, until] ends inside the block and probably covers fewer than
+ * ROW_RUN_ROWS_MIN of its rows. */
 static bool is_short_run(const struct part_block *b, int64_t from, int64_t until)
 {
     double length = (double)((uint64_t)until - (uint64_t)from) + 1;
@@ -756,7 +773,8 @@ static bool is_short_run(const struct part_block *b, int64_t from, int64_t until
     return until < b->time_last && length * b->row_count < whole * (double)ROW_RUN_ROWS_MIN;
 }
 
-/* For the result of find_first(). */
+/* Returns whether 's', the result of find_first(), starts a run for row_merge_next_run(). Sets
+ * *until to the run's last time. */
 static bool find_run(struct row_merge *m, struct source *s, int64_t *until)
 {
     if (s == NULL || !s->waits || s->unopened != NULL || s->part.lost ||
@@ -777,7 +795,8 @@ static bool find_run(struct row_merge *m, struct source *s, int64_t *until)
 struct part_source *row_merge_next_run(struct row_merge *m, int64_t *until)
 {
     for (size_t i = 0; i < m->count; i++) {
-        m->sources[i]->waits = m->sources[i]->unopened != NULL; /* a source may have been moved */
+        /* The caller may have advanced a source, so recompute the bounds. */
+        m->sources[i]->waits = m->sources[i]->unopened != NULL;
     }
     struct source *s = find_first(m);
     if (!find_run(m, s, until)) {

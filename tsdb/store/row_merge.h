@@ -27,9 +27,9 @@
 /* Which rows and columns are wanted. */
 struct row_range {
     const struct table *table;
-    const uint32_t *places; /* of columns, without the timestamp */
+    const uint32_t *places; /* column positions in the table, without the timestamp */
     size_t place_count;
-    int64_t from; /* both included */
+    int64_t from; /* 'from' and 'until' are inclusive */
     int64_t until;
 };
 
@@ -37,10 +37,11 @@ struct row_merge;
 
 struct row_merge *row_merge_new(const struct row_range *range); /* 'places' is borrowed */
 void row_merge_close(struct row_merge *m);                      /* NULL is fine */
-/* Only these of the times that it was made for; for places that are added later. */
+/* Narrows the merge's original time range. It applies to the sources that are added afterwards. */
 void row_merge_set_times(struct row_merge *m, int64_t from, int64_t until);
-const struct row_range *row_merge_range(const struct row_merge *m); /* with the times of now */
-/* Last rows of blocks are looked for there before they are read, and kept there. */
+/* Reflects row_merge_set_times(). */
+const struct row_range *row_merge_range(const struct row_merge *m);
+/* Makes the merge use and fill 'l', the cache of the last rows of blocks. */
 void row_merge_keep_last(struct row_merge *m, struct last_rows *l);
 /* Tells which series will be read after the current one, so that their blocks in cold parts are
  * fetched ahead (read_ahead.h). 'context' is borrowed. */
@@ -49,25 +50,28 @@ void row_merge_expect(struct row_merge *m, bool (*wants)(const void *context, ui
 /* From now on, row_merge_next() also returns when a batch of a source is used up and a whole block
  * (row_merge_whole_block()) is next. */
 void row_merge_stop_at_blocks(struct row_merge *m);
-/* The same whenever a run (row_merge_next_run()) is next. */
+/* Like row_merge_stop_at_blocks(), but stops whenever a run (row_merge_next_run()) is next. */
 void row_merge_stop_at_runs(struct row_merge *m);
-/* Places of rows, newest first. A merge can be used for one series after the other. */
+/* Starts a new series. Add its sources next, newest first. A merge can be reused for one series
+ * after another. */
 void row_merge_begin(struct row_merge *m);
-/* Before the places are added: the deletes in force. */
+/* Sets the deletes that apply to the series. Call it before adding sources. */
 void row_merge_hide(struct row_merge *m, const struct tombstones *t, uint64_t series_id);
 void row_merge_add_memory(struct row_merge *m, const struct memory_series *series, uint64_t index);
-/* One that has no rows of the table and time is passed over, even where it is damaged. */
+/* Adds a part as a source. A part without rows of the table in the time range is skipped, even if
+ * it is corrupt. */
 void row_merge_add_part(struct row_merge *m, struct part *part, uint64_t series_id);
-/* After all others: a part beneath them. */
+/* Adds an older part that is read only to resolve duplicates of the other sources' rows. Add such
+ * parts last. */
 void row_merge_add_beneath(struct row_merge *m, struct part *part, uint64_t series_id);
-/* Whether the next rows are all those of one block of a part, and all of them wanted: no
- * other place has rows within its time, no delete hides one. The block is the next one of
- * that source; who does not need its rows passes over it with part_source_skip(). NULL: it
- * is not so. */
+/* Returns the source whose next block supplies exactly the next rows: all are wanted, none is
+ * deleted, and no other source overlaps them. Returns NULL otherwise. A caller that does not need
+ * the rows can skip the block with part_source_skip(). */
 struct part_source *row_merge_whole_block(struct row_merge *m);
-/* Whether the next rows are those of one local part up to the time *until, all of them wanted and
- * not yet read. Its next block has one series. The caller may take rows, by passing over blocks and
- * raising the source's 'from'. NULL: it is not so, or they are a small piece of a block. */
+/* Returns the source of a local part if it alone supplies all rows up to time *until, and they are
+ * all wanted and unread. Its next block has a single series. The caller may consume rows by
+ * skipping blocks and raising the source's 'from'. Returns NULL if there is no such run, or if it
+ * is only a small piece of a block. */
 struct part_source *row_merge_next_run(struct row_merge *m, int64_t *until);
 /* Appends the next rows to 'out', until it holds 'max', or more than ROWS_HEAP_SIZE of
  * strings, or there are no more.
@@ -75,7 +79,7 @@ struct part_source *row_merge_next_run(struct row_merge *m, int64_t *until);
  * ERR_CANCELLED: a cold part can't be read (cold_objects.h). */
 MUST_CHECK enum err_code row_merge_next(struct row_merge *m, struct rows *out, size_t max,
                                         bool *done, struct err *e);
-/* Rows that were taken from the places so far, given or not. */
+/* Returns the number of rows read from the sources so far, whether or not they were returned. */
 uint64_t row_merge_rows_read(const struct row_merge *m);
 
 #endif

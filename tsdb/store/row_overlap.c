@@ -77,7 +77,8 @@ bool row_overlap_is_possible(const struct write_batch *const *batches, size_t co
 
 static bool has_rising_times(const struct write_batch *w)
 {
-    uint64_t *lasts = mem_array(w->series_count, sizeof *lasts); /* counted from the least time */
+    /* The last time of each series, offset so that 0 is INT64_MIN. */
+    uint64_t *lasts = mem_array(w->series_count, sizeof *lasts);
     const uint32_t *places = w->series_of_row;
     const uint8_t *times = w->columns[0].values.data;
     bool rises = true;
@@ -96,11 +97,11 @@ static bool has_rising_times(const struct write_batch *w)
 struct seen_row {
     const struct write_batch *batch;
     uint32_t row;
-    uint32_t earlier; /* the number of the row before it with its series and time; 0: none */
+    uint32_t earlier; /* number of the previous row with the same series and time; 0: none */
 };
 
 struct seen_rows {
-    struct seen_row *items; /* by their numbers, from 1 */
+    struct seen_row *items; /* indexed by row number, from 1 */
     uint32_t count;
     uint32_t *slots; /* the numbers of the rows that the table would keep; 0: free */
     size_t mask;
@@ -113,7 +114,8 @@ static struct bytes value_at(const struct write_column *c, size_t row)
     return value_is_long(c->type) ? c->strings[row] : bytes_of(c->values.data + (row * size), size);
 }
 
-/* The row's column for a place in the table, probably at 'hint'. NULL: the row has a null there. */
+/* Finds the batch column for table position 'place', trying 'hint' first. Returns NULL if the row
+ * is null there. */
 static const struct write_column *find_value(const struct seen_row *r, size_t place, size_t hint)
 {
     const struct write_batch *w = r->batch;
@@ -168,7 +170,7 @@ static uint32_t *find_slot(const struct seen_rows *all, const struct write_batch
     return NULL;
 }
 
-/* True: a value is lost. */
+/* Records a row. Returns true if it collides with an earlier row and a value is lost. */
 static bool add_row(struct seen_rows *all, const struct write_batch *w, size_t row)
 {
     uint32_t *slot = find_slot(all, w, row);

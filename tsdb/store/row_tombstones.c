@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Stores row tombstones in immutable sorted layers, and merges, prunes and encodes the layers.
+ * row_tombstones.h describes the structure. */
 #include "tsdb/store/row_tombstones.h"
 
 #include <stdatomic.h>
@@ -11,7 +13,7 @@
 
 struct layer_series {
     struct marked_series series;
-    size_t first; /* position of its tombstones */
+    size_t first; /* position of the series' first tombstone in the layer */
     size_t count;
     uint64_t index_min;
 };
@@ -19,7 +21,7 @@ struct layer_series {
 struct layer {
     atomic_uint references;
     uint64_t index_max;
-    struct layer_series *series; /* by id */
+    struct layer_series *series; /* sorted by id */
     size_t series_count;
     size_t series_capacity;
     struct hidden *tombstones;
@@ -107,7 +109,8 @@ static struct hidden_list list_at(const struct layer *l, size_t position)
                                 l->series[position].count};
 }
 
-/* Puts what is left of the older tombstones in [from, until]. *at passes those that end in it. */
+/* Copies the older tombstones, clipped to [from, until]. Advances *at past those that end in that
+ * range. */
 static void put_between(struct layer *out, const struct marked_series *series,
                         struct hidden_list older, size_t *at, int64_t from, int64_t until)
 {
@@ -146,7 +149,7 @@ static void merge_lists(struct layer *out, const struct marked_series *series,
     put_between(out, series, older, &at, from, INT64_MAX);
 }
 
-/* Takes both references. */
+/* Merges two layers, and releases the references to both. */
 static struct layer *merge_layers(struct layer *older, struct layer *newer)
 {
     struct layer *out = new_layer(older->count + newer->count);
@@ -184,7 +187,7 @@ static struct row_tombstones *new_set(void)
     return m;
 }
 
-/* Takes the reference. */
+/* Marks all layers as sealed. Takes over the reference, and returns NULL for an empty set. */
 static struct row_tombstones *sealed_or_null(struct row_tombstones *m)
 {
     m->sealed_count = m->count;
@@ -402,7 +405,8 @@ bool row_tombstones_concern(const struct row_tombstones *m, const struct stored_
 
 /* --- checkpoints --- */
 
-/* The places that the tombstones of one series may concern, into 'out'. Returns their number. */
+/* Lists in 'out' the part extents that a series' tombstones may affect, and returns their
+ * number. */
 static size_t find_places(const struct row_tombstones_sealing *s,
                           const struct marked_series *series, struct hidden_list l,
                           struct hidden *out)
@@ -430,7 +434,8 @@ static bool concerns_any(const struct hidden *h, const struct hidden *places, si
     return false;
 }
 
-/* Takes the reference. */
+/* Returns the layer without the tombstones that can no longer hide a row. Takes over the reference
+ * to 'l'. */
 static struct layer *prune_layer(struct layer *l, const struct row_tombstones_sealing *s)
 {
     struct hidden *places = mem_array(s->place_count + 1, sizeof *places);
@@ -507,9 +512,9 @@ struct row_tombstones *row_tombstones_until(struct row_tombstones *m, uint64_t i
     return sealed_or_null(older);
 }
 
-/* --- as bytes --- */
+/* --- encoding --- */
 
-/* Keeps the order of times, and makes their differences unsigned. */
+/* XOR with this maps signed times to unsigned numbers in the same order. */
 #define TIME_BIAS (UINT64_C(1) << 63)
 
 static void encode_list(struct hidden_list l, struct buf *out)

@@ -22,20 +22,21 @@
 #include "base/bytes.h"
 
 enum {
-    ROW_TOMBSTONES_MAX = 16 * 1024 * 1024,        /* deletes are refused beyond it */
-    ROW_TOMBSTONES_MANY = ROW_TOMBSTONES_MAX / 8, /* compaction rewrites parts to get below it */
+    ROW_TOMBSTONES_MAX = 16 * 1024 * 1024, /* deletes are refused beyond this count */
+    /* From this count on, compaction rewrites parts to drop tombstones. */
+    ROW_TOMBSTONES_MANY = ROW_TOMBSTONES_MAX / 8,
     ROW_TOMBSTONES_LAYERS_MAX = 32,
 };
 
-/* Rows of one series that are not to be seen: of entries before 'index', with a
- * time in [from, until]. */
+/* A deleted range of one series. It hides the rows written before log index 'index' with a time in
+ * [from, until]. */
 struct hidden {
     uint64_t index;
     int64_t from;
     int64_t until;
 };
 
-/* By rising time, without overlap. */
+/* Deleted ranges, sorted by time and without overlap. */
 struct hidden_list {
     const struct hidden *items;
     size_t count;
@@ -60,7 +61,7 @@ size_t row_tombstones_count(const struct row_tombstones *m);
 
 struct drafted_tombstone;
 
-/* New tombstones in any order. Zeros are an empty draft. */
+/* Collects new tombstones in any order. A zeroed struct is empty. */
 struct row_tombstones_draft {
     struct drafted_tombstone *items;
     size_t count;
@@ -69,18 +70,19 @@ struct row_tombstones_draft {
 
 void row_tombstones_draft_add(struct row_tombstones_draft *d, struct marked_series series,
                               int64_t from, int64_t until);
-/* The set with the drafted tombstones. No tombstone of 'm' is above 'index'. Frees the draft. */
+/* Returns 'm' plus the drafted tombstones at log index 'index', which must not be below any index
+ * in 'm'. Frees the draft. */
 struct row_tombstones *row_tombstones_with(struct row_tombstones *m, struct row_tombstones_draft *d,
                                            uint64_t index);
 
-/* The tombstones of both sets, for reading only. It takes no time in proportion to them, as a rule. No
- * tombstone of 'older' is above one of 'newer'. */
+/* Returns a read-only union of both sets, usually without copying tombstones. No tombstone of
+ * 'older' may have a higher log index than one of 'newer'. */
 struct row_tombstones *row_tombstones_stack(const struct row_tombstones *older,
                                             const struct row_tombstones *newer);
 
 /* --- reading --- */
 
-/* The tombstones of one series, borrowed from the set. Zeros: none. */
+/* The tombstones of one series, borrowed from the set. A zeroed struct has none. */
 struct series_tombstones {
     struct hidden_list lists[ROW_TOMBSTONES_LAYERS_MAX];
     size_t count;
@@ -88,47 +90,52 @@ struct series_tombstones {
 
 void row_tombstones_find(const struct row_tombstones *m, uint64_t series_id,
                          struct series_tombstones *out);
-/* Whether a tombstone above index 'after' has some time in [from, until]. */
+/* Returns whether a tombstone newer than log index 'after' overlaps [from, until]. */
 bool series_tombstones_touch(const struct series_tombstones *s, uint64_t after, int64_t from,
                              int64_t until);
-/* Whether one tombstone above index 'after' has all of them. */
+/* Returns whether a single tombstone newer than log index 'after' covers all of [from, until]. */
 bool series_tombstones_cover(const struct series_tombstones *s, uint64_t after, int64_t from,
                              int64_t until);
-/* Clears keep[i] if a tombstone above index 'after' has times[i]. The times rise. */
+/* Clears keep[i] if a tombstone newer than log index 'after' covers times[i]. The times must be
+ * sorted. */
 void series_tombstones_strike(const struct series_tombstones *s, uint64_t after,
                               const int64_t *times, size_t count, uint8_t *keep);
 
 /* The lowest index of the tombstones of a table; UINT64_MAX: it has none. */
 uint64_t row_tombstones_oldest(const struct row_tombstones *m, uint64_t table_id);
 
-/* What a part has of one table: it may hold the rows that tombstones above 'index' hide in that time. */
+/* One table's rows in one part. 'rows' gives their time range. Only tombstones newer than
+ * rows.index can still hide any of them. */
 struct stored_place {
     uint64_t table_id;
     unsigned vgroup;
     struct hidden rows;
 };
 
-/* Whether a tombstone up to 'index_max' concerns the place. */
+/* Returns whether a tombstone with an index up to 'index_max' may hide rows that 'place'
+ * describes. */
 bool row_tombstones_concern(const struct row_tombstones *m, const struct stored_place *place,
                             uint64_t index_max);
 
 /* --- checkpoints --- */
 
 struct row_tombstones_sealing {
-    uint64_t index_stored; /* tombstones above it are kept, because their rows may be in memory */
-    uint64_t index_compaction;         /* of the compaction that is under way; 0: none */
-    const struct stored_place *places; /* of all parts, by table id */
+    /* Newer tombstones are always kept, because their rows may be in memory. */
+    uint64_t index_stored;
+    uint64_t index_compaction;         /* log index of the running compaction; 0: none */
+    const struct stored_place *places; /* the extents of all parts, sorted by table id */
     size_t place_count;
 };
 
 /* The sealed set of the tombstones that may still hide rows. */
 struct row_tombstones *row_tombstones_seal(struct row_tombstones *m,
                                            const struct row_tombstones_sealing *s);
-/* Of a sealed set: the tombstones that a compaction of that index has to carry out. */
+/* Returns the tombstones of a sealed set that a compaction planned at 'index' must apply. */
 struct row_tombstones *row_tombstones_until(struct row_tombstones *m, uint64_t index);
 
 void row_tombstones_encode(const struct row_tombstones *m, struct buf *out);
-/* A sealed set, or NULL. Sets in->bad if it is malformed or has a tombstone above 'index'. */
+/* Decodes a sealed set, which is NULL if empty. Sets in->bad if it is malformed or has a tombstone
+ * newer than 'index'. */
 struct row_tombstones *row_tombstones_decode(struct cursor *in, uint64_t index);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decides whether a decoded column (a stripe) is kept in the column cache, in borrowed idle memory,
+ * or not at all. */
 #include "tsdb/store/stripe.h"
 
 #include "base/limits.h"
@@ -6,8 +8,10 @@
 
 enum {
     FILLED_PART = 4,
-    STRUCTS_PART = 2, /* of the cache, that a scan may fill with the structs of loans */
-    SIZE_BEFORE_BORROWING = 128 * LIMIT_KIB, /* for each column, since each begins a segment */
+    /* A scan may fill 1 / STRUCTS_PART of the cache with the structs of stripes in idle memory. */
+    STRUCTS_PART = 2,
+    /* Per column, because each column starts its own segment of idle memory. */
+    SIZE_BEFORE_BORROWING = 128 * LIMIT_KIB,
 };
 
 static void free_stripe(struct cached *item)
@@ -33,7 +37,8 @@ struct stripe *stripe_new(struct cache_key key, const struct flat_column *column
     return s;
 }
 
-/* A scan may hold a stripe for as long as its client waits, and must not block much idle memory. */
+/* Replaces the stripe by a private copy if much idle memory is pinned. A scan may hold a stripe for
+ * as long as its client stalls. */
 static struct stripe *limit_pins(struct stripe *s)
 {
     if (s->loan.data == NULL || !idle_memory_has_many_pins()) {
@@ -45,7 +50,8 @@ static struct stripe *limit_pins(struct stripe *s)
     return copy;
 }
 
-/* A scan stops at the first refusal, because one missing column makes it read whole blocks. */
+/* Moves a stripe's column to idle memory. A scan stops trying after the first refusal, because one
+ * uncached column forces it to read whole blocks anyway. */
 static void move_to_idle_memory(struct stripe_user *u, struct stripe *s, uint64_t kind)
 {
     struct flat_column own = s->column;
@@ -69,7 +75,8 @@ struct stripe *stripe_keep(struct stripe_user *u, struct stripe *s, uint64_t kin
     if (!has_room || u->filled_size >= u->column_count * SIZE_BEFORE_BORROWING) {
         move_to_idle_memory(u, s, kind);
     }
-    if (u->was_refused) { /* a column would displace the structs of many loans */
+    /* Caching a full column would evict the structs of many stripes in idle memory. */
+    if (u->was_refused) {
         has_room &= idle_memory_size() < limit;
     } else if (s->cached.size == sizeof *s) {
         has_room = true;

@@ -15,7 +15,8 @@
 
 enum { STRIPE_BLOCKS = 32 };
 
-/* Where the blocks are in a stripe. It leaves out large ones and those of other tables. */
+/* The row offsets of the blocks in a stripe. Large blocks and blocks of other tables are
+ * omitted. */
 struct stripe_layout {
     uint32_t present; /* a bit for each block */
     uint32_t starts[STRIPE_BLOCKS + 1];
@@ -24,29 +25,31 @@ struct stripe_layout {
 
 struct stripe {
     struct cached cached;
-    struct idle_loan loan; /* if that has the arrays of the column */
+    struct idle_loan loan; /* set if the column's arrays are in borrowed idle memory */
     struct flat_column column;
     struct stripe_layout layout;
 };
 
-/* One scan, on one thread at a time. */
+/* One scan's use of the column cache. One thread at a time. */
 struct stripe_user {
     struct part_cache *cache;
     size_t column_count;
-    /* The rest is the module's, and starts as zeros. */
+    /* The remaining fields are private to stripe.c, and must start as zero. */
     struct idle_pass pass;
-    size_t filled_size; /* of the cache's own memory */
-    bool was_refused;   /* a loan */
+    size_t filled_size; /* bytes that this scan has added to the cache's own memory */
+    bool was_refused;   /* the scan gets no more idle memory */
 };
 
-/* Each of the next three returns a stripe for stripe_release(). This one takes the column. */
+/* Creates a stripe and takes ownership of 'column'. Release the results of stripe_new(),
+ * stripe_keep() and stripe_find() with stripe_release(). */
 struct stripe *stripe_new(struct cache_key key, const struct flat_column *column,
                           const struct stripe_layout *layout);
 /* Takes a new stripe, and caches it if there is room or it 'is_needed_again' by this scan. 'kind' is
  * the same for all stripes of a table's column. */
 struct stripe *stripe_keep(struct stripe_user *u, struct stripe *s, uint64_t kind,
                            bool is_needed_again);
-struct stripe *stripe_find(struct stripe_user *u, const struct cache_key *key); /* or NULL */
-void stripe_release(struct stripe *s);                                          /* NULL is fine */
+/* Returns NULL on a miss. */
+struct stripe *stripe_find(struct stripe_user *u, const struct cache_key *key);
+void stripe_release(struct stripe *s); /* NULL is fine */
 
 #endif

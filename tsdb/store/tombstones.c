@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maintains, searches and encodes the immutable set of range tombstones, and enforces the limits on
+ * pending deletes. */
 #include "tsdb/store/tombstones.h"
 
 #include "base/check.h"
@@ -7,7 +9,7 @@
 #include "base/sorted.h"
 #include "tsdb/catalog/series.h"
 
-enum { HAS_ROW_TOMBSTONES = 65536 }; /* in the encoded count */
+enum { HAS_ROW_TOMBSTONES = 65536 }; /* flag added to the encoded count */
 
 struct tombstone {
     unsigned references;
@@ -21,12 +23,12 @@ struct tombstone {
 struct tombstones {
     unsigned references;
     struct row_tombstones *rows; /* one reference */
-    size_t run_count;            /* of all */
+    size_t run_count;            /* total series runs in all tombstones */
     size_t count;
-    struct tombstone *items[]; /* by index; one reference each */
+    struct tombstone *items[]; /* sorted by log index; one reference each */
 };
 
-/* --- life --- */
+/* --- allocation and reference counting --- */
 
 static void unref_item(struct tombstone *x)
 {
@@ -46,7 +48,8 @@ static struct tombstone *new_item(uint64_t table_id, struct hidden hidden)
     return x;
 }
 
-/* Only the row tombstones of 'from', with room for 'count' tombstones. */
+/* Returns a set that has only the row tombstones of 'from', and capacity for 'count' range
+ * tombstones. */
 static struct tombstones *make_set(const struct tombstones *from, size_t count)
 {
     struct tombstones *t = mem_zalloc(sizeof *t + count * sizeof(struct tombstone *));
@@ -55,7 +58,7 @@ static struct tombstones *make_set(const struct tombstones *from, size_t count)
     return t;
 }
 
-/* Takes the reference. */
+/* Takes over the reference to 'x'. */
 static void put_item(struct tombstones *t, struct tombstone *x)
 {
     t->items[t->count++] = x;
@@ -103,7 +106,7 @@ void tombstones_set_rows(struct tombstones **t, struct row_tombstones *rows)
     *t = with;
 }
 
-/* --- looking --- */
+/* --- lookups --- */
 
 struct row_tombstones *tombstones_of_rows(const struct tombstones *t)
 {
@@ -217,7 +220,7 @@ bool tombstones_have_recent(const struct tombstones *t, const struct recent_dele
     return found;
 }
 
-/* --- a delete --- */
+/* --- adding a delete --- */
 
 enum err_code tombstones_check_rows(const struct tombstones *t, uint64_t count, struct err *e)
 {
@@ -242,7 +245,7 @@ enum err_code tombstones_check_room(const struct tombstones *t, size_t count, st
                    tombstones_count(t));
 }
 
-/* The set with one more; takes the reference. */
+/* Returns a copy of the set with 'x' added. Takes over the reference to 'x'. */
 static struct tombstones *set_with(struct tombstones *t, struct tombstone *x)
 {
     struct tombstones *with = make_set(t, tombstones_count(t) + 1);
@@ -319,7 +322,7 @@ struct tombstones *tombstones_keep(struct tombstones *t, uint64_t index, tombsto
     return kept;
 }
 
-/* --- as bytes --- */
+/* --- encoding --- */
 
 static void encode_item(const struct tombstone *x, struct buf *out)
 {
@@ -349,7 +352,7 @@ void tombstones_encode(const struct tombstones *t, struct buf *out)
 static void decode_runs(struct cursor *in, struct tombstone *x)
 {
     uint64_t count = cursor_varint(in);
-    in->bad = in->bad || count == 0 || count > in->size; /* each has two bytes at least */
+    in->bad = in->bad || count == 0 || count > in->size; /* each run takes at least two bytes */
     uint64_t before = 0;
     for (uint64_t i = 0; i < count && !in->bad; i++) {
         struct series_run run = {.first = cursor_varint(in), .last = cursor_varint(in)};

@@ -40,23 +40,24 @@ struct tombstones; /* NULL: an empty set */
 
 struct tombstones *tombstones_ref(struct tombstones *t);
 void tombstones_unref(struct tombstones *t);
-/* Any thread. An equal set that shares only the row tombstones with 't'; the caller's. */
+/* Returns a copy that shares only the row tombstones with 't'. The caller owns it. Any thread. */
 struct tombstones *tombstones_copy(const struct tombstones *t);
 size_t tombstones_count(const struct tombstones *t); /* without the row tombstones */
 struct row_tombstones *tombstones_of_rows(const struct tombstones *t); /* borrowed */
-/* Replaces *t by a set with other row tombstones. Takes both references. */
+/* Replaces *t by a set whose row tombstones are 'rows'. Takes over both references. */
 void tombstones_set_rows(struct tombstones **t, struct row_tombstones *rows);
-/* Whether so many are kept that the parts they concern should be written anew. */
+/* Returns whether so many tombstones are pending that the affected parts should be rewritten. */
 bool tombstones_are_many(const struct tombstones *t);
 
-/* What the tombstones hide of one series, into out[tombstones_count(t)]: how many. */
+/* Lists the deleted ranges of one series, and returns their number. 'out' needs tombstones_count(t)
+ * entries. */
 size_t tombstones_find(const struct tombstones *t, uint64_t table_id, uint64_t series_id,
                        struct hidden *out);
 /* Whether a tombstone or a row tombstone covers some time in [from, until] of one series. */
 bool tombstones_overlap(const struct tombstones *t, uint64_t table_id, uint64_t series_id,
                         int64_t from, int64_t until);
 
-/* Whether a tombstone or a row tombstone up to 'index_max' may hide rows of the place. */
+/* Whether a tombstone or a row tombstone up to 'index_max' may hide rows that 'place' describes. */
 bool tombstones_concern(const struct tombstones *t, const struct stored_place *place,
                         uint64_t index_max);
 /* The lowest index of the tombstones and row tombstones of a table; UINT64_MAX: it has none. */
@@ -65,16 +66,17 @@ uint64_t tombstones_oldest(const struct tombstones *t, uint64_t table_id);
 struct recent_deletes {
     uint64_t table_id;
     uint64_t series_id;
-    uint64_t index; /* only deletes above it count */
+    uint64_t index; /* only deletes after this log index count */
     struct hidden_list times;
-    bool with_end; /* those up to the highest time, included or not, do not count */
+    bool with_end; /* ignore open-ended deletes, which reach INT64_MAX - 1 or INT64_MAX */
 };
 
 bool tombstones_have_recent(const struct tombstones *t, const struct recent_deletes *wanted);
 
 /* --- changes --- */
 
-/* The set with one more tombstone; the caller's. The runs ascend, and there is at least one. */
+/* Returns the set with one more tombstone. The caller owns it. 'runs' must be ascending and not
+ * empty. */
 struct tombstones *tombstones_with(struct tombstones *t, uint64_t table_id,
                                    const struct hidden *hidden, const struct series_run *runs,
                                    size_t run_count);
@@ -82,26 +84,28 @@ struct tombstones *tombstones_with(struct tombstones *t, uint64_t table_id,
  * thread. */
 MUST_CHECK enum err_code tombstones_check_room(const struct tombstones *t, size_t count,
                                                struct err *e);
-/* The same for row tombstones. */
+/* Returns ERR_FULL if 'count' more row tombstones would exceed their limit. */
 MUST_CHECK enum err_code tombstones_check_rows(const struct tombstones *t, uint64_t count,
                                                struct err *e);
-/* ERR_FULL, as above. Any thread. */
+/* Returns ERR_FULL if there is no capacity for the tombstone of tombstones_add_expired(). Any
+ * thread. */
 MUST_CHECK enum err_code tombstones_check_expired(const struct tombstones *t, struct err *e);
-/* For a table that has series, and loses its floor with entry 'index': *after hides the rows
- * before the floor, but for those that come from that entry on. The caller's. */
+/* Adds a tombstone that keeps expired rows hidden when log entry 'index' clears the table's
+ * retention cutoff. Rows written from that entry on are not hidden. The table must have series. The
+ * caller owns *after. */
 MUST_CHECK enum err_code tombstones_add_expired(struct tombstones *t, const struct table *table,
                                                 uint64_t index, struct tombstones **after,
                                                 struct err *e);
 /* Whether some part still has rows that a tombstone hides. */
 typedef bool tombstone_judge(const void *context, uint64_t table_id, const struct hidden *h);
 
-/* The set of those that are above 'index', or that the judge says yes to, with all row tombstones;
- * the caller's. */
+/* Returns a set with the tombstones that are newer than 'index' or that 'judge' accepts, and with
+ * all row tombstones. The caller owns it. */
 struct tombstones *tombstones_keep(struct tombstones *t, uint64_t index, tombstone_judge *judge,
                                    const void *context);
 
 void tombstones_encode(const struct tombstones *t, struct buf *out);
-/* ERR_CORRUPT; 'index': no delete can be above it. */
+/* Decodes a set. ERR_CORRUPT: it is malformed, or has a delete after log index 'index'. */
 MUST_CHECK enum err_code tombstones_decode(struct cursor *in, uint64_t index,
                                            struct tombstones **out, struct err *e);
 

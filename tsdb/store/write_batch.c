@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses a protobuf WriteRequest, mostly without copying, and validates its columns and rows
+ * against the table. */
 #include "tsdb/store/write_batch.h"
 
 #include <inttypes.h>
@@ -14,15 +16,15 @@
 #include "tsdb/store/memtable.h"
 #include "tsdb/store/write_series.h"
 
-/* What the request holds, before any of it is looked at closely. */
+/* The top-level fields of a request, located by a first pass but not yet parsed. */
 struct outline {
     struct bytes database;
     struct bytes table;
-    uint64_t table_id; /* 0: any */
+    uint64_t table_id; /* the expected table id; 0: any */
     struct write_fields tag_names;
     struct write_fields series;
     struct write_fields columns;
-    struct write_fields series_of_row; /* packed or not */
+    struct write_fields series_of_row; /* in packed or unpacked protobuf encoding */
 };
 
 void write_batch_deinit(struct write_batch *w)
@@ -43,10 +45,10 @@ static enum err_code too_many(const char *what, size_t max, struct err *e)
 
 /* --- one column's message --- */
 
-/* What stands in it, found in one pass. Of repeated numbers: the first piece,
- * and in how many pieces they come (packed in one is usual; single values count
- * double, because they are never in place). Floats are never in place either: rows
- * have them as words. */
+/* The fields of a Column message, found in one pass. Its numbers may be split over several protobuf
+ * fields: 'first' is the first of them, and 'pieces' their count. Usually there is one packed
+ * field, which is used in place. An unpacked value counts as two pieces, to force a copy. Floats
+ * are always copied, because rows store them as 64-bit words. */
 struct column_outline {
     struct bytes name;
     struct bytes nulls;
@@ -71,7 +73,8 @@ static void add_numbers(struct cursor *c, const struct wire_field *f, struct col
     o->pieces += f->type == WIRE_BYTES ? 1 : 2;
 }
 
-/* 'numbers': the field whose numbers are wanted. False: malformed. */
+/* Scans a Column message. 'numbers' is the field number that holds its numeric values. Returns
+ * false if the message is malformed. */
 static bool read_column_outline(struct bytes message, uint32_t numbers, struct column_outline *o)
 {
     *o = (struct column_outline){0};
@@ -107,8 +110,8 @@ static bool read_column_outline(struct bytes message, uint32_t numbers, struct c
     return !c.bad;
 }
 
-/* All numbers of a field as one view: of the message where they are in one
- * piece, else put together. */
+/* Returns all numbers of a field as contiguous bytes. They point into the message if they are in
+ * one piece, and are otherwise copied into the arena. */
 static struct bytes gather_numbers(struct arena *arena, struct bytes message, uint32_t field,
                                    const struct column_outline *o)
 {
@@ -134,7 +137,7 @@ static struct bytes gather_numbers(struct arena *arena, struct bytes message, ui
     return bytes_of(all, o->size);
 }
 
-/* --- outline --- */
+/* --- locating the top-level fields --- */
 
 static enum err_code check_outline(const struct outline *o, uint32_t cluster_version, struct err *e)
 {
@@ -156,7 +159,7 @@ static enum err_code check_outline(const struct outline *o, uint32_t cluster_ver
     return ERR_OK;
 }
 
-/* The field begins at 'start', and the cursor stands behind it. */
+/* Extends 'fields' by the protobuf field from 'start' to the cursor's position. */
 static void add_field(struct write_fields *fields, const uint8_t *start, const struct cursor *c)
 {
     const uint8_t *first = fields->count++ == 0 ? start : fields->span.data;
@@ -282,7 +285,8 @@ static enum err_code read_bools(struct write_batch *w, const struct column_outli
     return ERR_OK;
 }
 
-/* Long values and bools are no numbers, but a malformed field of integers still refuses them. */
+/* Returns the protobuf field with a type's numeric values. Strings, bytes and bools use the integer
+ * field, so that a malformed one is still refused. */
 static uint32_t numbers_field(enum value_type type)
 {
     return value_types[type].wire_size > 1 ? value_types[type].wire_field : PB_COLUMN_INT64_VALUES;
@@ -303,7 +307,7 @@ static enum err_code read_numbers(struct write_batch *w, struct bytes message,
     return count == w->row_count && count > 0 ? ERR_OK : wrong_count(w, c, count, e);
 }
 
-/* Narrow numbers come in the fields of wide ones. */
+/* Checks that the values fit the column's type, because narrow integers arrive in 64-bit fields. */
 static enum err_code check_range(const struct write_batch *w, const struct write_column *c,
                                  struct err *e)
 {
@@ -317,7 +321,7 @@ static enum err_code check_range(const struct write_batch *w, const struct write
     return ERR_OK;
 }
 
-/* Four bytes each, in any number of pieces, as words. */
+/* Expands 4-byte floats, from any number of protobuf fields, to 64-bit words. */
 static enum err_code read_floats(struct write_batch *w, struct bytes message,
                                  const struct column_outline *o, struct write_column *c,
                                  struct err *e)
@@ -373,7 +377,8 @@ static enum err_code check_nulls(const struct write_batch *w, struct write_colum
     return ERR_OK;
 }
 
-/* The name comes first, as a rule: then its type is known before the numbers. */
+/* Finds the column's name, so that its type is known before its values are parsed. The name is
+ * usually the first field. */
 static struct bytes peek_name(struct bytes message)
 {
     size_t size = wire_short_size(message, PB_COLUMN_NAME);
@@ -390,7 +395,7 @@ static struct bytes peek_name(struct bytes message)
     return (struct bytes){0};
 }
 
-/* Most columns of small requests are a name and a few packed numbers, and nothing else. */
+/* Fast path for a column with only a name and a few packed numbers, as in most small requests. */
 static bool read_short_column(struct bytes message, uint32_t numbers, struct column_outline *o)
 {
     size_t at = WIRE_SHORT_HEAD_SIZE + wire_short_size(message, PB_COLUMN_NAME);
@@ -408,7 +413,7 @@ static bool read_short_column(struct bytes message, uint32_t numbers, struct col
     return true;
 }
 
-/* The column's place in the table, and what its message holds. */
+/* Resolves a column's position in the table, and scans its message into 'o'. */
 static enum err_code read_column_head(struct write_batch *w, struct bytes message, size_t i,
                                       struct column_outline *o, struct err *e)
 {
@@ -475,7 +480,7 @@ static enum err_code read_column(struct write_batch *w, struct bytes message, si
     return read_values(w, message, &o, c, e);
 }
 
-/* Which columns are left out; none twice. */
+/* Lists the table's columns that the request omits, and refuses a column that is given twice. */
 static enum err_code find_absent(struct write_batch *w, struct err *e)
 {
     bool *given = arena_array(&w->arena, w->table->column_count, sizeof *given);
@@ -520,7 +525,7 @@ static enum err_code read_columns(struct write_batch *w, const struct outline *o
     return find_absent(w, e);
 }
 
-/* --- series of rows --- */
+/* --- assigning rows to series --- */
 
 struct row_series {
     struct write_batch *w;
@@ -600,8 +605,8 @@ uint64_t write_batch_memory(const struct write_batch *w)
     return memtable_write_size(w->table->column_count, count_used(w), w->row_count);
 }
 
-/* A request of some kilobytes can have thousands of rows and series, and each takes room for
- * all columns of the table, whatever is given of them. */
+/* Limits a write's memory. A request of a few kilobytes can have thousands of rows and series, and
+ * each takes space for all columns of the table, even omitted ones. */
 static enum err_code check_memory(const struct write_batch *w, struct err *e)
 {
     uint64_t size = write_batch_memory(w);
@@ -615,7 +620,7 @@ static enum err_code check_memory(const struct write_batch *w, struct err *e)
                    LIMIT_WRITE_MEMORY_SIZE_MAX / LIMIT_MIB);
 }
 
-/* Lookups compute the series of a row from its id. */
+/* Checks that each row id is in the right series, because lookups derive the series from the id. */
 static enum err_code check_row_ids(const struct write_batch *w, struct err *e)
 {
     for (size_t from = 0, to = 0; from < w->row_count; from = to) {

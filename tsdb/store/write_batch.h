@@ -21,45 +21,47 @@
 #include "tsdb/core/arena.h"
 
 struct write_column {
-    size_t place; /* in the table */
+    size_t place; /* column position in the table */
     enum value_type type;
-    struct bytes values;         /* 8 bytes a row, as words of rows; BOOL: 1 */
-    const struct bytes *strings; /* STRING, BYTES: one a row */
-    struct bytes nulls;          /* a bit a row; empty: none is null */
+    struct bytes values;         /* 8 bytes per row, as in rows.h; 1 byte for BOOL */
+    const struct bytes *strings; /* STRING, BYTES: one value per row */
+    struct bytes nulls;          /* null bitmap; empty if no value is null */
 };
 
 struct write_series {
     struct bytes key;
     struct bytes tags;
-    uint64_t hash;         /* of the key */
-    bool used;             /* some row is of it */
-    struct series *series; /* set by the one who stores the rows */
+    uint64_t hash;         /* hash of 'key' */
+    bool used;             /* at least one row belongs to this series */
+    struct series *series; /* set when the rows are stored */
 };
 
 struct write_batch {
-    bool after_gaps; /* as of table_need_id() */
+    bool after_gaps; /* the log may have lost entries; see table_need_id() */
     struct table *table;
     size_t row_count;
     size_t column_count;
     struct write_column *columns; /* the first is the timestamp */
     size_t absent_count;
-    uint32_t *absent; /* places of the table's columns that the request leaves out */
+    uint32_t *absent; /* positions of the table's columns that the request omits */
     size_t series_count;
     struct write_series *series;
     const uint32_t *series_of_row; /* NULL: all rows are of series[0] */
     struct arena arena;
 };
 
-void write_batch_deinit(struct write_batch *w); /* a batch of zeros is empty and ready */
-/* ERR_NOT_FOUND: database, table, column, tag. ERR_STATE: the request is meant for a table that had
- * this name before. ERR_INVALID, ERR_RANGE: says what is wrong. */
+void write_batch_deinit(struct write_batch *w); /* a zeroed struct is a valid empty batch */
+/* Parses and validates a request. ERR_NOT_FOUND: unknown database, table, column or tag. ERR_STATE:
+ * the request is for an earlier table of the same name. ERR_INVALID, ERR_RANGE: see the error
+ * text. */
 MUST_CHECK enum err_code write_batch_read(struct write_batch *w, const struct catalog *catalog,
                                           struct bytes request, struct err *e);
-/* The same, but earlier requests keep their memory, so copies of the struct stay valid. */
+/* Like write_batch_read(), but keeps the memory of earlier requests, so that copies of the struct
+ * stay valid. */
 MUST_CHECK enum err_code write_batch_read_next(struct write_batch *w, const struct catalog *catalog,
                                                struct bytes request, struct err *e);
 
-/* What its rows take in memory, at most, without their strings. */
+/* Returns an upper bound on the memory for the batch's rows, excluding strings. */
 uint64_t write_batch_memory(const struct write_batch *w);
 
 static inline struct write_series *write_batch_series(const struct write_batch *w, size_t row)
@@ -72,7 +74,7 @@ static inline int64_t write_batch_time(const struct write_batch *w, size_t row)
     return (int64_t)bytes_get_u64(w->columns[0].values.data + row * 8);
 }
 
-/* The first row after 'from' that is of another series, or 'end'. */
+/* Returns the first row after 'from' that belongs to another series, or 'end'. */
 static inline size_t write_batch_run_end(const struct write_batch *w, size_t from, size_t end)
 {
     size_t to = w->series_of_row == NULL ? end : from + 1;

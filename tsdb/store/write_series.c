@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates the tag values of a write request and encodes each series' key and tags, with a fast
+ * path for primary string tags. */
 #include "tsdb/store/write_series.h"
 
 #include "base/check.h"
@@ -8,17 +10,17 @@
 
 enum { VALUE_TAG = PB_SERIES_TAGS_VALUES << 3 | WIRE_BYTES, ONE_BYTE_MAX = 0x7f };
 
-/* Where each tag of the request stands in the table, and the request's tags in
- * the order of their ids. */
+/* Maps between the order of the tags in the request and their order in the table. */
 struct tag_order {
     size_t count;
-    size_t *place;    /* by position in the request */
-    size_t *position; /* by place in the table; SIZE_MAX: not given */
+    size_t *place;    /* table position of each tag of the request */
+    size_t *position; /* request position of each tag of the table; SIZE_MAX: not given */
     struct bytes *values;
-    bool plain; /* they are primary strings with ids of one byte, in the table's order */
+    bool plain; /* all given tags are primary strings with one-byte ids, in table order */
 };
 
-/* What may be null is null where it isn't named: another writer may have added the tag. */
+/* Requires only the NOT NULL tags. An omitted nullable tag is null, because another writer may have
+ * added it to the table. */
 static enum err_code check_all_given(const struct write_batch *w, const struct tag_order *t,
                                      struct err *e)
 {
@@ -70,7 +72,7 @@ static enum err_code read_tag_names(struct write_batch *w, const struct write_fi
     return check_all_given(w, t, e);
 }
 
-/* The values of one SeriesTags message, into t->values; *nulls: its bits. */
+/* Reads the values of one SeriesTags message into t->values, and its null bitmap into *nulls. */
 static enum err_code read_tag_values(struct bytes message, struct tag_order *t, struct bytes *nulls,
                                      struct err *e)
 {
@@ -103,15 +105,15 @@ static enum err_code read_tag_values(struct bytes message, struct tag_order *t, 
     return ERR_OK;
 }
 
-/* Puts one tag of a series behind all tags, scratch[0], and behind the key, scratch[1], if it is
- * primary. */
+/* Appends one tag to the encoded tags in scratch[0], and if it is primary, also to the key in
+ * scratch[1]. */
 static enum err_code put_tag(const struct tag *tag, struct bytes text, struct buf scratch[3],
                              struct err *e)
 {
     struct buf *stored = &scratch[2];
     struct bytes value = text;
     enum err_code code = ERR_OK;
-    /* A good string is its own stored form: the usual case, without a copy. */
+    /* A valid string is already in its stored form, so the usual case needs no copy. */
     if (tag->type != VALUE_STRING || text.size > tag->size_max || !utf8_is_valid(text)) {
         buf_reset(stored);
         code = value_parse_tag(tag->type, tag->size_max, text, stored, e);
@@ -165,7 +167,7 @@ static enum err_code read_series(struct write_batch *w, struct bytes message, st
 }
 
 /* Whether the message holds one valid value for each tag, and nothing else. Only the last may have
- * a size of two bytes, as the labels of a metric often do. */
+ * a two-byte length prefix, as the labels of a metric often do. */
 static bool is_plain(const struct write_batch *w, struct bytes message, const struct tag_order *t)
 {
     size_t at = 0;
@@ -191,12 +193,14 @@ static bool is_plain(const struct write_batch *w, struct bytes message, const st
         }
         at += 2 + size;
     }
-    /* The bytes between the values are ASCII, so the message is UTF-8 if and only if they are. */
+    /* The bytes between the values are ASCII, so the message is valid UTF-8 exactly if all values
+     * are. */
     return at == message.size && at <= LIMIT_SERIES_KEY_SIZE_MAX &&
            utf8_is_valid(checked == 0 ? message : bytes_of(message.data + checked, at - checked));
 }
 
-/* The key of a plain series is its message, with the id of a tag in place of each field's tag. */
+/* Fast path for a message that is_plain() accepts. Its key is a copy of the message, with each
+ * protobuf field tag replaced by the tag id. */
 static void read_plain_series(struct write_batch *w, struct bytes message,
                               const struct tag_order *t, struct write_series *s)
 {
@@ -234,7 +238,8 @@ enum err_code write_series_read(struct write_batch *w, const struct write_fields
             code = read_series(w, f.bytes, &t, &w->series[i++], scratch, e);
         }
     }
-    /* In a loop of its own: a key that was just written byte by byte is slow to read in words. */
+    /* Hash in a separate loop, because reading a key in words right after writing it byte by byte
+     * is slow. */
     for (size_t k = 0; code == ERR_OK && k < w->series_count; k++) {
         w->series[k].hash = series_key_hash(w->series[k].key);
     }

@@ -6,13 +6,15 @@
 
 #include "tsdb/store/write_batch.h"
 
-/* All fields of one number in a well-formed request. Other fields may stand between them. */
+/* All occurrences of one repeated field in a well-formed request. Other fields may lie between
+ * them. */
 struct write_fields {
-    struct bytes span; /* from the first to the last */
+    struct bytes span; /* bytes from the first occurrence through the last */
     size_t count;
 };
 
-/* The batch has its table. Errors are those of write_batch_read(). */
+/* Parses the tag names and series into 'w', whose table must be set. Fails like
+ * write_batch_read(). */
 MUST_CHECK enum err_code write_series_read(struct write_batch *w, const struct write_fields *names,
                                            const struct write_fields *series, struct err *e);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes and reads list files, which record the parts that are in the object store. cold_list.h
+ * describes the format. */
 #include "tsdb/tier/cold_list.h"
 
 #include "base/check.h"

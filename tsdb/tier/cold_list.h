@@ -21,23 +21,24 @@ struct manifest;
 struct cold_entry {
     struct part_info info;
     struct cold_location location;
-    uint64_t index; /* as in struct tier_part */
-    bool is_thawed; /* then the manifest also lists the part's file */
+    uint64_t index; /* log index of the checkpoint that gave the part its key */
+    bool is_thawed; /* if set, the manifest also lists the part's local file */
 };
 
 void cold_list_put_entry(struct buf *content, const struct tier_part *p);
-/* False at the end, or with in->bad set. After true, the caller owns *extents. Leaves 'is_thawed'
- * false. */
+/* Decodes the next entry of a list file, leaving 'is_thawed' false. On success the caller owns
+ * *extents. Returns false at the end, or with in->bad set if the entry is malformed. */
 bool cold_list_next(struct cursor *in, struct cold_entry *out, struct extents *extents);
 
-/* 'info' has the range. The part is the caller's. The directory is not yet synced. */
+/* Writes 'content' as a list file for the index range in 'info'. The caller owns *out. Does not
+ * sync the directory. */
 MUST_CHECK enum err_code cold_list_write(struct io *io, const char *dir,
                                          const struct part_info *info, struct bytes content,
                                          struct part **out, struct err *e);
 /* Appends the content of a list file. ERR_CORRUPT, ERR_IO. */
 MUST_CHECK enum err_code cold_list_load(struct part *file, struct buf *content, struct err *e);
 
-/* --- without a tsdb --- */
+/* --- reading list files without an open tsdb --- */
 
 struct cold_entries {
     struct cold_entry *items; /* the oldest first */
@@ -45,8 +46,8 @@ struct cold_entries {
     size_t capacity;
 };
 
-/* The entries of all list files of a manifest in 'dir'. It needs only the manifest's parts. After an
- * error, *out is empty. ERR_CORRUPT, ERR_IO, ERR_NOT_FOUND. */
+/* Reads the entries of all list files in 'dir' that the manifest names. Uses only the manifest's
+ * list of parts. After an error, *out is empty. Errors: ERR_CORRUPT, ERR_IO, ERR_NOT_FOUND. */
 MUST_CHECK enum err_code cold_list_read(struct io *io, const char *dir, const struct manifest *m,
                                         struct cold_entries *out, struct err *e);
 void cold_entries_deinit(struct cold_entries *x);

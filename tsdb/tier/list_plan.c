@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Plans and writes the list files of a checkpoint, reusing each file whose entries have not
+ * changed. */
 #include "tsdb/tier/list_plan.h"
 
 #include "base/check.h"
@@ -17,10 +19,10 @@ struct list_plan {
     struct planned_file *files;
     size_t count;
     size_t capacity;
-    size_t next; /* those before it exist */
+    size_t next; /* next file to write; all earlier files exist */
 };
 
-/* The entries of a range, in the order of a file. */
+/* Iterates over the cold parts of an index range, in the order in which a list file stores them. */
 struct walk {
     const struct tier_state *tier;
     size_t at[HASH_VGROUP_COUNT];
@@ -71,7 +73,7 @@ static void add_file(struct list_plan *p, struct planned_file file)
 static void add_new_files(struct list_plan *p, uint64_t first, uint64_t last)
 {
     struct walk w = walk_of(p->tier, first, last);
-    size_t count = 0; /* of the newest file */
+    size_t count = 0; /* entries in the newest planned file */
     while (w.left > 0) {
         bool is_full = count >= LIST_FILE_ENTRIES && w.left >= LIST_FILE_ENTRIES / 2;
         uint64_t index = last_index(walk_next(&w));
@@ -91,7 +93,8 @@ static void skip_kept(struct list_plan *p)
     }
 }
 
-/* By the position of the old files, which are newest first. The caller frees it. */
+/* Returns one flag for each old list file, newest first, which is set if the file's entries
+ * changed. The caller frees the array. */
 static bool *find_changed(const struct part_set *parts, const struct list_changes *changes)
 {
     bool *changed = mem_array(parts->counts[PART_GROUP_LIST] + 1, sizeof *changed);

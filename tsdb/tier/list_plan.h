@@ -12,7 +12,7 @@
 
 #include "tsdb/tier/tier_state.h"
 
-/* A file ends after so many entries, if at least half as many are left for the next one. */
+/* A list file ends after this many entries, if at least half as many are left for the next file. */
 enum { LIST_FILE_ENTRIES = 1024 };
 
 /* The last indexes of the entries that a checkpoint has added, changed or removed, in any order. */
@@ -24,15 +24,17 @@ struct list_changes {
 
 struct list_plan;
 
-/* Borrows the version, which has the new tier state and the old list files. */
+/* Plans the list files of a checkpoint. Borrows 'v', which has the new tier state and the old list
+ * files. */
 struct list_plan *list_plan_open(const struct version *v, const struct list_changes *changes);
 void list_plan_close(struct list_plan *p); /* NULL is fine */
 bool list_plan_is_written(const struct list_plan *p);
-/* Writes one more file, of *size bytes. The directory is not yet synced. */
+/* Writes the next planned list file and sets *size to its size in bytes. Does not sync the
+ * directory. */
 MUST_CHECK enum err_code list_plan_write(struct list_plan *p, struct io *io, const char *dir,
                                          uint64_t *size, struct err *e);
 size_t list_plan_count(const struct list_plan *p);
-/* The oldest first; borrowed. NULL: it is not written yet. */
+/* Returns list file 'i' (borrowed), counting from the oldest, or NULL if it is not written yet. */
 struct part *list_plan_file(const struct list_plan *p, size_t i);
 
 #endif

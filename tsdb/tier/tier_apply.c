@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates the tiering steps of a CHECKPOINT entry and applies them to a copy of the tier
+ * state. */
 #include "tsdb/tier/tier_apply.h"
 
 #include <inttypes.h>
@@ -19,10 +21,11 @@ struct edit {
     const struct tier_order *order;
     struct list_changes *changes;
     struct compaction_rules tables;
-    struct tier_state *state; /* a copy; a retired key with index_retired 0 is deleted */
-    struct part_set *parts;   /* the current one, or a copy once a part is replaced */
+    struct tier_state *state; /* working copy; index_retired 0 marks a retired key for deletion */
+    struct part_set *parts;   /* the current part set, or a copy once a part is replaced */
     size_t retired_capacity;
-    bool shrunk[HASH_VGROUP_COUNT]; /* its cold_times are too wide */
+    /* The VGroup lost a cold part, so its cold_times must be recomputed. */
+    bool shrunk[HASH_VGROUP_COUNT];
     size_t applied_count;
     size_t skipped_count;
 };
@@ -46,7 +49,7 @@ static size_t position_of(const struct part_set *parts, const struct tier_place 
     return part_set_position(parts, place->vgroup, place->index_until);
 }
 
-/* NULL: there is no such part, or it leaves with this checkpoint. */
+/* Returns the part at 'place', or NULL if there is none or this checkpoint removes it. */
 static struct part *find_staying(const struct tier_order *o, const struct part_set *parts,
                                  const struct tier_place *place)
 {
@@ -82,7 +85,8 @@ static void abandon(struct edit *x, const struct tier_upload *u)
     remove_upload(x->state, u);
 }
 
-/* Ends the use of an entry. The caller takes it out of its array. */
+/* Releases a cold or thawed part, and retires its key unless that belongs to a parent cluster. The
+ * caller removes the entry from its array. */
 static void end_entry(struct edit *x, const struct tier_part *p)
 {
     if (!tier_state_is_borrowed(x->state, p) ||
@@ -91,7 +95,7 @@ static void end_entry(struct edit *x, const struct tier_part *p)
     }
     note_change(x, p->part);
     x->shrunk[part_info(p->part)->vgroup] = true;
-    /* A series may have stayed only because this part listed it. */
+    /* A series that only this part listed may now be empty and removable. */
     atomic_store_explicit(&x->db->emptied_index, x->order->index, memory_order_relaxed);
     tier_state_subtract(x->state, p);
     part_close(p->part);
@@ -110,7 +114,7 @@ static void remove_entry(struct edit *x, const struct tier_part *p)
     memmove(all + at, p + 1, (--x->state->part_counts[place.vgroup] - at) * sizeof *p);
 }
 
-/* --- parts that leave --- */
+/* --- parts that the checkpoint removes --- */
 
 static bool any_leaves(const struct tier_order *o, const struct version *v)
 {
@@ -130,7 +134,8 @@ static bool any_leaves(const struct tier_order *o, const struct version *v)
     return false;
 }
 
-/* One walk over both lists, because a DROP can end all parts at once. */
+/* Retires the VGroup's cold parts that the checkpoint removes. Walks the tier state and the part
+ * set together in one pass, because a DROP can remove all parts at once. */
 static void retire_leaving_parts(struct edit *x, unsigned vgroup)
 {
     struct tier_part *all = x->state->parts[vgroup];
@@ -162,7 +167,7 @@ static void retire_leaving(struct edit *x)
     }
 }
 
-/* --- steps; each returns whether it is valid --- */
+/* --- step handlers; each returns whether its step is valid --- */
 
 static bool may_cool(const struct edit *x, const struct part *p)
 {
@@ -226,7 +231,8 @@ static bool cool(struct edit *x, const struct tier_step *step)
 {
     const struct tier_upload *u = upload_of(x, step);
     const struct part *p = find_staying(x->order, x->parts, &step->place);
-    /* The frozen rows came after an earlier checkpoint's BEGIN, so none of them needs the part. */
+    /* The upload must have begun at an earlier checkpoint. All rows that this checkpoint flushes
+     * were then written after BEGIN, so storing them needs no read of the part. */
     if (u == NULL || u->index == x->order->index || !may_cool(x, p)) {
         return false;
     }
@@ -243,7 +249,7 @@ static bool rekey(struct edit *x, const struct tier_step *step)
     if (p == NULL || p->is_thawed || (u == NULL && !tier_state_is_borrowed(x->state, p))) {
         return false;
     }
-    const struct part *old = p->part; /* the part set keeps it */
+    const struct part *old = p->part; /* stays valid: the part set holds a reference */
     if (u != NULL) {
         remove_upload(x->state, u);
     }
@@ -265,7 +271,7 @@ static bool thaw(struct edit *x, const struct tier_step *step)
 static bool release(struct edit *x, const struct tier_step *step)
 {
     if (step->index >= x->order->index) {
-        return false; /* nobody can have passed this checkpoint */
+        return false; /* no node can have passed this checkpoint yet */
     }
     for (size_t i = 0; i < x->state->retired_count; i++) {
         struct tier_retired *r = &x->state->retired[i];
@@ -334,7 +340,8 @@ static bool fork_cluster(struct edit *x, const struct tier_step *step)
     return true;
 }
 
-/* LOCAL and DROP. The part set changes when the checkpoint is finished. */
+/* Handles TIER_STEP_LOCAL and TIER_STEP_DROP: forgets a part's object that belongs to a parent
+ * cluster. The part set changes when the checkpoint is finished. */
 static bool give_up_borrowed(struct edit *x, const struct tier_step *step)
 {
     const struct tier_part *p = tier_state_find(x->state, &step->place);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Moves the tier state on when a CHECKPOINT entry is applied: it retires the keys of the parts that
- * leave with this checkpoint, and then takes the entry's steps (tier_steps.h).
+/* Updates the tier state when a CHECKPOINT entry is applied. It retires the object keys of the
+ * parts that the checkpoint removes, and then applies the entry's steps (tier_steps.h).
  *
- * It does no I/O, and its result is the same on every node. Apply lane. */
+ * It does no I/O, and its result is the same on every node. Runs on the apply lane. */
 #ifndef TIDEMARK_TSDB_TIER_TIER_APPLY_H
 #define TIDEMARK_TSDB_TIER_TIER_APPLY_H
 
@@ -10,17 +10,19 @@
 #include "tsdb/tier/list_plan.h"
 
 struct tier_order {
-    uint64_t index; /* of the entry */
+    uint64_t index; /* log index of the CHECKPOINT entry */
     struct bytes steps;
     /* By VGroup and position in the part set: the parts that the checkpoint drops. A DROP step adds
      * to them. */
     bool **gone;
-    const struct compaction_task *merge; /* that goes on or joins; NULL: none */
+    /* The compaction that is running or ends with this checkpoint; NULL: none. */
+    const struct compaction_task *merge;
     bool merge_joins;
 };
 
-/* If anything changes, it makes a new version current and returns true. The parts keep their
- * positions, and one that cools is replaced by a cold one. Appends to 'changes'. */
+/* Applies 'order'. If the tier state changes, installs a new current version and returns true.
+ * Parts keep their positions in the part set, also when a local part is replaced by its cold form.
+ * Appends the changed list entries to 'changes'. */
 bool tier_apply(struct tsdb *db, const struct tier_order *order, struct list_changes *changes);
 
 #endif

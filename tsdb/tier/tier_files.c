@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Tracks which cold parts this node has verified in the object store, and keeps their local files
+ * until then. */
 #include "tsdb/tier/tier_files.h"
 
 #include <pthread.h>
@@ -21,12 +23,13 @@ struct note {
 
 struct tier_files {
     pthread_mutex_t mutex;
-    struct note *notes; /* by 'order' */
+    struct note *notes; /* sorted by 'order' */
     size_t count;
     size_t capacity;
-    struct io_name *found; /* the files that were there at the start, sorted; NULL: none is held */
+    /* Files that existed at startup and are protected from cleanup, sorted; NULL: none. */
+    struct io_name *found;
     size_t found_count;
-    bool has_kept_found; /* a cleanup has left one of them only for that reason */
+    bool has_kept_found; /* a cleanup has kept a file only because it is in 'found' */
 };
 
 static size_t place_of(const struct tier_files *f, struct hash128 hash)
@@ -121,7 +124,8 @@ void tier_files_prune(struct tier_files *f, const struct tier_state *s)
     (void)pthread_mutex_unlock(&f->mutex);
 }
 
-/* Whether a key of a part with these very bytes is held, or with 'all' is known to be unverified. */
+/* Whether a key of the part with this content hash is flagged HELD or, if 'all' is set, still
+ * awaits verification. */
 static bool is_noted(struct tier_files *f, struct hash128 hash, bool all)
 {
     bool keeps = false;
@@ -186,7 +190,8 @@ static bool keeps_for_cold_part(struct tsdb *db, const char *name)
     if (code == ERR_CORRUPT || code == ERR_IO) {
         return keeps_hash(db->tier_files, s, file.hash);
     }
-    /* After another error, such as too many open files, the next call decides. */
+    /* After any other error, such as too many open files, keep the file and let the next call
+     * decide. */
     return code != ERR_OK ||
            (file.vgroup < HASH_VGROUP_COUNT && keeps_range(db->tier_files, s, &file));
 }

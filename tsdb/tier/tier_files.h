@@ -17,11 +17,12 @@ struct tsdb;
 
 struct tier_files *tier_files_open(void);
 void tier_files_close(struct tier_files *f); /* NULL is fine */
-/* This node has a file with the rows of the key's part. */
+/* Records that this node has a local file with the rows of the key's part. */
 void tier_files_note_file(struct tier_files *f, const struct cold_key *key);
 /* Forgets the keys that are neither in use nor being uploaded. */
 void tier_files_prune(struct tier_files *f, const struct tier_state *s);
-/* Apply lane. Whether a part's file stays although nothing lists it. It may read the header. */
+/* Whether a part file must be kept although no manifest or view lists it. May read the file's
+ * header. Runs on the apply lane. */
 bool tier_files_keep(struct tsdb *db, const char *name);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Loads the tier state of a checkpoint, and combines its cold and thawed parts with the local parts
+ * into one part set. */
 #include "tsdb/tier/tier_load.h"
 
 #include "base/mem.h"

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Chooses the local parts that are due for the object store, and the cold parts that must be thawed
+ * for a rewrite. */
 #include "tsdb/tier/tier_plan.h"
 
 #include <inttypes.h>
@@ -89,11 +91,12 @@ struct version *tsdb_tier_pin(struct tsdb *db)
 
 /* --- cooling --- */
 
-/* The times of a part's rows of users. Without such rows, the first is above the last. */
+/* The time range of a part's unexpired rows in user tables. Without such rows, first_ms >
+ * last_ms. */
 struct row_times {
     int64_t first_ms;
     int64_t last_ms;
-    bool lacks_unit; /* it also has rows whose age nobody knows */
+    bool lacks_unit; /* some rows belong to a table without a time unit, so their age is unknown */
 };
 
 static struct row_times find_times(const struct policy *p, const struct part *part)
@@ -134,7 +137,8 @@ static void note_newer_row(const struct policy *p, int64_t last_ms, struct tsdb_
     }
 }
 
-/* How many of the newest parts compaction could still join. They are all local. */
+/* Counts the newest parts of the VGroup that compaction could still merge. All of them are
+ * local. */
 static size_t count_joinable(const struct policy *p, unsigned vgroup)
 {
     const struct part_set *parts = p->version->parts;
@@ -158,7 +162,8 @@ static bool is_merging(const struct part_set *parts, const struct part_info *p)
            p->index_until <= parts->merge_until;
 }
 
-/* The count to which an old part adds. */
+/* Classifies a part that is old enough for the object store. Returns the counter in 'due' for its
+ * class. */
 static size_t *count_for(const struct policy *p, const struct part *part, bool is_joinable,
                          struct tsdb_tier_due *due)
 {
@@ -175,7 +180,7 @@ static size_t *count_for(const struct policy *p, const struct part *part, bool i
     return is_joinable ? &due->joinable_count : &due->count;
 }
 
-/* Returns whether it is due. */
+/* Counts an old part in 'due'. Returns whether the part is due for upload. */
 static bool add_old_part(const struct policy *p, const struct part *part, bool is_joinable,
                          struct tsdb_tier_due *due)
 {
@@ -254,7 +259,8 @@ struct tsdb_tier_due tsdb_tier_due(const struct version *v, const struct tsdb_ti
 
 /* --- thawing --- */
 
-/* Puts a wish behind those of its own and of more urgent reasons, if there is room for it. */
+/* Inserts 'thaw' into 'out' after all requests with an equally or more urgent reason. Keeps only
+ * the first 'count_max' requests. */
 static void insert_thaw(struct tsdb_thaw *out, size_t count_max, size_t counts[REASON_COUNT],
                         struct tsdb_thaw thaw)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the tier section of a manifest: uploads, thawed parts, retired keys and
+ * claims. */
 #include "tsdb/tier/tier_section.h"
 
 #include "base/mem.h"
@@ -48,7 +50,8 @@ void tier_section_encode(const struct tier_state *s, struct buf *out)
     }
 }
 
-/* Every item takes at least four bytes. */
+/* Reads an item count and checks it against the remaining input. Every item takes at least four
+ * bytes. */
 static size_t read_count(struct cursor *in, size_t count_max)
 {
     uint64_t count = cursor_varint(in);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Lookups, reference counting and updates of the replicated tiering state, including its derived
+ * sizes, time ranges and hash. */
 #include "tsdb/tier/tier_state.h"
 
 #include "base/check.h"
@@ -149,7 +151,8 @@ bool tier_state_guards(const struct tier_state *s, unsigned vgroup, uint64_t tab
                                           reaches(&s->upload_times[vgroup], table_id, from, until));
 }
 
-/* Where the time would be if the parts followed each other in time. */
+/* Binary search for the cold part that contains 'time'. The result is only a guess, because the
+ * parts need not be in time order. */
 static size_t guess_position(const struct tier_state *s, unsigned vgroup, uint64_t table_id,
                              int64_t time)
 {
@@ -251,7 +254,8 @@ bool tier_state_is_initial(const struct tier_state *s)
            s->claim_count == 0;
 }
 
-/* The hash of all entries is the exclusive or of theirs, so adding and removing are the same. */
+/* Adds an entry to 'parts_hash' or removes it. That hash is the XOR of the entries' hashes, so both
+ * are the same operation. */
 static void toggle_hash(struct tier_state *s, const struct tier_part *p)
 {
     s->parts_hash.low ^= p->hash.low;

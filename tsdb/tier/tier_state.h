@@ -26,15 +26,16 @@
 #include "tsdb/state/version.h"
 
 enum {
-    TIER_UPLOADS_MAX = 1024, /* further ones do not begin */
-    TIER_CLAIMS_MAX = 1024,  /* a further one pushes out the oldest that is not dismissed */
+    TIER_UPLOADS_MAX = 1024, /* at this limit, no further upload begins */
+    /* At this limit, a new claim evicts the oldest claim that is not dismissed. */
+    TIER_CLAIMS_MAX = 1024,
     TIER_DISMISSED_MAX = TIER_CLAIMS_MAX / 2,
 };
 
 enum tier_stage { TIER_LOCAL, TIER_UPLOADING, TIER_COLD, TIER_THAWED };
 
-/* Names a part on every node, whatever its bytes are. A rewrite of a single part keeps its index
- * range, but not 'index_deletes'. */
+/* Identifies a part on every node, even if the nodes' files differ. A rewrite of a single part
+ * keeps its index range, but changes 'index_deletes'. */
 struct tier_place {
     unsigned vgroup;
     uint64_t index_from;
@@ -42,51 +43,54 @@ struct tier_place {
     uint64_t index_deletes;
 };
 
-/* Of a local part, or of a cold one that is to get a new key. A part has at most one. */
+/* An upload in progress, of a local part or of a cold part that is to get a new key. A part has at
+ * most one upload. */
 struct tier_upload {
     struct tier_place place;
     struct cold_key key;
-    uint64_t index; /* of the checkpoint that began it */
+    uint64_t index; /* log index of the checkpoint that began the upload */
 };
 
 struct tier_part {
-    /* One reference. It is the one in the version's part set, and part_is_cold() holds even if it
-     * is thawed. part_info() and part_location() describe the uploaded bytes. */
+    /* Holds one reference to the same struct as the version's part set. part_is_cold() is true even
+     * if the part is thawed. part_info() and part_location() describe the uploaded bytes. */
     struct part *part;
-    uint64_t index;      /* of the checkpoint that gave it its key */
-    struct hash128 hash; /* of its entry in a list file; tier_state_add() sets it */
-    bool is_thawed;      /* every node keeps its file, until compaction has rewritten it */
+    uint64_t index;      /* log index of the checkpoint that gave the part its key */
+    struct hash128 hash; /* hash of the part's list file entry; set by tier_state_add() */
+    bool is_thawed;      /* every node keeps a local file until compaction has rewritten the part */
 };
 
 struct tier_retired {
     struct cold_key key;
-    uint64_t size; /* of its part; 0: of an abandoned upload */
+    uint64_t size; /* bytes of the key's part; 0 for an abandoned upload */
     uint64_t index_retired;
-    uint64_t index_released; /* 0: not yet */
-    uint64_t claim_total;    /* of the state, at its release */
+    uint64_t index_released; /* 0: not yet released */
+    uint64_t claim_total;    /* tier_state.claim_total when the key was released */
 };
 
 struct tier_claim {
     uint64_t random;
-    uint64_t index;    /* of the checkpoint that added it */
-    bool is_dismissed; /* another cluster wrote it, and an administrator has accepted that */
+    uint64_t index;    /* log index of the checkpoint that added the claim */
+    bool is_dismissed; /* another cluster wrote the claim, and an administrator has accepted it */
 };
 
 struct tier_state {
     unsigned references;
-    uint64_t index_forked; /* keys given before it belong to a parent cluster; 0: none */
-    uint64_t claim_total;  /* the periodic claims that were ever made */
+    /* Keys assigned before this log index belong to a parent cluster; 0: no parent. */
+    uint64_t index_forked;
+    uint64_t claim_total;                       /* number of periodic claims ever made */
     struct tier_part *parts[HASH_VGROUP_COUNT]; /* cold and thawed; the oldest first */
     size_t part_counts[HASH_VGROUP_COUNT];
-    struct tier_upload *uploads; /* in the order of their beginning */
+    struct tier_upload *uploads; /* in the order in which they began */
     size_t upload_count;
     struct tier_retired *retired; /* in the order of their retirement */
     size_t retired_count;
     struct tier_claim *claims; /* the newest last */
     size_t claim_count;
     /* Derived from the above. */
-    struct extents cold_times[HASH_VGROUP_COUNT];   /* of each table, over all of 'parts' */
-    struct extents upload_times[HASH_VGROUP_COUNT]; /* the same for the uploads */
+    /* Time range of each table, over all of 'parts'. */
+    struct extents cold_times[HASH_VGROUP_COUNT];
+    struct extents upload_times[HASH_VGROUP_COUNT]; /* time range of each table, over all uploads */
     struct hash128 parts_hash;
     uint64_t parts_size; /* bytes of all of 'parts' */
     size_t thawed_count;
@@ -99,31 +103,35 @@ const struct tier_state *tier_state_of(const struct version *v);
 
 struct tier_place tier_place_of(const struct part_info *p);
 bool tier_place_equal(const struct tier_place *a, const struct tier_place *b);
-/* The part at that place, in any stage; NULL: there is none. */
+/* Returns the part that 'place' identifies, in any tiering stage, or NULL. */
 struct part *tier_place_find(const struct part_set *parts, const struct tier_place *place);
 
 size_t tier_state_part_count(const struct tier_state *s); /* cold and thawed */
 enum tier_stage tier_state_stage(const struct tier_state *s, const struct part_info *p);
-/* In the parts of a VGroup, the position of the first that does not end before 'index'. */
+/* Returns the position in s->parts[vgroup] of the first part whose log range ends at or after
+ * 'index'. */
 size_t tier_state_position(const struct tier_state *s, unsigned vgroup, uint64_t index);
-/* These return NULL if there is none. A search by key takes linear time. */
+/* These lookups return NULL if nothing matches. A search by key takes linear time. */
 const struct tier_part *tier_state_find(const struct tier_state *s, const struct tier_place *place);
 const struct tier_part *tier_state_find_key(const struct tier_state *s, const struct cold_key *key);
 const struct tier_upload *tier_state_find_upload(const struct tier_state *s,
                                                  const struct tier_place *place);
 const struct tier_claim *tier_state_find_claim(const struct tier_state *s, uint64_t random);
-const struct tier_claim *tier_state_newest_claim(const struct tier_state *s); /* of our own */
+/* Considers only this cluster's own claims. */
+const struct tier_claim *tier_state_newest_claim(const struct tier_state *s);
 
-/* Rule O13: its key is a parent cluster's. Such a key is forgotten in place of being retired. */
+/* Whether the part's key belongs to a parent cluster (rule O13). Such a key is forgotten instead of
+ * being retired. */
 bool tier_state_is_borrowed(const struct tier_state *s, const struct tier_part *p);
-/* Rule O11: it is released, and at least 'claim_count' periodic claims have followed. */
+/* Whether the retired key is released and at least 'claim_count' periodic claims were made since
+ * then (rule O11). */
 bool tier_state_has_waited(const struct tier_state *s, const struct tier_retired *r,
                            uint64_t claim_count);
 
-/* Rule O6: whether the times, both included, reach into the span from the first to the last time
- * that the uploading, cold and thawed parts of a VGroup have of a table. Applying must then refuse
- * a plain write under 'merge' or 'discard'. The guard begins with the upload, so even the
- * checkpoint that cools a part has no rows that need it. The time does not grow with the parts. */
+/* Rule O6: whether [from, until] overlaps the table's overall time range in the uploading, cold and
+ * thawed parts of a VGroup. If so, a plain write under the dedup rule 'merge' or 'discard' must be
+ * refused when it is applied. The guard begins with the upload, so even the checkpoint that makes a
+ * part cold has no rows that need the part. The cost does not depend on the number of parts. */
 bool tier_state_guards(const struct tier_state *s, unsigned vgroup, uint64_t table_id, int64_t from,
                        int64_t until);
 
@@ -131,22 +139,23 @@ bool tier_state_guards(const struct tier_state *s, unsigned vgroup, uint64_t tab
  * each other in time, and if the answer is yes or the delete lies outside 'cold_times'. */
 bool tier_state_has_hidden(const struct tier_state *s, uint64_t table_id, const struct hidden *h);
 
-/* --- life; NULL is the initial state --- */
+/* --- reference counting; NULL is the initial state --- */
 
 struct tier_state *tier_state_ref(struct tier_state *s);
 void tier_state_unref(struct tier_state *s);
 
-/* --- changing a state that no version has yet --- */
+/* --- changing a state that is not yet part of a version --- */
 
-struct tier_state *tier_state_copy(const struct tier_state *s); /* the caller's */
+struct tier_state *tier_state_copy(const struct tier_state *s); /* the caller owns the copy */
 bool tier_state_is_initial(const struct tier_state *s);
-/* Takes the reference to the part, which is cold and not thawed. */
+/* Adds a part that is cold and not thawed. Takes over the reference in p->part. */
 void tier_state_add(struct tier_state *s, const struct tier_part *p);
-void tier_state_thaw(struct tier_state *s, const struct tier_place *place); /* of a cold part */
+/* 'place' must identify a cold part. */
+void tier_state_thaw(struct tier_state *s, const struct tier_place *place);
 /* Takes an entry out of the sums and the hash. The caller removes it from 'parts', and then calls
  * tier_state_measure_parts(). */
 void tier_state_subtract(struct tier_state *s, const struct tier_part *p);
-/* These compute 'cold_times' and 'upload_times' anew. */
+/* These recompute 'cold_times' and 'upload_times'. */
 void tier_state_measure_parts(struct tier_state *s, unsigned vgroup);
 void tier_state_measure_uploads(struct tier_state *s, const struct part_set *parts);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and decodes the tiering steps that a CHECKPOINT entry carries. A table lists the fields
+ * of each kind of step. */
 #include "tsdb/tier/tier_steps.h"
 
 #include "base/check.h"

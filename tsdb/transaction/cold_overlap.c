@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the rows of a write that would have to be combined with rows in cold parts. The time ranges
+ * of those parts are sorted once for each write, and each row is looked up by binary search. */
 #include "tsdb/transaction/cold_overlap.h"
 
 #include <stdlib.h>
@@ -10,12 +12,12 @@
 #include "proto/wire.h"
 #include "tsdb/tier/tier_state.h"
 
-/* What one cold part has of the table. */
+/* The time range of the table's rows in one cold part. */
 struct cold_span {
     const struct part_info *info;
     int64_t first;
     int64_t last;
-    int64_t reach; /* the highest 'last' of its VGroup up to here */
+    int64_t reach; /* highest 'last' among this and the earlier spans of the VGroup */
 };
 
 static int compare_spans(const void *a, const void *b)
@@ -54,7 +56,7 @@ static void list_spans(struct cold_overlap *o, unsigned vgroup, struct hidden ti
     }
 }
 
-/* From the first to the last time of the rows that have not expired. */
+/* Returns the time range of the write's rows, cut off at the table's retention cutoff. */
 static struct hidden times_of(const struct write_batch *w)
 {
     struct hidden times = {0, INT64_MAX, INT64_MIN};
@@ -193,7 +195,8 @@ bool cold_overlap_next(struct cold_overlap *o, size_t *row)
     return false;
 }
 
-/* The first column is that of the times. */
+/* Returns the lowest timestamp of an encoded write request. The first column holds the
+ * timestamps. */
 static int64_t lowest_time(struct bytes request)
 {
     struct cursor c = cursor_of(request);

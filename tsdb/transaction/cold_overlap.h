@@ -23,28 +23,31 @@ struct cold_overlap {
     const struct version *version;
     const struct write_batch *batch;
     const struct row_tombstones *recalled;
-    struct cold_span *spans; /* by VGroup and first time */
+    struct cold_span *spans; /* sorted by VGroup and first time */
     size_t span_count;
     size_t span_capacity;
-    /* Of the series of the last row that was looked at. */
+    /* Cached state for the series of the row that was checked last. */
     const struct write_series *named;
-    const struct series *series; /* NULL: it is new */
+    const struct series *series; /* NULL: the series does not exist yet */
     struct series_tombstones tombstones;
     struct series_tombstones recalled_tombstones;
     struct hidden *hidden;
     size_t hidden_count;
 };
 
-/* Borrows all. 'recalled' has tombstones that take effect before the write, and may be NULL. */
+/* Borrows all arguments. 'recalled' has tombstones that take effect before the write, and may be
+ * NULL. */
 void cold_overlap_init(struct cold_overlap *o, const struct version *v, const struct write_batch *w,
                        const struct row_tombstones *recalled);
 void cold_overlap_deinit(struct cold_overlap *o);
-/* Moves *row to the next such row, which may be itself, and sets o->series. False: there is none. */
+/* Advances *row to the first row at or after it that needs a cold part, and sets o->series. Returns
+ * false if there is none. */
 bool cold_overlap_next(struct cold_overlap *o, size_t *row);
 
-/* A quick test of a tidemark.v1.WriteRequest by its times alone. It errs towards true. */
+/* Quickly tests whether a tidemark.v1.WriteRequest may need a cold part, from its timestamps alone.
+ * False positives are possible. */
 bool cold_overlap_is_likely(const struct version *v, struct bytes request);
-/* ERR_UNAVAILABLE: the write has such a row. */
+/* Returns ERR_UNAVAILABLE if storing a row of the write would need a cold part. */
 MUST_CHECK enum err_code cold_overlap_check(const struct version *v, const struct write_batch *w,
                                             const struct row_tombstones *recalled, struct err *e);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Detects write conflicts by checking each step of a transaction against the rows, tombstones and
+ * tags that changed after its snapshot. */
 #include "tsdb/transaction/conflicts.h"
 
 #include <inttypes.h>
@@ -14,25 +16,25 @@
 #include "tsdb/view.h"
 
 struct search {
-    const struct version *version; /* of the later state */
+    const struct version *version; /* the later state, which the steps are checked against */
     struct step_walk walk;
-    uint64_t floor;    /* the snapshot of steps without a later one */
-    uint64_t snapshot; /* of the current step */
-    uint64_t index;    /* of the later state */
+    uint64_t floor;    /* snapshot index of the steps that name no later snapshot */
+    uint64_t snapshot; /* snapshot index of the current step */
+    uint64_t index;    /* log index of the later state */
     bool after_gaps;
     bool rule_has_changed;
     bool ignores_writes;            /* a test switch */
-    const struct tsdb_view *before; /* NULL: on the apply lane */
+    const struct tsdb_view *before; /* NULL when the check runs on the apply lane */
     const struct tsdb_view *now;
     struct row_step rows;
     bool conflicts;
 };
 
-/* What a step changes of one series. */
+/* The series and the time ranges that a step changes. */
 struct target {
     const struct table *table;
-    const struct series *series; /* in the later state; NULL: there is none */
-    const struct series *former; /* in the view 'before'; NULL: there is none */
+    const struct series *series; /* the series in the later state; NULL if absent */
+    const struct series *former; /* the series in the view 'before'; NULL if absent */
     struct hidden_list times;
     bool inserts;
 };
@@ -45,7 +47,7 @@ static enum err_code conflict(struct search *s, const struct table *t, const cha
                    t->name);
 }
 
-/* Only replacing tables follow the setting. */
+/* Reports a conflict if ts.dedup.rule has changed. The setting affects only replacing tables. */
 static enum err_code check_rule(struct search *s, const struct table *t, struct err *e)
 {
     if (!s->rule_has_changed || !table_traits(t)->replaces_duplicates) {
@@ -114,7 +116,8 @@ static bool is_deleted_in(const struct search *s, const struct version *v, const
     return series != NULL && tombstones_have_recent(v->tombstones, &wanted);
 }
 
-/* A checkpoint drops only memory tables and tombstones that are older than the one before it. */
+/* Whether the later state still has all changes since the view 'before' in memory. A checkpoint
+ * drops only memory tables and tombstones that are older than the previous checkpoint. */
 static bool remembers_all(const struct search *s)
 {
     return s->version->active->generation <= s->before->version->active->generation + 1;
@@ -169,7 +172,8 @@ static int compare_places(const void *a, const void *b)
 static enum err_code check_batch(struct search *s, const struct write_batch *w, bool inserts,
                                  struct err *e)
 {
-    struct hidden *places = mem_array(w->row_count + 1, sizeof *places); /* index: the series */
+    /* The 'index' field holds the row's series number in the batch. */
+    struct hidden *places = mem_array(w->row_count + 1, sizeof *places);
     for (size_t row = 0; row < w->row_count; row++) {
         int64_t time = write_batch_time(w, row);
         places[row] =
@@ -287,7 +291,8 @@ bool conflicts_outdate_recall(const struct tsdb *db, const struct recall_step *r
 {
     const struct search s = {
         .version = db->versions.current, .snapshot = recall->snapshot, .index = index};
-    /* A replay with gaps makes recalls at the index that it applies (tsdb/apply/gap_recall.h). */
+    /* A replay of a log with lost entries creates recall steps whose snapshot is the index being
+     * applied (tsdb/apply/gap_recall.h). */
     uint64_t snapshot_max = db->gap_recall != NULL ? index : index - 1;
     bool is_outdated = recall->snapshot < db_last_checkpoint(db) || recall->snapshot > snapshot_max;
     for (size_t i = 0; i < recall->batch.series_count && !is_outdated; i++) {
@@ -306,7 +311,8 @@ enum err_code conflicts_check_between(const struct conflict_search *q, bool *con
     const struct tsdb_view *before = q->before;
     const struct tsdb_view *now = q->now;
     const struct catalog *catalog = q->catalog != NULL ? q->catalog : now->version->catalog;
-    /* The rule changes only at a checkpoint, so conflicts_check() never sees two rules. */
+    /* The dedup rule changes only at a checkpoint, so conflicts_check() never sees two different
+     * rules. */
     bool rule_has_changed = memtable_rule(before->version->active->tables[0]) !=
                             memtable_rule(now->version->active->tables[0]);
     struct search s = {.version = now->version,

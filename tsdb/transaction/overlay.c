@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Applies the uncommitted steps of a transaction to a private view, so that the transaction reads
+ * its own changes. */
 #include "tsdb/transaction/overlay.h"
 
 #include "base/check.h"
@@ -11,9 +13,10 @@
 #include "tsdb/transaction/step_walk.h"
 #include "tsdb/view.h"
 
-enum { COPIED_SERIES_SIZE = 256 }; /* with its index entries and without its tags, about */
+/* Approximate bytes of a series with its index entries, without its tags. */
+enum { COPIED_SERIES_SIZE = 256 };
 
-/* The ids of the transaction's new series. The state never reaches them. */
+/* First id for the transaction's new series. Committed series never get ids this high. */
 #define PRIVATE_ID_FIRST (UINT64_C(1) << 62)
 
 /* Step number n counts as this log index plus n, which no snapshot reaches. */
@@ -30,15 +33,17 @@ struct overlay {
     struct catalog *shared; /* the catalog before any table was copied or defined */
     const struct tsdb_view *snapshot;
     bool is_movable;
-    struct row_tombstones *tombstones; /* its own; those of 'version' have the snapshot's too */
-    struct own_delete *deletes;        /* of all series of a table */
+    /* The transaction's own; 'version' combines them with the snapshot's. */
+    struct row_tombstones *tombstones;
+    struct own_delete *deletes; /* deletes that cover all series of a table */
     size_t delete_count;
     size_t delete_capacity;
-    uint64_t *changed_tables; /* ids of those that have materialized views */
+    uint64_t *changed_tables; /* ids of the changed tables that have materialized views */
     size_t changed_capacity;
     struct rollups *rollups; /* owned; NULL: no step has frozen buckets */
     struct memory *rows;
-    /* The memory table writes to the series that it is given, so it gets stand-ins. */
+    /* Private stand-ins for the shared series structs, because the memory table modifies the series
+     * that it is given. */
     struct index_map stand_ins;
     struct arena arena;
     struct write_batch batch;
@@ -54,7 +59,9 @@ static int64_t higher_floor(const void *snapshot_catalog, const struct table *t)
     return old != NULL && old->time_floor > t->time_floor ? old->time_floor : t->time_floor;
 }
 
-/* The marks and frozen boundaries of the snapshot's materialized views fit only its own floors. */
+/* Chooses a table's retention cutoff. The source and the storage table of a materialized view keep
+ * the snapshot's cutoff, because the view's dirty ranges and frozen boundary are valid only for
+ * that cutoff. */
 static int64_t floor_for_snapshot(const void *snapshot_version, const struct table *t)
 {
     const struct version *v = snapshot_version;
@@ -69,7 +76,8 @@ static void stack_tombstones(struct overlay *o)
     tombstones_set_rows(&o->version.tombstones, row_tombstones_stack(base, o->tombstones));
 }
 
-/* It also hides the rows of series that a later snapshot brings. */
+/* Adds a tombstone for all possible series ids, so that it also covers series that appear in a
+ * later snapshot. */
 static void hide_all(struct overlay *o, const struct own_delete *d)
 {
     struct tombstones *before = o->version.tombstones;
@@ -120,7 +128,8 @@ struct overlay *overlay_open(struct tsdb_view *snapshot, struct catalog *catalog
     return o;
 }
 
-/* A list of series that the overlay has copied lacks those that came since. */
+/* Whether 'snapshot' has new series in a table whose series list the overlay has copied. The copy
+ * would lack them. */
 static bool lacks_series(const struct overlay *o, const struct tsdb_view *snapshot)
 {
     const struct catalog *own = o->version.catalog;
@@ -186,7 +195,7 @@ static struct series *add_series(struct overlay *o, struct series_set *set, uint
     return series_set_add(set, id, o->view.index, key, tags);
 }
 
-/* The overlay's own list of the table's series. */
+/* Returns the overlay's private copy of the table's series list, creating it on first use. */
 static struct series_set *private_series(struct overlay *o, const struct table *t)
 {
     const struct table *current = catalog_version(o->version.catalog, t);
@@ -353,8 +362,9 @@ static enum err_code add_change(struct overlay *o, const struct step *step, stru
     return ERR_OK;
 }
 
-/* A freeze shows at once, because the rows of its buckets go next. Other changes of buckets show
- * after the commit. */
+/* Adds a step that changes the buckets of a materialized view. A freeze is visible at once, because
+ * the source rows of its buckets are deleted next. Other changes become visible after the
+ * commit. */
 static enum err_code add_bucket_change(struct overlay *o, const struct step *step, struct err *e)
 {
     (void)e;
@@ -371,7 +381,7 @@ static enum err_code add_bucket_change(struct overlay *o, const struct step *ste
         return ERR_OK;
     }
     note_change(o, source);
-    /* The commit may find more buckets clean than this snapshot has. */
+    /* At commit time, more buckets may be up to date than in this snapshot. */
     int64_t dirty = change.action == ROLLUP_KEEP ? rollup_first_dirty(s) : INT64_MAX;
     if ((change.action == ROLLUP_FREEZE || change.action == ROLLUP_KEEP) && dirty > INT64_MIN) {
         if (o->rollups == NULL) {
@@ -389,7 +399,8 @@ typedef enum err_code step_adder(struct overlay *o, const struct step *step, str
 #define ADDER(kind, number, version, form, action, rights, survey, check, add, ...) [kind] = (add),
 static step_adder *const adders[] = {STEP_LIST(ADDER)};
 
-/* A definition that clears a retention cutoff does not bring expired rows back. */
+/* Reads the next step and applies any DDL in it to the private catalog. Retention cutoffs are kept,
+ * so that DDL that clears a cutoff does not bring expired rows back. */
 static enum err_code next_step(struct overlay *o, struct cursor *steps, struct step *out,
                                struct err *e)
 {

@@ -22,8 +22,9 @@ struct overlay;
 struct overlay *overlay_open(struct tsdb_view *snapshot, struct catalog *catalog);
 void overlay_close(struct overlay *o); /* NULL is fine */
 
-/* Puts the steps on a later snapshot of the same node, without reading them again. It then borrows
- * that one. False: the catalog or the series have changed, and the caller needs a new overlay. */
+/* Rebases the overlay onto a later snapshot of the same node, without reading the steps again. The
+ * overlay then borrows that snapshot. Returns false if the catalog or the series have changed, in
+ * which case the caller needs a new overlay. */
 MUST_CHECK bool overlay_move(struct overlay *o, struct tsdb_view *snapshot);
 
 /* Adds steps (proto/transaction.h). The errors are those of a TRANSACTION command, except for its
@@ -31,6 +32,6 @@ MUST_CHECK bool overlay_move(struct overlay *o, struct tsdb_view *snapshot);
 MUST_CHECK enum err_code overlay_add(struct overlay *o, struct bytes steps, struct err *e);
 /* Borrowed from the overlay; never unpin it. */
 struct tsdb_view *overlay_view(struct overlay *o);
-size_t overlay_size(const struct overlay *o); /* bytes, about */
+size_t overlay_size(const struct overlay *o); /* approximate memory use in bytes */
 
 #endif

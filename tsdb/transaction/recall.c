@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads stored rows, usually from cold parts, and encodes them as recall steps, which bring the
+ * rows back into memory. */
 #include "tsdb/transaction/recall.h"
 
 #include <stdlib.h>
@@ -12,10 +14,10 @@
 
 enum { REPLACED_STEP_SIZE = 512 * LIMIT_KIB };
 
-/* Reads the wanted rows of one write. */
+/* State for reading the old rows that one write needs. */
 struct reader {
     const struct tsdb_view *view;
-    size_t size_max; /* of the body */
+    size_t size_max; /* limit for 'body', in bytes */
     struct buf body;
     struct recall_series series;
     struct row_merge *merge;
@@ -32,7 +34,7 @@ static int compare_wanted(const void *a, const void *b)
     return x->time < y->time ? -1 : x->time > y->time;
 }
 
-/* Also leaves each only once. Returns their number. */
+/* Sorts the rows and removes duplicates. Returns the new count. */
 static size_t sort_wanted(struct wanted_row *rows, size_t count)
 {
     qsort(rows, count, sizeof *rows, compare_wanted);
@@ -45,7 +47,8 @@ static size_t sort_wanted(struct wanted_row *rows, size_t count)
     return kept;
 }
 
-/* Sorted, and each once. Returns their number. */
+/* Lists the rows of the write that need a cold part, sorted and without duplicates. Returns their
+ * number. */
 static size_t list_wanted(const struct version *v, const struct write_batch *w,
                           struct wanted_row *out)
 {
@@ -64,9 +67,9 @@ static bool is_full(const struct reader *r)
     return r->body.size + r->series.ranges.size + r->series.rows.size >= r->size_max;
 }
 
-/* Takes the wanted rows up to the time 'last', up to which r->rows is complete. Neighbours with no
- * other row between them share a range, so that a backfill into a gap needs one mark. Returns how
- * many it has taken, which is at least one. */
+/* Adds the wanted rows up to time 'last' to the step. r->rows has all stored rows up to that time.
+ * Neighbours with no other stored row between them share a range, so that a backfill into a gap
+ * needs only one tombstone. Returns the number of wanted rows consumed, at least one. */
 static size_t take_rows(struct reader *r, const struct wanted_row *wanted, size_t count,
                         int64_t last)
 {
@@ -147,7 +150,8 @@ static enum err_code put_step(struct reader *r, const struct table *t,
     return code;
 }
 
-/* The rows are those of the view's table, because the steps precede all definitions. */
+/* Appends the recall step for one write. It uses the table as the view defines it, because recall
+ * steps precede all DDL of the transaction. */
 static enum err_code recall_write(const struct tsdb_view *v, const struct write_batch *w,
                                   size_t size_max, struct buf *steps, struct err *e)
 {
@@ -168,7 +172,8 @@ enum err_code recall_replaced(const struct tsdb_view *v, const struct table *t, 
     struct reader r = {.view = v, .size_max = REPLACED_STEP_SIZE};
     enum err_code code = replaced_rows_find(v, t, index, series_id, &found, e);
     if (code == ERR_OK && found.count > 0) {
-        *series_id = found.items[0].series->id; /* the step may be refused, or lack some rows */
+        /* Resume here, because the step may be refused or incomplete. */
+        *series_id = found.items[0].series->id;
         code = put_step(&r, t, found.items, sort_wanted(found.items, found.count), steps, e);
     }
     mem_free(found.items);

@@ -6,22 +6,24 @@
 
 #include "tsdb/tsdb.h"
 
-/* Appends recall steps for the rows of a WRITE or TRANSACTION command that applying would refuse
- * after the view (cold_overlap.h). It stops soon after 'steps' has 'size_max' bytes, so more may be
- * missing then. An invalid command needs no steps, because applying refuses it for that.
- * ERR_UNAVAILABLE: the store cannot be reached. ERR_CORRUPT, ERR_IO, ERR_CANCELLED. */
+/* Appends recall steps for the rows of a WRITE or TRANSACTION command that need cold parts in view
+ * 'v' (cold_overlap.h). Stops soon after 'steps' reaches 'size_max' bytes, so the steps may be
+ * incomplete. An invalid command gets no steps, because it is refused anyway. Returns
+ * ERR_UNAVAILABLE if the object store is unreachable. Other errors: ERR_CORRUPT, ERR_IO,
+ * ERR_CANCELLED. */
 MUST_CHECK enum err_code recall_make(const struct tsdb_view *v, const struct command *command,
                                      size_t size_max, struct buf *steps, struct err *e);
 
 /* Appends a recall step for the rows of a stored table that have replaced a row in another part.
- * The old row then has a tombstone, so a vacuum removes it without merging the two parts. Only parts
- * that begin at or before 'index' count. It looks at some series from *series_id on. If it finds
- * nothing, it advances *series_id, to UINT64_MAX after the last one. The errors are as above. */
+ * The old row then has a tombstone, so a vacuum removes it without merging the two parts. Only
+ * parts that begin at or before 'index' count. It looks at some series from *series_id on. If it
+ * finds nothing, it advances *series_id, to UINT64_MAX after the last one. The errors are those of
+ * recall_make(). */
 MUST_CHECK enum err_code recall_replaced(const struct tsdb_view *v, const struct table *t,
                                          uint64_t index, uint64_t *series_id, struct buf *steps,
                                          struct err *e);
 
-/* The steps of a transaction after the recall steps that it begins with. */
+/* Returns the steps of a transaction without its leading recall steps. */
 struct bytes recall_strip(struct bytes transaction);
 
 #endif

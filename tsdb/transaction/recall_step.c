@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes, validates and decodes recall steps, which bring stored rows back into memory.
+ * recall_step.h describes the format. */
 #include "tsdb/transaction/recall_step.h"
 
 #include "base/check.h"
@@ -120,7 +122,8 @@ static void read_ranges(struct reading *r, uint64_t count)
     }
 }
 
-/* A row outside the ranges would not hide its old version. */
+/* Reads the rows of one series. A row outside the ranges is invalid, because no tombstone would
+ * hide its old version. */
 static void read_rows(struct reading *r, struct cursor ranges, uint64_t range_count)
 {
     struct hidden range = read_range(&ranges);

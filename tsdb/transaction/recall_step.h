@@ -21,7 +21,7 @@
 
 /* --- writing --- */
 
-/* The ranges and rows of one series. Zeros are empty and ready. */
+/* The ranges and rows of one series. A zeroed struct is empty and ready for use. */
 struct recall_series {
     struct buf ranges;
     struct buf rows;
@@ -38,19 +38,19 @@ void recall_step_put_series(struct buf *body, struct bytes key, struct recall_se
 
 /* --- reading --- */
 
-/* It borrows from the body and the catalog. */
+/* A decoded recall step. It borrows from the encoded body and from the catalog. */
 struct recall_step {
     uint64_t snapshot;
-    struct write_batch batch;   /* its series are set; it may have no rows */
+    struct write_batch batch;   /* the recalled rows, possibly none, with their series resolved */
     struct hidden_list *ranges; /* for each series of the batch */
 };
 
-/* ERR_INVALID: it is malformed. ERR_STATE: the table was altered or dropped, or a series is gone.
- * The caller frees 'out' also after an error. */
+/* Decodes a recall step. Returns ERR_INVALID if it is malformed, and ERR_STATE if the table was
+ * altered or dropped or a series is gone. The caller frees 'out' even after an error. */
 MUST_CHECK enum err_code recall_step_read(struct recall_step *out, const struct catalog *catalog,
                                           struct bytes body, struct err *e);
 void recall_step_deinit(struct recall_step *s);
-/* Drafts a tombstone for each of its ranges. */
+/* Adds a row tombstone to 'out' for each time range of the step. */
 void recall_step_draft(const struct recall_step *s, struct row_tombstones_draft *out);
 
 #endif

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds replaced rows by comparing, series by series, the timestamps in each pair of parts whose
+ * time ranges overlap. */
 #include "tsdb/transaction/replaced_rows.h"
 
 #include "base/mem.h"
 #include "tsdb/view.h"
 
-/* One call ends after so many rows, or comparisons of two parts for one series. */
+/* Work limits for one call of replaced_rows_find(): rows found, and comparisons of two parts for
+ * one series. */
 enum { FOUND_MAX = 16384, COMPARISONS_MAX = 16384 };
 
-/* The times that two parts of a VGroup both have of the table. */
+/* The time range in which two parts of a VGroup both have rows of the table. */
 struct overlap {
     struct part *parts[2];
     int64_t from;
@@ -20,7 +23,7 @@ struct overlaps {
     size_t capacity;
 };
 
-/* The times of one series in one part, without the deleted ones. */
+/* Reads the timestamps of one series in one part, skipping deleted rows. */
 struct time_reader {
     struct row_merge *merge;
     struct rows rows;
@@ -50,7 +53,7 @@ static void add_overlap(struct overlaps *all, struct part *a, struct part *b, ui
     };
 }
 
-/* Returns their number. */
+/* Lists the pairs of parts whose time ranges for the table overlap. Returns the number of pairs. */
 static size_t list_overlaps(struct search *s, uint64_t table_id, uint64_t index)
 {
     const struct part_set *parts = s->view->version->parts;
@@ -69,7 +72,7 @@ static size_t list_overlaps(struct search *s, uint64_t table_id, uint64_t index)
     return count;
 }
 
-/* Afterwards the reader is at a row, or has none left. */
+/* Reads batches until the reader has a current row or reaches the end. */
 static enum err_code fill(struct time_reader *r, struct err *e)
 {
     enum err_code code = ERR_OK;

@@ -17,16 +17,17 @@ struct wanted_row {
     int64_t time;
 };
 
-/* Zeros are an empty list. The owner frees 'items'. */
+/* A zeroed struct is an empty list. The owner frees 'items'. */
 struct wanted_rows {
     struct wanted_row *items;
     size_t count;
     size_t capacity;
 };
 
-/* Adds such rows of some series of a stored table, from *series_id on and by rising id. A row may
- * be added twice, and the last series may have more. Advances *series_id, to UINT64_MAX after the
- * last series. Only parts that begin at or before 'index' count. The errors are those of
+/* Appends to 'out' the rows of a stored table that a newer part replaces. One call covers a limited
+ * number of series, in ascending id order from *series_id. A row may be listed twice, and the last
+ * series may be incomplete. Advances *series_id, to UINT64_MAX after the table's last series.
+ * Considers only parts that begin at or before log index 'index'. The errors are those of
  * row_merge_next(). */
 MUST_CHECK enum err_code replaced_rows_find(const struct tsdb_view *v, const struct table *t,
                                             uint64_t index, uint64_t *series_id,

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts stored or parsed rows back into a write request, which lists each series once. */
 #include "tsdb/transaction/request_builder.h"
 
 #include "base/mem.h"
@@ -13,8 +14,8 @@ struct keyed_series {
 
 struct request_builder {
     const struct table *table;
-    struct write_builder rows; /* its columns are those of the table */
-    struct index_map by_key;   /* of struct keyed_series */
+    struct write_builder rows; /* has the same columns as the table */
+    struct index_map by_key;   /* maps a series key to its struct keyed_series */
     struct arena arena;
 };
 
@@ -70,7 +71,8 @@ static bool has_key(const void *item, const void *key)
     return bytes_equal(((const struct keyed_series *)item)->key, *(const struct bytes *)key);
 }
 
-/* The first mention of a series gives its other tags, as it does across writes. */
+/* Returns the position of the series in the request, adding it if it is new. The first mention sets
+ * the non-key tags, as it does across separate writes. */
 static size_t place_of(struct request_builder *b, const struct write_series *s)
 {
     struct keyed_series *found = index_map_find(&b->by_key, s->hash, has_key, &s->key);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Gives rows in their stored form to a write builder (proto/write_builder.h).
+/* Builds a write request from rows in their stored form, using a write builder
+ * (proto/write_builder.h).
  *
  * Rows and the values of each column are added separately, in order. A column that has fewer values
  * than there are rows is null in the rest. One thread. */
@@ -11,23 +12,26 @@
 
 struct request_builder;
 
-struct request_builder *request_builder_open(const struct table *table); /* borrows it */
+struct request_builder *request_builder_open(const struct table *table); /* borrows the table */
 void request_builder_close(struct request_builder *b);                   /* NULL is fine */
 
-/* A row of the series with that key. The first row of a series gives its tags. */
+/* Adds a row to the given series. The first row of a series determines its tags. */
 void request_builder_add_row(struct request_builder *b, const struct write_series *series);
-/* Nulls for the rows that the column at 'place' lacks so far. */
+/* Pads the column at position 'place' with nulls up to the current row count. */
 void request_builder_fill(struct request_builder *b, size_t place);
-/* The next value of a column, from a write or from stored rows. */
+/* These append the next value of a column, taken from a write or from stored rows. */
 void request_builder_put_written(struct request_builder *b, const struct write_column *from,
                                  size_t row);
 void request_builder_put_stored(struct request_builder *b, const struct rows *rows, size_t column,
                                 size_t row);
 
 size_t request_builder_row_count(const struct request_builder *b);
-size_t request_builder_size(const struct request_builder *b);     /* of the request, about */
-uint64_t request_builder_memory(const struct request_builder *b); /* as of write_batch_memory() */
-/* Appends the request. It is cut short once its values pass LIMIT_MESSAGE_SIZE_MAX. */
+/* Approximate bytes of the encoded request. */
+size_t request_builder_size(const struct request_builder *b);
+/* Bytes, counted as write_batch_memory() does. */
+uint64_t request_builder_memory(const struct request_builder *b);
+/* Appends the encoded request to 'out'. The request is truncated once its values exceed
+ * LIMIT_MESSAGE_SIZE_MAX. */
 void request_builder_encode(struct request_builder *b, struct buf *out);
 
 #endif

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Compares the stored rows of a series in two read views, to detect write conflicts with changes
+ * that are no longer in memory. */
 #include "tsdb/transaction/row_compare.h"
 
 #include "base/mem.h"
 #include "tsdb/query/series_span.h"
 #include "tsdb/tier/tier_state.h"
 
-/* Reads the rows of some sources at the wanted times. */
+/* Reads the merged rows of parts and memory tables in the time ranges to compare. */
 struct reader {
     struct row_merge *merge;
     struct rows rows;
@@ -31,7 +33,7 @@ static bool has_row(const struct reader *r)
     return r->at < r->rows.count;
 }
 
-/* Moves to the next wanted row, if the reader is not at one. */
+/* Advances the reader until its current row lies in 'times', or to the end. */
 static enum err_code seek(struct reader *r, struct hidden_list times, struct err *e)
 {
     enum err_code code = ERR_OK;
@@ -99,7 +101,8 @@ static enum err_code compare_values(const struct compared_rows *c, const struct 
     return code;
 }
 
-/* This also finds a row that was written again with the same values. */
+/* Looks for rows in the parts that consist only of entries after the earlier view. Unlike a
+ * comparison of values, this also finds a row that was rewritten with the same values. */
 static enum err_code search_new_parts(const struct compared_rows *c, const struct row_range *range,
                                       bool *changed, struct err *e)
 {
@@ -134,7 +137,8 @@ static const struct part *next_part(const struct compared_side *side, const stru
     return NULL;
 }
 
-/* A part that has gone cold is another struct with the same rows. */
+/* Whether 'a' and the later 'b' are the same part. A part that has become cold has a new struct, so
+ * comparing pointers is not enough. */
 static bool is_same_part(const struct part *a, const struct part *b)
 {
     if (a == NULL || b == NULL || !part_is_cold(b)) {
@@ -145,7 +149,9 @@ static bool is_same_part(const struct part *a, const struct part *b)
     return tier_place_equal(&before, &now);
 }
 
-/* A tombstone for rows of a part stays as long as that part, so the caller has seen it. */
+/* Whether both views read the range from the same parts, so that no rows need comparing. Deletes
+ * need no check here: a tombstone lasts as long as the part that it affects, so the caller has seen
+ * it. */
 static bool has_same_sources(const struct compared_rows *c, const struct row_range *range)
 {
     struct view_memory memory[VIEW_MEMORY_MAX];

@@ -10,18 +10,19 @@
 
 struct compared_side {
     const struct tsdb_view *view;
-    const struct series *series; /* NULL: the view does not have it */
+    const struct series *series; /* NULL: the series does not exist in this view */
 };
 
 struct compared_rows {
-    const struct table *table; /* of the later view */
-    struct hidden_list times;  /* not empty */
+    const struct table *table; /* the table as the later view defines it */
+    struct hidden_list times;  /* time ranges to compare; never empty */
     struct compared_side before;
     struct compared_side now;
 };
 
-/* The caller has looked for newer rows in memory, and for newer tombstones. ERR_CORRUPT, ERR_IO.
- * ERR_UNAVAILABLE: a cold part cannot be reached. */
+/* Sets *changed if the rows differ between the two views. The caller must already have checked for
+ * newer rows in memory and for newer tombstones. Errors: ERR_CORRUPT, ERR_IO, and ERR_UNAVAILABLE
+ * if a cold part is unreachable. */
 MUST_CHECK enum err_code row_compare(const struct compared_rows *rows, bool *changed,
                                      struct err *e);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes and validates the transaction steps that update or delete single rows. */
 #include "tsdb/transaction/row_step.h"
 
 static enum err_code refuse(struct err *e)
@@ -13,7 +14,8 @@ static enum err_code read_rows(struct write_batch *w, const struct catalog *cata
     if (code != ERR_OK) {
         return code;
     }
-    /* Rights are checked for the table that the step names. */
+    /* The rows must belong to the table that the step names, because rights are checked for that
+     * table. */
     return bytes_equal(change->database, bytes_str(w->table->database)) &&
                    bytes_equal(change->table, bytes_str(w->table->name)) &&
                    change->row_count == w->row_count

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decodes the transaction steps that delete time ranges or change tags, and builds the tombstones
+ * of the deletes. */
 #include "tsdb/transaction/series_step.h"
 
 #include <stdlib.h>

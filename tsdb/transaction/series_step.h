@@ -14,25 +14,26 @@
 struct series_step {
     struct table *table;
     bool all_series;
-    struct bytes *keys; /* sorted, each once */
-    int64_t *lasts;     /* of a delete: where it ends for each key */
+    struct bytes *keys; /* series keys, sorted and distinct */
+    int64_t *lasts;     /* delete only: last deleted time for each key */
     size_t key_count;
-    int64_t first; /* of a delete: its times, both included */
+    int64_t first; /* delete only: the time range [first, last] */
     int64_t last;
-    uint64_t row_count;       /* of a delete: the rows that it saw; 0: unknown */
-    struct tag_values values; /* of a tag change */
+    uint64_t row_count;       /* delete only: number of rows that the statement saw; 0: unknown */
+    struct tag_values values; /* tag change only: the new values */
 };
 
-/* ERR_INVALID, ERR_RANGE, ERR_NOT_FOUND, and ERR_STATE as for table_need_id(). After an error there
- * is nothing to free. */
+/* Decodes a range delete or a tag change. Errors: ERR_INVALID, ERR_RANGE, ERR_NOT_FOUND, and
+ * ERR_STATE as for table_need_id(). After an error there is nothing to free. */
 MUST_CHECK enum err_code series_step_init(struct series_step *s, const struct catalog *catalog,
                                           const struct step *step, bool after_gaps, struct err *e);
 void series_step_deinit(struct series_step *s);
 
-/* Of a delete: drafts a mark for each series that it names by key. */
+/* For a delete: adds a row tombstone to 'out' for each series that the step names by key. */
 void series_step_draft(const struct series_step *s, series_resolver *resolve, void *context,
                        struct row_tombstones_draft *out);
-/* Of a delete of all series: the set with its tombstone of 'index'; the caller's. */
+/* For a delete of all series: returns 't' plus the step's tombstone at log index 'index'. The
+ * caller owns the result. */
 struct tombstones *series_step_hide_all(const struct series_step *s, struct tombstones *t,
                                         uint64_t index);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts a transaction into one WRITE or DELETE command, for clusters whose version has no
+ * TRANSACTION command. */
 #include "tsdb/transaction/single_command.h"
 
 #include "base/check.h"

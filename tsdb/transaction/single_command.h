@@ -8,8 +8,9 @@
 #include "proto/command.h"
 #include "tsdb/catalog/catalog.h"
 
-/* Appends the body to 'out', which the caller frees also after an error. There is at least one
- * step. ERR_UNSUPPORTED: no single command has that effect. Other errors: a step is refused. */
+/* Converts one or more steps into a single command and appends its body to 'out', which the caller
+ * frees even after an error. Returns ERR_UNSUPPORTED if no single command has the same effect.
+ * Other errors mean that a step is refused. */
 MUST_CHECK enum err_code single_command_make(const struct catalog *catalog, struct bytes steps,
                                              enum command_kind *kind, struct buf *out,
                                              struct err *e);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Iterates over the steps of a transaction, and tracks the catalog and the access rights that
+ * result from its DDL. */
 #include "tsdb/transaction/step_walk.h"
 
 #include <string.h>
@@ -37,7 +39,7 @@ const struct table *step_walk_lost_floor(const struct catalog *before, const str
 
 /* --- definitions --- */
 
-/* 'access' NULL: the rights stay. */
+/* Replaces the walk's access rights, unless 'access' is NULL. */
 static void put_access(struct step_walk *w, struct access *access)
 {
     if (access != NULL) {
@@ -65,7 +67,7 @@ static enum err_code run_command(struct step_walk *w, const struct definition_st
         return code;
     }
     if (d->command == COMMAND_ROLLUP) {
-        return ERR_OK; /* it changes no definition */
+        return ERR_OK; /* this command does not change the catalog */
     }
     if (d->command != COMMAND_ALTER_TABLE && d->command != COMMAND_DROP_TABLE) {
         return err_set(e, ERR_INVALID, "this command cannot be a step");
@@ -75,7 +77,7 @@ static enum err_code run_command(struct step_walk *w, const struct definition_st
     struct table *t = NULL;
     if (catalog_find(w->catalog, object.database, object.table, &t, NULL) != ERR_OK &&
         command.kind == COMMAND_DROP_TABLE) {
-        return ERR_OK; /* another session has dropped it first */
+        return ERR_OK; /* another session has already dropped the table */
     }
     pass_closure(w, t);
     struct catalog *after = NULL;
@@ -87,7 +89,8 @@ static enum err_code run_command(struct step_walk *w, const struct definition_st
     return code;
 }
 
-/* Grants go by name. */
+/* Updates the grants after a table is renamed or dropped, because grants refer to tables by
+ * name. */
 static void follow_names(struct step_walk *w, const struct table *removed)
 {
     const struct table *now =

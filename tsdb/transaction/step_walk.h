@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Goes through the steps of a transaction (proto/transaction.h), and keeps the catalog and the
- * rights as its definitions leave them. Each step is therefore read under the definitions before
- * it. The walk changes nothing that it shares with others. One thread. */
+/* Iterates over the steps of a transaction (proto/transaction.h), and applies its DDL steps to a
+ * private catalog and private access rights. Each step is therefore read under the DDL that
+ * precedes it. The walk changes no shared state. One thread. */
 #ifndef TIDEMARK_TSDB_TRANSACTION_STEP_WALK_H
 #define TIDEMARK_TSDB_TRANSACTION_STEP_WALK_H
 
@@ -10,28 +10,32 @@
 #include "tsdb/catalog/catalog.h"
 
 struct step_walk {
-    struct catalog *catalog; /* one reference */
-    struct access *access;   /* one reference; NULL: changes of rights are passed over */
-    uint64_t index;          /* at which new tables are created */
-    bool is_lenient; /* it only predicts, or entries may be lost: closures and bases do not count */
-    bool ignores_versions; /* TSDB_WEAKEN_TABLE_VERSIONS */
+    struct catalog *catalog; /* holds one reference */
+    struct access *access;   /* holds one reference; NULL: changes of rights are skipped */
+    uint64_t index;          /* log index at which new tables are created */
+    /* Skip the checks for closed tables and changed table versions. Set when the walk only predicts
+     * the outcome, or when log entries may be lost. */
+    bool is_lenient;
+    bool ignores_versions; /* test switch TSDB_WEAKEN_TABLE_VERSIONS */
 
-    struct basis basis; /* of the last step; zeros: it has none */
+    /* The state that the last step was prepared against; all zero if not given. */
+    struct basis basis;
     bool has_definitions;
-    size_t lost_floor_count; /* definitions that have cleared a retention cutoff */
+    size_t lost_floor_count; /* number of DDL steps that have cleared a retention cutoff */
 };
 
-/* Takes a reference to each. */
+/* Starts a walk, which takes its own references to 'catalog' and 'access'. */
 struct step_walk step_walk_begin(const struct catalog *catalog, const struct access *access,
                                  uint64_t index);
 void step_walk_end(struct step_walk *w);
 
-/* The next step of a cursor that is not at its end. A basis is no step of its own here. A
- * definition has taken effect on return. ERR_INVALID, and the errors of the definitions. */
+/* Reads the next step. The cursor must not be at its end. A basis step is stored in w->basis
+ * instead of being returned. A DDL step has taken effect on return. Errors: ERR_INVALID, and those
+ * of the DDL. */
 MUST_CHECK enum err_code step_walk_next(struct step_walk *w, struct cursor *steps, struct step *out,
                                         struct err *e);
-/* Whether the last step may change rows of 't'. ERR_STATE: it was checked against another version.
- * ERR_FULL: the table is closed. */
+/* Checks that the last step may change rows of 't'. Returns ERR_STATE if the step was prepared
+ * against another version of the table, and ERR_FULL if the table is closed to writes. */
 MUST_CHECK enum err_code step_walk_admit(const struct step_walk *w, const struct table *t,
                                          struct err *e);
 

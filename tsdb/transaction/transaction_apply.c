@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates and applies TRANSACTION commands. This file has the entry points and the second pass,
+ * which changes the state once all checks have passed. */
 #include "tsdb/transaction/transaction_apply.h"
 
 #include "base/check.h"
@@ -19,7 +21,7 @@
 #include "tsdb/transaction/transaction_survey.h"
 #include "tsdb/vacuum/vacuum.h"
 
-enum { MANIFEST_TOMBSTONE_SIZE = 8 }; /* about */
+enum { MANIFEST_TOMBSTONE_SIZE = 8 }; /* approximate bytes of a tombstone in the manifest */
 
 enum err_code transaction_check(const struct catalog *catalog, struct bytes body, struct err *e)
 {
@@ -32,7 +34,8 @@ enum err_code transaction_check(const struct catalog *catalog, struct bytes body
     return code;
 }
 
-/* NULL: it has no lone write, or the survey will say what is wrong with that. */
+/* Parses a transaction that consists of a single write. Returns NULL for other transactions, and
+ * for an invalid write, whose error the first pass reports later. */
 static struct write_batch *parse_lone_write(const struct catalog *catalog, struct bytes body,
                                             struct parsed_write **parsed)
 {
@@ -53,7 +56,7 @@ enum err_code transaction_validate(const struct version *v, struct bytes body,
         uint64_t strings =
             size.plain < TRANSACTION_MEMORY_SIZE_MAX ? size.plain : TRANSACTION_MEMORY_SIZE_MAX;
         uint64_t rows =
-            size.rows > body.size ? size.rows : body.size; /* the entries are held too */
+            size.rows > body.size ? size.rows : body.size; /* the log entries stay in memory too */
         uint64_t vgroups = (UINT64_C(1) << HASH_VGROUP_COUNT) - 1;
         vgroups |= size.has_ordinary_rows ? UINT64_C(1) << vgroup_number(VGROUP_ORDINARY) : 0;
         *load = (struct tsdb_load){vgroups, rows + strings};
@@ -80,10 +83,14 @@ struct progress {
     uint64_t index;
     struct transaction_survey *survey;
     struct write_losses *losses;
-    uint64_t step;    /* its number, from 1 */
-    bool has_removed; /* an earlier step has taken rows away */
-    bool has_frozen;  /* a step has frozen buckets, so the next delete is meant to spare them */
-    uint64_t kept_table_id; /* its views keep buckets on purpose, from all later deletes */
+    uint64_t step;    /* number of the current step, from 1 */
+    bool has_removed; /* an earlier step has deleted or replaced rows */
+    /* A step has frozen buckets of a materialized view, so the next delete is meant to leave them
+     * unchanged. */
+    bool has_frozen;
+    /* Table whose materialized views deliberately keep their buckets through all later deletes
+     * (ROLLUP_KEEP). */
+    uint64_t kept_table_id;
     struct step_walk walk;
 };
 
@@ -99,8 +106,9 @@ static void store_undeleted(struct progress *p, const struct write_batch *w, int
     }
 }
 
-/* Returns the time before which it has dropped the rows. Only a plain insert drops any, because a
- * write after a removal may bring back rows that were there. */
+/* Stores the rows of a write, and returns the cutoff time before which rows were dropped. Only a
+ * plain insert drops rows, because a write that follows a removal may be restoring existing
+ * rows. */
 static int64_t store_rows(struct progress *p, struct write_batch *w)
 {
     int64_t cutoff = INT64_MIN;
@@ -114,7 +122,8 @@ static int64_t store_rows(struct progress *p, struct write_batch *w)
     return cutoff;
 }
 
-/* Ids that a new table has counted by itself, or whose reservation was lost, must not come again. */
+/* Advances the table's row id counter past the ids in the write, so that they are never reused. The
+ * counter can lag if a new table assigned its ids locally, or if their reservation was lost. */
 static void count_row_ids(struct tsdb *db, const struct write_batch *w)
 {
     int64_t highest = 0;
@@ -159,7 +168,8 @@ static void apply_write(struct progress *p, const struct step *step)
     }
 }
 
-/* A series that this entry has created has no rows that a tombstone could hide. */
+/* Returns the id of a series, or 0 if it needs no tombstone. A series that this log entry has
+ * created has no older rows to hide. */
 static uint64_t find_id(void *progress, const struct table *t, uint64_t hash, struct bytes key)
 {
     const struct progress *p = progress;
@@ -175,7 +185,8 @@ static void add_tombstones(struct progress *p, struct version *next,
                         row_tombstones_with(tombstones_of_rows(next->tombstones), draft, p->index));
 }
 
-/* No row changes, so neither the change stream nor a materialized view hears of it. */
+/* Applies a recall step, which brings stored rows back into memory. No row changes, so neither the
+ * change stream nor materialized views are notified. */
 static void apply_recall(struct progress *p, const struct step *step)
 {
     CHECK(step->kind == STEP_RECALL);
@@ -190,7 +201,8 @@ static void apply_recall(struct progress *p, const struct step *step)
     }
 }
 
-/* Makes a version current that has the tombstones and the entry of the undo list. Takes 'next'. */
+/* Adds the tombstones and the undo list entry to 'next', and makes it the current version. Takes
+ * ownership of 'next'. */
 static void put_deletion(struct progress *p, struct version next,
                          struct row_tombstones_draft *draft, struct undo_entry change)
 {
@@ -208,7 +220,8 @@ static void apply_rows(struct progress *p, const struct step *step)
     const struct version *now = p->db->versions.current;
     enum err_code code = row_step_read(change, now->catalog, step, p->survey->after_gaps, NULL);
     CHECK(code == ERR_OK);
-    /* Where the new row overrides the old one, a tombstone only helps the vacuum to find that. */
+    /* If the new row overrides the old row anyway, the tombstone is optional. It only helps the
+     * vacuum to find the old row. */
     struct row_tombstones_draft draft = {0};
     bool tombstones =
         !change->updates || transaction_survey_needs_tombstones(p->survey, change->old.table) ||
@@ -222,7 +235,7 @@ static void apply_rows(struct progress *p, const struct step *step)
                                      .size = change->old_size});
     if (change->updates) {
         (void)store_rows(p, &change->new);
-        count_values(p, &change->new); /* its insert may be lost */
+        count_values(p, &change->new); /* the log entry that inserted the row may be lost */
         write_losses_count_expired(p->losses, &change->new,
                                    rollup_expiry_time_us(p->db, change->new.table));
         rollup_count_frozen(p->db, &change->new, INT64_MIN, p->losses);
@@ -355,7 +368,7 @@ static void apply_definition(struct progress *p, const struct step *step)
     if (p->walk.catalog != p->db->versions.current->catalog) {
         enum err_code code =
             definitions_install(p->db, catalog_ref(p->walk.catalog), p->index, NULL);
-        CHECK(code == ERR_OK); /* the survey has found room for a tombstone */
+        CHECK(code == ERR_OK); /* the first pass has checked the tombstone limit */
         change_log_note_catalog(p->db);
     }
 }
@@ -403,7 +416,7 @@ enum err_code transaction_apply(struct tsdb *db, struct bytes body, struct parse
     s.walk.is_lenient = s.after_gaps;
     s.walk.ignores_versions = db_is_weakened(db, TSDB_WEAKEN_TABLE_VERSIONS);
     enum err_code code = transaction_survey_run(&s, body, e);
-    s.tombstones = NULL; /* the second pass replaces them */
+    s.tombstones = NULL; /* the pointer would dangle: the second pass replaces the tombstones */
     if (code == ERR_OK && s.stamp.snapshot != 0) {
         code = conflicts_check(db, body, s.stamp.snapshot, index, e);
     }

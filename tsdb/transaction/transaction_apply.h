@@ -21,15 +21,17 @@
 /* Any thread. Whether all steps are valid under a catalog. */
 MUST_CHECK enum err_code transaction_check(const struct catalog *catalog, struct bytes body,
                                            struct err *e);
-/* Any thread. Refuses what transaction_apply() would refuse for certain, and estimates the load.
- * A transaction above LIMIT_MESSAGE_SIZE_MAX is not read, because the leader's event loop would
- * miss heartbeats. *parsed is NULL or the parsed lone write, which it may replace; the caller's. */
+/* Refuses a transaction that transaction_apply() would certainly refuse, and estimates its load. A
+ * transaction above LIMIT_MESSAGE_SIZE_MAX is not parsed, because the leader's event loop would
+ * miss heartbeats. *parsed is NULL or the parsed form of the transaction's only write. The call may
+ * replace it, and the caller owns it. Any thread. */
 MUST_CHECK enum err_code transaction_validate(const struct version *v, struct bytes body,
                                               struct parsed_write **parsed, struct tsdb_load *load,
                                               struct err *e);
-/* Apply lane. Applies it at result->index. Sets the result's losses, and as its rows how many it
- * writes or updates. The errors are those of the single commands, and ERR_STATE of conflicts_check().
- * After an error nothing has changed. 'parsed' may be NULL. */
+/* Applies the transaction at result->index. Sets the result's losses and its count of written or
+ * updated rows. The errors are those of the equivalent single commands, and ERR_STATE from
+ * conflicts_check(). After an error nothing has changed. 'parsed' may be NULL. Runs on the apply
+ * lane. */
 MUST_CHECK enum err_code transaction_apply(struct tsdb *db, struct bytes body,
                                            struct parsed_write *parsed, struct tsdb_result *result,
                                            struct err *e);

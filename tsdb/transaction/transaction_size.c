@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Estimates the memory that a transaction needs from the row and series counts of its encoded
+ * steps. */
 #include "tsdb/transaction/transaction_size.h"
 
 #include "base/hash.h"
@@ -11,18 +13,20 @@
 #include "tsdb/store/memtable.h"
 #include "tsdb/store/row_journal.h"
 
-enum { NEW_SERIES_SIZE = 256 }; /* with its index entries and without its tags, about */
+/* Approximate bytes of a series with its index entries, without its tags. */
+enum { NEW_SERIES_SIZE = 256 };
 
 struct estimate {
     const struct catalog *catalog;
     struct transaction_size size;
-    /* A series has a first chunk once, however many steps name it. This has a bit for each hash of
-     * a series that was counted. With a bit for each byte of the steps, few series share one. */
+    /* Bitmap of the series already counted, indexed by hash. A series allocates its first chunk
+     * only once, however many steps name it. The bitmap has one bit per byte of the steps, so
+     * collisions are rare. */
     uint8_t *seen;
-    size_t seen_count;         /* bits */
-    size_t series_count;       /* counted, of all tables */
-    uint64_t updated_table_id; /* of the last update */
-    size_t updated_count;      /* series counted for the updates of that table */
+    size_t seen_count;         /* size of 'seen' in bits */
+    size_t series_count;       /* series counted so far, over all tables */
+    uint64_t updated_table_id; /* table of the most recent update step */
+    size_t updated_count;      /* series counted for the updates of updated_table_id */
 };
 
 struct outline {
@@ -31,7 +35,7 @@ struct outline {
     size_t row_count;
 };
 
-/* The first column is that of the times. */
+/* Counts the values of an encoded timestamp column, the first column of a request. */
 static size_t count_times(struct bytes column)
 {
     struct cursor c = cursor_of(column);
@@ -102,13 +106,14 @@ static void add_write(struct estimate *x, struct bytes request)
     size_t unseen = count_unseen_series(x, t, request);
     add_rows(x, t, unseen, o.row_count);
     x->series_count += unseen;
-    /* Series beyond the number that the table has are new. */
+    /* Any series beyond the table's current series count must be new. */
     size_t stored = series_set_count(t->series);
     size_t beyond = x->series_count > stored ? x->series_count - stored : 0;
     x->size.rows += (beyond < unseen ? beyond : unseen) * NEW_SERIES_SIZE;
 }
 
-/* The rows are compressed, so their series are unknown. But they all exist. */
+/* Estimates an update step. Its rows are compressed, so their series are unknown, but none of those
+ * series is new. */
 static void add_update(struct estimate *x, const struct row_change *change)
 {
     struct table *t = NULL;
@@ -143,7 +148,8 @@ struct transaction_size transaction_size_of(const struct catalog *catalog, struc
             add_write(&x, step.body);
         } else if (has_rows && step.kind == STEP_UPDATE_ROWS) {
             add_update(&x, &change);
-        } else if (step.kind == STEP_RECALL) { /* a null is one byte there, and a word in memory */
+        } else if (step.kind == STEP_RECALL) {
+            /* Worst case: a null takes one byte in the step and eight in memory. */
             x.size.rows += sizeof(uint64_t) * step.body.size;
         }
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Estimates the memory that the steps of a transaction will take, without reading their rows.
  *
- * A row takes room for every column of its table, so the size of the steps says little. The
+ * A row takes memory for every column of its table, so the size of the steps says little. The
  * estimate decides only whether the steps are proposed, or added to an overlay. It is no part of
  * applying them, so nodes need not agree on it. Any thread. */
 #ifndef TIDEMARK_TSDB_TRANSACTION_TRANSACTION_SIZE_H
@@ -14,7 +14,7 @@ struct catalog;
 struct transaction_size {
     uint64_t plain;     /* bytes of the steps, with their rows uncompressed */
     uint64_t rows;      /* memory of the rows and of new series, without the bytes of strings */
-    uint64_t row_count; /* that the steps write or update */
+    uint64_t row_count; /* rows that the steps write or update */
     bool has_ordinary_rows;
 };
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The read-only first pass over a transaction. It validates each step, checks the limits, and
+ * records which of the written rows later steps delete. */
 #include "tsdb/transaction/transaction_survey.h"
 
 #include "base/mem.h"
@@ -10,7 +12,8 @@
 #include "tsdb/transaction/cold_overlap.h"
 #include "tsdb/transaction/conflicts.h"
 
-/* The ids of series that the transaction creates, in later_tombstones. The state never reaches them. */
+/* First provisional id, in later_tombstones, for series that the transaction creates. Real series
+ * never get ids this high. */
 #define NEW_ID_FIRST (UINT64_C(1) << 62)
 
 struct new_series {
@@ -43,7 +46,8 @@ static bool is_same_series(const void *item, const void *key)
     return a->table_id == b->table_id && bytes_equal(a->key, b->key);
 }
 
-/* The same also after the second pass has created the series. */
+/* Returns the real or provisional id of a series, or 0. A new series keeps its provisional id here
+ * even after the second pass has created it. */
 static uint64_t id_of(const struct transaction_survey *s, const struct table *t, uint64_t hash,
                       struct bytes key)
 {
@@ -201,7 +205,8 @@ static enum err_code survey_reservations(struct transaction_survey *s, const str
                : ERR_OK;
 }
 
-/* False once the answer is known. */
+/* Whether writes must still be checked for overlap with cold parts. The checks stop at the first
+ * overlap. */
 static bool looks_at_cold_parts(const struct transaction_survey *s)
 {
     return s->db != NULL && s->cold.code == ERR_OK && db_refuses_cold_writes(s->db);

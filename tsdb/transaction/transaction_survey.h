@@ -15,57 +15,65 @@
 /* A delete of all series. */
 struct table_delete {
     uint64_t table_id;
-    struct hidden rows; /* its index is the number of the step */
+    struct hidden rows; /* rows.index holds the number of the step */
 };
 
 struct transaction_survey {
-    /* Set by the caller, and all the rest to zeros. */
-    struct step_walk walk;                   /* the survey ends it */
-    const struct reservations *reservations; /* NULL: they are not checked */
-    uint64_t checkpoint_index;               /* the reservations begin after it */
-    bool ignores_rivals;                     /* TSDB_WEAKEN_RESERVATIONS */
+    /* Inputs, which the caller sets. All other fields must start as zero. */
+    struct step_walk walk;                   /* the survey calls step_walk_end() on it */
+    const struct reservations *reservations; /* NULL: key reservations are not checked */
+    uint64_t checkpoint_index; /* 'reservations' covers only the entries after this log index */
+    bool ignores_rivals;       /* test switch TSDB_WEAKEN_RESERVATIONS */
     const struct tombstones *tombstones;
-    const struct tsdb *db; /* that the steps are applied to; NULL: they are only checked */
+    /* Database that the steps will be applied to; NULL: they are only checked. */
+    const struct tsdb *db;
     bool after_gaps;
-    enum dedup_rule rule; /* of the memory tables in use */
+    enum dedup_rule rule; /* dedup rule of the active memory tables */
     struct write_batch *batch;
-    struct write_batch *parsed; /* of its lone write; NULL: the writes are read into 'batch' */
+    /* The transaction's only write, already parsed; NULL: writes are read into 'batch'. */
+    struct write_batch *parsed;
 
     struct stamp stamp;
-    uint64_t series_count; /* of the new series that count toward the limits */
-    uint64_t series_size;  /* that the keys and tags of all series grow by, at most */
+    uint64_t series_count; /* number of new series that count toward the limits */
+    uint64_t series_size;  /* upper bound on the bytes added to series keys and tags */
     struct tsdb_load load;
-    uint64_t rows;            /* written or updated */
-    uint64_t tombstone_count; /* that it cannot do without */
-    struct err cold; /* why it lacks rows of cold parts (safety rule O6); ERR_OK: it does not */
+    uint64_t rows; /* number of rows written or updated */
+    /* Row tombstones that the transaction requires, without the optional ones. */
+    uint64_t tombstone_count;
+    /* Set if a write needs rows of cold parts that were not recalled (safety rule O6); otherwise
+     * ERR_OK. */
+    struct err cold;
 
-    /* Its first steps. One that is outdated is empty. */
+    /* The recall steps that begin the transaction. An outdated step is left empty. */
     struct recall_step *recalls;
     size_t recall_count;
     size_t recall_capacity;
     struct row_tombstones *recalled;
 
-    uint64_t step_number; /* of the step in hand, from 1 */
+    uint64_t step_number; /* number of the current step, from 1 */
     struct row_step changed;
     struct arena arena;
     struct index_map new_series;
-    /* What steps delete after the first that stores rows. Indexes are step numbers, from 1. */
+    /* The deletes that follow the first step that stores rows. Their index fields hold step
+     * numbers, from 1. */
     struct row_tombstones *later_tombstones;
     struct table_delete *table_deletes;
     size_t table_delete_count;
     size_t table_delete_capacity;
 };
 
-/* The errors are those of the single commands and of step_walk.h. ERR_STATE: a reservation is contested,
- * or the definitions break a reference. */
+/* Checks all steps of 'body'. The errors are those of the equivalent single commands and of
+ * step_walk.h. ERR_STATE: another transaction has reserved the same key, or the DDL breaks a
+ * reference. */
 MUST_CHECK enum err_code transaction_survey_run(struct transaction_survey *s, struct bytes body,
                                                 struct err *e);
 void transaction_survey_deinit(struct transaction_survey *s);
 
-/* Whether the old rows of an update show through the new ones unless they are marked. */
+/* Whether an update of 't' needs row tombstones, because the new rows alone would not hide the old
+ * rows. */
 bool transaction_survey_needs_tombstones(const struct transaction_survey *s, const struct table *t);
-/* The end of the run of rows from 'from' on that steps after number 'step' all delete, or all
- * spare. *deleted says which. */
+/* Returns the end of the run of rows that starts at 'from' and in which the steps after number
+ * 'step' delete either all rows or none. Sets *deleted in the first case. */
 size_t transaction_survey_run_end(const struct transaction_survey *s, const struct write_batch *w,
                                   uint64_t step, size_t from, bool *deleted);
 

@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds, sums and encodes the immutable undo list, which records how many deleted or replaced rows
+ * may await a vacuum. */
 #include "tsdb/vacuum/undo_list.h"
 
 #include "base/check.h"
 #include "base/mem.h"
 
-enum { ENCODED_SIZE_MIN = 23 }; /* of an entry */
+enum { ENCODED_SIZE_MIN = 23 }; /* smallest encoded entry, in bytes */
 
 struct undo_list {
     unsigned references;
     size_t count;
-    struct undo_entry entries[]; /* the sums, then the single transactions by index */
+    /* First the sums of old transactions, then single transactions in log order. */
+    struct undo_entry entries[];
 };
 
 static struct undo_list *new_list(size_t capacity)
@@ -86,7 +89,7 @@ static size_t find_like(const struct undo_list *l, size_t from, size_t end,
     return from;
 }
 
-/* Turns the oldest single transactions into sums. */
+/* Folds the oldest single transactions into per-table sums, until at most 'listed_max' remain. */
 static void shorten(struct undo_list *l, size_t listed_max)
 {
     size_t sum_count = 0;

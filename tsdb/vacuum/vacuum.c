@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and applies VACUUM commands, advances the vacuum run at each checkpoint, and decides
+ * which tables are due for autovacuum. */
 #include "tsdb/vacuum/vacuum.h"
 
 #include <stdlib.h>
@@ -14,9 +16,10 @@
 #include "tsdb/tier/tier_state.h"
 #include "tsdb/vacuum/vacuum_plan.h"
 
-enum { ALL = 1000 }; /* thousandths */
+enum { ALL = 1000 }; /* 100 %, in thousandths */
 
-/* With more cold parts, a checkpoint does not compare each of them with the row tombstones. */
+/* Above this number of cold parts, a checkpoint normally does not compare each of them with the row
+ * tombstones. */
 enum { COLD_PARTS_COMPARED_MAX = 1024 };
 
 /* --- the command --- */
@@ -62,7 +65,7 @@ bool vacuum_next_table(struct cursor *body, uint64_t *table_id, uint64_t *live_r
 static bool read_order(struct bytes body, struct vacuum_order *out)
 {
     *out = (struct vacuum_order){0};
-    size_t table_count = 0; /* vacuum_next_table() reads them */
+    size_t table_count = 0; /* only counted here; vacuum_next_table() reads the tables */
     const struct wire_target fields[] = {
         wire_to_count(PB_VACUUM_TABLES, &table_count),
         wire_to_bool(PB_VACUUM_VACUUMS, &out->vacuums),
@@ -126,7 +129,7 @@ static void edit_undo(struct version *next, undo_editor *editor, void *context)
     undo_list_unref(before);
 }
 
-/* --- deferring a cold run --- */
+/* --- deferring a vacuum run that includes cold parts --- */
 
 static void defer_run(struct vacuum_state *s)
 {
@@ -145,7 +148,8 @@ static void defer_run(struct vacuum_state *s)
     s->cold = false;
 }
 
-/* The run that the command joins: 's' itself, or the one that it defers. */
+/* Returns the vacuum run that the command joins: the active run 's', or the deferred run over cold
+ * parts. */
 static struct vacuum_state *choose_run(const struct tsdb *db, struct vacuum_state *s,
                                        const struct vacuum_order *order)
 {
@@ -163,7 +167,8 @@ static struct vacuum_state *choose_run(const struct tsdb *db, struct vacuum_stat
     return s->deferred;
 }
 
-/* The other run may have vacuumed the same tables, and so have passed the deferred one's index. */
+/* Makes the deferred vacuum run active again. The run in between may have cleaned a table beyond
+ * the deferred run's index, so such a table gets a higher target index. */
 static void resume_run(struct version *next)
 {
     struct vacuum_state *s = vacuum_state_copy(next->vacuum);
@@ -266,7 +271,8 @@ static void add_stored(struct stored_amount *sum, const struct extents *all, uin
     }
 }
 
-/* Without the parts that the checkpoint 'index_excluded' has made of new rows. */
+/* Sums a table's rows and bytes in local parts, except the parts that checkpoint 'index_excluded'
+ * wrote from new rows. */
 static struct stored_amount count_local(const struct part_set *parts, uint64_t table_id,
                                         uint64_t index_excluded)
 {
@@ -308,7 +314,7 @@ static uint64_t decrease(uint64_t before, uint64_t after)
     return before > after ? before - after : 0;
 }
 
-/* Adds what the last checkpoint has removed. */
+/* Adds the rows and bytes that the last checkpoint removed from the table to t->freed. */
 static void count_freed(struct vacuum_table *t, const struct version *v, uint64_t checkpoint)
 {
     struct stored_amount left = count_stored(v, t->id, checkpoint);
@@ -332,7 +338,8 @@ static bool needs_thaw(const struct version *v, const struct compaction_rules *t
     return false;
 }
 
-/* A checkpoint plans no compaction at all only if the vacuum has none that can be done. */
+/* Whether the vacuum run still has parts to rewrite. If the last checkpoint planned no compaction
+ * at all, the vacuum has no rewrite that can be done. */
 static bool has_work_left(const struct tsdb *db, const struct version *v,
                           const struct lost_parts *lost)
 {
@@ -374,7 +381,7 @@ static void move_run(const struct tsdb *db, struct version *next,
         s->phase = VACUUM_IDLE;
         s->full = false;
         s->cold = false;
-        if (s->index > s->index_done) { /* a deferred run ends after later ones */
+        if (s->index > s->index_done) { /* a deferred run finishes after runs with a higher index */
             s->index_done = s->index;
         }
     } else if (s->phase == VACUUM_REWRITING && !has_work_left(db, next, lost)) {
@@ -392,8 +399,9 @@ static int compare_places(const void *a, const void *b)
     return x->table_id < y->table_id ? -1 : x->table_id > y->table_id;
 }
 
-/* Otherwise every tombstone within the times of the cold parts stays, which is harmless until tombstones are
- * wanted gone. */
+/* Whether this checkpoint compares the row tombstones with each cold part. If not, every tombstone
+ * in the time range of the cold parts is kept. That is harmless until a cold vacuum ends or the
+ * tombstones become too many. */
 static bool compares_cold_parts(const struct version *v)
 {
     return tier_state_part_count(tier_state_of(v)) <= COLD_PARTS_COMPARED_MAX ||
@@ -443,7 +451,7 @@ struct undo_pruning {
     const struct version *version;
     const struct compaction_rules *tables;
     uint64_t checkpoint;
-    uint64_t table_id; /* of the entry before */
+    uint64_t table_id; /* table of the previous undo entry */
     uint64_t index_oldest;
 };
 
@@ -481,7 +489,8 @@ void vacuum_at_checkpoint(const struct tsdb *db, struct version *next,
 
 /* --- autovacuum --- */
 
-/* As if the rows of each local part were spread evenly over its time, and over all series. */
+/* Estimates the rows removed by deletes that did not count them. Assumes that the rows of each
+ * local part are spread evenly over its time range and over all series. */
 static double estimate_uncounted(const struct version *v, const struct table *t,
                                  const struct undo_entry *deletes)
 {

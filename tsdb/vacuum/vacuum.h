@@ -27,7 +27,7 @@ struct vacuum_order {
     bool full;
     bool cold; /* needs cluster version 3 */
     bool automatic;
-    bool erases_tags; /* this and the next need cluster version 4 */
+    bool erases_tags; /* erases_tags and erases_copies need cluster version 4 */
     bool erases_copies;
     uint64_t time_ms;
 };
@@ -38,32 +38,36 @@ void vacuum_put_table(struct buf *body, uint64_t table_id, uint64_t live_rows);
 /* The next table of a body; false at its end. Sets body->bad if it is malformed. */
 bool vacuum_next_table(struct cursor *body, uint64_t *table_id, uint64_t *live_rows);
 
-/* Apply lane. Tables that do not exist are ignored. ERR_INVALID. */
+/* Applies a VACUUM command, ignoring tables that do not exist. May fail with ERR_INVALID. Runs on
+ * the apply lane. */
 MUST_CHECK enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index,
                                       struct err *e);
 /* Apply lane. Adds a change to the undo list of a version that is not yet current. */
 void vacuum_note_change(struct version *next, const struct undo_entry *change);
-/* Apply lane, for the version that a CHECKPOINT entry is about to freeze. Drops the tombstones and
- * the undo entries whose rows are gone, and moves the run on. */
+/* Drops the tombstones and undo entries whose rows are gone, and advances the vacuum run. 'next' is
+ * the version that a CHECKPOINT entry is about to freeze. Runs on the apply lane. */
 void vacuum_at_checkpoint(const struct tsdb *db, struct version *next,
                           const struct lost_parts *lost);
 
-/* --- any thread --- */
+/* --- callable from any thread --- */
 
-/* What the parts hold of a table. */
+/* Returns the rows and bytes of a table that the parts hold. */
 struct stored_amount vacuum_stored_amount(const struct part_set *parts, uint64_t table_id);
 /* The deleted and replaced rows of a table that may still be stored, estimated. */
 uint64_t vacuum_dead_rows(const struct version *v, const struct table *t);
 bool tsdb_vacuum_is_running(struct tsdb *db);
-/* Whether a checkpoint cannot move the run on before a cold part is thawed. */
+/* Whether the vacuum run is blocked until a cold part is thawed. */
 bool tsdb_vacuum_awaits_thaw(struct tsdb *db);
-/* Bytes of replaced parts that views kept when the last checkpoint ended. */
+/* Bytes of replaced parts that open read views still kept on disk when the last checkpoint
+ * ended. */
 uint64_t tsdb_held_size(const struct tsdb *db);
-/* The last command that erases copies; 0: none. */
+/* Log index of the last VACUUM command with 'erases_copies'; 0: none. */
 uint64_t tsdb_erased_index(struct tsdb *db);
-/* The last tsdb_clean() has left no file that only checkpoints before this one need. 0: unknown. */
+/* Returns a checkpoint index, or 0 if it is unknown. The last tsdb_clean() has removed all files
+ * that only earlier checkpoints need. */
 uint64_t tsdb_cleaned_index(const struct tsdb *db);
-/* Appends the command for the tables that have enough dead rows. False: none is due. */
+/* Appends the body of a VACUUM command for the tables that have enough dead rows. Returns false if
+ * no table is due. */
 bool tsdb_autovacuum_body(struct tsdb *db, uint64_t now_ms, struct buf *body);
 
 #endif

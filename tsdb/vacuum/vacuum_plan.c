@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Selects the next compaction for a running vacuum: a part with dead rows, or overlapping parts
+ * that may hold replaced rows. */
 #include "tsdb/vacuum/vacuum_plan.h"
 
 #include "tsdb/catalog/series.h"
@@ -7,7 +9,8 @@
 
 enum {
     MERGED_PARTS_MAX = 64,
-    EDGE_SHARE = 8, /* an overlap of less than an eighth of the shorter part is at the edge */
+    /* Parts overlap only at their edges if they share less than 1/8 of the shorter time range. */
+    EDGE_SHARE = 8,
 };
 
 static uint64_t width_of(int64_t first, int64_t last)

@@ -14,9 +14,11 @@
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/checkpoint/compaction_task.h"
 
-/* No parts: nothing is left to do, or no run is under way. */
+/* Chooses the next parts to rewrite. The choice is empty if nothing is left to do or no vacuum is
+ * running. */
 struct part_choice vacuum_plan_choose(const struct merge_state *s);
-/* Whether the run has to rewrite the part, apart from rows that newer parts replace. */
+/* Whether the vacuum run has to rewrite the part. Rows that newer parts replace are not
+ * considered. */
 bool vacuum_plan_has_dead_rows(const struct vacuum_state *run, const struct tombstones *tombstones,
                                const struct compaction_rules *rules, const struct part *p);
 

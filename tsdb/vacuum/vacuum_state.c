@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Copies, queries, encodes and decodes the replicated state of VACUUM and ANALYZE. vacuum_state.h
+ * describes the format. */
 #include "tsdb/vacuum/vacuum_state.h"
 
 #include "base/mem.h"

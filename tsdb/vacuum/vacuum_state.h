@@ -35,13 +35,15 @@ struct stored_amount {
 
 struct vacuum_table {
     uint64_t id;
-    uint64_t times_ms[VISIT_KINDS]; /* of the last visit, since 1970; 0: none */
+    /* Time of the last operation of each kind, since 1970; 0: never. */
+    uint64_t times_ms[VISIT_KINDS];
     uint64_t counts[VISIT_KINDS];
-    uint64_t live_rows;         /* as the last ANALYZE found them */
-    uint64_t index_clean;       /* of the last run that has ended */
-    uint64_t index_wanted;      /* above index_clean: the table is in the run */
-    struct stored_amount freed; /* from parts, by its current or last run */
-    struct stored_amount seen;  /* in parts, at the last checkpoint of the run */
+    uint64_t live_rows;   /* as found by the last ANALYZE */
+    uint64_t index_clean; /* log index of the table's last completed vacuum run */
+    /* Target log index; if above index_clean, the current run covers the table. */
+    uint64_t index_wanted;
+    struct stored_amount freed; /* removed from parts by the table's current or last vacuum run */
+    struct stored_amount seen;  /* stored in parts at the run's last checkpoint */
 };
 
 struct vacuum_state {
@@ -49,11 +51,12 @@ struct vacuum_state {
     enum vacuum_phase phase;
     bool full;             /* the run rewrites every part of its tables */
     bool cold;             /* the run includes cold parts, and waits until they are thawed */
-    bool awaits_thaw;      /* the last checkpoint found no other work */
-    uint64_t index;        /* of the run's last command */
-    uint64_t index_done;   /* all commands up to it are carried out */
-    uint64_t index_erased; /* of the last command that erases copies; 0: none */
-    /* Only its index, 'full' and which tables it covers have a meaning. NULL: there is none. */
+    bool awaits_thaw;      /* at the last checkpoint, only cold parts were left to rewrite */
+    uint64_t index;        /* log index of the run's last VACUUM command */
+    uint64_t index_done;   /* all VACUUM commands up to this log index are complete */
+    uint64_t index_erased; /* log index of the last command with 'erases_copies'; 0: none */
+    /* The postponed run over cold parts, or NULL. Only its index, 'full' and its set of tables are
+     * meaningful. */
     struct vacuum_state *deferred;
     struct vacuum_table *tables;
     size_t count;
@@ -64,19 +67,21 @@ struct vacuum_state {
 struct vacuum_state *vacuum_state_ref(struct vacuum_state *s);
 void vacuum_state_unref(struct vacuum_state *s);
 bool vacuum_state_is_running(const struct vacuum_state *s);
-/* Whether the command at 'index' is carried out. A cold one also waits for later cold ones. */
+/* Whether the VACUUM command at log index 'index' is complete. A command that includes cold parts
+ * also waits for later commands of that kind. */
 bool vacuum_state_has_done(const struct vacuum_state *s, uint64_t index, bool is_cold);
 /* NULL: the table has no record. */
 const struct vacuum_table *vacuum_state_find(const struct vacuum_state *s, uint64_t table_id);
-bool vacuum_state_covers(const struct vacuum_state *s, uint64_t table_id); /* by the run */
+/* Whether the current run includes the table. */
+bool vacuum_state_covers(const struct vacuum_state *s, uint64_t table_id);
 
-/* A copy to be changed; the caller's. */
+/* Returns a mutable copy, which the caller owns. */
 struct vacuum_state *vacuum_state_copy(const struct vacuum_state *s);
-/* Of such a copy: the record of a table, which is added if it is missing. */
+/* Returns the record of a table, adding it if it is missing. 's' must be a mutable copy. */
 struct vacuum_table *vacuum_state_record(struct vacuum_state *s, uint64_t table_id);
 
 void vacuum_state_encode(const struct vacuum_state *s, struct buf *out);
-/* Reads all of 'in', and sets in->bad if it is malformed. The caller's. */
+/* Reads all of 'in', and sets in->bad if it is malformed. The caller owns the result. */
 struct vacuum_state *vacuum_state_decode(struct cursor *in);
 
 #endif

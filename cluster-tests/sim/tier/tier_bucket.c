@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Injects faults into the simulated object store, and tracks the keys whose objects are destroyed,
+ * corrupt or orphaned. */
 #include "sim/tier/tier_bucket.h"
 
 #include <stdio.h>
@@ -27,7 +29,7 @@ void key_list_add(struct key_list *l, const struct cold_key *key)
     }
 }
 
-/* Does nothing unless the URL is at or below a key. */
+/* Adds the cold part key that an object's URL belongs to. Other URLs are ignored. */
 static void add_key_of(struct key_list *l, const char *url)
 {
     if (strlen(url) < sizeof TIER_BUCKET_URL + COLD_KEY_TEXT_SIZE - 1) {
@@ -149,7 +151,8 @@ static void deliver(struct tier_bucket *b, size_t count)
     }
 }
 
-/* What waits on the node's lane is sent long after it was decided. */
+/* Stalls a node's tiering queue, so that its requests reach the store long after they were
+ * queued. */
 static void stall_lane(struct tier_bucket *b)
 {
     struct world *w = b->world;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Opens checkpoints on copies of the simulated disks, verifies their cold objects, and compares
+ * their rows with the expected rows. */
 #include "sim/tier/tier_checker.h"
 
 #include <inttypes.h>
@@ -14,7 +16,7 @@
 #include "tsdb/tier/tier_state.h"
 #include "tsdb/tsdb_tier.h"
 
-enum { READ_PERIOD = 8 }; /* the rows of every so many new checkpoints are compared */
+enum { READ_PERIOD = 8 }; /* rows are compared in every eighth new checkpoint */
 
 struct seen_checkpoint {
     uint64_t index;
@@ -25,21 +27,23 @@ struct tier_checker {
     struct world *world;
     struct tier_bucket *bucket;
     const struct tier_ledger *ledger;
-    struct seen_checkpoint *seen; /* by rising index */
+    struct seen_checkpoint *seen; /* sorted by index */
     size_t seen_count;
     size_t seen_capacity;
-    struct key_list verified; /* all keys that were listed */
+    struct key_list verified; /* all keys that any checkpoint has listed */
     struct key_list thawed;
     uint64_t index_reached[WORLD_NODES_MAX]; /* the newest checkpoint that the node has ever had */
-    uint64_t index_covered[WORLD_NODES_MAX]; /* rule O10 holds for its checkpoints from here on */
-    bool rebuilds_full[WORLD_NODES_MAX];     /* its disk has been full during the running rebuild */
+    /* Rule O10 covers the node's checkpoints from this index on. */
+    uint64_t index_covered[WORLD_NODES_MAX];
+    /* The node's disk has been full during its current rebuild. */
+    bool rebuilds_full[WORLD_NODES_MAX];
 };
 
 /* A checkpoint that is open on a copy of its disk. */
 struct opened {
     struct fake_disk *disk;
     struct cold_store *cold;
-    struct tsdb *db; /* NULL: see 'err' */
+    struct tsdb *db; /* NULL if opening failed with 'err' */
     struct err err;
     struct tier_inspection inspection;
 };
@@ -111,7 +115,7 @@ static void add_batch(struct world *w, const struct scan_batch *b, struct tier_r
     }
 }
 
-/* A table that does not exist has no rows. */
+/* Reads all rows of a table. A missing table counts as empty. */
 static enum err_code read_table(struct world *w, struct tsdb_view *v, struct tier_rows *rows,
                                 struct err *e)
 {
@@ -277,7 +281,8 @@ static void check_last_copies(struct tier_checker *a)
     }
 }
 
-/* A node that has given up its checkpoint writes the older ones again, whose keys it has released. */
+/* Updates the index from which a node's checkpoints are checked. A node that has discarded its
+ * checkpoint rewrites older ones, whose keys it has already released. */
 static void follow_cover(struct tier_checker *a, const struct node *n, uint64_t newest)
 {
     uint64_t index = storage_control(n->storage)->checkpoint_index;
@@ -308,7 +313,8 @@ bool tier_checker_has_damage(const struct tier_checker *a)
     return a->seen_count > 0 && lists_damage(a, &a->seen[a->seen_count - 1]);
 }
 
-/* Damage to a file stays unnoticed if its part cools before the next read. */
+/* Whether the node has the part's file with the right hash. The node may not know, because
+ * corruption goes unnoticed if the part goes cold before its next read. */
 static bool has_intact_part(const struct node *n, struct hash128 hash)
 {
     char name[PART_NAME_SIZE];

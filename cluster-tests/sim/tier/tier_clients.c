@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Generates the SQL of the tiering workload's writer, reader and administrator, and checks the
+ * results against the ledger. */
 #include "sim/tier/tier_clients.h"
 
 #include <inttypes.h>
@@ -46,7 +48,7 @@ void tier_clients_send(struct tier_clients *c, enum tier_role role, const char *
     connection_send(c->of[role].connection, text);
 }
 
-/* Takes the text. */
+/* Sends 'text' as a statement, and frees it. */
 static void send_built(struct tier_clients *c, enum tier_role role, struct buf *text)
 {
     buf_put_u8(text, 0);
@@ -176,9 +178,10 @@ void tier_clients_end_transaction(struct tier_clients *c)
     tier_clients_send(c, TIER_READER, "ROLLBACK");
 }
 
-/* --- answers --- */
+/* --- responses --- */
 
-/* A running clone replaces its claim, so the one that the administrator has read may be gone. */
+/* Whether the claim being dismissed no longer exists. That can happen, because a running clone
+ * replaces its claim. */
 static bool is_dismissed_claim_gone(const struct tier_clients *c)
 {
     const struct fake_objects *objects = &c->world->tiering->bucket->store.objects;
@@ -282,9 +285,10 @@ static void take_answer(struct tier_clients *c, enum tier_role role)
     }
 }
 
-/* --- drawing --- */
+/* --- generating random statements --- */
 
-/* The keys move on with the time, so that older series have only cold rows. */
+/* Generates a row at the current time. The keys shift with time, so that older series have only
+ * cold rows. */
 static struct tier_change draw_current_row(struct tier_clients *c)
 {
     struct tier_change row = {.slot = tier_slot_now(c->world), .slot_count = 1};
@@ -296,7 +300,7 @@ static struct tier_change draw_current_row(struct tier_clients *c)
     return row;
 }
 
-/* Moves the change to the place of an earlier one. */
+/* Makes the change late, by giving it the table, key and time of a random earlier change. */
 static void make_late(struct tier_clients *c, struct tier_change *change, unsigned slot_count_max)
 {
     const struct tier_change *old = &c->ledger->changes[draw(c, (unsigned)c->ledger->count)];
@@ -324,7 +328,7 @@ static void draw_change(struct tier_clients *c)
     } else if (choice >= 42) {
         make_late(c, &change, 2);
     }
-    /* A held commit meets the cooling of the rows that it has read. */
+    /* Delay some commits, so that the rows they have read may go cold meanwhile. */
     uint64_t held_ms = !c->writes_current && draw(c, 8) == 0 ? draw(c, 800) : 0;
     connection_hold_commits(c->of[TIER_WRITER].connection, c->world->now_us + (held_ms * WORLD_MS));
     tier_clients_change(c, change);

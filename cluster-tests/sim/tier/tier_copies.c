@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Simulates backups, restores, salvages and clones of a tiered cluster, and checks that copies and
+ * original do not destroy each other's data. */
 #include "sim/tier/tier_copies.h"
 
 #include "base/check.h"
@@ -16,9 +18,9 @@ struct tier_backup {
     struct world *world;
     struct random random;
     uint64_t next_us;
-    struct node *source; /* that holds a checkpoint for it; NULL: none does */
+    struct node *source; /* the node that pins a checkpoint for the backup, or NULL */
     struct member_checkpoint_held held;
-    struct fake_disk *disk; /* with the complete backup; NULL: there is none */
+    struct fake_disk *disk; /* holds the finished backup; NULL: none yet */
 };
 
 /* --- backups --- */
@@ -75,7 +77,8 @@ static enum err_code copy_files(struct backup_source *s, struct io *to, struct e
     return code;
 }
 
-/* It reads a copy of the disk, so only real damage or a removed checkpoint makes it fail. */
+/* Copies the pinned checkpoint. It reads a copy of the disk, so only corruption or a removed
+ * checkpoint can make it fail. */
 static bool finish(struct tier_backup *b)
 {
     struct world *w = b->world;
@@ -94,7 +97,8 @@ static bool finish(struct tier_backup *b)
     struct err e;
     enum err_code code = backup_source_open(&options, &s, &e);
     code = code == ERR_OK ? copy_files(s, fake_disk_io(to), &e) : code;
-    bool may_be_deleted = code == ERR_CORRUPT && n->is_read_replica; /* rule O10 */
+    /* Rule O10 does not protect a read replica's objects. */
+    bool may_be_deleted = code == ERR_CORRUPT && n->is_read_replica;
     if (code != ERR_OK && code != ERR_NOT_FOUND && !may_be_deleted && !tiering_may_see_damage(n)) {
         world_fail(w, "the backup of %s fails: %s", n->name, e.text);
     }
@@ -151,8 +155,8 @@ void tier_backup_node_ended(struct tier_backup *b, const struct node *n)
 
 /* --- new directories --- */
 
-/* Makes COPY_DIR on a copy of the disk, from its backup or else from its data directory. The caller
- * owns the result. NULL: see 'e'. */
+/* Copies a disk and creates COPY_DIR on it, by restoring its backup or salvaging its data
+ * directory. The caller owns the result. Returns NULL and sets 'e' on failure. */
 static struct fake_disk *make_directory(struct world *w, const struct fake_disk *source,
                                         bool has_store, struct err *e)
 {
@@ -232,9 +236,9 @@ static struct fake_disk *salvage(struct world *w)
     return disk;
 }
 
-/* --- stories --- */
+/* --- scenarios --- */
 
-/* Takes the disks of the options. */
+/* Starts a copy of the cluster, and takes ownership of options.disks. */
 static void start_copy(struct world *w, struct world_options options)
 {
     options.versions = WORLD_NEWEST;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Records the changes of the tiering workload, and replays them to compute the rows that a reader
+ * must see. */
 #include "sim/tier/tier_ledger.h"
 
 #include <inttypes.h>
@@ -6,7 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 
-enum { UNKNOWN = -1 }; /* in place of 'a' */
+enum { UNKNOWN = -1 }; /* stored in 'a' for a row whose state is uncertain */
 
 const char *tier_table_name(unsigned table)
 {
@@ -42,7 +44,8 @@ void tier_ledger_add(struct tier_ledger *l, struct tier_change change)
     l->changes[l->count++] = change;
 }
 
-/* A refused change stays as one of no rows, so that the moments of readers remain valid. */
+/* A rejected change stays in the list with no rows, so that the counts in each struct tier_moment
+ * remain valid. */
 void tier_ledger_end_statement(struct tier_ledger *l, enum tier_outcome outcome)
 {
     for (; l->closed_count < l->count; l->closed_count++) {
@@ -90,7 +93,8 @@ static struct tier_values changed(const struct tier_change *c, struct tier_value
     return (struct tier_values){c->a, c->b};
 }
 
-/* A change of unknown outcome may take effect after any later one, so its rows stay unknown. */
+/* Applies a change to the expected rows. A change of unknown outcome may take effect after any
+ * later change, so its rows stay unknown. */
 static void replay(const struct tier_change *c, bool is_certain, struct tier_rows *rows)
 {
     unsigned end = c->key == TIER_ALL_KEYS ? TIER_KEYS : c->key + 1;
@@ -114,7 +118,8 @@ void tier_rows_add(struct world *w, struct tier_rows *rows, int64_t key, int64_t
     rows->at[key][slot] = values;
 }
 
-/* The clocks of the nodes differ by less than a slot. */
+/* Returns the first time slot that cannot have expired on any node. The nodes' clocks differ by
+ * less than a slot. */
 static unsigned first_unexpired_slot(const struct world *w, int64_t retention_s)
 {
     int64_t slot = ((seconds_since_epoch(w) - retention_s) / TIER_SLOT_S) + 2;

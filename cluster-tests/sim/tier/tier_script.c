@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Blocking steps for scripted tiering tests, and the closing scenario of each random seed. */
 #include "sim/tier/tier_script.h"
 
 #include <inttypes.h>
@@ -101,7 +102,8 @@ void tier_script_connect(struct world *w, enum tier_role role)
     }
 }
 
-/* Waits for the answer. After an error it pauses before the next attempt. */
+/* Waits for a statement and returns whether it succeeded. After an error it pauses, so that the
+ * caller can retry. */
 static bool succeeds(struct world *w, enum tier_role role, uint64_t since_us)
 {
     const struct connection_result *r = tier_script_await(w, role);
@@ -180,7 +182,8 @@ void tier_script_wait_for_deletion(struct world *w)
 
 /* --- the end of a seed --- */
 
-/* Only a minority may wait for the file of a thawed part (rules O7 and O14). */
+/* Whether the voters have a checkpoint after 'index'. A minority may instead be waiting for the
+ * file of a thawed part (rules O7 and O14). */
 static bool have_checkpointed(const struct world *w, uint64_t index)
 {
     size_t stalled_count = 0;
@@ -228,7 +231,8 @@ static void wait_for_rest(struct world *w)
     }
 }
 
-/* After a long time without a majority, all earlier rows may have expired. */
+/* Makes a part go cold and reads the tables. It first writes an old row, because all earlier rows
+ * may have expired while there was no majority. */
 static void cool_and_read(struct world *w)
 {
     unsigned old_slot = tier_slot_now(w) - (2 * WORLD_TIER_SPEED / TIER_SLOT_S);

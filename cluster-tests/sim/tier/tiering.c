@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Connects the simulator to tiering: gives each node its cold store, and drives the bucket's
+ * faults, the workload and the checks. */
 #include "sim/tier/tiering.h"
 
 #include "base/mem.h"
@@ -6,7 +8,7 @@
 #include "sim/tier/tier_copies.h"
 #include "tsdb/tier_weaken.h"
 
-enum { VIEW_SECONDS_MAX = 10 }; /* so long a client may still read a part that was damaged */
+enum { VIEW_SECONDS_MAX = 10 }; /* how long an old snapshot may still read a corrupt part */
 
 unsigned tiering_weaken_named(const char *name)
 {
@@ -34,7 +36,8 @@ void tiering_open(struct world *w, const struct world_options *options)
         t->bucket = t->parent->tiering->bucket;
         t->ledger = t->parent->tiering->ledger;
     } else {
-        /* Of this thread, only the jobs of two lanes may wait for the store. */
+        /* Forbid waiting for the object store by default. node.c allows it for jobs on LANE_TIER
+         * and LANE_COLD. */
         (void)cold_wait_set((struct cold_wait){.is_forbidden = true});
         t->bucket = tier_bucket_open(w);
         t->ledger = mem_zalloc(sizeof *t->ledger);
@@ -64,7 +67,7 @@ void tiering_close(struct world *w)
 
 /* --- processes --- */
 
-/* Scenes have no cache on disk, which would hide what the store lacks. */
+/* Opens a node's cold store. Scripted tests get no disk cache, which would hide missing objects. */
 static struct cold_store *open_cold_store(const struct node *n)
 {
     struct world *w = n->world;
@@ -118,9 +121,10 @@ void tiering_node_ended(struct node *n)
     }
 }
 
-/* --- turns --- */
+/* --- event loop steps --- */
 
-/* A node that is down verifies its files anew when it starts, so it has the last copy (rule O5). */
+/* Corrupts an object whose part a stopped node still has on disk. That node verifies its files
+ * again at startup, so it keeps the last copy (rule O5). */
 static void damage_an_object(struct world *w)
 {
     struct tiering *t = w->tiering;
@@ -150,7 +154,8 @@ bool tiering_run(struct world *w)
     return t != NULL && tier_clients_run(t->clients);
 }
 
-/* Faults of the store and backups need no timer, because the members have theirs. */
+/* Only the clients need a timer. The members' timers wake the simulator often enough for store
+ * faults and backups. */
 uint64_t tiering_next_us(const struct world *w)
 {
     return w->tiering != NULL ? tier_clients_next_us(w->tiering->clients) : UINT64_MAX;
@@ -182,7 +187,8 @@ void tiering_check_step(struct node *n, const struct member_status *s)
     }
     const struct tsdb *db = member_tsdb(n->member);
     uint64_t index = db != NULL ? tsdb_applied_index(db) : 0;
-    /* A standalone node may use the index of a change again that it has not acknowledged. */
+    /* On a standalone node index_max may fall, because the index of an unacknowledged change can be
+     * reused. */
     if (index > t->ledger->index_max || (w->node_count == 1 && node_is_serving(n))) {
         t->ledger->index_max = index;
     }

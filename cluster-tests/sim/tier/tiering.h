@@ -4,12 +4,13 @@
  *
  *   tier_bucket   the object store and its faults
  *   tier_clients  the workload
- *   tier_ledger   the rows that there must be
+ *   tier_ledger   the expected rows
  *   tier_checker    checks of disks and objects
- *   tier_script   steps that scenes and the end of a seed take
+ *   tier_script   steps that scripted tests and the end of a seed take
  *   tier_copies   backups, restores, salvages and clones
  *
- * The wall clock of such a world runs WORLD_TIER_SPEED times as fast, so a second is a partition. */
+ * The wall clock of such a world runs WORLD_TIER_SPEED times as fast, so a simulated second spans
+ * one time partition. */
 #ifndef TIDEMARK_SIM_TIER_TIERING_H
 #define TIDEMARK_SIM_TIER_TIERING_H
 
@@ -22,22 +23,25 @@ enum { TIERING_CLAIM_MS = 400, TIERING_CLAIM_COUNT = 3 };
 struct tier_backup;
 
 struct tiering {
-    struct world *parent; /* of a copy, which borrows its bucket and ledger; else NULL */
-    struct world *copy;   /* that runs beside this world; NULL: none */
+    /* In a copy: the original, whose bucket and ledger it borrows; else NULL. */
+    struct world *parent;
+    struct world *copy; /* a copy that runs beside this world, or NULL */
     struct tier_bucket *bucket;
     struct tier_ledger *ledger;
     struct tier_clients *clients;
     struct tier_checker *checker; /* NULL in a copy */
-    struct tier_backup *backup;   /* the same */
+    struct tier_backup *backup;   /* NULL in a copy */
     unsigned weaken;
     struct cold_store *cold[WORLD_NODES_MAX];
-    uint64_t hurt_us[WORLD_NODES_MAX]; /* when its disk last had damage; 0: never */
+    uint64_t hurt_us[WORLD_NODES_MAX]; /* when each node's disk was last corrupt; 0: never */
 };
 
-/* The bits of a name as in "simulator --tier --weaken fresh-keys"; 0: there is none. */
+/* Returns the bits of a rule name, as in "simulator --tier --weaken fresh-keys", or 0 if it is
+ * unknown. */
 unsigned tiering_weaken_named(const char *name);
 
-void tiering_open(struct world *w, const struct world_options *options); /* before a node starts */
+/* Call it before any node starts. */
+void tiering_open(struct world *w, const struct world_options *options);
 void tiering_close(struct world *w);
 void tiering_node_starting(struct node *n, struct member_options *options);
 void tiering_node_ended(struct node *n);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Periodically checks the tables for dead rows on the leader, and proposes a VACUUM command. */
 #include "node/member/checkpoint/member_autovacuum.h"
 
 #include "node/member/member_internal.h"

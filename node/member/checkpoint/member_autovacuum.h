@@ -9,7 +9,7 @@
 #include "node/member/member.h"
 
 struct member_autovacuum {
-    uint64_t looked_ms; /* at the tables, last */
+    uint64_t looked_ms; /* when the tables were last checked */
     uint64_t next_ms;   /* when to read the settings again */
 };
 

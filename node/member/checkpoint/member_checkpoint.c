@@ -17,33 +17,37 @@
 
 enum {
     RETRY_MS = 1000,
-    SKEW_MS = 1000, /* by which the interval of a follower may end after that of the leader */
+    SKEW_MS = 1000, /* how much later than the leader's a follower's checkpoint interval may end */
     KEEP_CHECKPOINTS = 4,
-    TRIES_MAX = 1000, /* each finds another damaged part, as a rule */
-    ALL = 1000,       /* thousandths */
-    AWAITED = 8, /* steps in one, if somebody waits: fewer syncs, and a stop still gets its turn */
+    /* Limit on attempts at one checkpoint; each usually finds another corrupt part. */
+    TRIES_MAX = 1000,
+    ALL = 1000, /* 100%, in thousandths */
+    /* Steps are this many times larger while something waits for the checkpoint. That saves syncs,
+     * and a stop can still come between two steps. */
+    AWAITED = 8,
 };
 
 struct checkpoint_job {
     struct job job;
     struct member *member;
-    struct tsdb_checkpoint made; /* so far */
-    uint64_t size_max;           /* of the step that is out */
+    struct tsdb_checkpoint made; /* the progress so far */
+    uint64_t size_max;           /* bytes that the step in flight may write */
     bool whole;
     struct control control;
-    struct hard_state hard; /* as the lane left it: the new start */
+    struct hard_state hard; /* the hard state after the log lane has raised the start counter */
     uint64_t keep[KEEP_CHECKPOINTS];
     size_t keep_count;
-    struct hash128 hash;    /* of the manifest */
-    uint64_t time_ms;       /* since 1970 */
-    uint64_t slot_segments; /* how far back the log may be kept, and has to be */
+    struct hash128 hash; /* hash of the manifest */
+    uint64_t time_ms;    /* wall-clock time of the checkpoint, since 1970 */
+    /* Raft log segments that may be kept for slow replicas; kept_segments must be kept. */
+    uint64_t slot_segments;
     uint64_t kept_segments;
-    uint64_t slot_index; /* what that is, as indexes */
+    uint64_t slot_index; /* with kept_index: the two segment counts converted to log indexes */
     uint64_t kept_index;
     bool archived;  /* the archive reads the local WAL */
-    bool forget;    /* what was fetched and not put to use */
-    bool spare;     /* leave damaged parts as they are */
-    unsigned tries; /* that ended at a damaged part */
+    bool forget;    /* delete the files of a snapshot that was fetched but not installed */
+    bool spare;     /* leave corrupt parts as they are */
+    unsigned tries; /* attempts that failed on a corrupt part */
     struct space_backoff retry;
     enum err_code code;
     struct err err;
@@ -71,7 +75,8 @@ static void work_name(struct job *job)
     if (storage_failed(s) != NULL) {
         return;
     }
-    /* No start replays the entries that the checkpoint holds, but the archive needs them. */
+    /* Sync the local WAL if it is archived. Recovery never replays the entries that the checkpoint
+     * covers, but the archive needs them. */
     if ((c->archived && wal_sync(storage_wal(s, STORAGE_LOCAL), &e) != ERR_OK) ||
         storage_put_control(s, &c->control, &e) != ERR_OK ||
         storage_raise_counter(s, &e) != ERR_OK) {
@@ -101,8 +106,8 @@ static void work_finish(struct job *job)
 
 static void fail_checkpoint(struct member *m, struct checkpoint_job *c)
 {
-    /* Memory is frozen and the next checkpoint waits for this one: a node that
-     * can't write its parts can't go on (D4). */
+    /* A node that cannot write its parts must stop (D4). Its rows in memory stay frozen, and the
+     * next checkpoint would wait for this one. */
     if (is_weakened(m->options.weaken, WEAKEN_FAIL_STOP)) {
         mem_free(c);
         return;
@@ -119,7 +124,8 @@ static void take_start(struct member *m, const struct hard_state *hard)
     }
 }
 
-/* What is in memory stays there, frozen: tried again until there is room, and told once. */
+/* Blocks the checkpoint until disk space is free, and logs that once. The frozen rows stay in
+ * memory meanwhile. */
 static void wait_for_space(struct member *m, struct checkpoint_job *c)
 {
     if (c->retry.pause_ms == 0) {
@@ -152,7 +158,7 @@ static void done_finish(struct job *job)
     mem_free(c);
     member_divergence_own(m, hash);
     if (member_is_ending(m)) {
-        return; /* ours is not that of the others */
+        return; /* the divergence check found that our checkpoint differs from the other nodes' */
     }
     member_truncate_checkpointed(m);
     if (member_is_ending(m)) {
@@ -167,8 +173,8 @@ static void done_finish(struct job *job)
     member_compaction_checkpointed(m);
 }
 
-/* It is what some peer asked for last, and has not got yet. A read replica begins anew with a
- * later checkpoint instead, and keeps the parts that it has fetched. */
+/* Whether a peer is still fetching checkpoint 'index'. A read replica does not count: it restarts
+ * with a later checkpoint, and keeps the parts that it has fetched. */
 static bool is_fetched(const struct member *m, uint64_t index)
 {
     for (size_t i = 0; i < m->peers.count; i++) {
@@ -181,10 +187,12 @@ static bool is_fetched(const struct member *m, uint64_t index)
     return false;
 }
 
-/* The checkpoints whose files stay: how many. Until a majority has the newest, the one before it
- * is what a node that lags is given. After that a transfer may still read it, which can begin
- * anew: a full disk does not keep it for that. A transfer that takes longer than two checkpoints
- * would begin anew for ever: one more stays for it. */
+/* Fills 'keep' with the checkpoints whose files must stay, and returns their number.
+ *
+ * Until a majority has the newest checkpoint, lagging nodes are sent the previous one. After that,
+ * the previous one stays only for running transfers, and a full disk drops it, since a transfer can
+ * restart. One more checkpoint stays for a transfer that outlasts two checkpoints, which would
+ * otherwise restart forever. */
 static size_t choose_kept(struct member *m, uint64_t keep[KEEP_CHECKPOINTS])
 {
     uint64_t index = member_control(m)->checkpoint_index;
@@ -223,9 +231,11 @@ static void done_name(struct job *job)
     }
     take_start(m, &c->hard);
     member_truncate_set_holds(m, c->slot_index, c->kept_index);
-    /* Parts that come in belong to no checkpoint yet. */
+    /* Remove no files during a snapshot install, because the incoming parts belong to no checkpoint
+     * yet. */
     c->keep_count = !member_is_installing(m) ? choose_kept(m, c->keep) : 0;
-    /* Who gets as far as another checkpoint by the log needs none of a peer. */
+    /* A node that has reached a new checkpoint through the log no longer needs a partly fetched
+     * snapshot. */
     c->forget = !member_is_installing(m) &&
                 m->checkpointer.started_ms > m->snapshot.install_ended_ms &&
                 !member_part_repair_is_due(m);
@@ -257,11 +267,12 @@ static void name(struct member *m, struct checkpoint_job *c)
     member_submit(m, &c->job, LANE_LOG, work_name, done_name);
 }
 
-/* --- the pace --- */
+/* --- pacing --- */
 
-/* Somebody waits for the end: a request, a stop, a change of level, a full disk, here or of a peer,
- * the next checkpoint, a checkpoint of a peer that is to be put in place of the state, a repair that
- * may find there what it lacks, a start that would miss what only memory has. */
+/* Whether something waits for this checkpoint, so that it should not pause. That may be a request,
+ * a stop, a WAL level change, a full disk here or on a peer, the next checkpoint, a snapshot
+ * install, or a log repair that it may make unnecessary. It is also urgent if only memory holds
+ * entries that a restart would need. */
 static bool is_awaited(const struct member *m)
 {
     bool next = member_schedule_is_urgent(m) || member_apply_next_is_checkpoint(m) ||
@@ -276,8 +287,9 @@ static uint64_t share(uint64_t part, uint64_t whole)
     return whole == 0 || part >= whole ? ALL : part * ALL / whole;
 }
 
-/* How much of the writing has to be done by now, in thousandths: by time, and
- * well before memory or log would have to ask for the next checkpoint. */
+/* Returns how much of the checkpoint should be written by now, in thousandths. The target follows
+ * the elapsed time and the growth of memory and log, so that it ends well before either triggers
+ * the next checkpoint. */
 static uint64_t work_due(const struct member *m)
 {
     const struct member_settings *s = &m->settings;
@@ -300,7 +312,7 @@ static void done_write(struct job *job);
 void member_checkpoint_resume(struct member *m)
 {
     struct checkpoint_job *c = m->checkpointer.paused;
-    /* Beside the cleaning no part may get its name: it would not be known as needed. */
+    /* No part may be published during a cleanup, which would take it for obsolete. */
     if (c == NULL || m->checkpointer.cleaning || member_compaction_is_in_the_way(m)) {
         return;
     }
@@ -323,7 +335,8 @@ static void done_write(struct job *job)
         mem_free(c);
     } else if (c->code != ERR_OK && c->made.unreadable && c->tries++ < TRIES_MAX) {
         log_warn(m->log, "node", "checkpoint-waits", "reason=\"%s\"", c->err.text);
-        m->checkpointer.blocked = c; /* for the part to be refilled, or for a newer checkpoint */
+        /* Until the part is repaired, or a newer checkpoint replaces this one. */
+        m->checkpointer.blocked = c;
         member_damage_seen(m);
     } else if (c->code == ERR_NO_SPACE && !is_weakened(m->options.weaken, WEAKEN_ROOM)) {
         wait_for_space(m, c);
@@ -348,7 +361,7 @@ void member_checkpoint_again(struct member *m)
     m->checkpointer.paused = c;
     c->spare = c->code != ERR_NO_SPACE && !member_has_others(m);
     if (!c->spare) {
-        c->tries = 0; /* others may come back at any time */
+        c->tries = 0; /* keep trying, because a peer with an intact copy may return at any time */
     }
     member_checkpoint_resume(m);
 }
@@ -361,7 +374,7 @@ bool member_checkpoint_lacks_space(const struct member *m)
 void member_checkpoint_close(struct member *m)
 {
     m->checkpointer.index_previous =
-        0; /* where a checkpoint of a peer is put in place, all of ours go */
+        0; /* installing a peer's snapshot removes all of our checkpoints */
     m->checkpointer.index_fetched = 0;
     m->checkpointer.index_backup = 0;
     if (m->checkpointer.blocked != NULL || m->checkpointer.paused != NULL) {
@@ -373,7 +386,8 @@ void member_checkpoint_close(struct member *m)
     }
 }
 
-/* The entry does not say why it was proposed, so each node judges by its own clock. */
+/* Counts the checkpoint as timed or requested. Its entry does not say why it was proposed, so each
+ * node judges by its own clock. */
 static void count_checkpoint(struct member *m)
 {
     if (m->schedule.next_ms != 0 && m->now_ms + SKEW_MS >= m->schedule.next_ms) {
@@ -421,7 +435,8 @@ static void done_clean(struct job *job)
     if (go && c->code == ERR_CORRUPT) {
         log_warn(m->log, "node", "nothing-removed", "checkpoint=%" PRIu64 " reason=\"%s\"",
                  c->keep[0], c->err.text);
-        m->checkpointer.files_left = true; /* the next checkpoint has a manifest of its own */
+        /* The next checkpoint writes a new manifest, and can remove the files then. */
+        m->checkpointer.files_left = true;
     } else if (go && c->code != ERR_OK) {
         fail_checkpoint(m, c);
         return;
@@ -434,8 +449,9 @@ static void done_clean(struct job *job)
     }
 }
 
-/* What a scan kept past the last checkpoint is needed by nobody once it has ended. On a full disk
- * no other checkpoint may come that removes it: nothing changes, or that one waits for room. */
+/* Removes obsolete files between checkpoints, such as those that a finished scan had kept. On a
+ * full disk the next checkpoint may never remove them, because nothing changes or because it waits
+ * for space itself. */
 static void clean_between(struct member *m)
 {
     bool full = member_disk_space_is_low(m) || member_checkpoint_lacks_space(m);
@@ -473,7 +489,8 @@ bool member_checkpoint_left_files(const struct member *m)
            (m->checkpointer.index_fetched != 0 && !is_fetched(m, m->checkpointer.index_fetched));
 }
 
-/* Whether to try again what waits for room. A stop waits for it, and not for long. */
+/* Whether to retry a checkpoint that waits for disk space. During a shutdown, which cannot wait
+ * long, it is retried every RETRY_MS. */
 static bool is_time_again(struct member *m)
 {
     struct space_backoff *retry = &m->checkpointer.blocked->retry;

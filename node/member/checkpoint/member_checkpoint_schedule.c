@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A checkpoint is due after its interval, when memory or the log has grown,
- * when a disk is full, or when a client requests one. */
+/* Schedules checkpoints. One is due after its interval, when memory or the log has grown, when a
+ * disk is full, or when a client requests one. */
 #include "node/member/checkpoint/member_checkpoint_schedule.h"
 
 #include "node/member/member_access.h"
@@ -11,7 +11,7 @@
 
 enum {
     RETRY_MS = 1000,
-    ALL = 1000, /* thousandths */
+    ALL = 1000, /* 100%, in thousandths */
 };
 
 void member_checkpoint_body(const struct member *m, struct buf *out)
@@ -37,21 +37,23 @@ void member_checkpoint_propose(struct member *m)
     m->schedule.index_proposed = member_last_proposed(m);
 }
 
-/* The disk has lost what memory still has: that is to be in a checkpoint of at least 'index'. */
+/* Requests a checkpoint at 'index' or later, because the disk has lost data that only memory still
+ * has. */
 void member_checkpoint_need(struct member *m, uint64_t index)
 {
     m->schedule.index_needed = index > m->schedule.index_needed ? index : m->schedule.index_needed;
 }
 
-/* Looked at anew each time: a proposal that was lost takes no wish with it. */
+/* Whether a checkpoint is due. This is recomputed from the state each time, so a lost proposal is
+ * simply repeated. */
 static bool is_due(struct member *m)
 {
     if (m->schedule.requests.first != NULL) {
-        return true; /* nothing was proposed for it yet, or that was refused */
+        return true; /* a client's request is not proposed yet, or its proposal was refused */
     }
     if (m->schedule.index_needed > member_control(m)->checkpoint_index &&
         m->schedule.index_needed <= m->applied_index + 1) {
-        return true; /* only memory has it: a start would miss it */
+        return true; /* some entries exist only in memory, and a restart would lose them */
     }
     if (tier_mover_wants_checkpoint(m)) {
         return true;
@@ -74,7 +76,8 @@ static bool is_due(struct member *m)
     if (changed && (grown || m->now_ms >= m->schedule.next_ms)) {
         return true;
     }
-    /* It is to be cut, whatever is in it, and still grows while that is written. */
+    /* A large log needs a checkpoint so that it can be truncated, whatever it contains. Start
+     * early, because the log keeps growing while the checkpoint is written. */
     uint64_t size_due = m->settings.wal_size_max / (ALL + m->settings.completion_target) * ALL;
     return m->schedule.log_size > size_due &&
            m->applied_index > member_control(m)->checkpoint_index + 1;
@@ -119,14 +122,15 @@ void member_checkpoint(struct member *m, struct member_request *r)
                 m, "only the leader can start a checkpoint; send the request to the leader"));
         return;
     }
-    r->index = m->applied_index + 1; /* the next one holds at least what is applied now */
+    r->index = m->applied_index + 1; /* the checkpoint must cover everything that is applied now */
     request_list_push(&m->schedule.requests, r);
     if (member_checkpoint_lacks_space(m)) {
-        member_checkpoint_again(m); /* whoever asks may just have made some */
+        member_checkpoint_again(m); /* the requester may just have freed disk space */
     }
     member_checkpoint_resume(m);
-    /* One that is open has all that is applied now. What is asked for during a change of the level,
-     * or while one is written, is proposed after it: changes behind it would wait for both. */
+    /* A pending checkpoint proposal already covers this request. During a WAL level change or a
+     * running checkpoint, the proposal is deferred, because later entries would have to wait for
+     * both. */
     if (m->level == NULL && !member_checkpoint_is_running(m) &&
         !member_is_open(m, m->schedule.index_proposed)) {
         member_checkpoint_propose(m);

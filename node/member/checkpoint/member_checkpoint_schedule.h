@@ -12,13 +12,15 @@
 #include "raft/entry.h"
 
 struct member_schedule {
-    uint64_t next_ms;        /* when the interval ends; 0: not set yet */
-    uint64_t retry_ms;       /* after a proposal: no other before this, unless it is applied */
-    uint64_t disk_full_ms;   /* a full disk causes no checkpoint before this */
-    uint64_t index_proposed; /* of the last proposal; no other is made while it is open */
-    uint64_t index_needed;   /* see member_checkpoint_need() */
-    uint64_t index_changed;  /* the last applied entry that is worth a checkpoint */
-    uint64_t log_size;       /* bytes of entries applied since the last checkpoint */
+    uint64_t next_ms; /* when the checkpoint interval ends; 0: not set yet */
+    /* Earliest time for another proposal, unless the last one is applied first. */
+    uint64_t retry_ms;
+    uint64_t disk_full_ms; /* before this time, a full disk triggers no further checkpoint */
+    /* Log index of the last proposed checkpoint; no other is proposed while it is pending. */
+    uint64_t index_proposed;
+    uint64_t index_needed;  /* see member_checkpoint_need() */
+    uint64_t index_changed; /* the last applied entry whose changes call for a checkpoint */
+    uint64_t log_size;      /* bytes of entries applied since the last checkpoint */
     struct request_list requests;
 };
 
@@ -28,18 +30,19 @@ void member_checkpoint_body(const struct member *m, struct buf *out);
 /* The disk lost entries that only memory still has. A checkpoint is due until
  * one covers 'index'. */
 void member_checkpoint_need(struct member *m, uint64_t index);
-/* The node no longer leads: fails the clients' requests. */
+/* Fails the clients' checkpoint requests, because the node no longer leads. */
 void member_checkpoints_lost(struct member *m);
 void member_schedule_tick(struct member *m);
 /* Checkpoint 'index' is complete: replies to the requests that it covers. */
 void member_schedule_reply(struct member *m, uint64_t index);
-/* Counts an applied entry. 'is_change': it is worth a checkpoint. */
+/* Counts an applied entry toward the next checkpoint. 'is_change': the entry has changes that call
+ * for one. */
 void member_schedule_applied(struct member *m, const struct entry *entry, bool is_change);
-/* Starts a new interval. */
+/* Starts a new checkpoint interval. */
 void member_schedule_restart(struct member *m);
-/* A checkpoint begins. */
+/* Resets the schedule when a checkpoint begins. */
 void member_schedule_frozen(struct member *m);
-/* Ends the current interval. */
+/* Ends the current checkpoint interval at once. */
 void member_schedule_now(struct member *m);
 /* Moves the next checkpoint as if the new interval had applied since the last
  * one. */

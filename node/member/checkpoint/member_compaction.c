@@ -20,8 +20,9 @@
 
 enum {
     RETRY_MS = 1000,
-    CHECKPOINTS_MAX = 32, /* that leave a merge out: else there would be ever more parts */
-    ALL = 1000,           /* thousandths */
+    /* The most checkpoints that may omit a planned compaction, so that parts do not pile up. */
+    CHECKPOINTS_MAX = 32,
+    ALL = 1000, /* 100%, in thousandths */
 };
 
 struct compaction_job {
@@ -33,7 +34,7 @@ struct compaction_job {
     struct err err;
 };
 
-/* A merge that was decided since we last looked begins anew. */
+/* Resets the progress if a new compaction was planned since the last call. */
 static void follow(struct member *m)
 {
     uint64_t index = tsdb_compaction_index(m->db);
@@ -61,13 +62,14 @@ static void take_step(struct member *m, const struct compaction_job *j)
     }
     log_warn(m->log, "node", "merge-waits", "reason=\"%s\"", j->err.text);
     if (j->made.unreadable) {
-        m->compaction.stuck = true; /* until the part is refilled */
+        m->compaction.stuck = true; /* until the part is repaired */
         member_damage_seen(m);
     } else if (j->code == ERR_NO_SPACE) {
-        space_backoff_failed(&m->compaction.retry,
-                             m->now_ms); /* a quota, say: there seemed to be room */
+        /* The free space looked sufficient, so a quota may be the cause. */
+        space_backoff_failed(&m->compaction.retry, m->now_ms);
     } else {
-        member_fail(m, "merging parts: %s", j->err.text); /* as a checkpoint that fails (D4) */
+        /* fail-stop, as for a failed checkpoint (D4). */
+        member_fail(m, "merging parts: %s", j->err.text);
     }
 }
 
@@ -94,7 +96,7 @@ static void submit(struct member *m, uint64_t size_max)
     j->member = m;
     j->size_max = size_max;
     m->compaction.step_running = true;
-    member_view_opened(m); /* the tsdb stays */
+    member_view_opened(m); /* keeps the tsdb from being replaced during the job */
     member_submit(m, &j->job, LANE_POOL, work_compact, done_compact);
 }
 
@@ -116,14 +118,14 @@ static bool is_due(const struct member *m)
            share_done(&m->compaction.progress) <= passed_ms * ALL / time_ms;
 }
 
-/* A merge must not be why writes are refused: it leaves the disk to them. */
+/* Whether the rest of the compaction fits on the disk without taking space that writes need. */
 static bool has_space(const struct member *m)
 {
     const struct tsdb_compaction *t = &m->compaction.progress;
     return member_disk_space_beside(m, t->size_max / ALL * (ALL - share_done(t)));
 }
 
-/* It is looked at each second, and told once. */
+/* Postpones the compaction by a second for lack of disk space, and logs that once. */
 static void wait_for_space(struct member *m)
 {
     m->compaction.retry_ms = m->now_ms + RETRY_MS;
@@ -198,7 +200,8 @@ void member_compaction_message(const struct member *m, char *dst, size_t size)
     }
 }
 
-/* A checkpoint with the merge would wait for it, and all that is applied after the next. */
+/* Whether all awaited peers have disk space for the compaction. On a peer without it, a checkpoint
+ * that includes the compaction would block, and so would all entries after the next checkpoint. */
 static bool peers_have_space(const struct member *m)
 {
     bool have = true;
@@ -218,15 +221,16 @@ uint64_t member_compaction_that_joins(const struct member *m)
 {
     uint64_t index = m->compaction.progress.index;
     if (m->db == NULL || index != tsdb_compaction_index(m->db)) {
-        return 0; /* nobody has begun what there is now */
+        return 0; /* the currently planned compaction has not been started */
     }
     if (m->compaction.progress.whole) {
         bool can_repeat = peers_have_space(m) && !tier_mover_delays_merge(m);
         return m->compaction.passed >= CHECKPOINTS_MAX || can_repeat ? index : 0;
     }
-    /* A node alone gives the merge up in the checkpoint; others do once that names the damaged
-     * part as lost: it must not be demanded then, also before the merge has met the part again.
-     * Where the disk has no room for it, the checkpoint would wait for room, too. */
+    /* With a corrupt part, a standalone node abandons the compaction inside the checkpoint. Cluster
+     * nodes do so only once a checkpoint declares the part lost. So a cluster must not demand the
+     * compaction while a repair is due, even before the compaction reaches the part again. Nor is
+     * it demanded without disk space, which would block the checkpoint too. */
     if (member_has_others(m) && (m->compaction.stuck || member_part_repair_is_due(m))) {
         return 0;
     }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The state machine that removes old log segments, checkpoints and cached data from this node after
+ * VACUUM (ERASE). */
 #include "node/member/checkpoint/member_erasure.h"
 
 #include <inttypes.h>
@@ -17,7 +19,7 @@ enum {
     PAUSE_MIN_MS = 20,
     PAUSE_MAX_MS = 1000,
     ASK_PAUSE_MAX_MS = 60 * 1000,
-    PAUSE_SHARE = 8, /* of the time that the erasure has taken so far */
+    PAUSE_SHARE = 8, /* a pause grows with the erasure's elapsed time divided by this */
     SILENT_MS = 10 * MEMBER_PROGRESS_MS,
     INDEX_SIZE = 8, /* the file is: index u64 | crc32c u32 */
     FILE_SIZE = INDEX_SIZE + 4,
@@ -37,11 +39,12 @@ static const unsigned allowed[] = {
 struct erasure_job {
     struct job job;
     struct member *member;
-    struct member_erasure erasure; /* a copy, which the work changes */
-    uint64_t checkpoint_index;     /* at the submission */
+    struct member_erasure erasure; /* a copy of the erasure state, which the job updates */
+    uint64_t checkpoint_index;     /* the newest checkpoint when the job was submitted */
     bool is_standalone;
-    bool archives; /* this node stores the files, and each removes the remains of earlier ones */
-    bool is_done;  /* the next state may follow */
+    /* This node archives, so each new archive file removes the leftovers of earlier ones. */
+    bool archives;
+    bool is_done; /* the step is complete, so the state may advance */
     enum err_code code;
     struct err err;
 };
@@ -74,7 +77,7 @@ static void set_state(struct member *m, enum erasure_state next, enum erasure_wa
     set_report(m, wait, 0);
 }
 
-/* An erasure that is held up asks less and less often. */
+/* Returns the delay before the next attempt. It grows the longer the erasure is held up. */
 static uint64_t pause_ms(const struct member *m, uint64_t max_ms)
 {
     uint64_t ms = PAUSE_MIN_MS + (m->now_ms - m->erasure.began_ms) / PAUSE_SHARE;
@@ -83,7 +86,8 @@ static uint64_t pause_ms(const struct member *m, uint64_t max_ms)
 
 /* --- on the log lane --- */
 
-/* A standalone node may still have the Raft log of an earlier era. Its checkpoint covers that. */
+/* Whether this is the Raft log that a standalone node has left from an earlier era. The node's
+ * checkpoint covers all of it. */
 static bool is_unused(const struct erasure_job *j, int log)
 {
     return j->is_standalone && log == STORAGE_RAFT;
@@ -111,7 +115,8 @@ static enum err_code purge_log(struct erasure_job *j, int log, struct wal *w)
         (void)wal_term_at(w, wal_index_last(w), &term);
         code = wal_reset(w, wal_index_last(w), term, &j->err);
     }
-    /* Until the cut has come, a purge would only remove the spare that is being zeroed. */
+    /* Purge only once the log is truncated. Before that, a purge would just delete the spare
+     * segment that is being zeroed. */
     bool is_cut = is_unused(j, log) || wal_extent(w).segment_first >= first ||
                   wal_index_first(w) >= wal_index_back(w, wal_extent(w).segment_last - first);
     if (code == ERR_OK && is_cut) {
@@ -140,7 +145,7 @@ static void work_logs(struct job *job)
 
 /* --- in the pool --- */
 
-/* A directory that cannot be listed may have files. */
+/* Whether any "lost" directory holds files. One that cannot be listed counts as holding some. */
 static bool has_set_aside(struct io *io, const char *dir)
 {
     static const char *const places[] = {"lost", "raft/lost", "wal/lost"};
@@ -159,7 +164,8 @@ static bool has_set_aside(struct io *io, const char *dir)
     return has;
 }
 
-/* Without a valid file, the node repeats the erasure. */
+/* Reads the index of the last completed erasure from DIR/erased. Without a valid file, the node
+ * repeats the erasure. */
 static void work_read(struct job *job)
 {
     struct erasure_job *j = (struct erasure_job *)job;
@@ -177,7 +183,7 @@ static void work_read(struct job *job)
     j->is_done = true;
 }
 
-/* The removals must be durable before the file says that they have happened. */
+/* Completes the erasure. All removals must be durable before DIR/erased records them. */
 static void work_finish(struct job *job)
 {
     struct erasure_job *j = (struct erasure_job *)job;
@@ -187,7 +193,8 @@ static void work_finish(struct job *job)
     j->is_done = true;
     if (cold != NULL &&
         cold_store_clear(cold, !j->erasure.is_clearing, &j->is_done, &j->err) != ERR_OK) {
-        j->code = ERR_NO_SPACE; /* the disk of the cache stops no node */
+        /* Handle it like a full disk, because a cache error must not stop the node. */
+        j->code = ERR_NO_SPACE;
     }
     if (j->code != ERR_OK || !j->is_done) {
         return;
@@ -212,7 +219,8 @@ static void work_finish(struct job *job)
 
 /* --- the steps --- */
 
-/* The logs are truncated only when a checkpoint ends, so one that has not sufficed needs another. */
+/* Requests a checkpoint, because logs are truncated only when one ends. If the last checkpoint did
+ * not truncate enough, another is needed. */
 static void ask_for_truncation(struct member *m, const struct erasure_job *j)
 {
     struct member_erasure *s = &m->erasure;
@@ -328,7 +336,8 @@ static bool may_step(const struct member *m)
            !member_is_installing(m) && !member_is_draining(m) && m->level == NULL;
 }
 
-/* All entries up to the erasure are in the logs, or are ahead of a new job on the log lane. */
+/* Whether all entries up to 'index' are in the logs, or will be before a job submitted now runs on
+ * the log lane. */
 static bool has_logged(const struct member *m, uint64_t index)
 {
     return m->applied_index >= index &&

@@ -25,7 +25,7 @@
 
 struct member;
 
-/* In Progress messages. */
+/* What a node's erasure is waiting for. The values are sent in Progress messages. */
 enum erasure_wait {
     ERASURE_WAITS_FOR_COMMAND = 0,
     ERASURE_WAITS_FOR_LOG = 1,
@@ -36,11 +36,12 @@ enum erasure_wait {
 };
 
 struct erasure_report {
-    uint64_t index_done; /* of the last erasure that is carried out; 0: none, or not known */
+    uint64_t index_done; /* log index of the last completed erasure; 0: none, or not known */
     enum erasure_wait wait;
-    /* The checkpoint that the log waits for, or the last entry that the archive must store. */
+    /* The checkpoint index that log truncation waits for, or the last entry that the archive must
+     * store. */
     uint64_t index_needed;
-    bool has_set_aside; /* a directory "lost" had files at the end of that erasure */
+    bool has_set_aside; /* a "lost" directory still held files when the last erasure completed */
 };
 
 enum erasure_state {
@@ -55,14 +56,16 @@ enum erasure_state {
 struct member_erasure {
     enum erasure_state state;
     struct erasure_report report;
-    uint64_t index;        /* of the erasure under way */
-    uint64_t index_logged; /* TRUNCATING: the last entry of the ended segments; else 0 */
-    uint64_t segments[2];  /* by enum storage_log: the first one that may stay */
+    uint64_t index; /* log index of the erasure in progress */
+    /* In ERASURE_TRUNCATING: the last entry of the closed segments; else 0. */
+    uint64_t index_logged;
+    /* The first segment of each log that may stay; indexed by enum storage_log. */
+    uint64_t segments[2];
     bool job_is_out;
-    bool is_clearing; /* FINISHING: the cache has been asked before */
+    bool is_clearing; /* in ERASURE_FINISHING: clearing the cache of cold parts has begun */
     uint64_t began_ms;
-    uint64_t step_ms; /* no step before this */
-    uint64_t ask_ms;  /* no further checkpoint is asked for before this */
+    uint64_t step_ms; /* the earliest time for the next step */
+    uint64_t ask_ms;  /* the earliest time to request another checkpoint */
 };
 
 void member_erasure_tick(struct member *m);
@@ -70,20 +73,20 @@ uint64_t member_erasure_deadline_ms(const struct member *m); /* UINT64_MAX: none
 void member_erasure_put_progress(const struct member *m, Tidemark__Peer__V1__Progress *progress);
 void member_erasure_take_progress(struct member *m, struct erasure_report *out,
                                   const Tidemark__Peer__V1__Progress *progress);
-uint64_t member_erasure_index_done(const struct member *m); /* as in the report */
+uint64_t member_erasure_index_done(const struct member *m); /* see erasure_report.index_done */
 /* Whether some member's erasure waits until the archive has stored the entry at 'index'. */
 bool member_erasure_awaits_archive(const struct member *m, uint64_t index);
 
 struct erasure_member {
     char name[LIMIT_NAME_SIZE_MAX + 1];
     enum server_role role;
-    bool is_down; /* it is not connected to this node, or is silent */
+    bool is_down; /* the member is not connected to this node, or has stopped reporting */
     struct erasure_report report;
 };
 
-/* All members, this node too. Returns their number. */
+/* Lists the erasure status of all members, including this node. Returns their number. */
 size_t member_erasure_list(const struct member *m, struct erasure_member out[LIMIT_NODES_MAX]);
-/* What follows "waits for" in a message. */
+/* Returns the words that complete "waits for ..." in a message. */
 const char *erasure_wait_text(enum erasure_wait wait);
 
 #endif

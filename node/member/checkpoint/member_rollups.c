@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Refreshes materialized views on the leader. A worker recomputes a slice of the dirty buckets, and
+ * the result is proposed as a command. */
 #include "node/member/checkpoint/member_rollups.h"
 
 #include "base/check.h"
@@ -12,9 +14,10 @@
 
 enum {
     POLL_MS = 100,
-    ADVANCE_PAUSE_MS = 500, /* so that tiny buckets leave time for slices */
-    PASS_PAUSE_MS = 1000,   /* late rows gather meanwhile */
-    PAUSE_FACTOR = 40,      /* the pause after a slice, in times its duration */
+    /* Pause between watermark advances, so that tiny buckets leave time for refreshing. */
+    ADVANCE_PAUSE_MS = 500,
+    PASS_PAUSE_MS = 1000, /* pause after a complete refresh pass, in which late rows accumulate */
+    PAUSE_FACTOR = 40,    /* the pause after a slice, as a multiple of the slice's duration */
     PAUSE_MAX_MS = 10000,
     RETRY_MS = 1000,
     QUIET_MS = 60000,
@@ -35,7 +38,9 @@ struct slice_job {
     struct buf body;
     struct err err;
     enum err_code code;
-    bool needs_store; /* the pool may not wait for it, so LANE_COLD computes the slice again */
+    /* The slice needs the object store, for which the pool must not wait; LANE_COLD recomputes
+     * it. */
+    bool needs_store;
 };
 
 static void set_state(struct member_rollups *r, enum refresher_state next)
@@ -58,7 +63,7 @@ static void done_proposal(struct member_request *request, const struct member_re
     r->poll_ms = request->member->now_ms + (r->goes_on ? 0 : RETRY_MS);
 }
 
-/* As a client's command, so that a full disk refuses it. */
+/* Proposes the command through the path for clients, so that a full disk refuses it. */
 static void propose(struct member *m, enum command_kind kind, const struct buf *body)
 {
     set_state(&m->rollups, REFRESHER_PROPOSING);
@@ -68,7 +73,7 @@ static void propose(struct member *m, enum command_kind kind, const struct buf *
                    &m->rollups.proposal);
 }
 
-/* --- a slice --- */
+/* --- refreshing one slice of dirty buckets --- */
 
 static void use_slice(struct member *m, const struct slice_job *j)
 {

@@ -18,16 +18,17 @@
 enum refresher_state { REFRESHER_IDLE, REFRESHER_COMPUTING, REFRESHER_PROPOSING };
 
 struct member_rollups {
-    struct member_request proposal; /* first */
+    struct member_request proposal; /* must be the first field */
     enum refresher_state state;
-    uint64_t view_id; /* these two: where the pass is */
+    /* view_id and series_id are the position at which the refresh pass continues. */
+    uint64_t view_id;
     uint64_t series_id;
     bool goes_on;        /* the next tick is due at once */
     uint64_t poll_ms;    /* when to look for work again */
-    uint64_t advance_ms; /* no watermark moves before then */
-    uint64_t resume_ms;  /* no slice before then, unless it is urgent */
-    uint64_t began_ms;   /* of the current slice */
-    uint64_t quiet_ms;   /* no failure is logged before then */
+    uint64_t advance_ms; /* the earliest time to advance a watermark again */
+    uint64_t resume_ms;  /* the earliest time for the next refresh slice, unless it is urgent */
+    uint64_t began_ms;   /* when the current refresh slice began */
+    uint64_t quiet_ms;   /* the earliest time to log another failure */
 };
 
 void member_rollups_tick(struct member *m);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Searches for empty series in background steps, and keeps the memory budget for series up to
+ * date. */
 #include "node/member/checkpoint/member_series.h"
 
 #include "node/member/member_internal.h"
@@ -11,7 +13,8 @@ enum {
     POLL_MS = 250,
     STEP_SERIES = 65536,
     PAUSE_MIN_MS = 1000,
-    PAUSE_FACTOR = 20, /* the pause after a search that found nothing, in times its duration */
+    /* The pause after a search that found nothing, as a multiple of its duration. */
+    PAUSE_FACTOR = 20,
 };
 
 struct sweep_job {
@@ -84,7 +87,8 @@ static void begin_step(struct member *m)
     member_submit(m, &j->job, LANE_APPLY, work_pin, done_pin);
 }
 
-/* Under churn a long pause would let the series grow, and with them the next search and pause. */
+/* Whether to search for empty series now. Fast growth ends the pause early. Otherwise series churn
+ * would make each search, and so each pause, longer than the last. */
 static bool is_search_due(const struct member *m)
 {
     const struct member_series *s = &m->series;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The leader's care of series: it finds the empty ones for the next checkpoint to remove
+/* Series housekeeping on the leader. It finds the empty series for the next checkpoint to remove
  * (tsdb/series/series_sweep.h), and tells the state the memory budget of the smallest voter. */
 #ifndef TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_SERIES_H
 #define TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_SERIES_H
@@ -13,13 +13,14 @@ struct member;
 struct series_sweep;
 
 struct member_series {
-    struct series_sweep *sweep; /* NULL: none, or a running step has it */
+    /* The search for empty series; NULL: none, or a running step owns it. */
+    struct series_sweep *sweep;
     bool step_running;
     bool near_limit;
-    bool is_awaited;    /* by an erasure */
+    bool is_awaited;    /* an erasure waits for the search */
     uint64_t poll_ms;   /* when to look at the budget and the limits again */
-    uint64_t began_ms;  /* of the current search */
-    uint64_t search_ms; /* no new search before then */
+    uint64_t began_ms;  /* when the current search began */
+    uint64_t search_ms; /* the earliest time for a new search */
 };
 
 void member_series_tick(struct member *m);
@@ -27,7 +28,7 @@ void member_series_tick(struct member *m);
 void member_series_put_empty(const struct member *m, struct buf *checkpoint);
 /* Whether a checkpoint would remove series now. */
 bool member_series_can_remove(const struct member *m);
-/* The state is replaced or closed. No step may be running. */
+/* Drops the search for empty series when the tsdb is replaced or closed. No step may be running. */
 void member_series_forget(struct member *m);
 
 #endif

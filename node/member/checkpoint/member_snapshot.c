@@ -22,54 +22,60 @@
 
 enum {
     ASK_AGAIN_MS = 1000,
-    SILENT_MS = 5000,  /* without an answer, but not without a word: another node is asked */
-    BAD_FILES_MAX = 2, /* then the giver's are damaged: it is told, and asked no more */
+    /* If a peer sends other messages but no response for this long, another peer is asked. */
+    SILENT_MS = 5000,
+    /* After this many corrupt files from a peer, it is notified and no longer asked. */
+    BAD_FILES_MAX = 2,
 };
 
 enum install_state { INSTALL_MANIFEST, INSTALL_FILES, INSTALL_SWAP, INSTALL_SWAPPING };
 
 struct install {
     enum install_state state;
-    uint64_t peer;                      /* named the checkpoint */
-    uint64_t giver;                     /* is asked for the file; 0: nobody yet */
-    uint64_t refused[MEMBER_PEERS_MAX]; /* lack a file, have a bad one, or are silent */
+    uint64_t peer;  /* the peer that offered the checkpoint */
+    uint64_t giver; /* the peer that the current file is fetched from; 0: none yet */
+    /* Peers to avoid: they lack a file, sent a corrupt one, or do not respond. */
+    uint64_t refused[MEMBER_PEERS_MAX];
     size_t refused_count;
     uint64_t index;
     uint64_t term;
     bool for_repair;
-    uint64_t token;    /* of the question that is out, however often it is asked; 0: none */
-    uint64_t ask_ms;   /* when to ask (again) */
-    uint64_t heard_ms; /* of the giver, last; later: when it is to be asked at the earliest */
-    uint64_t told_ms;  /* 'peer', that we are at it */
+    uint64_t token;  /* identifies the outstanding request, also across resends; 0: none */
+    uint64_t ask_ms; /* when to send or resend the request */
+    /* When 'giver' last responded; if in the future, the earliest time to ask it again. */
+    uint64_t heard_ms;
+    uint64_t told_ms; /* when 'peer' was last told that the install is still running */
     bool job_out;
-    bool waits;     /* for room on the disk: its job goes on at ask_ms, without a chunk */
-    bool abandoned; /* to be freed when its job ends */
+    /* Waiting, usually for disk space; the job is resubmitted at ask_ms without a chunk. */
+    bool waits;
+    bool abandoned; /* free the install when its job ends */
     struct buf manifest;
     struct tsdb_install *files;
     struct tsdb_file file;
     struct tsdb_install_progress progress;
-    unsigned bad; /* files of the giver's that came whole and did not have their hash */
+    unsigned bad; /* complete files from 'giver' whose hash was wrong */
     uint64_t offset;
     uint64_t bytes;
     uint64_t started_ms;
-    uint64_t time_ms; /* since 1970, when all was here */
+    uint64_t time_ms; /* when the last file arrived, since 1970 */
 };
 
 struct install_job {
     struct job job;
     struct member *member;
     struct install *install;
-    struct buf data;     /* of a chunk; empty: goes on with what is here */
-    struct tsdb *in_use; /* has a look at the parts of this one; or NULL */
+    struct buf data;     /* the received chunk; empty: continue with the files already on disk */
+    struct tsdb *in_use; /* the current tsdb, whose parts the install may reuse; or NULL */
     bool more;
-    bool bad; /* the file is complete and does not have its hash */
-    /* Once all is here: the loop looks at those of the install meanwhile. */
+    bool bad; /* the file is complete, but its hash is wrong */
+    /* Set once all files have arrived. The job has its own copies, because the loop reads those in
+     * struct install meanwhile. */
     uint64_t index;
     uint64_t term;
     uint64_t time_ms;
     struct control control;
-    struct log_map map;  /* after the swap */
-    struct hash128 hash; /* of the new manifest */
+    struct log_map map;  /* summary of the Raft log after the snapshot is in place */
+    struct hash128 hash; /* hash of the new manifest */
     struct tsdb *before; /* the state that is replaced */
     struct tsdb *db;
     enum err_code code;
@@ -102,7 +108,8 @@ void member_install_close(struct member *m)
     }
     m->snapshot.install_ended_ms = m->now_ms;
     if (t->job_out) {
-        t->abandoned = true; /* its job still uses it: freed when that ends */
+        /* The job in flight still uses the install, and frees it when it ends. */
+        t->abandoned = true;
         m->snapshot.install = NULL;
         return;
     }
@@ -137,7 +144,8 @@ static void ask(struct member *m, struct install *t)
     question.token = t->token;
     question.index = t->index;
     question.size_max = LIMIT_CHUNK_SIZE_MAX;
-    question.for_repair = t->for_repair && t->manifest.size == 0; /* the rest of that same one */
+    /* Later chunks must come from the same manifest as the first. */
+    question.for_repair = t->for_repair && t->manifest.size == 0;
     if (t->state == INSTALL_FILES) {
         question.file = t->file.name;
         question.offset = t->offset;
@@ -147,7 +155,8 @@ static void ask(struct member *m, struct install *t)
     member_send_question(m, t->giver, &question);
 }
 
-/* A leader goes on sending entries to who takes nothing from it, for whatever reason. */
+/* Tells the leader periodically that the install is still running. A leader that gets no fetch
+ * requests assumes that the install has ended, and resumes sending entries. */
 static void tell_peer(struct member *m, struct install *t)
 {
     if (t->for_repair || m->now_ms < t->told_ms + ASK_AGAIN_MS) {
@@ -160,8 +169,8 @@ static void tell_peer(struct member *m, struct install *t)
     member_send_question(m, t->peer, &question);
 }
 
-/* What was asked for can't be had: the replica starts again from disk and asks
- * its leader anew; a repair looks for another way. */
+/* Gives up an install whose checkpoint is unavailable. The replica restarts from disk and asks its
+ * leader again. A log repair looks for another source instead. */
 static void abandon(struct member *m, const char *why)
 {
     bool for_repair = m->snapshot.install->for_repair;
@@ -175,7 +184,7 @@ static void abandon(struct member *m, const char *why)
     }
 }
 
-/* The giver should look at its own copy. */
+/* Tells the sending peer that a file arrived corrupt, so that it checks its own copy. */
 static void report_corrupt(struct member *m, const struct install *t)
 {
     Tidemark__Peer__V1__FetchQuestion question;
@@ -187,7 +196,7 @@ static void report_corrupt(struct member *m, const struct install *t)
     member_send_question(m, t->giver, &question);
 }
 
-/* --- who gives --- */
+/* --- choosing the source peer --- */
 
 static bool is_refused(const struct install *t, uint64_t id)
 {
@@ -199,9 +208,9 @@ static bool is_refused(const struct install *t, uint64_t id)
     return false;
 }
 
-/* A node that holds that checkpoint or a later one, which has most of its parts. Who
- * named it comes after those: it leads, and has enough to do. A read replica, which may be slow,
- * comes last. 0: nobody is left. */
+/* Chooses the peer to fetch from, or returns 0 if none is left. The first choice is a peer with
+ * this checkpoint or a later one, which shares most of its parts. Next is the peer that offered the
+ * checkpoint, which as leader is busy enough. A read replica may be slow, and comes last. */
 static uint64_t find_giver(const struct member *m, const struct install *t)
 {
     uint64_t last = 0;
@@ -221,7 +230,8 @@ static uint64_t find_giver(const struct member *m, const struct install *t)
     return last;
 }
 
-/* Asks for the file where it was, or the next node for it. */
+/* Requests the current file from the same peer as before, or from the next one if that peer is
+ * unusable. */
 static void go_on(struct member *m, struct install *t)
 {
     if (t->giver == 0 || is_refused(t, t->giver) || !member_peer_connected(m, t->giver)) {
@@ -253,7 +263,8 @@ static struct install_job *new_job(struct member *m)
     return j;
 }
 
-/* False: the install is over, or the member is; the job is only to be freed. */
+/* Returns false if the install was abandoned or the member is stopping. The caller must then only
+ * free the job. */
 static bool install_job_ended(struct install_job *j)
 {
     struct member *m = j->member;
@@ -308,8 +319,8 @@ static void work_files(struct job *job)
     }
 }
 
-/* The disk is full (safety-rules.md H1), or a file that was here is gone: what is missing is
- * looked for again in a while. Without its list of files nothing was begun. */
+/* Schedules a retry when the disk is full (safety-rules.md H1) or a local file has vanished. An
+ * install without a file list has not begun yet, and is abandoned instead. */
 static void wait_for_space(struct member *m, struct install *t, const char *why)
 {
     if (t->files == NULL) {
@@ -342,7 +353,8 @@ static void done_files(struct job *job)
     }
     if (install_job_ended(j)) {
         struct install *t = m->snapshot.install;
-        t->heard_ms = m->now_ms; /* nobody was asked meanwhile */
+        /* Restart the response timeout, since no request was outstanding during the job. */
+        t->heard_ms = m->now_ms;
         if (j->code == ERR_CORRUPT || j->code == ERR_NOT_FOUND) {
             abandon(m, j->err.text);
         } else if (j->code == ERR_NO_SPACE || j->code == ERR_STATE) {
@@ -371,12 +383,13 @@ static void submit_files(struct member *m, struct install_job *j)
 {
     if (j->install->files == NULL && member_may_view(m)) {
         j->in_use = m->db;
-        member_view_opened(m); /* the tsdb stays */
+        member_view_opened(m); /* keeps the tsdb from being replaced during the job */
     }
     member_submit(m, &j->job, LANE_POOL, work_files, done_files);
 }
 
-/* False: this node does not have it; another is asked, or the install is over. */
+/* Whether the response carries the requested data. If not, this asks another peer or abandons the
+ * install. */
 static bool is_response(struct member *m, struct install *t,
                         const Tidemark__Peer__V1__FetchAnswer *answer)
 {
@@ -407,7 +420,8 @@ void member_fetch_response(struct member *m, uint64_t peer_id,
         return;
     }
     t->token = 0;
-    t->ask_ms = m->now_ms + answer->wait_ms; /* by the tick, if nothing came */
+    /* The tick repeats the request then, unless this response has usable data. */
+    t->ask_ms = m->now_ms + answer->wait_ms;
     t->heard_ms = t->ask_ms;
     struct bytes data = bytes_of(answer->data.data, answer->data.len);
     if (answer->wait_ms > 0 || !is_response(m, t, answer) || crc32c_bytes(data) != answer->crc) {
@@ -423,7 +437,7 @@ void member_fetch_response(struct member *m, uint64_t peer_id,
         }
     }
     if (t->state == INSTALL_MANIFEST && member_checkpoint_is_cleaning(m)) {
-        t->waits = true; /* for the tick */
+        t->waits = true; /* the tick resumes the install after the cleanup */
         return;
     }
     struct install_job *j = new_job(m);
@@ -433,7 +447,7 @@ void member_fetch_response(struct member *m, uint64_t peer_id,
     submit_files(m, j);
 }
 
-/* --- the swap --- */
+/* --- replacing the log and the state with the snapshot --- */
 
 static enum err_code swap_log(struct install_job *j, struct err *e)
 {
@@ -471,8 +485,9 @@ static void work_swap_log(struct job *job)
     log_map_take(&j->map, storage_wal(s, STORAGE_RAFT));
 }
 
-/* The control file names the new checkpoint, and the log begins behind it: the one before is of
- * no use, and none of ours, which would remove it, may come before the next one of a peer. */
+/* Opens the tsdb from the installed snapshot, and deletes the older checkpoints at once. They are
+ * useless, since the control file names the new one and the log begins after it. Another snapshot
+ * may arrive before a local checkpoint would remove them. */
 static void work_swap_state(struct job *job)
 {
     struct install_job *j = (struct install_job *)job;
@@ -537,7 +552,8 @@ static void done_swap_state(struct job *job)
         member_fail(m, "snapshot from a peer: %s", j->err.text);
     } else if (go && !member_is_ending(m)) {
         installed(m, m->snapshot.install);
-        member_damage_seen(m); /* if a part could not be opened: those in use were not read */
+        /* Starts a repair if a part could not be opened; reused local parts were not verified. */
+        member_damage_seen(m);
         member_send_progress(m);
     }
     free_job(j);
@@ -562,7 +578,7 @@ static void done_swap_log(struct job *job)
     member_disk_space_forget(m);
     member_loader_set_map(m, &j->map);
     j->before = m->db;
-    m->db = NULL; /* the loop must not look at it while the lane closes it */
+    m->db = NULL; /* the loop must not use the tsdb while the apply lane closes it */
     member_submit(m, job, LANE_APPLY, work_swap_state, done_swap_state);
 }
 
@@ -587,7 +603,9 @@ static void try_swap(struct member *m, struct install *t)
     };
     member_set_checkpoint(m, &checkpoint);
     if (member_raise_term(m, t->term)) {
-        member_put_hard(m); /* a job of its own: ours may be done again, when terms have risen */
+        /* Use a separate job, because the swap job may be retried after the term has risen
+         * further. */
+        member_put_hard(m);
     }
     struct install_job *j = new_job(m);
     j->control = *member_control(m);

@@ -14,9 +14,9 @@
 struct install;
 
 struct member_snapshots {
-    struct install *install;   /* NULL: none is in progress */
-    uint64_t install_ended_ms; /* when the last one ended, in any way; 0: never */
-    size_t views;              /* readers of the tsdb, which delay the swap */
+    struct install *install;   /* NULL: no snapshot is being installed */
+    uint64_t install_ended_ms; /* when the last install succeeded or failed; 0: never */
+    size_t views; /* open readers of the tsdb, which delay its replacement by a snapshot */
     struct member_sender sender;
 };
 
@@ -29,11 +29,12 @@ void member_install_tick(struct member *m);
 /* The fetched checkpoint is replacing the log and the state. */
 bool member_install_swaps(const struct member *m);
 void member_install_close(struct member *m);
-/* As member_install_close(), except during the swap: then it returns false. */
+/* Like member_install_close(), but returns false instead once the snapshot is replacing the log and
+ * the state. */
 bool member_install_drop(struct member *m);
 /* Progress of the install; index 0: none is in progress. */
 struct member_snapshot member_snapshot(const struct member *m);
-/* The same as text for the status. */
+/* Describes the progress of the snapshot install, for the status. */
 void member_snapshot_message(const struct member *m, char *dst, size_t size);
 bool member_is_installing(const struct member *m);
 

@@ -20,7 +20,7 @@ struct send_job {
     uint64_t peer;
     uint64_t token;
     uint64_t index;
-    char name[TSDB_NAME_SIZE]; /* as asked */
+    char name[TSDB_NAME_SIZE]; /* the file name in the peer's request */
     uint64_t offset;
     size_t size_max;
     uint8_t *data;
@@ -51,7 +51,7 @@ static void work_send(struct job *job)
     g->data = mem_alloc(g->size_max);
     if (file_size(file, &g->file_size, NULL) != ERR_OK ||
         file_read_at(file, g->offset, g->data, g->size_max, &g->size, NULL) != ERR_OK) {
-        g->file_size = 0; /* no file that is asked for: another node is asked */
+        g->file_size = 0; /* size 0 matches no requested file, so the peer asks another node */
         g->size = 0;
     }
     file_close(file);
@@ -66,8 +66,9 @@ static void answer(struct member *m, uint64_t peer, Tidemark__Peer__V1__FetchAns
     member_send_message(m, peer, &message);
 }
 
-/* Who hears that gives up a checkpoint of its own that needs the file: never for one that our
- * state should have, too. While that is replaced we can't tell. */
+/* Whether to report a missing file as gone. The peer then abandons any checkpoint of its own that
+ * needs the file. So never report a file that our own state should have, nor any part while our
+ * state is being replaced. */
 static bool is_gone(const struct member *m, const struct send_job *g)
 {
     bool named = g->name[0] != '\0';
@@ -98,7 +99,8 @@ static void done_send(struct job *job)
     mem_free(g);
 }
 
-/* Never for long: the rate may be raised meanwhile, which nobody tells who waits. */
+/* Tells the peer to retry later. The delay is capped, because a waiting peer is not told if the
+ * rate limit is raised. */
 static void put_off(struct member *m, uint64_t peer, uint64_t token, uint64_t wait_ms)
 {
     Tidemark__Peer__V1__FetchAnswer a;
@@ -108,8 +110,9 @@ static void put_off(struct member *m, uint64_t peer, uint64_t token, uint64_t wa
     answer(m, peer, &a);
 }
 
-/* A voter that installed our checkpoint would truncate its log where no other voter has one (rule
- * E3). If no voter is known to have any checkpoint, ours may be the last. */
+/* Whether this node is a read replica whose checkpoint is newer than any voter's, and must not be
+ * served. A voter that installed our checkpoint would truncate its log where no other voter has one
+ * (rule E3). If no voter is known to have any checkpoint, ours may be the last. */
 static bool is_replica_ahead(const struct member *m)
 {
     uint64_t newest = 0;
@@ -133,9 +136,11 @@ static void give(struct member *m, uint64_t peer_id,
     g->peer = peer_id;
     g->token = question->token;
     g->index = question->index;
-    if (!named && m->divergence.disputed) { /* E4: nobody is refilled from it */
+    /* E4: never serve a checkpoint that may have diverged. */
+    if (!named && m->divergence.disputed) {
         g->index = 0;
-    } else if (!named && question->for_repair) { /* that one or any later */
+    } else if (!named && question->for_repair) {
+        /* A repair accepts the requested checkpoint or any later one. */
         g->index = is_replica_ahead(m) ? 0 : member_control(m)->checkpoint_index;
     }
     (void)snprintf(g->name, sizeof g->name, "%s", question->file);
@@ -166,7 +171,7 @@ void member_fetch_request(struct member *m, uint64_t peer_id,
     p->fetch_ms = m->now_ms;
     p->fetch_index = question->index;
     if (question->size_max == 0) {
-        return; /* it takes our checkpoint, from others */
+        return; /* only a keepalive: the peer fetches our checkpoint from other nodes */
     }
     uint64_t wait_ms =
         rate_limiter_wait_ms(&m->snapshot.sender.limiter, m->now_ms, m->settings.snapshot_rate);

@@ -11,8 +11,8 @@
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 
 struct member_sender {
-    struct rate_limiter limiter; /* ts.snapshot.rate */
-    size_t chunks_out;           /* being read for peers */
+    struct rate_limiter limiter; /* enforces ts.snapshot.rate */
+    size_t chunks_out;           /* chunks that are being read for peers */
 };
 
 void member_fetch_request(struct member *m, uint64_t peer_id,

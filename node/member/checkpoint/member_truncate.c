@@ -10,7 +10,7 @@
 #include "node/archive/archiver.h"
 #include "node/member/member_internal.h"
 
-/* --- how far --- */
+/* --- finding the truncation point --- */
 
 static bool lower(uint64_t *reach, uint64_t index)
 {
@@ -21,15 +21,15 @@ static bool lower(uint64_t *reach, uint64_t index)
     return lowers;
 }
 
-/* What a server said last that it has applied; 0: it has said nothing yet. */
+/* Returns the applied index that a server last reported, or 0 if it has not reported yet. */
 static uint64_t applied_by(const struct member *m, uint64_t id)
 {
     const struct peer *p = member_peer_find(m, id);
     return p != NULL ? p->applied_index : 0;
 }
 
-/* The server that gets the log and has applied least of it; NULL: there is none. No log is kept for
- * a read replica (rule B6). */
+/* Returns the follower with the lowest applied index, or NULL. Spares get no log and are skipped.
+ * So are read replicas, for which no log is kept (rule B6). */
 static const struct server *find_slowest(const struct member *m, uint64_t *applied)
 {
     const struct server *slowest = NULL;
@@ -48,14 +48,16 @@ static const struct server *find_slowest(const struct member *m, uint64_t *appli
     return slowest;
 }
 
-/* A slow replica is fed from the log rather than given a checkpoint, as far as
- * max_slot_wal_keep_size goes: one that never comes back must not fill the disk. */
+/* Lowers *reach so that a slow replica can catch up from the log instead of a snapshot.
+ * max_slot_wal_keep_size bounds this, so that a replica that never returns cannot fill the disk. */
 static void hold_for_slow(struct member *m, uint64_t *reach)
 {
     uint64_t applied = 0;
     const struct server *slow = find_slowest(m, &applied);
-    bool exact = m->options.log_keep != MEMBER_TRAILING_ENTRIES; /* a test says how much is kept */
-    /* How far that goes is known once this process has named a checkpoint. It cuts nothing before. */
+    /* A test has set the exact number of entries to keep. */
+    bool exact = m->options.log_keep != MEMBER_TRAILING_ENTRIES;
+    /* slot_index is known only after this process has recorded a checkpoint. Nothing is truncated
+     * before that. */
     bool known = m->checkpointer.truncation.slot_index > 0;
     if (slow == NULL || exact || !known || m->settings.slot_size_max == 0) {
         return;
@@ -103,7 +105,8 @@ static uint64_t find_reach(struct member *m)
                        "checkpoint of a majority, at %" PRIu64, majority);
     }
     uint64_t erased = m->erasure.index_logged;
-    (void)lower(&erased, reach); /* an erasure overrides the next three holds, and no other */
+    /* An erasure overrides the next three reasons to keep the log, but no others. */
+    (void)lower(&erased, reach);
     bool alone = m->configuration.count <= 1;
     if (!alone && lower(&reach, index > m->options.log_keep ? index - m->options.log_keep : 0)) {
         (void)snprintf(m->checkpointer.truncation.retained_by,
@@ -125,8 +128,8 @@ static uint64_t find_reach(struct member *m)
     }
     bool damaged = m->checkpointer.truncation.index_min > reach &&
                    m->checkpointer.truncation.index_min <= majority;
-    return damaged ? m->checkpointer.truncation.index_min
-                   : reach; /* nobody can be fed from there */
+    /* No follower can be served across a corrupt entry, so truncate past it. */
+    return damaged ? m->checkpointer.truncation.index_min : reach;
 }
 
 static void notify_replica(struct member *m)
@@ -145,8 +148,8 @@ static void notify_replica(struct member *m)
     }
 }
 
-/* The replica can be told of a checkpoint once, and cuts its log then: not before a
- * majority holds it, or the log would keep all of it until the next one. */
+/* Tells the replica of our checkpoint once a majority has it. The replica truncates its log only at
+ * that one call, so an earlier call would keep the whole log until the next checkpoint. */
 static bool notify_when_held(struct member *m)
 {
     if (!m->checkpointer.truncation.pending || member_is_ending(m)) {
@@ -154,7 +157,7 @@ static bool notify_when_held(struct member *m)
     }
     bool held = member_checkpoint_majority(m) >= member_control(m)->checkpoint_index;
     if (!held && !is_weakened(m->options.weaken, WEAKEN_CUTS)) {
-        (void)find_reach(m); /* says who keeps it */
+        (void)find_reach(m); /* only updates retained_by for the status */
         return false;
     }
     notify_replica(m);
@@ -170,7 +173,8 @@ static int compare_falling(const void *a, const void *b)
     return x < y ? 1 : x > y ? -1 : 0;
 }
 
-/* Voters that hold the very checkpoint that 'p' has are a majority, whatever ours says. */
+/* Whether a majority of voters, not counting this node, has exactly the same checkpoint as peer
+ * 'p'. */
 static bool is_of_majority(const struct member *m, const struct peer *p)
 {
     size_t same = 0;
@@ -218,7 +222,8 @@ struct truncate_job {
     enum storage_log log;
     uint64_t index;
     uint64_t term;
-    bool no_space; /* a log that ends below the cut begins anew, in another segment */
+    /* The disk was full. A log that ends below the truncation point needs a new segment. */
+    bool no_space;
 };
 
 static void work_truncate(struct job *job)
@@ -232,7 +237,8 @@ static void work_truncate(struct job *job)
         return;
     }
     if (c->log == STORAGE_LOCAL) {
-        (void)wal_term_at(w, c->index, &c->term); /* the archive may hold it below the checkpoint */
+        /* The archive may keep the truncation point below the checkpoint, in another term. */
+        (void)wal_term_at(w, c->index, &c->term);
     }
     enum err_code code = wal_cut(w, c->index, c->term, &e);
     c->no_space = code == ERR_NO_SPACE;
@@ -271,10 +277,12 @@ void member_truncate_logs(struct member *m)
     if (m->replica == NULL) {
         return;
     }
-    /* The replica still feeds followers from what is above its own cut. */
+    /* Truncate no further than the replica has, because it still sends the later entries to
+     * followers. */
     uint64_t term = 0;
     uint64_t first = replica_status(m->replica).first_index;
-    /* A replica also starts above a hole that only this node's checkpoint covers. */
+    /* Check the majority again. The replica's log may also start after a corrupt entry that only
+     * this node's checkpoint covers. */
     bool held =
         first - 1 <= member_checkpoint_majority(m) || is_weakened(m->options.weaken, WEAKEN_CUTS);
     if (held && first > 1 && replica_term_at(m->replica, first - 1, &term)) {

@@ -10,20 +10,21 @@
 
 #include "node/member/member.h"
 
-enum { MEMBER_TRAILING_ENTRIES = 1024 }; /* kept below a checkpoint for slow followers */
+enum { MEMBER_TRAILING_ENTRIES = 1024 }; /* entries kept below a checkpoint for slow followers */
 
 struct member_truncation {
-    bool pending;          /* the Raft log is truncated once a majority has our checkpoint */
-    uint64_t slot_index;   /* the lowest index that may be kept for slow replicas */
-    uint64_t kept_index;   /* the lowest index that wal_keep_segments keeps */
-    uint64_t index_min;    /* truncation goes this far despite holds, to remove a corrupt entry */
+    bool pending;        /* the Raft log is truncated once a majority has our checkpoint */
+    uint64_t slot_index; /* the lowest index that may be kept for slow replicas */
+    uint64_t kept_index; /* the lowest index that wal_keep_segments keeps */
+    /* Truncate up to this index whatever else retains the log, to remove a corrupt entry. */
+    uint64_t index_min;
     char retained_by[200]; /* why the Raft log is not truncated up to the checkpoint */
 };
 
 /* The highest checkpoint that a majority of voters has durable; 0: none. */
 uint64_t member_checkpoint_majority(const struct member *m);
-/* Truncates the local WAL at the checkpoint, and the Raft log where the replica
- * did. */
+/* Truncates the local WAL at the checkpoint, and the Raft log on disk as far as the replica has in
+ * memory. */
 void member_truncate_logs(struct member *m);
 void member_truncate_tick(struct member *m);
 /* A checkpoint is complete. The Raft log is truncated once a majority has it. */
@@ -36,8 +37,8 @@ void member_truncate_set_holds(struct member *m, uint64_t slot_index, uint64_t k
 /* A checkpoint would free log even though nothing changed: log that was kept
  * for a slow replica, or that the previous process did not get to truncate. */
 bool member_truncate_is_possible(struct member *m);
-/* This entry is corrupt here, so the log need not be kept below it. False: that
- * is known already. */
+/* Allows truncation past entry 'index', which is corrupt here, so that the log below it is useless
+ * to followers. Returns false if that was allowed already. */
 bool member_truncate_past(struct member *m, uint64_t index);
 
 #endif

@@ -13,28 +13,31 @@
 #include "node/member/member_internal.h"
 #include "tsdb/tsdb_parsed.h"
 
-/* A batch takes no further entry then: replies and reads wait for the whole batch. */
+/* A batch takes no more entries once it has this many bytes, because replies and reads wait for the
+ * whole batch. */
 enum { BATCH_SIZE_MAX = 8 * LIMIT_MIB };
 
-/* An entry takes milliseconds from this size on. A view costs little, but keeps rows from being
- * replaced in place. */
+/* Applying an entry of this size takes milliseconds, so a read view is pinned for reads meanwhile.
+ * Smaller entries get none: a view is cheap, but keeps rows from being replaced in place. */
 enum { LARGE_ENTRY_SIZE = 512 * LIMIT_KIB };
 
 /* Entries being applied, and their results. */
 struct apply_batch {
-    struct job job; /* on LANE_APPLY, then for the local copy on LANE_LOG */
+    struct job job; /* runs on LANE_APPLY, and then on LANE_LOG for the copy to the local WAL */
     struct member *member;
     struct apply_batch *next_free;
     size_t count;
     struct entry *entries[MEMBER_APPLY_ENTRIES_MAX];
     struct tsdb_results results[MEMBER_APPLY_ENTRIES_MAX];
-    struct parsed_writes proposed[MEMBER_APPLY_ENTRIES_MAX]; /* owned; from the proposer */
-    struct parse_job *parse;                                 /* NULL: none */
-    const struct parsed_writes *parsed;                      /* of one of these two */
-    _Atomic(struct tsdb_view *) before; /* pinned by the lane for a large change; else NULL */
+    /* Writes that this node parsed when it proposed them; owned. */
+    struct parsed_writes proposed[MEMBER_APPLY_ENTRIES_MAX];
+    struct parse_job *parse; /* the job that parses these entries in advance; NULL: none */
+    const struct parsed_writes *parsed; /* points to 'proposed' or to the result of 'parse' */
+    /* Read view of the state before a large change, pinned by the apply lane; else NULL. */
+    _Atomic(struct tsdb_view *) before;
     enum err_code code;
     struct err err;
-    bool wait_copy; /* replies wait until the local copy is synced */
+    bool wait_copy; /* replies wait until the copy in the local WAL is synced */
     bool copy_metadata_only;
 };
 
@@ -44,7 +47,8 @@ void member_apply_push(struct member *m, struct entry *entry)
 {
     struct entry_queue *q = &m->apply.queue;
     size_t left = q->count - q->head;
-    if (q->head > 0 && q->head >= left) { /* no entry is moved more than once, on average */
+    /* Compact only when half is consumed, for amortized constant cost. */
+    if (q->head > 0 && q->head >= left) {
         memmove(q->items, q->items + q->head, left * sizeof *q->items);
         q->head = 0;
         q->count = left;
@@ -70,9 +74,10 @@ bool member_is_checkpoint(const struct entry *entry)
            entry->payload[0] == COMMAND_CHECKPOINT;
 }
 
-/* --- on the lane --- */
+/* --- on the apply lane --- */
 
-/* A change in parts takes effect with its last part, which may be small. */
+/* Whether the batch may take long to apply. A fragmented change counts too, because it takes effect
+ * with its last fragment, which may be small. */
 static bool is_large(const struct apply_batch *b)
 {
     bool large = tsdb_has_open_change(b->member->db);
@@ -114,7 +119,7 @@ static void work_apply(struct job *job)
     }
 }
 
-/* --- local copies (safety-rules.md D2): metadata always, data at levels 1 and 2 --- */
+/* --- copies in the local WAL (safety-rules.md D2): metadata always, rows at levels 1 and 2 --- */
 
 static bool is_metadata(const struct entry *entry)
 {
@@ -135,7 +140,7 @@ static void work_copy(struct job *job)
     for (size_t i = 0; i < b->count && b->code == ERR_OK; i++) {
         const struct entry *entry = b->entries[i];
         if (!wants_copy(b, entry) || entry->index <= wal_index_last(local)) {
-            continue; /* after a restart entries are applied again */
+            continue; /* an entry that is applied again after a restart is already copied */
         }
         struct wal_entry record = log_map_record(entry);
         record.type = is_metadata(entry) ? WAL_METADATA : WAL_COMMAND;
@@ -168,7 +173,7 @@ static bool choose_copy(struct member *m, struct apply_batch *b)
     return any && m->state != MEMBER_STANDALONE && storage_has(m->storage, STORAGE_LOCAL);
 }
 
-/* --- what the member itself learns from an entry --- */
+/* --- effects of an entry on the member's own state --- */
 
 static void take_command(struct member *m, const struct command *command, uint64_t index)
 {
@@ -189,8 +194,8 @@ static void take_command(struct member *m, const struct command *command, uint64
     }
 }
 
-/* Not what checkpoints bring with them, nor what a change of leader does: else an
- * idle cluster would make checkpoints of checkpoints for ever. */
+/* Whether an entry calls for a checkpoint. Entries caused by checkpoints or leader changes do not,
+ * or an idle cluster would make checkpoints forever. */
 static bool is_change(const struct entry *entry, const struct tsdb_results *results)
 {
     if (!is_metadata(entry)) {
@@ -223,8 +228,8 @@ static void learn(struct member *m, const struct entry *entry, const struct tsdb
     }
 }
 
-/* What a node does that takes a refusal for impossible, as the leader has validated
- * the command before it went into the log (safety-rules.md D4). */
+/* Only for the test switch WEAKEN_REFUSALS. Stops the node if apply refuses a command, on the wrong
+ * assumption that the leader's validation rules this out (safety-rules.md D4). */
 static void trust_validation(struct member *m, uint64_t index, const struct tsdb_results *results)
 {
     for (size_t i = 0; i < results->count; i++) {
@@ -237,7 +242,7 @@ static void trust_validation(struct member *m, uint64_t index, const struct tsdb
 static void learn_configuration(struct member *m, const struct entry *entry)
 {
     if (entry->index <= m->committed.index) {
-        return; /* applied again, by a core that was started again */
+        return; /* a restarted Raft replica has delivered this entry again */
     }
     struct err e;
     struct configuration before = m->committed;
@@ -251,7 +256,8 @@ static void learn_configuration(struct member *m, const struct entry *entry)
     }
     member_note_removed(m, &before);
     if (m->state == MEMBER_STANDALONE) {
-        m->configuration = m->committed; /* with Raft it is in force when it is appended */
+        /* With Raft, a configuration already takes effect when it is appended. */
+        m->configuration = m->committed;
     }
     member_put_hard(m);
 }
@@ -280,7 +286,8 @@ static void done_copy(struct job *job)
 {
     struct apply_batch *b = (struct apply_batch *)job;
     struct member *m = b->member;
-    bool left_out = b->code == ERR_NO_SPACE; /* the Raft log holds it */
+    /* Skipping the copy is safe, because the Raft log holds the entries. */
+    bool left_out = b->code == ERR_NO_SPACE;
     if (left_out && !m->apply.copy_skipped) {
         log_warn(m->log, "node", "copy-left-out", "reason=\"%s\"", b->err.text);
     }
@@ -298,7 +305,7 @@ static void take_batch(struct member *m, struct apply_batch *b)
     m->apply.term = last->term;
     if (m->bootstrap.protocol != NULL && bootstrap_is_settled(m->bootstrap.protocol)) {
         bootstrap_set_holds_entries(
-            m->bootstrap.protocol); /* a node that joined had none until now */
+            m->bootstrap.protocol); /* a node that has just joined had no entries until now */
     }
     for (size_t i = 0; i < b->count && !member_is_ending(m); i++) {
         learn(m, b->entries[i], &b->results[i]);
@@ -323,7 +330,7 @@ static void take_batch(struct member *m, struct apply_batch *b)
     }
 }
 
-/* The batch is applied, or never will be. */
+/* Releases the batch's read view and parsed writes, whether or not it was applied. */
 static void end_applying(struct member *m, struct apply_batch *b)
 {
     CHECK(m->apply.batch == b);
@@ -372,7 +379,8 @@ static void done_apply(struct job *job)
     if (m->proposer.memory.full) {
         member_memory_poll(m);
     }
-    /* Fast writers would fill the other half of the memory before the next tick. */
+    /* Check for a checkpoint now, because fast writers would fill the other half of the memory
+     * before the next tick. */
     if (!member_is_ending(m) && m->db != NULL &&
         tsdb_memory_size(m->db) > member_memory_limit(m) / 2) {
         member_checkpoint_resume(m);
@@ -399,7 +407,8 @@ static struct apply_batch *new_batch(struct member *m)
     return b;
 }
 
-/* The entries of a batch that no parse job covers. A checkpoint is a batch of its own. */
+/* Returns how many queued entries form the next batch, when no parse job has fixed that. A
+ * checkpoint is a batch of its own. */
 static size_t choose_count(const struct entry_queue *q)
 {
     if (member_is_checkpoint(q->items[q->head])) {
@@ -427,7 +436,8 @@ static void start_batch(struct member *m)
     struct entry_queue *q = &m->apply.queue;
     if (member_is_checkpoint(q->items[q->head]) && member_checkpoint_is_running(m) &&
         !is_weakened(m->options.weaken, WEAKEN_CHECKPOINTS)) {
-        member_checkpoint_resume(m); /* none is skipped: it waits for the one being written (E2) */
+        /* No checkpoint is skipped: the next one waits for the one being written (E2). */
+        member_checkpoint_resume(m);
         return;
     }
     if (q->items[q->head]->type == ENTRY_COMMAND && !is_metadata(q->items[q->head]) &&

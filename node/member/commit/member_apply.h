@@ -12,7 +12,7 @@
 #include "node/member/member.h"
 #include "raft/entry.h"
 
-enum { MEMBER_APPLY_ENTRIES_MAX = 256 }; /* in one batch */
+enum { MEMBER_APPLY_ENTRIES_MAX = 256 }; /* entries in one batch */
 
 /* Holds one reference to each entry from 'head' to 'count'. */
 struct entry_queue {
@@ -25,15 +25,16 @@ struct entry_queue {
 struct apply_batch;
 
 struct member_apply {
-    struct entry_queue queue;  /* committed, not yet on the lane */
+    /* Entries that are committed but not yet submitted to the apply lane. */
+    struct entry_queue queue;
     struct apply_batch *batch; /* on the apply lane, or waiting for its parse job; NULL: none */
     struct member_parser parser;
     struct apply_batch *free_batches;
-    uint64_t term;     /* of the last applied entry */
+    uint64_t term;     /* term of the last applied entry */
     bool copy_skipped; /* the last copy to the local WAL found the disk full */
 };
 
-/* Takes the reference. */
+/* Queues a committed entry for applying, and takes over the caller's reference. */
 void member_apply_push(struct member *m, struct entry *entry);
 /* Submits the next batch, if the lane is free. */
 void member_apply_pump(struct member *m);
@@ -47,7 +48,7 @@ bool member_apply_is_busy(const struct member *m);
 /* The number of entries that wait for the lane. */
 size_t member_apply_queued(const struct member *m);
 bool member_apply_next_is_checkpoint(const struct member *m);
-/* Makes a newly opened tsdb the state. Takes it. */
+/* Makes a newly opened tsdb the member's state, and takes ownership of it. */
 void member_apply_set_state(struct member *m, struct tsdb *db);
 void member_apply_close(struct member *m);
 

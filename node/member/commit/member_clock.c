@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the voters' clocks for the guard, logs its holds, and reports wrong clocks. */
+/* Feeds the voters' clocks to the clock guard, records untrusted jumps in the log, and reports
+ * wrong clocks. */
 #include "node/member/commit/member_clock.h"
 
 #include <inttypes.h>
@@ -17,7 +18,7 @@ enum {
     MINUTE_MS = 60 * 1000,
     HOUR_MS = 60 * MINUTE_MS,
     DAY_MS = 24 * HOUR_MS,
-    IDLE_MS_MAX = DAY_MS, /* without an entry */
+    IDLE_MS_MAX = DAY_MS, /* after this long without a log entry, the commit time is renewed */
 };
 
 static uint64_t distance(uint64_t a, uint64_t b)
@@ -33,7 +34,7 @@ uint64_t member_wall_ms(const struct member *m)
     return us > 0 ? (uint64_t)us / 1000 : 0;
 }
 
-/* Of an even number the lower one of the two in the middle. */
+/* For an even count, returns the lower of the two middle values. */
 static uint64_t median(uint64_t *clocks, size_t count)
 {
     CHECK(count > 0);
@@ -41,7 +42,8 @@ static uint64_t median(uint64_t *clocks, size_t count)
     return clocks[(count - 1) / 2];
 }
 
-/* 0: out of reach, or it has not said it yet. */
+/* Estimates the current wall clock of node 'id'. Returns 0 if it is unreachable or has not reported
+ * its clock. */
 static uint64_t clock_of(const struct member *m, uint64_t id, uint64_t now_ms)
 {
     if (id == member_hard(m)->directory_id) {
@@ -68,12 +70,14 @@ uint64_t member_time_of_voters_ms(const struct member *m)
             clocks[count++] = clock_of(m, s->id, now_ms);
         }
     }
-    return count == 0 ? now_ms : median(clocks, count); /* without Raft we are alone */
+    /* A standalone node has only its own clock. */
+    return count == 0 ? now_ms : median(clocks, count);
 }
 
 /* --- the trusted time --- */
 
-/* The log of a follower that lags would look like a long downtime, and may lack a hold. */
+/* Whether this node's log is up to date. A lagging follower's old commit time would look like a
+ * long downtime, and its log may lack a recorded clock jump. */
 static bool has_current_log(const struct member *m)
 {
     if (m->replica == NULL) {
@@ -84,8 +88,9 @@ static bool has_current_log(const struct member *m)
            (s.leader != 0 && s.commit_heard != 0 && s.last_index >= s.commit_heard);
 }
 
-/* Below cluster version 5 the state knows of no hold. If the clock is right, a held commit time
- * would make ts.future_rows.refuse reject all current rows. */
+/* Whether commit times must follow the voters' clocks despite an untrusted jump. Below cluster
+ * version 5 the state cannot record such a jump. If the clocks are right, a commit time that is
+ * held back would make ts.future_rows.refuse reject all current rows. */
 static bool must_commit_by_voters(const struct member *m)
 {
     if (m->clock.guard.held_ms == 0 || m->upgrade.version >= CLUSTER_VERSION_5 || m->db == NULL) {
@@ -97,13 +102,14 @@ static bool must_commit_by_voters(const struct member *m)
     return refuses;
 }
 
-/* Steps the guard, and returns what the log says. */
+/* Feeds a new reading to the clock guard, and returns the clock state that the log records. */
 static struct clock_state read_clocks(struct member *m)
 {
     struct member_clock *c = &m->clock;
     struct clock_state logged = member_commit_time_last(m);
     if (logged.index != c->index && (logged.ahead_ms == 0 || c->guard.held_ms == 0)) {
-        c->guard = (struct clock_guard){0}; /* the leader has decided, so its entry counts */
+        /* The leader's logged decision overrides this node's guard. */
+        c->guard = (struct clock_guard){0};
     }
     c->index = logged.index;
     c->voters_ms = c->guard.is_confirmed || has_current_log(m) ? member_time_of_voters_ms(m) : 0;
@@ -148,7 +154,8 @@ enum err_code member_clock_accept(struct member *m, struct command *command, str
             return cluster_version_refuse(e, ERR_STATE, CLUSTER_VERSION_5,
                                           "lowering the commit time");
         }
-        /* Any durable entry tells the other nodes. An EXPIRE without a time expires nothing. */
+        /* Any durable entry carries the accepted time to the other nodes. An EXPIRE without a time
+         * serves as a no-op. */
         command->kind = COMMAND_EXPIRE;
         command->body = bytes_str("");
     }
@@ -175,8 +182,9 @@ void member_clock_log_hold(struct member *m)
     buf_deinit(&body);
 }
 
-/* Otherwise the next start would take an idle week for downtime. A checkpoint is durable at every
- * WAL level, and makes no archive file. */
+/* Makes an idle cluster record a fresh commit time. Otherwise the next start would take an idle
+ * week for downtime. A checkpoint is used because it is durable at every WAL level and creates no
+ * archive file. */
 static void renew_commit_time(struct member *m, uint64_t commit_ms)
 {
     if (commit_ms != 0 && m->clock.guard.trusted_ms > commit_ms + IDLE_MS_MAX &&

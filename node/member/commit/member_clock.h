@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The time that the cluster trusts (safety-rules-clocks.md).
  *
- * Every node feeds the median of the voters' clocks to its own guard, and reports wrong clocks. The
- * leader also logs each hold, so that it outlasts a restart. */
+ * Every node feeds the median of the voters' clocks to its own guard, and reports wrong clocks. A
+ * forward jump that the guard does not trust is called a hold. The leader records each hold in the
+ * log, so that it outlasts a restart. */
 #ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_CLOCK_H
 #define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_CLOCK_H
 
@@ -11,14 +12,16 @@
 
 struct member_clock {
     struct clock_guard guard;
-    uint64_t index;                    /* of the last clock command that the guard has followed */
-    uint64_t voters_ms;                /* at the last reading; 0: not known */
-    uint64_t retry_ms;                 /* no checkpoint renews the commit time before then */
+    uint64_t index;     /* log index of the last clock command that the guard has followed */
+    uint64_t voters_ms; /* the voters' median time at the last reading; 0: not known */
+    /* The earliest time for another checkpoint that only renews the commit time. */
+    uint64_t retry_ms;
     struct member_clock_faults faults; /* as of the last tick */
 };
 
 void member_clock_tick(struct member *m);
-/* Leader only. Logs a hold that has begun, changed or ended. */
+/* Proposes a HOLD_CLOCK command if an untrusted clock jump has begun, changed or ended. Leader
+ * only. */
 void member_clock_log_hold(struct member *m);
 /* Appends the faults to a status message. */
 void member_clock_message(const struct member *m, char *dst, size_t size);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Stamps new entries with their commit time, and tracks the latest commit time in the log. */
 #include "node/member/commit/member_commit_time.h"
 
 #include <string.h>
@@ -10,7 +11,8 @@
 struct entry *member_entry_new(const struct member *m, struct bytes commands)
 {
     CHECK(commands.size > 0);
-    /* A new leader may not have applied the upgrade yet. A time in its log proves it. */
+    /* A new leader may not have applied the upgrade to cluster version 2 yet. A commit time in its
+     * log proves that the upgrade has happened. */
     if (m->upgrade.version < CLUSTER_VERSION_2 && m->commit_time.seen.time_us == 0) {
         return entry_new(ENTRY_COMMAND, 0, 0, commands);
     }
@@ -36,7 +38,8 @@ struct clock_state member_commit_time_last(struct member *m)
     if (applied.index == seen->index) {
         seen->time_us = later(seen->time_us, applied.time_us);
     } else if (applied.index > seen->index || m->applied_index >= seen->index) {
-        *seen = applied; /* it comes from a checkpoint, a snapshot or the local WAL */
+        /* The applied state is newer: it came from a checkpoint, a snapshot or the local WAL. */
+        *seen = applied;
     }
     return *seen;
 }

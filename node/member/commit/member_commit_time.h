@@ -12,19 +12,23 @@
 #include "tsdb/state/clock_state.h"
 
 struct member_commit_time {
-    struct clock_state seen;   /* at the end of the log, which may not be applied yet */
-    struct clock_state before; /* what is left if the entry at seen.index is replaced */
+    /* The clock state at the end of the log, which may not be applied yet. */
+    struct clock_state seen;
+    /* The clock state to restore if the entry at seen.index is replaced. */
+    struct clock_state before;
 };
 
-/* An entry of these commands, the caller's. From cluster version 2 on it has space for its time. */
+/* Creates an entry with these commands, which the caller owns. From cluster version 2 on, it has
+ * space for its commit time. */
 struct entry *member_entry_new(const struct member *m, struct bytes commands);
 /* Fills in the time of entries from member_entry_new(), just before they are submitted. */
 void member_commit_time_stamp(struct member *m, struct entry **entries, size_t count);
-/* These consecutive entries were read from the Raft log, or are appended to a log. */
+/* Tracks the commit times of consecutive entries that were read from the Raft log, or are being
+ * appended to a log. */
 void member_commit_time_seen(struct member *m, struct entry *const *entries, size_t count);
 /* The clock state at the end of this node's log. */
 struct clock_state member_commit_time_last(struct member *m);
-/* Whether a commit time is further ahead than clocks that agree can explain. */
+/* Whether a commit time is further ahead of 'now_us' than normal clock skew can explain. */
 bool member_commit_time_is_ahead(uint64_t commit_us, uint64_t now_us);
 
 #endif

@@ -30,18 +30,19 @@ enum { ASK_MS = 1000, RETRY_MS = 1000, TRANSFER_MS = 10000, SEGMENT_SHARE = 8 };
  * which follows a write and so runs while that write is applied and answered. */
 enum { STEP_SIZE = 256 * LIMIT_KIB, STEP_PAUSE_MS = 10 };
 
-/* Two are kept while the next one is written. Those that are there may be much smaller. */
+/* Space is reserved for three manifests, because two are kept while the next is written. The
+ * existing ones may be much smaller than their successors. */
 enum { MANIFESTS = 3 };
 
 struct measure_job {
     struct job job;
     struct member *member;
-    bool ahead; /* the disk has room for more than the next segments */
+    bool ahead; /* the disk has enough space to preallocate an extra segment */
     uint64_t cleanup_count;
     struct storage_room found;
 };
 
-/* --- asking --- */
+/* --- measuring --- */
 
 static void work_measure(struct job *job)
 {
@@ -65,7 +66,8 @@ static void note_low(struct member *m, bool low)
     }
 }
 
-/* What was dropped will not be applied soon: another node can tell. */
+/* Fails the reads that wait for entries which this node has dropped for lack of space. Those
+ * entries will not be applied soon, and another node can serve the reads. */
 static void refuse_reads(struct member *m)
 {
     bool stuck = m->disk_space.low && m->disk_space.applied == m->applied_index;
@@ -90,7 +92,8 @@ static void done_measure(struct job *job)
         uint64_t pause_ms = m->disk_space.appended_before > STEP_SIZE ? STEP_PAUSE_MS : 0;
         m->disk_space.next_ms = m->now_ms + (r->found.done ? ASK_MS : pause_ms);
         struct err e;
-        /* A follower must have room for what is on its way when its leader hears that it has none. */
+        /* A follower reports a full disk one segment early, so that it can store the entries that
+         * are in flight when the leader learns of it. */
         bool decides = m->state == MEMBER_STANDALONE || member_is_leader(m);
         note_low(m, member_disk_space_for(m, decides ? 0 : (size_t)r->found.unit, &e) != ERR_OK);
         refuse_reads(m);
@@ -122,13 +125,14 @@ static bool is_time(const struct member *m)
            (m->now_ms >= m->disk_space.next_ms || much || member_disk_space_is_outdated(m));
 }
 
-/* --- who leads --- */
+/* --- leadership transfer --- */
 
-/* Others may have room: they can't tell that we have none. */
+/* Transfers leadership from a full node to one that has disk space. The followers would not take
+ * over by themselves. */
 static void transfer_leadership(struct member *m)
 {
-    bool looked =
-        m->now_ms > m->leadership.role_ms + 2 * ASK_MS; /* as a leader: a follower needs more */
+    /* 'low' must have been measured as leader, because a follower's threshold is higher. */
+    bool looked = m->now_ms > m->leadership.role_ms + 2 * ASK_MS;
     if (!m->disk_space.low || !looked || m->now_ms < m->disk_space.transfer_ms ||
         !member_is_leader(m)) {
         return;
@@ -140,7 +144,7 @@ static void transfer_leadership(struct member *m)
     }
 }
 
-/* --- jobs that wait --- */
+/* --- jobs that wait for disk space --- */
 
 void member_disk_space_wait(struct member *m, struct job *job)
 {
@@ -170,7 +174,8 @@ void member_disk_space_tick(struct member *m)
         struct measure_job *r = mem_zalloc(sizeof *r);
         r->member = m;
         r->cleanup_count = m->disk_space.cleanup_count;
-        /* One of each log; what they have taken is not given back at once. */
+        /* Preallocating ahead takes one more segment for each log. Once it is on, that space is
+         * already allocated and is not counted again. */
         m->disk_space.ahead = member_disk_space_beside(
             m, m->disk_space.ahead ? 0 : 2 * m->disk_space.measured.segment);
         r->ahead = m->disk_space.ahead;
@@ -196,21 +201,23 @@ uint64_t member_disk_space_deadline_ms(const struct member *m)
                : at;
 }
 
-/* --- counting --- */
+/* --- computing the space needed --- */
 
 void member_disk_space_appended(struct member *m, size_t payload_size)
 {
     m->disk_space.appended += wal_record_room(payload_size);
 }
 
-/* A large change stands in parts. */
+/* Returns the log space for a change of 'size' bytes. A large change is split into fragments, each
+ * with its own record. */
 static uint64_t log_size(const struct member *m, uint64_t size)
 {
     uint64_t parts = size / m->options.part_size + 1;
     return parts * wal_record_room((size_t)(size / parts));
 }
 
-/* Bytes of the file system that a change of that size needs, with all that must go on. */
+/* Returns the free bytes that a change of this size needs, including the reserve for the logs and
+ * the next checkpoint. */
 static uint64_t wanted(const struct member *m, uint64_t size)
 {
     const struct storage_room *found = &m->disk_space.measured;
@@ -223,7 +230,8 @@ static uint64_t wanted(const struct member *m, uint64_t size)
     uint64_t lacks = log > found->taken ? log - found->taken : 0;
     uint64_t segments = (lacks + found->unit - 1) / found->unit;
     uint64_t needs = checkpoint + segments * found->segment;
-    /* What is free is of no use to a log that needs a file and got none. */
+    /* If a log needs a segment and could not allocate one, the reported free space is useless.
+     * Return more than is free. */
     bool none = found->refused && segments > 0 && needs <= found->free;
     return none ? found->free + needs : needs;
 }
@@ -233,7 +241,7 @@ static bool is_unlimited(const struct member *m)
     return m->disk_space.measured.unit == 0 || is_weakened(m->options.weaken, WEAKEN_ROOM);
 }
 
-/* Bytes that are missing for a change of that size; 0: there is room. */
+/* Returns how many bytes of disk space are missing for a change of this size, or 0 if it fits. */
 static uint64_t missing(const struct member *m, uint64_t size)
 {
     uint64_t needs = is_unlimited(m) ? 0 : wanted(m, size);
@@ -245,8 +253,8 @@ bool member_disk_space_beside(const struct member *m, uint64_t size)
     return is_unlimited(m) || wanted(m, 0) + size <= m->disk_space.measured.free;
 }
 
-/* Two segments may be prepared ahead, one is the distance of member_disk_space_is_tight(), and one
- * lies between the two limits. */
+/* The reserve includes four segments: two that may be preallocated, one as the margin of
+ * member_disk_space_is_tight(), and one as a gap between that limit and this one. */
 uint64_t member_disk_space_reserve(const struct member *m)
 {
     enum { RESERVE_SEGMENTS = 4 };
@@ -273,7 +281,7 @@ enum err_code member_disk_space_for(struct member *m, size_t size, struct err *e
 
 enum err_code member_disk_space_of_majority(const struct member *m, struct err *e)
 {
-    size_t others = 0; /* that have room, as far as we know */
+    size_t others = 0; /* other voters that have disk space, as far as we know */
     const char *full = NULL;
     for (size_t i = 0; i < m->configuration.count; i++) {
         const struct server *s = &m->configuration.servers[i];
@@ -320,7 +328,8 @@ bool member_disk_space_of_peer_is_low(const struct member *m)
 
 bool member_disk_space_wants_checkpoint(const struct member *m)
 {
-    /* It frees the file that it ends, for which the next one must be ready. */
+    /* A checkpoint frees the current segment by switching to the next one, so preallocation must be
+     * done. */
     bool wants =
         (m->disk_space.low && m->disk_space.measured.done) || member_disk_space_of_peer_is_low(m);
     return wants && m->now_ms >= m->schedule.disk_full_ms;

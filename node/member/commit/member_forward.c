@@ -7,9 +7,9 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 
-enum { FORWARD_TIER = 256 }; /* a kind that no command has */
+enum { FORWARD_TIER = 256 }; /* marks a tiering request; outside the range of command kinds */
 
-/* --- handing requests to the leader --- */
+/* --- forwarding requests to the leader --- */
 
 static uint64_t leader_connected(const struct member *m)
 {
@@ -38,7 +38,7 @@ static void refuse_unsent(struct member_request *r)
     member_reply_error(r, ERR_UNAVAILABLE, "the queue to the leader is full; retry");
 }
 
-/* Puts 'r' into 'list' until the answer comes. */
+/* Sends a request to the leader, and keeps 'r' in 'list' until the response arrives. */
 static void send_forward(struct member *m, uint64_t leader, uint32_t kind, struct bytes request,
                          struct request_list *list, struct member_request *r)
 {
@@ -165,7 +165,7 @@ static void release_held(struct member *m)
     f->releasing = false;
 }
 
-/* --- serving what a follower handed over --- */
+/* --- serving requests forwarded by followers --- */
 
 struct forwarded {
     struct member_request request;
@@ -174,7 +174,8 @@ struct forwarded {
     uint64_t token;
 };
 
-/* Older nodes take any flag for REPEATED, which nobody acts on. */
+/* Flags of a forwarded result. Older nodes read any flag as RESULT_REPEATED, which is harmless
+ * because nothing acts on it. */
 enum { RESULT_REPEATED = 1, RESULT_SESSION_UNKNOWN = 2, RESULT_COLD = 4 };
 
 static void put_result(struct buf *out, const struct tsdb_result *r)
@@ -213,8 +214,9 @@ static void send_answer(struct member *m, uint64_t peer, Tidemark__Peer__V1__For
     }
 }
 
-/* The client's next statement waits until its own node has applied the command. A reply may come
- * from within a step of the replica, so the announcement waits for the end of the loop's turn. */
+/* Notes that the follower should be told promptly of the commit of 'index'. Its client's next
+ * statement waits until the follower has applied that entry. The message is sent at the end of the
+ * loop iteration, because this may run inside a Raft step. */
 static void note_awaited(struct member *m, uint64_t peer_id, uint64_t index)
 {
     struct peer *p = member_peer(m, peer_id);
@@ -260,7 +262,8 @@ static void done_forwarded(struct member_request *r, const struct member_reply *
     mem_free(f);
 }
 
-/* A request whose reply goes to the follower. It frees itself then. */
+/* Creates a local request for a forwarded one. It sends its reply to the follower, and then frees
+ * itself. */
 static struct member_request *start_forwarded(struct member *m, uint64_t peer_id,
                                               const Tidemark__Peer__V1__Forward *forward)
 {
@@ -275,7 +278,8 @@ static struct member_request *start_forwarded(struct member *m, uint64_t peer_id
     return &f->request;
 }
 
-/* 'owner' is the buffer of 'request', which may be taken, or NULL. */
+/* Proposes a forwarded command. 'owner' is NULL or the buffer that holds 'request', which this
+ * function may take over. */
 static void take_command(struct member *m, struct bytes request, struct buf *owner,
                          struct member_request *r)
 {
@@ -285,7 +289,7 @@ static void take_command(struct member *m, struct bytes request, struct buf *own
     if (command_next(&cursor, &command, &e) != ERR_OK) {
         member_reply_error(r, ERR_INVALID, "%s", e.text);
     } else if (command.kind == COMMAND_CHECKPOINT) {
-        member_checkpoint(m, r); /* a request for one; the body is not used */
+        member_checkpoint(m, r); /* only requests a checkpoint; the command's body is ignored */
     } else if (!command_has(command.kind, COMMAND_OF_CLIENT)) {
         member_reply_error(
             r, ERR_INVALID,
@@ -314,7 +318,8 @@ static void take_piece(struct member *m, const struct upload_piece *piece,
         break;
     case UPLOAD_REPEATED:
         break;
-    case UPLOAD_UNKNOWN: /* it may repeat a piece of a transaction that was proposed */
+    /* This may be a duplicate piece of a transaction that was already proposed. */
+    case UPLOAD_UNKNOWN:
         member_reply_error(
             start_forwarded(m, piece->peer, forward), ERR_UNKNOWN_OUTCOME,
             "the leader lacks a piece of the transaction: retry with the same request id, if any");
@@ -327,8 +332,9 @@ static void take_piece(struct member *m, const struct upload_piece *piece,
     buf_deinit(&whole);
 }
 
-/* False: the command has arrived before. Links do not repeat messages (rpc/peer_net.h), so this is a
- * guard. The refusal of a second copy could overtake the answer to the first, which commits. */
+/* Records a forwarded command, and returns false for a duplicate. Links do not repeat messages
+ * (rpc/peer_net.h), so this is only a safeguard. An error for the second copy could overtake the
+ * response to the first, which commits. */
 static bool note_command(struct member_forwarder *f, struct forward_id id)
 {
     for (size_t i = 0; i < MEMBER_TOKENS_KEPT; i++) {
@@ -393,7 +399,7 @@ void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__Fo
     }
     r = request_list_find(&m->forwarder.commands, a->token);
     if (r == NULL || a->code >= ERR_CODE_COUNT) {
-        return; /* cancelled or late */
+        return; /* the request was cancelled, or the response is too late */
     }
     if (a->received != 0) {
         if (a->received == r->index && r->index < r->held.size) {
@@ -415,9 +421,9 @@ void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__Fo
     member_reply_with(r, &reply);
 }
 
-/* --- status of others --- */
+/* --- status requests to peers --- */
 
-/* False: the request has failed. */
+/* Starts a request to a peer. Returns false if it has already failed the request with a reply. */
 static bool begin_asking(struct member *m, uint64_t peer_id, struct member_request *r)
 {
     member_start_request(m, r);
@@ -519,7 +525,8 @@ static void take_status_response(struct member *m, const Tidemark__Peer__V1__Sta
 
 /* --- cancel requests of SQL clients --- */
 
-/* Older programs ignore the request, so their response must not be awaited. */
+/* Whether the peer supports cancel requests. Older releases ignore them, so their response must not
+ * be awaited. */
 static bool takes_cancels(const struct member *m, const struct peer *p)
 {
     return p->connected && p->cluster_id != 0 && p->cluster_id == member_hard(m)->cluster_id &&
@@ -600,7 +607,8 @@ void member_take_inquiry(struct member *m, uint64_t peer_id,
 
 /* --- requests whose answer will not come --- */
 
-/* Requests that were handed to 'peer_id', or (other: true) to anybody else. */
+/* Fails the requests that were sent to 'peer_id'. With 'other', fails those sent to any other peer
+ * instead. */
 static void list_lost(struct request_list *list, uint64_t peer_id, bool other,
                       const struct err *why)
 {
@@ -624,7 +632,8 @@ static void handed_over_lost(struct member *m, uint64_t peer_id, bool other, con
     list_lost(&m->reads.forwarded, peer_id, other, &e);
 }
 
-/* Those that nothing but another node can make servable. */
+/* Fails the reads that wait for an index above the local commit index, which only another node
+ * could supply. */
 static void reads_lost(struct member *m)
 {
     uint64_t committed =
@@ -634,7 +643,8 @@ static void reads_lost(struct member *m)
 
 void member_leader_tick(struct member *m)
 {
-    enum { PATIENCE_MS = 10000 }; /* the next leader mostly commits what the last one left */
+    /* Wait a while, because the next leader usually commits the last one's entries. */
+    enum { PATIENCE_MS = 10000 };
     release_held(m);
     member_uploads_drop(&m->forwarder.uploads, 0, m->now_ms);
     bool known = m->replica != NULL && replica_status(m->replica).leader != 0;

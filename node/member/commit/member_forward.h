@@ -20,31 +20,34 @@ struct forward_id {
 };
 
 struct member_forwarder {
-    struct request_list commands; /* sent to the leader */
-    struct request_list held;     /* commands that wait while the leader is overdue */
+    struct request_list commands; /* commands that were sent to the leader */
+    /* Commands that wait because the leader has been silent for too long. */
+    struct request_list held;
     uint64_t held_until_ms;
-    bool releasing;                                 /* the held commands are being proposed again */
-    struct request_list status_requests;            /* sent to peers */
-    struct request_list cancels;                    /* their index counts the missing responses */
-    struct member_uploads uploads;                  /* received in part from followers */
-    uint64_t leader_seen_ms;                        /* when a leader was last known */
-    struct forward_id received[MEMBER_TOKENS_KEPT]; /* a ring of the latest commands */
+    bool releasing;                      /* the held commands are being proposed again */
+    struct request_list status_requests; /* sent to peers */
+    /* Cancel requests; each one's 'index' counts its missing responses. */
+    struct request_list cancels;
+    struct member_uploads uploads; /* large transactions that are partly received from followers */
+    uint64_t leader_seen_ms;       /* when a leader was last known */
+    /* Ring buffer of the latest commands received, to detect duplicates. */
+    struct forward_id received[MEMBER_TOKENS_KEPT];
     size_t received_next;
 };
 
 void member_forward(struct member *m, const struct command *command, struct member_request *r);
 /* A command that is sent to a paused leader ends with an unknown outcome. So while the leader is
  * connected but overdue, commands wait here for it or for its successor, for at most half a second.
- * True: the command waits, or was refused for lack of room. */
+ * True: the command waits, or was refused because the queue is full. */
 bool member_forward_hold(struct member *m, const struct command *command, struct member_request *r);
 uint64_t member_forward_deadline_ms(const struct member *m); /* UINT64_MAX: none */
 void member_forward_read(struct member *m, struct member_request *r);
-/* For a request of member_tier.h. */
+/* Forwards a tiering request (member_tier.h) to the leader. */
 void member_forward_tier(struct member *m, struct bytes request, struct member_request *r);
 void member_take_forward(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__Forward *forward);
 void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a);
-/* A request or response about a node's status or its SQL connections. */
+/* Handles a peer's request or response about node status or SQL connections. */
 void member_take_inquiry(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__PeerMessage *p);
 /* Releases held commands. Fails forwarded requests once there has been no leader for a while. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses large commands on the worker pool before they are proposed, and keeps all commands in
+ * their order of arrival. */
 #include "node/member/commit/member_intake.h"
 
 #include "node/member/member_internal.h"
@@ -9,10 +11,11 @@ struct intake_job {
     struct member *member;
     struct intake_job *next;
     atomic_bool is_taken;
-    bool out;        /* until its done() */
-    bool released;   /* it has left the list */
-    uint64_t token;  /* of its request */
-    uint64_t due_ms; /* from then on, the loop does not wait for a pool thread */
+    bool out;       /* the job is in flight: its done() has not run */
+    bool released;  /* the job has left the list */
+    uint64_t token; /* the token of the job's request */
+    /* If no pool thread has begun the job by this time, the loop parses the command. */
+    uint64_t due_ms;
     struct buf bytes;
     struct command command; /* borrows from 'bytes' */
     struct precheck precheck;
@@ -59,7 +62,8 @@ static bool must_wait(const struct member *m, struct intake_job *j)
     return j->out;
 }
 
-/* A job that is still out only reads its command, so the loop may read it too. */
+/* Proposes the command of the oldest parse job. A job in flight only reads its command, so the loop
+ * may read it concurrently. */
 static void propose_first_job(struct member *m)
 {
     struct member_intake *in = &m->proposer.intake;
@@ -71,7 +75,7 @@ static void propose_first_job(struct member *m)
     release_job(in, j);
 }
 
-/* 'all': without waiting for the pool. */
+/* Proposes the queued commands in order. With 'all', it does not wait for unfinished parse jobs. */
 static void propose_waiting(struct member *m, bool all)
 {
     struct member_intake *in = &m->proposer.intake;
@@ -149,7 +153,8 @@ static void submit_job(struct member *m, const struct command *command, struct b
     member_submit(m, &j->job, LANE_POOL, work_precheck, done_precheck);
 }
 
-/* A command that will wait for a change of the WAL level counts against the limit of that queue. */
+/* Whether to parse the command in the pool. That is skipped during a WAL level change, so that the
+ * command counts against the limit of that change's queue. */
 static bool wants_job(const struct member *m, const struct command *command,
                       const struct member_request *r)
 {
@@ -172,7 +177,8 @@ bool member_intake_hold(struct member *m, const struct command *command, struct 
         return false;
     }
     r->token = member_next_token(m);
-    /* A larger command is not copied. It is proposed in parts, or refused. */
+    /* A command above the message size limit is not copied into the queue. It is proposed in
+     * fragments, or refused. */
     if (command->body.size <= LIMIT_MESSAGE_SIZE_MAX && member_hold(&in->waiting, command, r)) {
         return true;
     }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The first stop of a command on the leader. The pool parses large writes and transactions here
- * (tsdb/apply/precheck.h), so that the event loop stays free for Raft and for other clients.
+/* The first queue that a command passes on the leader. The pool parses large writes and
+ * transactions here (tsdb/apply/precheck.h), so that the event loop stays free for Raft and for
+ * other clients.
  *
  * Commands leave in their order of arrival, so a small one waits behind a large one. Only new
- * commands enter: one that waits at a later stop is older than all of these.
+ * commands enter: one that waits in a later queue is older than all of these.
  *
  *   QUEUED ──┬── a pool thread begins ───────────► STARTED   the command waits for the job
  *            └── MEMBER_INTAKE_WAIT_MS pass ─────► SKIPPED   the loop parses the command
@@ -20,15 +21,18 @@ enum { MEMBER_INTAKE_WAIT_MS = 10, MEMBER_INTAKE_JOBS_MAX = 64 };
 struct intake_job;
 
 struct member_intake {
-    struct request_list waiting; /* a request that holds no command has a job with its token */
-    struct intake_job *first;    /* in the same order; its request may have been cancelled */
+    /* Each request either holds its command, or has a parse job with the same token. */
+    struct request_list waiting;
+    /* Parse jobs in the order of 'waiting'; a job's request may have been cancelled. */
+    struct intake_job *first;
     struct intake_job *last;
-    size_t job_count; /* that are not freed yet, including those that left the list */
-    size_t job_size;  /* bytes of their commands */
+    size_t job_count; /* jobs that are not freed yet, including those that have left the list */
+    size_t job_size;  /* bytes of the commands in those jobs */
 };
 
-/* True: the command waits. False: no command waits, and the caller goes on with this one.
- * 'owner' holds the command's body, or is NULL. A job takes the buffer and leaves it empty. */
+/* Returns true if the command was queued. False means that the queue is empty, and the caller
+ * proposes the command itself. 'owner' holds the command's body, or is NULL. A parse job takes that
+ * buffer and leaves it empty. */
 bool member_intake_hold(struct member *m, const struct command *command, struct buf *owner,
                         struct member_request *r);
 void member_intake_tick(struct member *m);

@@ -46,24 +46,25 @@ static const unsigned allowed[] = {
 };
 
 struct level_switch {
-    struct member_request own; /* first: of what we have proposed ourselves */
-    bool asked;                /* it is out ... */
-    bool answered;             /* ... and came back: */
+    /* The request for this module's own proposal; must be the first field. */
+    struct member_request own;
+    bool asked;    /* 'own' has been submitted */
+    bool answered; /* 'own' has got its reply, which is in 'reply' and 'text' */
     struct member_reply reply;
     char text[ERR_TEXT_SIZE];
 
     enum phase phase;
     struct level_plan plan;
     enum wal_level to;
-    bool locked; /* writes wait */
+    bool locked; /* writes are held back */
     bool prepared;
     uint64_t began_ms;
     uint64_t checkpoint_index;
-    struct buf command;          /* the change of the setting */
-    struct request_list waiting; /* who asked for it: one, or none */
+    struct buf command;          /* the command that changes the setting */
+    struct request_list waiting; /* the request for the level change; at most one */
 
-    struct request_list held; /* changes that wait */
-    struct buf wishes;        /* commands of our own that wait, one after the other */
+    struct request_list held; /* client commands that wait for the level change */
+    struct buf wishes;        /* the node's own commands that wait, encoded one after another */
 };
 
 static void set_phase(struct member *m, enum phase next)
@@ -81,14 +82,15 @@ static bool is_alone(const struct member *m)
             m->configuration.servers[0].id == member_hard(m)->directory_id);
 }
 
-/* --- what waits --- */
+/* --- commands that wait for the level change --- */
 
 bool member_level_holds(const struct member *m)
 {
     return m->level != NULL && m->level->locked;
 }
 
-/* Nobody else commits while writes wait, so what is applied here is all there is. */
+/* No other node commits while the commit path is switched, so the local state is current and can
+ * serve reads. */
 bool member_level_reads_here(const struct member *m)
 {
     return member_level_holds(m) &&
@@ -126,13 +128,13 @@ static void free_switch(struct level_switch *l)
     mem_free(l);
 }
 
-/* --- the end --- */
+/* --- finishing the level change --- */
 
 static void reply_to_asker(struct member *m, struct level_switch *l, struct member_reply *reply)
 {
     struct member_request *r = l->waiting.first;
     if (r == NULL) {
-        return; /* cancelled, past its deadline, or our own wish */
+        return; /* the request was cancelled or has expired, or the node began the change itself */
     }
     request_list_remove(&l->waiting, r);
     reply->blocked_ms = l->locked ? m->now_ms - l->began_ms : 0;
@@ -172,7 +174,8 @@ static void fail(struct member *m, enum err_code code, const char *why)
     end(m, &reply);
 }
 
-/* The new era is named, or the setting on its way: a restart tells. */
+/* Whether the level change can no longer be abandoned. The new era or the setting may be on disk,
+ * and only a restart would show the outcome. */
 static bool is_past_return(const struct level_switch *l)
 {
     return l->phase == ERA || l->phase == STARTING || l->phase == SETTING;
@@ -239,7 +242,7 @@ static void propose_setting(struct member *m)
 
 /* --- PREPARE --- */
 
-/* Nothing that was begun before is open: not in the log, the state or a local copy. */
+/* Whether all earlier work is complete: log appends, applying, and copies to the local WAL. */
 static bool is_quiet(const struct member *m)
 {
     bool idle = member_proposer_is_idle(m) && !member_apply_is_busy(m) &&
@@ -248,13 +251,15 @@ static bool is_quiet(const struct member *m)
     if (!idle || m->replica == NULL) {
         return idle;
     }
-    /* Only who leaves Raft ends its reads; they come without a pause where it goes on. */
+    /* Wait for pending reads only when leaving Raft. If Raft keeps running, new reads may arrive
+     * without a pause. */
     bool reads = m->level->plan.step == LEVEL_LOCAL && m->reads.confirming.first != NULL;
     struct replica_status s = replica_status(m->replica);
     return s.applied_index == s.last_index && s.durable_index == s.last_index && !reads;
 }
 
-/* A node that founded its cluster without Raft, or whose address is another now. */
+/* Whether the state has what Raft needs to start: a formed cluster with this node as its only
+ * voter. That is missing if the node bootstrapped without Raft, or its address has changed. */
 static bool is_prepared(const struct member *m)
 {
     struct configuration own;
@@ -269,7 +274,7 @@ static void prepare(struct member *m)
     struct configuration own;
     member_own_configuration(m, &own);
     m->level->prepared = true;
-    m->level->locked = false; /* for these two, which are ours */
+    m->level->locked = false; /* let our own two proposals below pass */
     if (!tsdb_cluster_formed(m->db)) {
         member_propose_formed(m);
     }
@@ -277,7 +282,7 @@ static void prepare(struct member *m)
     m->level->locked = true;
 }
 
-/* Each returns true when there is more to do at once. */
+/* Each tick_* function returns true if there is more to do at once. */
 
 static bool tick_prepare(struct member *m)
 {
@@ -352,13 +357,14 @@ struct era_job {
     struct hard_state hard;
     struct control control;
     bool raft;
-    uint64_t index, term; /* of the checkpoint */
-    uint64_t term_first;  /* of the era */
+    uint64_t index, term; /* index and term of the checkpoint */
+    uint64_t term_first;  /* the first term of the new era */
     enum err_code code;   /* ERR_NO_SPACE: nothing has changed */
     struct err err;
 };
 
-/* The Raft log goes on behind the checkpoint: what it held is in there. */
+/* Creates or resets the Raft log so that it continues after the checkpoint, which covers all its
+ * earlier entries. */
 static enum err_code restart_raft_log(struct storage *s, uint64_t index, uint64_t term,
                                       struct err *e)
 {
@@ -377,7 +383,7 @@ static enum err_code change_era(const struct era_job *j, struct err *e)
             code = restart_raft_log(s, j->index, j->term, e);
         }
     }
-    /* Synced before the era's first entry (safety-rules.md F2). */
+    /* The control file must be durable before the new era's first entry (safety-rules.md F2). */
     return code == ERR_OK ? storage_put_control(s, &j->control, e) : code;
 }
 
@@ -428,8 +434,8 @@ static void done_era(struct job *job)
     mem_free(j);
 }
 
-/* Terms never start again (safety-rules.md F2): an era's first one is above all that
- * were stored before. */
+/* Records the new era. Terms never restart (safety-rules.md F2), so its first term is above every
+ * term stored before. */
 static void begin_era(struct member *m)
 {
     struct level_switch *l = m->level;
@@ -440,8 +446,8 @@ static void begin_era(struct member *m)
     j->term = member_control(m)->checkpoint_term;
     j->term_first = 1 + (member_hard(m)->term > j->term ? member_hard(m)->term : j->term);
     if (j->raft) {
-        /* The core, alone, begins the next one. Here first: whoever says hello meanwhile has our
-         * hard state written, too. */
+        /* As sole voter, Raft advances to term_first by itself. Raise the term in memory before the
+         * job runs, because a peer's hello may cause another write of the hard state meanwhile. */
         (void)member_raise_term(m, j->term_first - 1);
     }
     j->hard = *member_hard(m);
@@ -492,9 +498,10 @@ static bool tick_setting(struct member *m)
     return false;
 }
 
-/* --- time --- */
+/* --- the tick --- */
 
-/* In a cluster the lead may be lost; a node alone keeps it. */
+/* Whether this node has lost leadership during the level change. That can happen only in a
+ * cluster. */
 static bool is_lost(const struct member *m)
 {
     bool between = m->level->phase == ERA || m->level->phase == STARTING;
@@ -519,7 +526,7 @@ static bool tick_once(struct member *m)
     case CHECKPOINT:
         return tick_checkpoint(m);
     case ERA:
-        return false; /* done_era() */
+        return false; /* done_era() advances this phase */
     case STARTING:
         return tick_starting(m);
     case SETTING:
@@ -539,7 +546,8 @@ static void begin(struct member *m, enum wal_level to, struct level_plan plan)
     m->level = l;
 }
 
-/* An era was entered whose setting a crash has cut off (above). */
+/* Whether a crash came after the commit path was switched but before the matching WAL level setting
+ * was committed. */
 static bool is_unfinished(const struct member *m)
 {
     bool byrl = m->settings.wal_level == WAL_LEVEL_BYRL;
@@ -576,7 +584,8 @@ void member_level_tick(struct member *m)
 
 /* --- requests --- */
 
-/* False: it is no change of the level, or one that does not say to what. */
+/* Reads the target WAL level of a command. Returns false if the command is not a valid change of
+ * that level. */
 static bool read_target(const struct member *m, const struct command *command, enum wal_level *to)
 {
     struct setting_change c;
@@ -635,7 +644,8 @@ bool member_level_take(struct member *m, const struct command *command, struct m
     }
     struct err e;
     if (member_disk_space_for(m, command->body.size, &e) != ERR_OK) {
-        /* Its checkpoint would wait for room, and all other changes for that. */
+        /* Refuse on a full disk. The level change's checkpoint would wait for space, and all writes
+         * would wait for the level change. */
         member_reply_error(r, e.code, "ts.wal.wal_level stays %d: %s", (int)from, e.text);
         return true;
     }
@@ -646,7 +656,7 @@ bool member_level_take(struct member *m, const struct command *command, struct m
     if (plan.step == LEVEL_SETTING) {
         propose(m, command);
     } else {
-        member_propose_batch(m); /* what came before goes before */
+        member_propose_batch(m); /* earlier commands must be proposed before the level change */
     }
     return true;
 }

@@ -11,7 +11,7 @@
 
 struct level_switch;
 
-/* True: the command changes the level, and this module replies to it. */
+/* Returns true if the command changes the WAL level. This module then handles it and replies. */
 bool member_level_take(struct member *m, const struct command *command, struct member_request *r);
 /* True: commands must wait in member_level_hold() until the level is changed. */
 bool member_level_holds(const struct member *m);

@@ -30,8 +30,8 @@ static void done_settings(struct job *job)
     mem_free(l);
 }
 
-/* The same without writing each record through: where records are answered before
- * they are synced, that would make a sync of each. */
+/* Maps a write-through sync method to its counterpart with an explicit sync call. Where writes are
+ * acknowledged before the sync, write-through would needlessly sync every record. */
 static enum wal_sync_method by_call(enum wal_sync_method method)
 {
     switch (method) {
@@ -84,7 +84,8 @@ static void work_sync(struct job *job)
 {
     struct storage *s = ((struct background_job *)job)->member->storage;
     if (storage_failed(s) == NULL && storage_has(s, STORAGE_LOCAL)) {
-        storage_want_sync(s, STORAGE_LOCAL); /* nothing to do if a later write was synced */
+        /* A no-op if a later write has already synced the log. */
+        storage_want_sync(s, STORAGE_LOCAL);
     }
 }
 
@@ -102,11 +103,12 @@ void member_log_unsynced(struct member *m)
     }
 }
 
-/* --- the position records (rule A10) --- */
+/* --- syncing the files that record how far each log is durable (rule A10) --- */
 
-enum { POSITION_SYNC_MS = 80 }; /* the rest of 100 ms is for the sync itself */
+/* Delay before the sync; leaves 20 ms of the 100 ms target for the sync itself. */
+enum { POSITION_SYNC_MS = 80 };
 
-/* It runs in the pool, so that no write waits for it. */
+/* Syncs the position records. It runs in the worker pool, so that no write waits for it. */
 struct position_job {
     struct job job;
     struct member *member;
@@ -166,7 +168,7 @@ void member_log_tick(struct member *m)
     member_submit(m, &b->job, LANE_LOG, work_sync, done_sync);
 }
 
-/* --- marks (safety-rules.md A3) --- */
+/* --- MARK records (safety-rules.md A3) --- */
 
 struct mark_job {
     struct job job;
@@ -182,7 +184,8 @@ static void work_mark(struct job *job)
         struct wal *w = storage_wal(s, (enum storage_log)i);
         struct err e;
         enum err_code code = w == NULL ? ERR_OK : wal_mark(w, k->commit, &e);
-        if (code != ERR_OK && code != ERR_NO_SPACE) { /* no room for a MARK is no failure */
+        /* A MARK record may be skipped on a full disk. */
+        if (code != ERR_OK && code != ERR_NO_SPACE) {
             (void)storage_fail(s, &e);
         }
     }
@@ -215,7 +218,7 @@ bool member_log_is_busy(const struct member *m)
 
 void member_log_open(struct member *m)
 {
-    m->logs.settings.buffer_size = STORAGE_BUFFER_SIZE; /* as storage_open() left it */
+    m->logs.settings.buffer_size = STORAGE_BUFFER_SIZE; /* the value that storage_open() has set */
 }
 
 void member_log_appended(struct member *m)

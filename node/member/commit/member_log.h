@@ -10,22 +10,24 @@
 #include "node/disk/storage.h"
 #include "node/member/member.h"
 
-enum { MEMBER_MARK_IDLE_MS = 50 }; /* safety-rules.md A3 */
+/* Idle time after which a MARK record is appended (safety-rules.md A3). */
+enum { MEMBER_MARK_IDLE_MS = 50 };
 
 struct member_logs {
     struct storage_log_settings settings; /* as last submitted to the log lane */
     bool mark_due;                        /* a log was written since the last MARK */
     uint64_t appended_ms;
     uint64_t sync_ms;     /* when the background sync is due; 0: nothing needs one */
-    uint64_t position_ms; /* the same for the position records */
+    uint64_t position_ms; /* when the sync of the position records is due; 0: none is needed */
     bool position_syncing;
 };
 
-/* The settings changed. */
+/* Passes changed write settings on to the logs. */
 void member_log_follow(struct member *m);
-/* A record of the local WAL was acknowledged without a sync. */
+/* Schedules a background sync, because a record of the local WAL was acknowledged without one. */
 void member_log_unsynced(struct member *m);
-/* A job of the log lane has ended. It may have written a position record. */
+/* Call this after each job of the log lane. It schedules a sync if the job has written a position
+ * record. */
 void member_log_job_ended(struct member *m);
 bool member_log_is_busy(const struct member *m); /* the log lane has jobs of the member */
 void member_log_tick(struct member *m);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Adds up the data that acknowledged writes have dropped or replaced, and logs rate-limited
+ * warnings about it. */
 #include "node/member/commit/member_losses.h"
 
 #include <inttypes.h>
@@ -19,7 +21,7 @@ static void log_loss(struct member *m, const struct write_losses *losses, enum w
     }
     catalog_unref(catalog);
     for (char *quote = strchr(table, '"'); quote != NULL; quote = strchr(quote, '"')) {
-        *quote = '\''; /* a name must not end its field */
+        *quote = '\''; /* a quote in the name would end the log field */
     }
     uint64_t total = m->proposer.losses.total.of[kind].count;
     if (kind == WRITE_LOSS_EXPIRED_ROWS) {

@@ -9,7 +9,7 @@
 struct member;
 
 struct member_losses {
-    struct write_losses total;                      /* since the start */
+    struct write_losses total;                      /* since the node started */
     uint64_t quiet_until_ms[WRITE_LOSS_KIND_COUNT]; /* each kind is logged once a minute at most */
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Stalled writes wait for the checkpoint that frees memory and are then proposed in order of
- * arrival. A write that has waited MEMBER_MEMORY_WAIT_MS fails with the reason. */
+/* Stalls writes while the memory for rows is full. They wait for the checkpoint that frees memory
+ * and are then proposed in order of arrival. A write that has waited MEMBER_MEMORY_WAIT_MS fails
+ * with the reason. */
 #include "node/member/commit/member_memory.h"
 
 #include <inttypes.h>
@@ -8,9 +9,9 @@
 
 #include "node/member/member_internal.h"
 
-enum { NODE_SIZE_MIN = 32 * LIMIT_MIB }; /* below that of any node that can start */
+enum { NODE_SIZE_MIN = 32 * LIMIT_MIB }; /* less memory than any node needs to start */
 
-/* A voter that is away keeps the budget that it reported last. */
+/* For a disconnected voter, the budget that it last reported still counts. */
 uint64_t member_memory_series_budget(struct member *m)
 {
     uint64_t smallest = m->options.series_budget;
@@ -24,7 +25,8 @@ uint64_t member_memory_series_budget(struct member *m)
     return smallest;
 }
 
-/* A node reports half of its memory as the budget of its series. UINT64_MAX: no limit is known. */
+/* Derives a node's memory size from its series budget, which is half of it. UINT64_MAX: no limit is
+ * known. */
 static uint64_t node_size_of(uint64_t series_budget)
 {
     if (series_budget == 0 || series_budget > UINT64_MAX / 2) {
@@ -50,7 +52,8 @@ uint64_t member_memory_limit(const struct member *m)
     return third < m->settings.memory_size_max ? third : m->settings.memory_size_max;
 }
 
-/* With what is on its way: rows of a very wide table take much more than their request. */
+/* Returns the memory of the rows, including proposed ones that are not applied yet. Rows of a very
+ * wide table take much more memory than their request. */
 static uint64_t used_size(const struct member *m)
 {
     return tsdb_memory_size(m->db) + m->proposer.load_size;
@@ -112,7 +115,8 @@ bool member_memory_admit(struct member *m, const struct command *command, uint64
                          struct member_request *r)
 {
     if (size < LIMIT_MIB) {
-        return true; /* the limit of member_memory_holds() leaves that much room */
+        /* The limit of member_memory_holds() leaves enough headroom for a small write. */
+        return true;
     }
     m->proposer.memory.series_budget = member_memory_series_budget(m);
     uint64_t size_max = voter_size(m) / 5 * 3;
@@ -140,7 +144,8 @@ bool member_memory_delays_apply(const struct member *m)
            tsdb_memory_size(m->db) >= node_size_of(m->options.series_budget) / 3;
 }
 
-/* Memory may be full again before all are proposed: the rest goes on waiting, in its order. */
+/* Proposes each stalled write once. If memory fills up again, the remaining writes are queued again
+ * in the same order. */
 static void propose_waiting(struct member *m)
 {
     for (size_t left = m->proposer.memory.waiting.count; left > 0; left--) {

@@ -20,7 +20,7 @@
 #include "node/member/member.h"
 #include "node/member/member_request.h"
 
-enum { MEMBER_MEMORY_WAIT_MS = 10000 }; /* then a stalled write fails */
+enum { MEMBER_MEMORY_WAIT_MS = 10000 }; /* a stalled write fails after this long */
 
 struct member_memory {
     bool full;
@@ -29,17 +29,18 @@ struct member_memory {
     struct request_list waiting; /* stalled writes, in order of arrival */
 };
 
-/* The smallest that a voter has reported; 0: no limit. */
+/* Returns the smallest memory budget for series among the voters, in bytes; 0: no limit. */
 uint64_t member_memory_series_budget(struct member *m);
-/* Any thread. What this node has for the indexes of ordinary tables: an eighth of its memory. 0: its
- * memory is unknown. */
+/* Returns the bytes available for the indexes of ordinary tables: an eighth of this node's memory,
+ * or 0 if that is unknown. Any thread may call it. */
 uint64_t member_memory_key_cache_size(const struct member *m);
 /* The bytes of rows at which writes stall. Half of it starts a checkpoint. */
 uint64_t member_memory_limit(const struct member *m);
-/* For a write whose rows take 'size' bytes. False: it was refused, or it waits. */
+/* Admits a write whose rows take 'size' bytes of memory. Returns false if the write was refused or
+ * has been queued. */
 bool member_memory_admit(struct member *m, const struct command *command, uint64_t size,
                          struct member_request *r);
-/* A large write waits for room. */
+/* Whether a large write waits for a checkpoint to free memory. */
 bool member_memory_wants_checkpoint(const struct member *m);
 /* True: rows must not be applied before the running checkpoint has ended. */
 bool member_memory_delays_apply(const struct member *m);
@@ -49,7 +50,7 @@ void member_memory_hold(struct member *m, const struct command *command, struct 
 /* Resumes stalled writes if memory is free, and fails those that waited too
  * long. */
 void member_memory_poll(struct member *m);
-/* For the status: why writes stall. "": they do not. */
+/* Describes why writes stall, for the status. The text is "" if they do not. */
 void member_memory_message(const struct member *m, char *dst, size_t size);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses committed entries on the worker pool, ahead of the apply lane. */
 #include "node/member/commit/member_parse.h"
 
 #include "node/member/member_internal.h"
@@ -6,8 +7,9 @@
 
 enum {
     JOBS_MAX = 8,
-    JOB_SIZE_MIN = 8 * LIMIT_KIB, /* of its entries; for less, the two thread switches cost more */
-    JOB_SIZE_MAX = 128 * LIMIT_KIB, /* it takes no further entry */
+    /* Bytes of entries; for less, two thread switches cost more than the job saves. */
+    JOB_SIZE_MIN = 8 * LIMIT_KIB,
+    JOB_SIZE_MAX = 128 * LIMIT_KIB, /* a job takes no more entries once it has this many bytes */
 };
 
 struct parse_job {
@@ -15,7 +17,7 @@ struct parse_job {
     struct member *member;
     struct parse_job *next;
     atomic_bool is_taken;
-    bool out; /* until its done() */
+    bool out; /* the job is in flight: its done() has not run */
     bool released;
     struct catalog *catalog;
     struct write_batch reader; /* holds the memory of 'parsed' */
@@ -69,7 +71,8 @@ static void done_parse(struct job *job)
     }
 }
 
-/* How many of the entries the next job covers. 0: too few. A checkpoint is a batch of its own. */
+/* Returns how many entries the next parse job covers, or 0 if they are too few for a job. It stops
+ * at a checkpoint, which is a batch of its own. */
 static size_t choose_count(struct entry *const *entries, size_t available)
 {
     size_t count = 0;

@@ -19,23 +19,25 @@ struct parse_job;
 struct parsed_writes;
 
 struct member_parser {
-    struct parse_job *first; /* covers the head of the queue; NULL: none */
+    /* The job for the entries at the head of the apply queue; NULL: none. */
+    struct parse_job *first;
     struct parse_job *last;
-    size_t job_count;   /* in this list */
-    size_t entry_count; /* that they cover */
-    size_t jobs_out;    /* on the pool, including those that were released */
+    size_t job_count;   /* jobs in the list */
+    size_t entry_count; /* entries that the listed jobs cover */
+    size_t jobs_out;    /* jobs in flight on the pool, including released ones */
 };
 
 /* Submits jobs for queued entries that have none, if there are enough of them. */
 void member_parse_ahead(struct member *m);
-/* The job of the first *count entries, which the caller takes off the queue now. NULL: there is
- * none, or it was skipped. *count is 0 if no job covered the entries. */
+/* Returns the parse job for the first *count queued entries, which the caller must dequeue now.
+ * Returns NULL if there is no job or it was skipped. *count is 0 if no job covered the entries. */
 struct parse_job *member_parse_take(struct member *m, size_t *count);
-/* By the place of the entry. NULL: the job is running, and will call member_apply_parsed(). */
+/* Returns the parsed writes, one element per entry of the job. NULL: the job is still running, and
+ * will call member_apply_parsed(). */
 const struct parsed_writes *member_parse_result(const struct parse_job *job);
-/* Ends the use of a job that was taken. NULL is fine. */
+/* Releases a job returned by member_parse_take(). Accepts NULL. */
 void member_parse_release(struct parse_job *job);
-/* The queue is being cleared. */
+/* Releases all parse jobs, because the apply queue is being cleared. */
 void member_parse_clear(struct member *m);
 
 #endif

@@ -13,7 +13,8 @@
 #include "proto/transaction.h"
 #include "tsdb/tsdb_parsed.h"
 
-/* What commands may hold in one entry: each adds a few bytes, and so does the commit time. */
+/* The limit on the bytes of commands in one entry. It leaves space for a command's header and for
+ * the commit time. */
 enum {
     COMMAND_OVERHEAD_SIZE = 64,
     COMMANDS_SIZE_MAX = MEMBER_BATCH_SIZE_MAX - COMMAND_OVERHEAD_SIZE
@@ -26,9 +27,9 @@ struct proposal {
     struct proposal *next;
     uint64_t index;
     uint64_t term;
-    uint64_t memory_size;        /* that its rows may take */
+    uint64_t memory_size;        /* bytes of memory that the entry's rows may take */
     struct parsed_writes parsed; /* owned, until the entry goes to the apply lane */
-    struct entry **entries;      /* with its commands; one reference each */
+    struct entry **entries;      /* the entries that hold the commands; one reference each */
     size_t entry_count;
     size_t count;
     struct member_request *requests[]; /* NULL: cancelled */
@@ -68,7 +69,7 @@ static void refuse_batch(struct member *m, enum err_code code, const char *text)
     }
 }
 
-/* Of one entry that was just proposed; with room for 'count' requests. */
+/* Registers an entry that was just proposed, with space for 'count' requests. */
 static struct proposal *add_proposal(struct member *m, const struct entry *entry, size_t count)
 {
     CHECK(entry != NULL);
@@ -85,7 +86,8 @@ static struct proposal *add_proposal(struct member *m, const struct entry *entry
     return p;
 }
 
-/* The requests move behind the entry, the last one of a large command. */
+/* Registers the proposed entries and attaches the batch's requests. For a fragmented command, the
+ * request goes with the last entry. */
 static void keep_proposals(struct member *m, struct entry *const *entries, size_t count)
 {
     for (size_t i = 0; i + 1 < count; i++) {
@@ -116,7 +118,8 @@ static bool is_large(const struct member *m, const struct command *command)
     return command_adds_rows(command->kind) && command->body.size > m->options.part_size;
 }
 
-/* Writes of metrics repeat the labels for each sample, and shrink to about a tenth. */
+/* Chooses the compression method. Metrics writes are compressed even if wal_compression is off,
+ * because they repeat the labels for each sample and shrink to about a tenth. */
 static enum packed_method method_for(const struct member *m, struct bytes commands)
 {
     enum packed_method method = (enum packed_method)m->settings.wal_compression;
@@ -130,7 +133,7 @@ static enum packed_method method_for(const struct member *m, struct bytes comman
     return method;
 }
 
-/* The gathered commands as one compressed entry; NULL: they stay as they are. */
+/* Returns the batched commands as one compressed entry, or NULL if they stay uncompressed. */
 static struct entry *pack_entry(const struct member *m)
 {
     struct bytes all = buf_bytes(&m->proposer.batch);
@@ -148,7 +151,8 @@ static struct entry *pack_entry(const struct member *m)
     return entry;
 }
 
-/* One, or the parts of a large command (safety-rules.md W2). */
+/* Builds one entry from the batch, or one per fragment of a large command (safety-rules.md W2).
+ * Returns their number. */
 static size_t make_entries(const struct member *m, struct entry *entries[COMMAND_PARTS_MAX])
 {
     struct bytes all = buf_bytes(&m->proposer.batch);
@@ -168,7 +172,8 @@ static size_t make_entries(const struct member *m, struct entry *entries[COMMAND
     return count;
 }
 
-/* The commands of a batch share an entry, so one of them is enough to have it synced. */
+/* Whether the batch must be synced before the replies. Its commands share an entry, so one request
+ * that wants a sync is enough. */
 static bool batch_wants_sync(const struct member *m)
 {
     bool by_level =
@@ -196,7 +201,8 @@ static void propose_standalone(struct member *m, struct entry **entries, size_t 
     }
 }
 
-/* In one step, so that nothing comes between the parts of a large command. */
+/* Submits all entries in one Raft step, so that nothing comes between the fragments of a large
+ * command. */
 static void propose_raft(struct member *m, struct entry **entries, size_t count)
 {
     struct event ev = {.type = EVENT_SUBMIT, .entries = entries, .count = count};
@@ -241,7 +247,8 @@ void member_propose_batch(struct member *m)
     }
 }
 
-/* The batch has what it needs of the command, so a copy that the request holds goes. */
+/* Attaches a request to the batch. The batch now has the command, so the request's own copy is
+ * freed. */
 static void add_request(struct member *m, struct tsdb_load load, struct member_request *r)
 {
     m->proposer.batch_load.vgroups |= load.vgroups;
@@ -279,7 +286,7 @@ static bool is_packed(const struct member *m, const struct command *command,
            !is_large(m, command) && m->settings.wal_compression != PACKED_ZSTD;
 }
 
-/* Takes 'parsed'. */
+/* Proposes a write that is already compressed as a separate entry. Takes ownership of 'parsed'. */
 static void add_packed(struct member *m, struct tsdb_load load, struct parsed_write *parsed,
                        struct member_request *r)
 {
@@ -292,15 +299,17 @@ static void add_packed(struct member *m, struct tsdb_load load, struct parsed_wr
     entry_unref(entry);
 }
 
-/* The index of its entry is its id, and no later command may share its place in the history. */
+/* Whether the command is a transaction whose id is the index of its entry. No later command may
+ * share that entry. */
 static bool is_stamped(const struct command *command)
 {
     struct stamp stamp;
     return command->kind == COMMAND_TRANSACTION && transaction_find_stamp(command->body, &stamp);
 }
 
-/* A tombstone hides no row of its own entry. The change stream shows the commands of an entry in
- * their order, so no write may precede a range delete there. */
+/* Whether the command deletes a range, and so must come first in its entry. A tombstone hides no
+ * row of its own entry, but the change stream shows an entry's commands in order. An earlier write
+ * would wrongly appear deleted there. */
 static bool deletes_ranges(const struct command *command)
 {
     struct cursor c = cursor_of(command->body);
@@ -314,7 +323,7 @@ static bool deletes_ranges(const struct command *command)
     return command->kind == COMMAND_DELETE;
 }
 
-/* Takes 'parsed', which may be NULL. */
+/* Adds a command to the batch. Takes ownership of 'parsed', which may be NULL. */
 static void add_to_batch(struct member *m, const struct command *command, struct tsdb_load load,
                          struct parsed_write *parsed, struct member_request *r)
 {
@@ -322,7 +331,8 @@ static void add_to_batch(struct member *m, const struct command *command, struct
         add_packed(m, load, parsed, r);
         return;
     }
-    /* The local WAL of a cluster holds metadata alone, so one entry is never both. */
+    /* An entry never mixes metadata and rows, because in a cluster the local WAL may copy only the
+     * metadata. */
     bool alone = command_is_metadata(command->kind) || command->kind == COMMAND_CHECKPOINT ||
                  is_large(m, command) || is_stamped(command);
     bool full = m->proposer.batch_count == MEMBER_BATCH_COMMANDS_MAX ||
@@ -350,9 +360,10 @@ static const char *why_unavailable(const struct member *m)
     return m->message[0] != '\0' ? m->message : member_why_no_leader(m);
 }
 
-/* What apply would refuse for certain costs no log; apply validates again (D4).
- * A repeat is left to apply, which knows its first answer, unless there is no room now. So
- * is all that a new leader is asked before it has applied what others acknowledged. */
+/* Rejects a command early if applying it would certainly fail, so that it takes no log space. Apply
+ * validates again (D4). Except for ERR_FULL, two cases are left to apply: a possible retry, whose
+ * first result apply knows, and any command that reaches a new leader before it has applied the
+ * earlier entries. */
 static bool is_refused(struct member *m, const struct command *command, struct precheck *precheck,
                        struct tsdb_load *load, struct err *e)
 {
@@ -361,8 +372,9 @@ static bool is_refused(struct member *m, const struct command *command, struct p
     return code != ERR_OK && (is_certain || code == ERR_FULL);
 }
 
-/* A checkpoint lists all that there is but rows in one file. With a longer one than may be read,
- * no node could go on, nor start again: what is in memory or on its way now must still fit. */
+/* Refuses new rows once the manifest reaches 7/8 of its size limit. The manifest is one file with
+ * all state except the rows. If it became too large to read, no node could continue or restart. The
+ * last eighth is for data in memory or in flight. */
 static enum err_code check_manifest_size(const struct member *m, struct err *e)
 {
     uint64_t size = tsdb_manifest_size(m->db);
@@ -387,7 +399,7 @@ static void accept_clock(struct member *m, struct command command, struct member
     }
 }
 
-/* Here, which leads or is alone. */
+/* Proposes a command on this node, which is the leader or standalone. */
 static void propose_here(struct member *m, const struct command *command, struct precheck *precheck,
                          struct member_request *r)
 {
@@ -422,7 +434,9 @@ static void propose_here(struct member *m, const struct command *command, struct
     }
     member_audit_command(m, command, r);
     if (command_adds_rows(command->kind)) {
-        member_clock_log_hold(m); /* the check for future rows needs the hold before the rows */
+        /* An untrusted clock jump must be in the log before these rows are checked for future
+         * times. */
+        member_clock_log_hold(m);
     }
     if (command->kind == COMMAND_ACCEPT_CLOCK) {
         accept_clock(m, *command, r);
@@ -623,7 +637,7 @@ static void refuse_one(struct proposal *p, enum err_code code, const char *text)
     }
 }
 
-/* Out of the list, or NULL. */
+/* Unlinks and returns the proposal at 'index', or returns NULL if there is none. */
 static struct proposal *take_proposal(struct member *m, uint64_t index)
 {
     struct proposal **link = &m->proposer.first;
@@ -643,8 +657,8 @@ static struct proposal *take_proposal(struct member *m, uint64_t index)
     return p;
 }
 
-/* Its place was taken, or its answer came with a snapshot: the state knows the
- * outcome, a retry with the same id asks it. */
+/* Fails a proposal whose entry was replaced by another leader's, or covered by a snapshot. The
+ * replicated state knows the outcome, and a retry with the same request id gets it. */
 static void refuse_unknown(struct member *m, struct proposal *p)
 {
     refuse_one(

@@ -33,12 +33,12 @@ struct member_proposer {
     struct member_request *batch_requests[MEMBER_BATCH_COMMANDS_MAX];
     struct parsed_write *batch_parsed[MEMBER_BATCH_COMMANDS_MAX]; /* owned; NULL: none */
     size_t batch_count;
-    bool batch_is_large; /* one write that needs several entries */
+    bool batch_is_large; /* the batch is a single write that needs several entries */
     struct tsdb_load batch_load;
     uint64_t load_size;     /* memory that the batch and all proposals may take */
     struct proposal *first; /* open proposals, by rising index */
     struct proposal *last;
-    uint64_t writes; /* acknowledged since the start */
+    uint64_t writes; /* writes acknowledged since the node started */
     uint64_t rows_written;
     struct member_losses losses;
     struct member_intake intake;
@@ -49,38 +49,39 @@ struct member_proposer {
 
 /* Whether the node may propose commands of its own: it leads or is standalone. */
 bool member_may_propose(const struct member *m);
-/* As member_propose(), for a command that has passed the intake. 'precheck' is borrowed, and may
- * be NULL. */
+/* Like member_propose(), for a command that has passed the queue of member_intake.h. 'precheck' is
+ * borrowed, and may be NULL. */
 void member_propose_checked(struct member *m, const struct command *command,
                             struct precheck *precheck, struct member_request *r);
-/* Proposes the commands that have gathered, in one entry. */
+/* Proposes the batched commands as one entry. */
 void member_propose_batch(struct member *m);
 /* Proposes a command that no client waits for. */
 void member_propose_own(struct member *m, enum command_kind kind, struct bytes body);
 /* Proposes even while a level change holds other commands. 'r' may be NULL. */
 void member_propose_now(struct member *m, const struct command *command, struct member_request *r);
-/* STANDALONE: proposes the configuration as an entry of its own. */
+/* On a standalone node, proposes the configuration as a separate entry. */
 void member_propose_configuration(struct member *m, const struct configuration *c);
 /* The index of the newest open proposal; 0: none. */
 uint64_t member_last_proposed(const struct member *m);
 /* Whether that entry was proposed here and is neither applied nor lost. */
 bool member_is_open(const struct member *m, uint64_t index);
 
-/* Moves the parsed writes of those entries that were proposed here to 'out', by the entry's place.
- * The caller gives each list to member_drop_parsed(). The entries have rising indexes. */
+/* For each entries[i] that was proposed here, moves its parsed writes to out[i]. The caller frees
+ * each list with member_drop_parsed(). The entries must be in index order. */
 void member_take_parsed(struct member *m, struct entry *const *entries, size_t count,
                         struct parsed_writes *out);
 void member_drop_parsed(struct parsed_writes *parsed);
 
-/* The entry was applied with these results. */
+/* Replies to the requests of an applied entry with its results. */
 void member_resolve(struct member *m, uint64_t index, uint64_t term,
                     const struct tsdb_results *results);
-/* A snapshot replaced the entries up to 'index', so their results are unknown. */
+/* Fails the proposals up to 'index'. A snapshot has replaced their entries, so their results are
+ * unknown. */
 void member_resolve_installed(struct member *m, uint64_t index);
-/* The local log is replaced from 'index' on. The outcome of those proposals is
- * unknown: among five voters another one may still commit them. */
+/* Fails the proposals from 'index' on, whose entries are being replaced in the local log. Their
+ * outcome is unknown: with five voters, another voter may still commit them. */
 void member_lost_from(struct member *m, uint64_t index, const char *why);
-/* The entry was not written, because the disk is full. */
+/* Fails the requests of an entry that was not written because the disk is full. */
 void member_refuse_proposal(struct member *m, uint64_t index, enum err_code code, const char *text);
 /* The node is stopping: fails the batch with 'code' and open proposals with
  * ERR_UNKNOWN_OUTCOME. */
@@ -92,7 +93,7 @@ bool member_proposer_is_awaited(const struct member *m);
 /* Nothing is batched and no proposal is open. */
 bool member_proposer_is_idle(const struct member *m);
 void member_proposer_close(struct member *m);
-/* The invariants of the batch and the open proposals. */
+/* Asserts the invariants of the batch and the open proposals. */
 void member_proposer_check(const struct member *m);
 
 #endif

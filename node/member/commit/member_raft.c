@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Carries out the replica's actions, and tells it of time, links and dead peers. */
+/* Carries out the Raft replica's actions, and feeds it events for timer ticks, new links and dead
+ * peers. */
 #include "node/member/commit/member_raft.h"
 
 #include <inttypes.h>
@@ -242,7 +243,7 @@ static void run_action(struct member *m, struct action *a)
         member_manage_failed(m, a->reason);
         break;
     case ACTION_CUT_OK:
-        break; /* cutting follows checkpoints, see member_checkpoint.c */
+        break; /* log truncation is driven by checkpoints; see member_checkpoint.c */
     case ACTION_PEER_LOST:
         log_warn(m->log, "raft", "peer-lost-entries", "peer=%016" PRIx64 " acknowledged=%" PRIu64,
                  a->id, a->index);
@@ -255,7 +256,8 @@ static void run_action(struct member *m, struct action *a)
 
 void member_run_actions(struct member *m)
 {
-    /* Running an action never steps the replica: all answers come later, as events. */
+    /* This is not reentrant. An action never steps the replica, because its result arrives later as
+     * an event. */
     CHECK(!m->raft.running_actions);
     m->raft.running_actions = true;
     for (size_t i = 0; i < m->raft.actions.count && !member_is_ending(m); i++) {
@@ -288,7 +290,7 @@ void member_raft_announce(struct member *m, uint64_t peer_id, uint64_t index)
     }
 }
 
-/* --- time --- */
+/* --- peer events and the tick --- */
 
 void member_peer_dead(struct member *m, uint64_t peer_id)
 {

@@ -13,11 +13,13 @@
 #include "raft/replica.h"
 
 struct member_raft {
-    uint64_t generation; /* of the replica; jobs of an older one are ignored */
+    /* Counts restarts of the replica; jobs of an older generation are ignored. */
+    uint64_t generation;
     struct actions actions;
     bool running_actions;
     uint64_t progress_index; /* the durable index at the last tick */
-    uint64_t progress_ms;    /* when it last changed, or the log lacked nothing committed */
+    /* When the durable index last changed, or the log last held all committed entries. */
+    uint64_t progress_ms;
 };
 
 /* Gives the replica one event and runs its actions. 'e' may be NULL. */
@@ -30,8 +32,8 @@ void member_raft_tick(struct member *m);
 bool member_raft_is_stalled(const struct member *m);
 /* A link to a peer has come up. */
 void member_raft_peer_linked(struct member *m, uint64_t peer_id);
-/* RUNNING: closes the replica so that member_raft_load() can start another.
- * False: not now, because a snapshot is being swapped in or the level changes. */
+/* Closes the running replica, so that member_raft_load() can start another. Returns false, and does
+ * nothing, while a snapshot is replacing the state or the WAL level is changing. */
 bool member_raft_stop(struct member *m);
 void member_raft_close(struct member *m);
 void member_configuration_changed(struct member *m, const struct configuration *c);

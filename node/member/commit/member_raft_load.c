@@ -9,9 +9,9 @@
 #include "node/member/member_weaken.h"
 
 enum {
-    LOAD_ENTRIES = 256, /* read from the log at once */
+    LOAD_ENTRIES = 256, /* entries per read from the log */
     LOAD_SIZE = 1 << 20,
-    LOAD_JOB_SIZE = 64 << 20, /* by one job: then it is said how far it is */
+    LOAD_JOB_SIZE = 64 << 20, /* bytes that one job reads before progress is reported */
 };
 
 /* --- loading --- */
@@ -24,15 +24,16 @@ struct load_job {
     struct entry **entries;
     size_t count, capacity;
     uint64_t first;
-    size_t size_max;             /* about the bytes that one job reads; 0: all */
-    uint64_t next;               /* index to go on from; 0: not begun */
-    bool more;                   /* ... by another job */
-    struct recovery_steps steps; /* where they stand */
-    enum err_code code;          /* ERR_NO_SPACE: it can't begin yet */
+    size_t size_max; /* approximate limit on the bytes that one job reads; 0: no limit */
+    uint64_t next;   /* the next index to read; 0: not begun */
+    bool more;       /* another job must continue from 'next' */
+    struct recovery_steps steps; /* log positions of the entries read, for progress reports */
+    enum err_code code;          /* ERR_NO_SPACE: loading must wait for disk space */
     struct err err;
 };
 
-/* Where the entries stand that were read last. (Of a repaired one it may not be known.) */
+/* Records the log positions of the entries just read, for progress reports. The position of a
+ * repaired entry may be unknown. */
 static void note_step(struct load_job *l, const struct wal *w, uint64_t first, uint64_t last)
 {
     struct recovery_steps *steps = &l->steps;
@@ -47,7 +48,8 @@ static void note_step(struct load_job *l, const struct wal *w, uint64_t first, u
     recovery_steps_add(steps, &step);
 }
 
-/* Whole entries from l->next to 'last' into the job; stops at a hole. */
+/* Reads the intact entries from l->next to 'last' into the job. Stops at a corrupt or missing
+ * entry. */
 static enum err_code read_entries(struct load_job *l, struct wal *w, uint64_t last, struct err *e)
 {
     struct wal_entry *found = mem_array(LOAD_ENTRIES, sizeof *found);
@@ -77,11 +79,12 @@ static enum err_code read_entries(struct load_job *l, struct wal *w, uint64_t la
     return code;
 }
 
-/* libraft's START: a log whose entry at the snapshot is missing or of another
- * term is not a continuation of it. A crash leaves such a log between naming a
- * peer's snapshot and discarding the log. A lost tail does not: the position
- * record covers the checkpoint (storage_put_control()), so the log has holes or
- * an unknown end. Repair handles those, and a log that begins above the snapshot. */
+/* Whether the log must be discarded because it does not continue the snapshot: its entry at the
+ * snapshot index is missing or has another term. libraft requires a continuation at startup.
+ *
+ * A crash between recording a peer's snapshot and discarding the log leaves such a log. A lost tail
+ * does not: the position record covers the checkpoint (storage_put_control()), so that log has
+ * holes or an unknown end. Repair handles those cases, and a log that begins above the snapshot. */
 static bool log_is_void(const struct wal *w, uint64_t index, uint64_t term)
 {
     uint64_t found = 0;
@@ -100,8 +103,9 @@ static uint64_t above_holes(const struct log_map *map, uint64_t snapshot_index)
     return first;
 }
 
-/* No peer can fill a hole whose term is lost. If the checkpoint covers it, the next truncation
- * removes it. That truncation ends on an entry whose term the replica knows. */
+/* Lets the next truncation remove corrupt entries that the checkpoint covers and whose term is
+ * lost, since no peer can repair them. That truncation ends on an entry whose term the replica
+ * knows. */
 static void drop_unknown_holes(struct member *m)
 {
     const struct log_map *map = &m->loader.map;
@@ -113,7 +117,7 @@ static void drop_unknown_holes(struct member *m)
     }
 }
 
-/* The log as a continuation of the checkpoint, and the map of what it holds. */
+/* Creates or resets the Raft log if it does not continue the checkpoint, and builds its summary. */
 static enum err_code begin_load(struct load_job *l, struct err *e)
 {
     struct storage *s = l->member->storage;
@@ -132,7 +136,8 @@ static enum err_code begin_load(struct load_job *l, struct err *e)
         }
     }
     log_map_take(&l->map, w);
-    /* Of what the checkpoint holds the terms are enough, however much of it is kept. */
+    /* Load only the entries after the checkpoint. For earlier ones the terms suffice, however many
+     * the log retains. */
     l->first = l->snapshot_index < l->map.first ? l->map.first : l->snapshot_index + 1;
     l->next = l->first;
     return ERR_OK;
@@ -169,18 +174,20 @@ void member_free_entries(struct entry **entries, size_t count)
     mem_free(entries);
 }
 
-/* The log needs no repair, but the core can't be started from what was read of it. */
+/* Restarts loading and returns true if the log needs no repair, but Raft cannot start from what was
+ * read. */
 static bool load_again(struct member *m, const struct load_job *l)
 {
     bool stale = member_hard(m)->repair_term != 0;
     if (stale) {
-        /* A repair ended, and then the process, before that was said. It is to be durable before
-         * anything is acknowledged (safety-rules.md C2), as it is once another load has ended. */
+        /* The process died after a repair had ended, but before that was recorded. The end must be
+         * durable before anything is acknowledged (safety-rules.md C2). It is durable once the next
+         * load has finished. */
         member_clear_repair_term(m);
         member_put_hard(m);
     }
-    /* Reading stopped at a hole that our checkpoint covers: that is newer than the load. What
-     * stands behind the hole may be acknowledged. */
+    /* Reading may have stopped at a corrupt entry that a checkpoint made since then covers. The
+     * entries after it may be acknowledged, so they must be loaded too. */
     bool cut_short = l->next <= m->loader.map.last;
     if (stale || cut_short) {
         member_raft_load(m);
@@ -302,7 +309,8 @@ static void free_loaded(struct member *m)
     m->loader.ready = false;
 }
 
-/* What a node does that trusts its own log (safety-rules.md D1). */
+/* Only for the test switch WEAKEN_APPLY: applies all loaded entries, whether or not they are
+ * committed (safety-rules.md D1). */
 static void apply_loaded(struct member *m)
 {
     for (size_t i = 0; i < m->loader.count; i++) {
@@ -314,7 +322,8 @@ static void apply_loaded(struct member *m)
 
 void member_raft_try_start(struct member *m)
 {
-    /* What the core before this one gave out is still being applied: it would be news to it. */
+    /* Also wait until the previous replica's entries are applied, because a new replica would not
+     * expect their completion. */
     if (m->state != MEMBER_STARTING || !m->loader.ready || member_apply_is_busy(m) ||
         !gate_is_open(m)) {
         return;
@@ -377,12 +386,12 @@ void member_loader_close(struct member *m)
 /* --- reading for a follower --- */
 
 struct read_job {
-    struct load_job load; /* its job, entries */
+    struct load_job load; /* only its job and its list of entries are used */
     uint64_t generation;
     uint64_t token;
     uint64_t index;
     uint64_t last;
-    bool hole; /* the first one is damaged, as is known already */
+    bool hole; /* the first requested entry is already known to be corrupt */
     enum err_code code;
     struct err err;
 };
@@ -401,7 +410,8 @@ static void done_read(struct job *job)
     struct member *m = r->load.member;
     bool go = member_job_ended(m, job) && r->generation == m->raft.generation;
     bool damaged = go && r->code != ERR_OK;
-    /* Perhaps nobody else has it: a core whose log begins above it gives the checkpoint. */
+    /* Restart the replica if the checkpoint covers the corrupt entry, which perhaps no other node
+     * has. Its log then begins above that entry, so the follower gets a snapshot. */
     bool held = go && r->hole && r->index <= member_control(m)->checkpoint_index;
     const char *what = damaged ? r->err.text : "a peer needs an entry that is corrupt on this node";
     bool left = (damaged || held) && member_repair_again(m, r->load.next, what);

@@ -13,10 +13,11 @@
 #include "node/member/member.h"
 #include "raft/entry.h"
 
-enum { MEMBER_GATE_MS = 1000 }; /* how long a start waits for the voters to accept it */
+/* How long a starting node waits for the voters to accept its identity. */
+enum { MEMBER_GATE_MS = 1000 };
 
 struct member_loader {
-    struct log_map map;     /* of the Raft log; valid in STARTING and REPAIRING */
+    struct log_map map;     /* summary of the Raft log; valid in STARTING and REPAIRING */
     struct entry **entries; /* the intact entries after the checkpoint */
     size_t count;
     uint64_t index_first;
@@ -28,7 +29,8 @@ struct member_loader {
 
 /* Enters STARTING and begins to load the log. */
 void member_raft_load(struct member *m);
-/* Starts the replica if the log is loaded and the gate is open. */
+/* Starts the replica if the log is loaded and all reachable voters have accepted this node's
+ * identity. */
 void member_raft_try_start(struct member *m);
 /* Drops what was loaded. */
 void member_loader_close(struct member *m);
@@ -37,10 +39,10 @@ void member_loader_close(struct member *m);
 void member_raft_read_log(struct member *m, const struct action *a);
 /* Releases each entry and frees the array. */
 void member_free_entries(struct entry **entries, size_t count);
-/* Replaces the map of the Raft log. Takes the new one and empties *map. */
+/* Replaces the summary of the Raft log. Takes ownership of the contents of *map, and empties it. */
 void member_loader_set_map(struct member *m, struct log_map *map);
-/* The peer has accepted this start, or cannot vouch for it. The gate no longer
- * waits for it. */
+/* Stops waiting for this peer before starting Raft. It has accepted this node's start, or cannot
+ * vouch for it. */
 void member_loader_peer_answered(struct member *m, uint64_t peer_id);
 void member_loader_peer_down(struct member *m, uint64_t peer_id);
 

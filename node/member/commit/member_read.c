@@ -32,7 +32,8 @@ void member_serve_read(struct member *m, struct member_request *r)
     }
 }
 
-/* After every event, while many may wait: they are looked at only when one is due. */
+/* Serves the reads whose index is applied. This runs after every event, so it scans the list only
+ * when at least one read is due. */
 void member_serve_reads(struct member *m)
 {
     if (m->applied_index < m->reads.index_min) {
@@ -93,7 +94,7 @@ void member_read(struct member *m, bool stale, uint64_t index_min, struct member
 uint64_t member_age_ms(const struct member *m)
 {
     if (member_level_reads_here(m) || m->state == MEMBER_STANDALONE) {
-        return 0; /* nobody else has any */
+        return 0; /* no other node can have newer data */
     }
     return m->replica == NULL ? UINT64_MAX : replica_age_ms(m->replica, m->now_ms);
 }
@@ -108,7 +109,7 @@ void member_read_ready(struct member *m, const struct action *a)
 {
     struct member_request *r = request_list_find(&m->reads.confirming, a->token);
     if (r == NULL) {
-        return; /* cancelled */
+        return; /* the read was cancelled */
     }
     request_list_remove(&m->reads.confirming, r);
     if (r->only_index) {
@@ -177,7 +178,8 @@ static void done_sync(struct job *job)
     }
 }
 
-/* An entry is appended before it is applied, and the log lane keeps the order of its jobs. */
+/* One sync job covers all applied entries: an entry is appended before it is applied, and the log
+ * lane runs its jobs in order. */
 void member_sync(struct member *m, struct member_request *r)
 {
     member_start_request(m, r);

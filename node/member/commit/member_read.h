@@ -11,19 +11,19 @@
 #include "raft/replica.h"
 
 struct member_reads {
-    struct request_list confirming; /* the replica confirms its leadership for them */
-    struct request_list forwarded;  /* the leader was asked for its read index */
-    struct request_list waiting;    /* for their index to be applied */
-    struct request_list syncing;    /* member_sync(), by rising token */
+    struct request_list confirming; /* reads that wait for this node to confirm its leadership */
+    struct request_list forwarded;  /* reads that wait for the leader's read index */
+    struct request_list waiting;    /* reads that wait for their index to be applied */
+    struct request_list syncing;    /* requests of member_sync(), by rising token */
     uint64_t index_min;             /* no read in 'waiting' has a lower index */
-    uint64_t served;                /* since the start */
+    uint64_t served;                /* reads served since the node started */
 };
 
 /* Asks the local replica, which leads, for a read index. */
 void member_raft_read(struct member *m, struct member_request *r);
 /* Serves a read whose index is known, as soon as that index is applied. */
 void member_serve_read(struct member *m, struct member_request *r);
-/* The same from inside a replica step. member_serve_reads() must follow. */
+/* Like member_serve_read(), for use inside a replica step. member_serve_reads() must follow. */
 void member_hold_read(struct member *m, struct member_request *r);
 void member_serve_reads(struct member *m);
 /* The replica is closed: fails the reads that it was confirming. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the rows of cold parts that a refused write needs, puts them into the log, and proposes the
+ * write again. */
 #include "node/member/commit/member_recall.h"
 
 #include "node/member/member_internal.h"
@@ -8,9 +10,11 @@
 #include "tsdb/transaction/recall.h"
 
 enum {
-    /* A recall is refused if a checkpoint or a change of its rows comes between read and apply. */
+    /* The limit on attempts to recall cold rows. An attempt is refused if a checkpoint or a change
+     * of those rows comes between reading and applying. */
     REFUSALS_MAX = 8,
-    STEPS_SIZE = LIMIT_ENTRY_SIZE_MAX * 3 / 4, /* of a recall that is its own transaction */
+    /* Size limit of a recall that is proposed as a separate transaction. */
+    STEPS_SIZE = LIMIT_ENTRY_SIZE_MAX * 3 / 4,
 };
 
 static const unsigned allowed[] = {
@@ -23,12 +27,12 @@ struct refused_write {
     struct job job;
     struct member *member;
     struct refused_write *next;
-    uint64_t token; /* of its request */
+    uint64_t token; /* the token of the write's request */
     size_t size;
     atomic_bool is_cancelled;
     struct tsdb_view *view;
     struct buf encoded; /* the command; empty before the first read */
-    struct buf steps;   /* to propose before it; empty: it is ready */
+    struct buf steps;   /* recall steps to propose before the write; empty: the write is ready */
     enum err_code code;
     struct err err;
     size_t position;
@@ -44,7 +48,8 @@ static void set_state(struct member_recall *x, enum recall_state next)
 
 /* --- on LANE_COLD --- */
 
-/* This node has made and applied the entries, so they are valid. */
+/* Decodes the next command. That cannot fail, because this node has built and applied the
+ * entries. */
 static struct command next_command(struct cursor *c)
 {
     struct command command;
@@ -89,7 +94,7 @@ static bool has_snapshot(const struct command *command)
            stamp.snapshot != 0;
 }
 
-/* Replaces the recall steps in front of the transaction. */
+/* Prepends new steps that recall cold rows to the transaction, in place of any earlier ones. */
 static enum err_code put_in_front(struct refused_write *w, struct command command)
 {
     command.body = recall_strip(command.body);
@@ -169,7 +174,8 @@ static void fail_request(struct member_recall *x, struct member_request *r, enum
     member_reply_with(r, &reply);
 }
 
-/* Each would wait for the same store, one after the other. */
+/* Fails all waiting writes after a store error. Otherwise each would wait for the same failing
+ * store in turn. */
 static void fail_all(struct member_recall *x, const char *text)
 {
     while (x->waiting.first != NULL) {
@@ -205,7 +211,8 @@ static void go_on(struct member *m)
     }
 }
 
-/* The write itself has had no effect, whatever became of the recall. */
+/* Handles the result of a recall. The client's write has had no effect yet, so even an unknown
+ * outcome of the recall is safe to retry. */
 static void done_proposal(struct member_request *request, const struct member_reply *reply)
 {
     struct member_recall *x = (struct member_recall *)request;
@@ -241,7 +248,8 @@ static void use_steps(struct member *m, struct refused_write *w, struct member_r
         member_propose_encoded(m, &w->encoded, r);
     } else if (w->code == ERR_UNAVAILABLE) {
         fail_all(x, w->err.text);
-    } else if (w->code != ERR_CANCELLED) { /* else go_on() replies, or reads again */
+    } else if (w->code != ERR_CANCELLED) {
+        /* After a cancelled read, go_on() replies or reads again. */
         if (w->code == ERR_CORRUPT || w->code == ERR_IO) {
             member_damage_seen(m);
         }

@@ -24,29 +24,34 @@ struct entry;
 struct refused_write;
 
 struct member_recall {
-    struct member_request proposal; /* first */
+    struct member_request proposal; /* must be the first field */
     enum recall_state state;
     struct request_list waiting;
-    struct refused_write *first; /* also of requests that have left 'waiting' meanwhile */
+    /* The refused writes, including those whose requests have left 'waiting'. */
+    struct refused_write *first;
     struct refused_write *last;
-    size_t size;    /* that they keep of the log */
-    uint64_t count; /* of the writes that were proposed again */
+    size_t size;    /* bytes of log entries that the refused writes keep in memory */
+    uint64_t count; /* writes that were proposed again */
 };
 
-/* Where a command stands in the log: in the parts of a large one, or among others in one entry. */
+/* The location of a command in the log: the fragments of a large command, or a position within one
+ * entry. */
 struct logged_command {
     struct entry *const *entries;
     size_t entry_count;
-    size_t position; /* among the commands */
+    size_t position; /* the command's position among those of its entry */
     size_t command_count;
 };
 
-/* Takes a request whose result is 'cold'. False: the caller replies with that result. */
+/* Takes over a write that was refused because it needs rows of cold parts. If it returns false, the
+ * caller replies with that refusal. */
 bool member_recall_take(struct member *m, const struct logged_command *command,
                         struct member_request *r);
-/* Ends a read whose request has left, or which delays a stop or a snapshot. */
+/* Cancels the read of cold rows if its request is gone, or if it delays a stop or a snapshot
+ * install. */
 void member_recall_tick(struct member *m);
-uint64_t member_recall_count(const struct member *m); /* since the start */
+/* Writes proposed again since the node started. */
+uint64_t member_recall_count(const struct member *m);
 void member_recall_close(struct member *m);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds the fragments of very large commands, one per tick, so that the event loop stays
+ * responsive. */
 #include "node/member/commit/member_split.h"
 
 #include "node/member/member_internal.h"
@@ -49,7 +51,8 @@ void member_split_tick(struct member *m)
 {
     struct member_splitter *s = &m->proposer.splitter;
     const struct member_request *r = s->waiting.first;
-    if (r == NULL || r->token != s->token) { /* the one before was cancelled or has expired */
+    /* The request that was being split was cancelled or has expired. */
+    if (r == NULL || r->token != s->token) {
         member_split_close(m);
     }
     if (r == NULL) {

@@ -12,9 +12,9 @@
 #include "tsdb/apply/gap_recall.h"
 #include "tsdb/state/loss_recovery.h"
 
-/* --- replay: the WAL behind the checkpoint --- */
+/* --- replaying the WAL after the checkpoint --- */
 
-/* Entries read and not yet applied; then reading waits. */
+/* Reading pauses when this many entries wait to be applied. */
 enum { REPLAY_QUEUE_MAX = 4 * MEMBER_APPLY_ENTRIES_MAX };
 
 struct replay_job {
@@ -23,7 +23,7 @@ struct replay_job {
     uint64_t from;
     uint64_t last;
     uint64_t term;
-    struct recovery_step step; /* entries 0: nothing was read */
+    struct recovery_step step; /* step.entries is 0 if nothing was read */
     size_t count;
     struct entry *entries[MEMBER_APPLY_ENTRIES_MAX];
 };
@@ -45,7 +45,7 @@ static void work_replay(struct job *job)
     struct buf storage = {0};
     struct err e;
     if (storage_failed(r->member->storage) != NULL) {
-        return; /* founding it may be what failed */
+        return; /* the WAL may not exist, if creating it is what failed */
     }
     r->last = wal_index_last(w);
     uint64_t from = r->from < wal_index_first(w) ? wal_index_first(w) : r->from;
@@ -88,7 +88,8 @@ static void take_end(struct member *m, uint64_t last, uint64_t term)
     member_standalone_applied(m);
 }
 
-/* Every start proposes it, until a checkpoint covers the gap. Returns whether it has. */
+/* After a replay with lost entries, proposes marking the constraints as not valid. Every start
+ * repeats this until a checkpoint covers the gap. Returns whether it made the proposal. */
 static bool doubt_constraints(struct member *m)
 {
     struct buf body = {0};
@@ -102,7 +103,8 @@ static bool doubt_constraints(struct member *m)
     return doubts;
 }
 
-/* Before the last entry is applied the state is older than what was answered. */
+/* Continues or completes the replay. The node becomes ready only when the last entry is applied,
+ * because until then the state lacks acknowledged writes. */
 void member_standalone_applied(struct member *m)
 {
     if (m->state == MEMBER_STANDALONE && m->standalone.replay_next != 0 &&
@@ -124,7 +126,8 @@ void member_standalone_applied(struct member *m)
     bool doubts = doubt_constraints(m);
     member_set_message(m, "%s", "");
     if (doubts || storage_report(m->storage, STORAGE_LOCAL)->loss_found) {
-        /* Nothing has to be read across the damage again (safety-rules.md A9). */
+        /* Make a checkpoint, so that no later start has to replay across the corruption
+         * (safety-rules.md A9). */
         member_checkpoint_propose(m);
     }
     log_info(m->log, "node", "replayed", "index=%" PRIu64, m->standalone.index);
@@ -151,7 +154,8 @@ static void done_replay(struct job *job)
         if (r->count > 0 && member_apply_queued(m) < REPLAY_QUEUE_MAX) {
             replay_from(m, next);
         } else if (r->count > 0) {
-            m->standalone.replay_next = next; /* the log may hold more than fits in memory */
+            /* Pause reading, because the log may hold more than fits in memory. */
+            m->standalone.replay_next = next;
         } else {
             take_end(m, r->last, r->term);
         }
@@ -166,14 +170,16 @@ void member_standalone_start(struct member *m)
     if (m->apply.term > m->standalone.term) {
         m->standalone.term = m->apply.term;
     }
-    /* What stands in the local WAL before the era are copies (safety-rules.md F2). */
+    /* Replay must not begin before the current era. Earlier records in the local WAL are only
+     * copies of Raft entries (safety-rules.md F2). */
     CHECK(m->applied_index + 1 >= era->index_first);
     member_set_message(m, "replaying the local WAL from index %" PRIu64, m->applied_index + 1);
     m->standalone.replay_next = 0;
     m->standalone.replay_after = m->applied_index;
     const struct wal_report *report = storage_report(m->storage, STORAGE_LOCAL);
     tsdb_expect_gaps(m->db, report->index_gaps);
-    gap_recall_begin(m->db, !report->loss_found); /* an earlier start has found the gap */
+    /* If an earlier start found the gap, the checkpoint may already be past it. */
+    gap_recall_begin(m->db, !report->loss_found);
     member_recovery_replay(m);
     replay_from(m, m->applied_index + 1);
 }
@@ -228,13 +234,14 @@ static void done_commit(struct job *job)
     struct member *m = c->member;
     bool go = member_job_ended(m, job);
     if (go && c->no_space) {
-        /* Nothing was written: the index is skipped, which a local WAL may. */
+        /* Nothing was written. The index stays unused, which a local WAL allows. */
         member_refuse_proposal(m, c->entry->index, ERR_NO_SPACE, c->err.text);
     } else if (go) {
         member_apply_push(m, entry_ref(c->entry));
         member_apply_pump(m);
         if (c->entry->size >= LARGE_ENTRY_SIZE) {
-            member_disk_space_tick(m); /* the log lane has time for the next segment now */
+            /* The log lane is idle while the entry is applied, so preallocate now. */
+            member_disk_space_tick(m);
         }
     }
     entry_unref(c->entry);
@@ -259,7 +266,8 @@ void member_standalone_submit(struct member *m, struct entry *entry, bool sync)
     c->entry = entry_ref(entry);
     c->type = wal_type_of(entry);
     bool data = c->type == WAL_COMMAND;
-    /* An entry on its way may turn fsync on, and this one would be answered under that promise. */
+    /* A metadata entry in flight may turn fsync on before this entry is acknowledged, so assume
+     * that it does. */
     bool fsync = m->settings.fsync || m->standalone.metadata_index > m->applied_index;
     if (!data) {
         m->standalone.metadata_index = entry->index;

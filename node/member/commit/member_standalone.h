@@ -11,9 +11,9 @@
 #include "raft/entry.h"
 
 struct member_standalone {
-    uint64_t index; /* of the last entry submitted to the local WAL */
+    uint64_t index; /* index of the last entry submitted to the local WAL */
     uint64_t term;
-    uint64_t metadata_index; /* of the last metadata entry submitted */
+    uint64_t metadata_index; /* index of the last metadata entry submitted */
     uint64_t replay_after;   /* the checkpoint on which the replay builds */
     uint64_t replay_next; /* where reading resumes when the apply queue is shorter; 0: not paused */
     bool replay_read;     /* the whole WAL is read and is being applied */
@@ -26,10 +26,10 @@ void member_standalone_applied(struct member *m);
 /* Appends the entry, which must have the next index, and applies it. With 'sync' its rows are
  * synced first, unless fsync is off. Metadata is always synced. */
 void member_standalone_submit(struct member *m, struct entry *entry, bool sync);
-/* A level change leaves Raft. Commits continue after 'index', with nothing to
- * replay. */
+/* Switches from Raft to standalone commit for a WAL level change. Commits continue after 'index',
+ * with nothing to replay. */
 void member_standalone_enter(struct member *m, uint64_t index, uint64_t term);
-/* A level change enters Raft. */
+/* Ends standalone commit, because a WAL level change switches to Raft. */
 void member_standalone_leave(struct member *m);
 
 #endif

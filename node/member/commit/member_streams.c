@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps the list of this node's change streams within max_wal_senders, and checks whether a
+ * replication slot may be created. */
 #include "node/member/commit/member_streams.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Collects the pieces of large forwarded transactions on the leader, within a memory limit. */
 #include "node/member/commit/member_upload.h"
 
 #include "base/check.h"
@@ -40,7 +41,8 @@ enum upload_verdict member_uploads_add(struct member_uploads *u, const struct up
         *link = mem_zalloc(sizeof **link);
         **link = (struct upload){.peer = piece->peer, .token = piece->token, .total = piece->total};
         u->size += piece->total;
-        buf_reserve(&(*link)->bytes, (size_t)piece->total); /* growing would copy it */
+        /* Allocate once, because growing would copy the data. */
+        buf_reserve(&(*link)->bytes, (size_t)piece->total);
     }
     struct upload *x = *link;
     if (piece->offset < x->bytes.size) {

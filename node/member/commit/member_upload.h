@@ -12,14 +12,15 @@
 
 enum {
     MEMBER_UPLOAD_IDLE_MS = 10000,
-    MEMBER_UPLOADS_SIZE_MAX = 4 * TRANSACTION_SIZE_MAX, /* announced by all uploads together */
+    /* Limit on the announced sizes of all uploads together. */
+    MEMBER_UPLOADS_SIZE_MAX = 4 * TRANSACTION_SIZE_MAX,
 };
 
 struct upload;
 
 struct member_uploads {
     struct upload *first;
-    uint64_t size; /* announced */
+    uint64_t size; /* sum of the uploads' announced sizes, in bytes */
 };
 
 struct upload_piece {
@@ -31,16 +32,16 @@ struct upload_piece {
 };
 
 enum upload_verdict {
-    UPLOAD_MORE,     /* confirm the piece */
-    UPLOAD_WHOLE,    /* the caller owns *whole */
-    UPLOAD_REPEATED, /* ignore the piece */
-    UPLOAD_UNKNOWN,  /* the pieces before it are not here, or it is malformed */
-    UPLOAD_FULL,     /* a first piece that finds no room */
+    UPLOAD_MORE,     /* more pieces follow; confirm this one */
+    UPLOAD_WHOLE,    /* the transaction is complete, and the caller owns *whole */
+    UPLOAD_REPEATED, /* a duplicate piece; ignore it */
+    UPLOAD_UNKNOWN,  /* the earlier pieces are missing, or this piece is malformed */
+    UPLOAD_FULL,     /* a new upload would exceed MEMBER_UPLOADS_SIZE_MAX */
 };
 
 enum upload_verdict member_uploads_add(struct member_uploads *u, const struct upload_piece *piece,
                                        uint64_t now_ms, struct buf *whole);
-/* Drops the uploads of 'peer' (0: of none) and those that are idle at 'now_ms'. */
+/* Drops the uploads that have timed out by 'now_ms', and all uploads of 'peer' unless that is 0. */
 void member_uploads_drop(struct member_uploads *u, uint64_t peer, uint64_t now_ms);
 void member_uploads_close(struct member_uploads *u);
 

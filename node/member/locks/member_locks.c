@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Connects the lock client and the lock server to the member: routes their messages, follows
+ * leadership, and proposes lease changes. */
 #include "node/member/locks/member_locks.h"
 
 #include <inttypes.h>
@@ -29,7 +31,7 @@ static uint64_t own_id(const struct member *m)
     return member_hard(m)->directory_id;
 }
 
-/* --- what the client and the server need --- */
+/* --- callbacks of the lock client and the lock server --- */
 
 static void send_message(void *context, uint64_t node, const struct lock_message *message)
 {
@@ -60,7 +62,8 @@ static void lease_changed(void *context, uint64_t lease, const char *why)
     }
 }
 
-/* No other node can take over from the only voter, however long that pauses. */
+/* Returns the lease timeout of a node. A sole voter's own lease never expires (0), because no other
+ * node can take over, however long it pauses. */
 static uint64_t lease_timeout_ms(void *context, uint64_t node)
 {
     const struct member *m = context;
@@ -98,7 +101,8 @@ static void end_leading(struct member *m)
     lock_client_lose(l->client, own_id(m), "this node is no longer the leader");
 }
 
-/* Returns the leader; 0: none is known. */
+/* Starts or stops the lock server as leadership changes. Returns the leader's id, or 0 if none is
+ * known. */
 static uint64_t follow_role(struct member *m)
 {
     struct member_locks *l = &m->locks;
@@ -116,7 +120,7 @@ static uint64_t follow_role(struct member *m)
     }
     leader = m->upgrade.version >= CLUSTER_VERSION_3 ? leader : 0;
     if (l->server != NULL && member_level_reads_here(m)) {
-        leader = own_id(m); /* the term changes, but no other node can have led */
+        leader = own_id(m); /* a WAL level change raises the term, but no other node can have led */
     } else if (l->server != NULL && (leader != own_id(m) || term != l->term)) {
         end_leading(m);
     }
@@ -247,7 +251,7 @@ void member_list_locks(struct member *m, struct member_request *r)
 
 /* --- messages --- */
 
-/* A node that was removed gets no reply, so its lease runs out. */
+/* Dispatches a lock message. A removed node gets no reply, so its lease expires. */
 static void take_message(struct member *m, uint64_t node, const struct lock_message *message)
 {
     struct member_locks *l = &m->locks;
@@ -343,7 +347,7 @@ void member_locks_peer_up(struct member *m, uint64_t peer_id)
     }
 }
 
-/* --- for the user --- */
+/* --- for the SQL sessions --- */
 
 void member_locks_set_user(struct member *m, const struct member_lock_user *user)
 {
@@ -380,7 +384,7 @@ struct member_lock_stats member_lock_stats(const struct member *m)
     return stats;
 }
 
-/* --- the life of the part --- */
+/* --- opening and closing --- */
 
 void member_locks_open(struct member *m)
 {
@@ -388,7 +392,8 @@ void member_locks_open(struct member *m)
     m->locks.client = lock_client_open(&host, m->requests.token_next);
 }
 
-/* The server stays until the close, because the member may fail inside one of its callbacks. */
+/* The lock server is kept until member_locks_close(), because this may be called from inside one of
+ * the server's callbacks. */
 void member_locks_stop(struct member *m)
 {
     lock_client_set_leader(m->locks.client, 0);

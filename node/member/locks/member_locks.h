@@ -6,7 +6,7 @@
  *       ▲───────────────────────────────┴───────── another term ────────────────┘
  *
  * CLEARING waits until the log of earlier leaders is applied, and ends their leases if there are
- * any. A node that is alone keeps its locks while it enters or leaves Raft. The leader's own client
+ * any. A node without peers keeps its locks while it enters or leaves Raft. The leader's own client
  * uses the same messages as the others, without a network. */
 #ifndef TIDEMARK_NODE_MEMBER_LOCKS_MEMBER_LOCKS_H
 #define TIDEMARK_NODE_MEMBER_LOCKS_MEMBER_LOCKS_H
@@ -15,13 +15,15 @@
 #include "locks/lock_server.h"
 #include "node/member/member_request.h"
 
-/* A node keeps its lease for so long without a reply from the leader. */
+/* How long a node keeps its lease without a reply from the leader: this many election timeouts,
+ * with a minimum. */
 enum { MEMBER_LEASE_ELECTIONS = 4, MEMBER_LEASE_MS_MIN = 2000 };
 
-/* Whoever carries the requests of the node's sessions. */
+/* The callbacks of the component that passes the lock requests of this node's SQL sessions to the
+ * member. */
 struct member_lock_user {
     void *context;
-    /* 0: the lease is lost. It must not call the member. */
+    /* Reports the node's new lease, or 0 if it is lost. The callback must not call the member. */
     void (*lease_changed)(void *context, uint64_t lease);
     /* Calls member_unlock() for all releases that sessions have made so far. */
     void (*pass_releases)(void *context);
@@ -30,26 +32,28 @@ struct member_lock_user {
 enum member_locks_role { LOCKS_FOLLOWING, LOCKS_CLEARING, LOCKS_SERVING };
 
 struct member_locks {
-    struct member_request proposal; /* first; of a LEASE command */
+    struct member_request proposal; /* the request of a LEASE command; must be the first field */
     bool is_proposing;
-    struct lock_lease_order order; /* of that command, while SERVING */
-    uint64_t retry_ms;             /* none is proposed before */
+    struct lock_lease_order order; /* the lease change that is being proposed, in LOCKS_SERVING */
+    uint64_t retry_ms;             /* the earliest time for the next proposal */
 
     enum member_locks_role role;
-    uint64_t term;              /* in which it leads */
+    uint64_t term;              /* the term in which this node leads */
     struct lock_server *server; /* NULL while FOLLOWING */
     struct lock_client *client;
     struct member_lock_user user;
-    struct buf own_messages; /* between its client and its server, each as a blob */
-    struct buf encoded;      /* of the message that is being sent */
+    /* Queued messages between this node's lock client and lock server, each as a blob. */
+    struct buf own_messages;
+    struct buf encoded; /* buffer for the message that is being sent */
     struct request_list listings;
 };
 
-/* --- for the user. The terms are those of lock_client.h. --- */
+/* --- for the SQL sessions; lock_client.h explains the terms --- */
 
-/* NULL: there is none any more. */
+/* Registers the callbacks for lease changes and releases. NULL unregisters them. */
 void member_locks_set_user(struct member *m, const struct member_lock_user *user);
-/* Below cluster version 3 it fails with ERR_UNAVAILABLE. done() must not call the member. */
+/* Requests a lock. Fails with ERR_UNAVAILABLE below cluster version 3. The call's done() must not
+ * call the member. */
 void member_lock(struct member *m, struct lock_call *call);
 void member_lock_cancel(struct member *m, struct lock_call *call);
 void member_unlock(struct member *m, const struct lock_release *release);
@@ -59,18 +63,19 @@ void member_list_locks(struct member *m, struct member_request *r);
 
 struct member_lock_stats {
     struct lock_client_stats client;
-    struct lock_table_stats table; /* zeros unless it leads */
+    struct lock_table_stats table; /* all zero unless this node leads */
 };
 
 struct member_lock_stats member_lock_stats(const struct member *m);
 
-/* --- for the other parts --- */
+/* --- for the member's other modules --- */
 
 void member_locks_open(struct member *m);
 /* The member is ending: the lease is lost, and open calls fail. */
 void member_locks_stop(struct member *m);
 void member_locks_close(struct member *m);
-/* At the end of each round of events. It follows the role, checks the time, sends and proposes. */
+/* Call this after each round of events. It follows changes of leadership, checks timeouts, sends
+ * lock messages and proposes lease changes. */
 void member_locks_flush(struct member *m);
 uint64_t member_locks_deadline_ms(const struct member *m); /* UINT64_MAX: none */
 void member_locks_message(struct member *m, uint64_t peer_id, struct bytes encoded);

@@ -30,15 +30,16 @@ struct bootstrap_job {
     struct hard_state hard;
     struct control control;
     bool raft;
-    uint32_t cluster_version; /* of a standalone node; else 0 */
+    uint32_t cluster_version; /* the initial version of a standalone node; else 0 */
     struct buf entry;         /* payload of entry 1; empty: none to write */
     bool refused;
     struct err why;
 };
 
-/* What is founded begins empty, and its first checkpoint removes all others: they may be the only
- * backup, given to a node instead of to 'tidemarkd salvage'. Who joins a cluster takes over the
- * parts that it has, also its own of before it gave up its identity. */
+/* Refuses to create a cluster in a directory that holds checkpoints. The new cluster's first
+ * checkpoint would delete them, and they may be the only backup, given to a node instead of to
+ * 'tidemarkd salvage'. A joining node is exempt. It reuses the parts that it has, including those
+ * of its former identity. */
 static enum err_code check_no_state(const struct bootstrap_job *f, struct err *e)
 {
     struct storage *s = f->member->storage;
@@ -60,8 +61,9 @@ static enum err_code check_no_state(const struct bootstrap_job *f, struct err *e
     return code;
 }
 
-/* libraft's bootstrap: every founder starts from the same entry 1 of term 1. A log that has lost
- * its end since an interrupted bootstrap takes no append, and gets the entry through log repair. */
+/* Writes entry 1. As in libraft's bootstrap, every initial member starts from the same entry 1 of
+ * term 1. A log that has lost its end since an interrupted bootstrap takes no append, and gets the
+ * entry through log repair. */
 static enum err_code write_first_entry(struct storage *s, struct bytes payload, struct err *e)
 {
     struct wal *w = storage_wal(s, STORAGE_RAFT);
@@ -74,7 +76,8 @@ static enum err_code write_first_entry(struct storage *s, struct bytes payload, 
     return code == ERR_OK ? wal_sync(w, e) : code;
 }
 
-/* The control file names the era last: a start that finds none founds again. */
+/* Makes the bootstrap durable. The control file's era is written last, so a start that finds no era
+ * repeats the bootstrap. */
 static enum err_code found(struct bootstrap_job *f, struct err *e)
 {
     struct storage *s = f->member->storage;
@@ -163,7 +166,7 @@ static void submit_bootstrap(struct member *m, bool raft, struct bytes entry)
     member_submit(m, &f->job, LANE_LOG, work_bootstrap, done_bootstrap);
 }
 
-/* --- one node alone --- */
+/* --- bootstrapping a single node --- */
 
 void member_own_configuration(const struct member *m, struct configuration *out)
 {
@@ -191,7 +194,7 @@ void member_bootstrap_single(struct member *m)
     buf_deinit(&entry);
 }
 
-/* --- founding with peers --- */
+/* --- bootstrapping with peers --- */
 
 static void send_request(struct member *m, const struct bootstrap_action *a)
 {
@@ -288,8 +291,9 @@ static void step_bootstrap(struct member *m, uint64_t peer_id, struct bootstrap_
     mem_free(actions);
 }
 
-/* Of the cluster that it is bound to. Who has joined and got no log yet knows nothing of it: were
- * the others emptied, it would lead new founders into a cluster that is nowhere any more. */
+/* Whether this node holds any entries of its cluster. A node that has joined but received no log
+ * must not vouch for the cluster. If the other nodes were wiped, it would lead them to join a
+ * cluster that no longer exists. */
 static bool holds_entries(const struct member *m)
 {
     bool alone =
@@ -329,7 +333,8 @@ void member_bootstrap_start(struct member *m)
     CHECK(m->state == MEMBER_FORMING);
     CHECK(m->bootstrap.protocol != NULL);
     member_dial(m);
-    for (size_t i = 0; i < m->peers.count; i++) { /* who dialed us while we were opening */
+    /* Peers that connected while this node was opening. */
+    for (size_t i = 0; i < m->peers.count; i++) {
         if (m->peers.items[i].connected) {
             member_bootstrap_peer(m, m->peers.items[i].peer_address, true);
         }
@@ -338,10 +343,10 @@ void member_bootstrap_start(struct member *m)
     step_bootstrap(m, 0, &ev);
 }
 
-/* A first start that a crash cut short between hard state and control file. Who founded with
- * others has the record, and goes on with them, whatever peers it is given now. Who founded alone
- * has none, but a term. One that joined a cluster, or is under a new id in its own
- * (safety-rules.md B3), has neither: it would answer for that cluster alone, else. */
+/* Resumes a first start that crashed between writing the hard state and the control file. With a
+ * bootstrap record, the node continues with the recorded members, whatever --peers says now. With a
+ * term but no record, it was bootstrapping alone. With neither, it has joined a cluster or taken a
+ * new id (safety-rules.md B3), and must not serve that cluster by itself. */
 void member_bootstrap_resume(struct member *m)
 {
     CHECK(member_control(m)->era_count == 0);
@@ -424,8 +429,9 @@ static void join_tick(struct member *m)
     bool member = configuration_find(&m->configuration, member_hard(m)->directory_id) != NULL;
     if (member && m->bootstrap.join_ms != 0) {
         m->bootstrap.join_ms = 0;
-        member_set_message(m, "%s", ""); /* it waits no more */
-        member_hello_changed(m);         /* of a member the leader records it */
+        member_set_message(m, "%s", ""); /* the node no longer waits to be added */
+        /* Resend the hello, because the leader records starts only for members. */
+        member_hello_changed(m);
     }
     if (m->state != MEMBER_RUNNING || member || m->now_ms < m->bootstrap.join_ms) {
         return;
@@ -438,7 +444,7 @@ static void join_tick(struct member *m)
     ask_to_join(m);
 }
 
-/* --- forming: all founders have adopted --- */
+/* --- forming: waiting until all initial members have adopted the cluster --- */
 
 bool member_serves_clients(const struct member *m)
 {
@@ -500,7 +506,8 @@ void member_formed_tick(struct member *m)
     bool open = member_is_open(m, m->bootstrap.formed_proposed);
     if (bootstrap_is_formed(voters, count, text) && !open && status.leader_ready &&
         member_upgrade_new_cluster(m)) {
-        /* Refused while the lead is being handed over: then it is not open, and said again. */
+        /* A leadership transfer refuses these proposals. They are then not pending, so a later tick
+         * repeats them. */
         propose_level(m, WAL_LEVEL_BYRL);
         member_propose_formed(m);
         m->bootstrap.formed_proposed = member_last_proposed(m);
@@ -517,7 +524,7 @@ void member_standalone_first(struct member *m)
     }
 }
 
-/* --- time --- */
+/* --- the tick --- */
 
 void member_bootstrap_tick(struct member *m)
 {

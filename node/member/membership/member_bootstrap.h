@@ -36,7 +36,7 @@ void member_propose_formed(struct member *m);
 void member_formed_tick(struct member *m);
 /* The node is standalone, or all initial members have joined. */
 bool member_serves_clients(const struct member *m);
-/* STANDALONE: a new directory stores the level that it was started with. */
+/* On a new standalone node, stores the WAL level that the node was started with. */
 void member_standalone_first(struct member *m);
 /* The configuration with this node as the only member. */
 void member_own_configuration(const struct member *m, struct configuration *out);

@@ -25,7 +25,8 @@ uint64_t member_leadership_successor(const struct member *m)
             !replica_peer(m->replica, s->id, &match, &silent_ms)) {
             continue;
         }
-        /* Room is of use to one that is nearly there: the others wait for it. */
+        /* Free disk space counts only for a voter that has nearly caught up, because the cluster
+         * waits while the successor catches up. */
         bool near = match + MEMBER_TRAILING_ENTRIES >= replica_status(m->replica).last_index;
         unsigned heard = silent_ms < m->settings.election_ms ? 2 : 0;
         unsigned fit = heard + (near && !member_peer_find(m, s->id)->disk_full ? 1 : 0);
@@ -42,11 +43,11 @@ void member_leadership_transfer(struct member *m)
 {
     struct event ev = {.type = EVENT_TRANSFER, .id = member_leadership_successor(m)};
     if (ev.id != 0) {
-        (void)member_raft_step(m, &ev, NULL); /* refused while one is under way */
+        (void)member_raft_step(m, &ev, NULL); /* refused while another transfer is under way */
     }
 }
 
-/* --- asked for by a client --- */
+/* --- transfers requested by a client --- */
 
 void member_transfer(struct member *m, const char *name, struct member_request *r)
 {
@@ -79,8 +80,8 @@ void member_transfer(struct member *m, const char *name, struct member_request *
     }
 }
 
-/* Bounded by the replica: it gives a hand-over up after two election timeouts, and a
- * follower that hears of no leader becomes a candidate. */
+/* The request needs no timeout of its own. The replica gives up a transfer after two election
+ * timeouts, and a follower that hears of no leader becomes a candidate. */
 void member_leadership_settle(struct member *m)
 {
     struct member_request *r = m->leadership.transfers.first;
@@ -107,7 +108,7 @@ void member_leadership_settle(struct member *m)
     }
 }
 
-/* --- who leads --- */
+/* --- the current leader --- */
 
 bool member_is_leader(const struct member *m)
 {

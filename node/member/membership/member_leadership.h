@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who leads, and transfers of leadership. */
+/* Tracks which node is the leader, and transfers leadership. */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBERSHIP_MEMBER_LEADERSHIP_H
 #define TIDEMARK_NODE_MEMBER_MEMBERSHIP_MEMBER_LEADERSHIP_H
 
@@ -11,9 +11,10 @@
 #include "node/member/member_request.h"
 
 struct member_leadership {
-    struct request_list transfers; /* at most one */
+    struct request_list transfers; /* the pending transfer request; at most one */
     uint64_t role_ms;              /* when the Raft role last changed */
-    uint64_t role_index; /* the last entry then; a leader is up to date once it is applied */
+    /* The last log index at that role change; a leader is up to date once it is applied. */
+    uint64_t role_index;
 };
 
 bool member_is_leader(const struct member *m);
@@ -21,8 +22,8 @@ bool member_is_leader(const struct member *m);
 const char *member_leader_address(struct member *m, char dst[LIMIT_ADDRESS_SIZE_MAX + 1]);
 /* Why no leader is known, as text for a client. */
 const char *member_why_no_leader(const struct member *m);
-/* For a request that only the leader serves: 'text', or else why there is no
- * leader. */
+/* Returns the error message for a request that only the leader serves: 'text' if a leader is known,
+ * or else the reason why none is. */
 const char *member_why_not_here(const struct member *m, const char *text);
 
 /* The connected voter that can lead soonest. One with disk space and nearly all
@@ -35,7 +36,7 @@ void member_leadership_transfer(struct member *m);
 /* Replies to a transfer request once its outcome is known. Called after every
  * step of the replica and when the replica closes. */
 void member_leadership_settle(struct member *m);
-/* The Raft role changed. */
+/* Records the time and the log index of a change of the Raft role. */
 void member_leadership_role(struct member *m);
 /* Entries from before the last change of role are not all applied, so the state
  * may be outdated. */

@@ -29,14 +29,15 @@
 #include "tsdb/settings/settings.h"
 
 enum {
-    CAUGHT_UP_ENTRIES = LIMIT_UNCOMMITTED_ENTRIES, /* behind the leader, to become a voter */
+    /* The most entries that a standby may lag and still become a voter. */
+    CAUGHT_UP_ENTRIES = LIMIT_UNCOMMITTED_ENTRIES,
     CHANGE_LIMIT_MS = 60000,
     STEP_INTERVAL_MS = 50,
     GONE_AGAIN_MS = 1000,
 };
 
-/* Out of the committed configuration, whether the state says so yet or not: an id never comes
- * back (safety-rules.md B3). */
+/* Whether the node has left the committed configuration, even if the replicated state does not
+ * record that yet. A removed id never returns (safety-rules.md B3). */
 static bool is_removed(const struct member *m, uint64_t id)
 {
     for (size_t i = 0; i < m->membership.removed_count; i++) {
@@ -49,7 +50,7 @@ static bool is_removed(const struct member *m, uint64_t id)
     return identity_known(&view, id, &known) && known.removed;
 }
 
-/* Two "name@host:port". */
+/* Whether two strings of the form "name@host:port" have the same name. */
 static bool is_same_name(const char *a, const char *b)
 {
     return strncmp(a, b, strcspn(a, "@") + 1) == 0;
@@ -60,7 +61,8 @@ bool member_manage_is_here(const struct member *m, uint64_t id)
     return id == member_hard(m)->directory_id || member_peer_connected(m, id);
 }
 
-/* Not heard for an election timeout, and we have led for that long. */
+/* Whether the node is disconnected and has been silent for an election timeout, during which this
+ * node was the leader. */
 static bool is_silent(const struct member *m, uint64_t id)
 {
     uint64_t match = 0;
@@ -71,19 +73,22 @@ static bool is_silent(const struct member *m, uint64_t id)
            !member_peer_connected(m, id);
 }
 
-/* A node without its disk never meets its old self. Whoever did has a copy of that one's directory
- * or configuration, and would take its seat while it restarts; who is away for longer is lost. */
+/* Whether both nodes ran at the same time within the last hour. A node that has lost its disk never
+ * overlaps with its old identity. So the new node has a copy of the old one's directory or
+ * configuration, and must not replace it during a mere restart. After an hour's absence the old
+ * node counts as lost. */
 bool member_manage_ran_beside(const struct member *m, uint64_t new_node, uint64_t old)
 {
-    enum { BESIDE_MS = 2000, RESTART_MS = 3600000 }; /* more than what was said last may be late */
+    /* BESIDE_MS exceeds the time by which the old node's last report may arrive late. */
+    enum { BESIDE_MS = 2000, RESTART_MS = 3600000 };
     const struct peer *n = member_peer_find(m, new_node);
     const struct peer *o = member_peer_find(m, old);
     return n != NULL && o != NULL && o->clock_at_ms > n->met_ms + BESIDE_MS &&
            m->now_ms < o->clock_at_ms + RESTART_MS;
 }
 
-/* NULL: the goal to ADD may be begun, and go on. A person may add one of the name of a member that
- * is away, whatever it did before. */
+/* Returns why the node cannot be added, or NULL if the addition may begin or continue. An operator
+ * may add a node with the name of a disconnected member, even if both ran at the same time. */
 const char *member_manage_why_not_add(const struct member *m, const struct manage *g)
 {
     if (is_removed(m, g->id)) {
@@ -110,12 +115,13 @@ const char *member_manage_why_not_add(const struct member *m, const struct manag
     return NULL;
 }
 
-/* --- the goal --- */
+/* --- the steps of a membership change --- */
 
 void member_manage_end(struct member *m, enum err_code code, const char *text)
 {
     struct manage *g = m->membership.change;
-    struct member_request *r = g->waiting.first; /* NULL: none, or cancelled */
+    /* NULL: there is no request, or it was cancelled. */
+    struct member_request *r = g->waiting.first;
     if (r != NULL) {
         request_list_remove(&g->waiting, r);
     }
@@ -136,7 +142,8 @@ static bool propose(struct member *m, const struct configuration *next)
     if (member_raft_step(m, &ev, &e) == ERR_OK) {
         return true;
     }
-    /* One that waits for its majorities is asked for again, and refused: that explains nothing. */
+    /* Keep the earlier error text. Repeating a change that still waits for its majorities yields
+     * ERR_STATE, which explains nothing. */
     if (m->membership.change != NULL &&
         (e.code != ERR_STATE || m->membership.change->problem[0] == '\0')) {
         memcpy(m->membership.change->problem, e.text, sizeof m->membership.change->problem);
@@ -164,14 +171,15 @@ static bool has_caught_up(const struct member *m, uint64_t id)
            match + CAUGHT_UP_ENTRIES >= replica_status(m->replica).last_index;
 }
 
-/* Each returns true when the goal is reached. */
+/* Each step_* function returns true when its membership change is complete. */
 
 static bool step_add(struct member *m, const struct manage *g)
 {
     if (configuration_find(&m->committed, g->id) != NULL) {
         return true;
     }
-    const char *why_not = member_manage_why_not_add(m, g); /* now that no other change is open */
+    /* Check again, now that no other change is pending. */
+    const char *why_not = member_manage_why_not_add(m, g);
     if (why_not != NULL) {
         member_manage_end(m, ERR_STATE, why_not);
         return false;
@@ -202,7 +210,8 @@ static bool step_promote(struct member *m, uint64_t id)
         if (!s->is_read_replica) {
             s->role = s->role == SERVER_SPARE ? SERVER_STANDBY : SERVER_VOTER;
         } else if (member_manage_is_here(m, id)) {
-            s->is_read_replica = false; /* from now on the others wait for it */
+            /* It becomes a regular standby, which the other nodes wait for. */
+            s->is_read_replica = false;
         } else {
             return false;
         }
@@ -223,7 +232,7 @@ static bool step_mark(struct member *m, uint64_t id)
     if (found->is_read_replica) {
         return true;
     }
-    if (found->role == SERVER_VOTER) { /* by a step that was under way already */
+    if (found->role == SERVER_VOTER) { /* promoted by a step that was already under way */
         member_manage_end(m, ERR_STATE, "that node has become a voter meanwhile");
         return false;
     }
@@ -254,9 +263,10 @@ bool member_manage_is_full(const struct member *m)
     return configuration_voters(&m->committed) == LIMIT_VOTERS_MAX;
 }
 
-/* Of an odd number of voters as many must answer when one is gone, of an even number when one
- * is added. So a lost voter goes before or after the newcomer votes: should that one die, too,
- * the others still are a majority. A voter that lives goes last, if there is room for both. */
+/* Replaces a voter in the order that keeps the quorum size unchanged. With an odd number of voters,
+ * a lost voter is removed before the new node is promoted. With an even number it is removed
+ * afterwards. The others then remain a majority even if the new node dies too. A running voter is
+ * removed last, if the limit on voters allows both. */
 static bool step_replace(struct member *m, const struct manage *g)
 {
     const struct server *newest = configuration_find(&m->committed, g->id);
@@ -271,8 +281,8 @@ static bool step_replace(struct member *m, const struct manage *g)
     bool waits = newest != NULL && newest->role == SERVER_STANDBY && has_caught_up(m, g->id);
     bool odd = configuration_voters(&m->committed) % 2 == 1;
     if (waits && odd && (member_manage_is_full(m) || !member_manage_is_here(m, g->old_id))) {
-        bool may_go =
-            member_manage_is_full(m) || is_silent(m, g->old_id); /* else it is known soon */
+        /* Otherwise wait, since it will soon be clear whether the old node is lost. */
+        bool may_go = member_manage_is_full(m) || is_silent(m, g->old_id);
         if (!may_go || !member_manage_is_here(m, g->id) || !step_remove(m, g->old_id)) {
             return false;
         }
@@ -280,8 +290,9 @@ static bool step_replace(struct member *m, const struct manage *g)
     return step_promote(m, g->id) && m->membership.change == g && step_remove(m, g->old_id);
 }
 
-/* A new leader forms its own wishes before it has applied the last step of the one before it. That
- * step may have been an operator's decision about the mark, which stands. */
+/* Whether an automatic change conflicts with an operator's decision to make the node a read replica
+ * or not, which takes precedence. A new leader may start such a change before it has applied the
+ * previous leader's last step. */
 static bool is_overruled(const struct member *m, const struct manage *g)
 {
     const struct server *s = configuration_find(&m->committed, g->id);
@@ -322,17 +333,17 @@ static void reached(struct member *m, const struct manage *g)
     member_manage_end(m, ERR_OK, "");
 }
 
-/* --- our own wishes: replacement (safety-rules.md B3, node.replace = auto), standbys --- */
+/* --- automatic changes: replacement (safety-rules.md B3, node.replace = auto) and promotion --- */
 
 bool member_manage_replaces_automatically(const struct member *m)
 {
-    enum { REPLACE_AUTO = 0 }; /* its place among the choices */
+    enum { REPLACE_AUTO = 0 }; /* the index of "auto" among the setting's choices */
     return settings_value(m->settings.values, SETTING_KEY_NODE_REPLACE) == REPLACE_AUTO;
 }
 
-/* The older voter of a newcomer's name that it is to replace. A newcomer that is
- * a voter already goes on to the end, whoever led when it began: its old self
- * is removed silent or not. So is that of a newcomer which a person has chosen. */
+/* Returns the older voter of the same name that the new node should replace, or NULL. Normally that
+ * voter must be lost. It is replaced regardless if an operator chose the new node, or if the new
+ * node already votes, whichever leader began the replacement. */
 static const struct server *voter_to_replace(const struct member *m, const struct server *new_node)
 {
     bool chosen = new_node->id == m->membership.replacement_id;
@@ -350,8 +361,8 @@ static const struct server *voter_to_replace(const struct member *m, const struc
     return NULL;
 }
 
-/* A standby was chosen to vote, or a lost one whose place this one takes; a seat is free, and
- * nobody else can have its name's vote. */
+/* Whether to promote the node automatically. It must be a standby, or take the place of a lost
+ * standby. A voter position must be free, and no voter may have the same name. */
 static bool is_to_vote(const struct member *m, const struct server *new_node)
 {
     bool chosen = new_node->role == SERVER_STANDBY;
@@ -411,7 +422,8 @@ static bool may_inherit_mark(const struct member *m, const struct server *old,
            !member_manage_ran_beside(m, s->id, old->id);
 }
 
-/* Whoever has not caught up yet holds up nothing: no join, no change of the level. */
+/* Starts an automatic promotion or replacement. Standbys that still lag are skipped, so that they
+ * block neither joins nor WAL level changes. */
 static void go_on_by_ourselves(struct member *m)
 {
     for (size_t i = m->committed.count; i-- > 0;) {
@@ -438,7 +450,7 @@ static void go_on_by_ourselves(struct member *m)
     }
 }
 
-/* --- time --- */
+/* --- removed nodes and the tick --- */
 
 void member_forget_removed(struct member *m, uint64_t id)
 {
@@ -463,8 +475,9 @@ void member_note_removed(struct member *m, const struct configuration *before)
     }
 }
 
-/* Only what the state knows to be removed never comes back under its id (safety-rules.md
- * B3). Whoever leads sees to it: the one who removed it may be gone by then. */
+/* Proposes NODE_REMOVED for the nodes that have left the configuration. Only that record keeps an
+ * id from returning (safety-rules.md B3). Every leader does this, because the one that removed the
+ * node may be gone. */
 static void propose_removals(struct member *m)
 {
     if (m->membership.removed_count == 0 || m->now_ms < m->membership.removed_ms) {
@@ -476,8 +489,9 @@ static void propose_removals(struct member *m)
     }
 }
 
-/* A newer one of its name is there. A standby stays until another one of them is to vote: else
- * nobody would know that one of that name is. */
+/* Whether a newer connected node of the same name makes 'old' obsolete. An old standby stays until
+ * another node of its name is more than a spare, because it is the only record that this name is
+ * meant to vote. */
 static bool has_successor(const struct member *m, const struct server *old)
 {
     bool here = false;
@@ -492,8 +506,8 @@ static bool has_successor(const struct member *m, const struct server *old)
     return here && chosen;
 }
 
-/* A directory that was lost before it voted keeps a place, and the log, for nobody once a newer
- * one of its name is there. A node that loses its disk again and again would fill all places. */
+/* Removes a lost non-voter once a newer node of its name exists. It would needlessly occupy a
+ * member slot and retain log. A node that keeps losing its disk would fill all slots. */
 static void remove_left_behind(struct member *m)
 {
     if (m->membership.change != NULL || m->level != NULL ||
@@ -528,7 +542,8 @@ static const char *why_not_done(const struct member *m, const struct manage *g)
 
 void member_manage_tick(struct member *m)
 {
-    /* Also while forming: a founder that lost its disk is replaced like any other. */
+    /* This also runs while the cluster is forming. An initial member that has lost its disk is
+     * replaced like any other. */
     bool ready = m->replica != NULL && replica_status(m->replica).leader_ready;
     if (!ready) {
         return;

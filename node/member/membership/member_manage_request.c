@@ -22,7 +22,8 @@ const struct server *member_server_named(const struct member *m, const char *nam
 {
     const struct server *found = NULL;
     for (size_t i = 0; i < m->configuration.count; i++) {
-        const struct server *s = &m->configuration.servers[i]; /* as the status shows it */
+        /* Use the same configuration that the status shows. */
+        const struct server *s = &m->configuration.servers[i];
         if (has_name(s, name) && (s->role == SERVER_VOTER) == voter) {
             found = s;
         }
@@ -30,7 +31,7 @@ const struct server *member_server_named(const struct member *m, const char *nam
     return found;
 }
 
-/* NULL: none. */
+/* Returns the most recently added member of that name, or NULL. */
 static const struct server *find_newest(const struct member *m, const char *name)
 {
     const struct server *named = NULL;
@@ -43,7 +44,8 @@ static const struct server *find_newest(const struct member *m, const char *name
     return named;
 }
 
-/* Names have two members while one is replaced, for good if that ended half-way. */
+/* Builds the error for a name that several members share. That happens during a replacement, and
+ * lasts if the replacement was interrupted. */
 static enum err_code refuse_ambiguous(const struct member *m, const char *name, struct err *e)
 {
     char text[ERR_TEXT_SIZE] = "";
@@ -91,8 +93,8 @@ static enum err_code goal_remove(const struct member *m, const struct member_cha
     return ERR_OK;
 }
 
-/* The newest of that name takes the seat of its oldest voter. It may vote already: its old self
- * is left when the lead changed between the two steps, or when a person promoted it. */
+/* Plans replacing the oldest voter of that name with the newest node of that name. The new node may
+ * vote already, if leadership changed between the two steps or an operator promoted it. */
 static enum err_code goal_replace(const struct member *m, const struct member_change_request *c,
                                   struct manage *g, struct err *e)
 {
@@ -103,7 +105,7 @@ static enum err_code goal_replace(const struct member *m, const struct member_ch
         if (has_name(s, c->name) && old == NULL && s->role == SERVER_VOTER) {
             old = s;
         } else if (has_name(s, c->name) && old != NULL) {
-            newest = s; /* not one that was there before it */
+            newest = s; /* only a node that was added after the old voter qualifies */
         }
     }
     const struct server *named = find_newest(m, c->name);
@@ -128,7 +130,8 @@ static enum err_code goal_replace(const struct member *m, const struct member_ch
 static enum err_code goal_promote(const struct member *m, const struct member_change_request *c,
                                   struct manage *g, struct err *e)
 {
-    /* The newest of that name. It may vote already: the wish of a person whose answer was lost. */
+    /* Take the newest node of that name. It may vote already, if the operator retries after a lost
+     * response. */
     const struct server *named = find_newest(m, c->name);
     if (named != NULL && named->role != SERVER_VOTER && member_manage_is_full(m)) {
         return err_set(e, ERR_STATE,
@@ -164,7 +167,8 @@ static enum err_code goal_mark(const struct member *m, const struct member_chang
     return ERR_OK;
 }
 
-/* The newest of that name takes the place of a read replica. It may have the mark already. */
+/* Plans replacing a read replica with the newest node of that name, which may be a read replica
+ * already. */
 static bool goal_replace_replica(const struct member *m, const char *name, struct manage *g)
 {
     const struct server *newest = find_newest(m, name);
@@ -242,19 +246,22 @@ void member_change(struct member *m, const struct member_change_request *change,
         member_reply_error(r, ERR_UNAVAILABLE,
                            "a change of ts.wal.wal_level is in progress; retry");
     } else if (member_leadership_is_behind(m)) {
-        /* It may change the level. Until one that this leader makes is applied, 'level' is set. */
+        /* The unapplied entries may change the WAL level. The check of m->level above covers only
+         * this leader's own changes. */
         member_reply_error(r, ERR_UNAVAILABLE,
                            "the new leader is still applying earlier log entries; retry");
     } else if (m->membership.change != NULL && m->membership.change->waiting.first != NULL) {
         member_reply_error(r, ERR_STATE, "another membership change is in progress; retry");
     } else if (m->configuration.index != m->committed.index) {
-        /* A step of our own wish: goals are made from the members that are committed. */
+        /* A step of an automatic change is not committed yet, and a new change must start from the
+         * committed members. */
         member_reply_error(r, ERR_UNAVAILABLE, "a membership change is in progress; retry");
     } else if (make_goal(m, change, &goal, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
     } else {
         if (m->membership.change != NULL) {
-            member_manage_end(m, ERR_CANCELLED, ""); /* a person's wish goes before our own */
+            /* An operator's request overrides an automatic change. */
+            member_manage_end(m, ERR_CANCELLED, "");
         }
         member_manage_begin(m, &goal);
     }
@@ -262,7 +269,8 @@ void member_change(struct member *m, const struct member_change_request *change,
 
 /* --- join requests of new nodes --- */
 
-/* It asks again and again, and shows people why it waits. */
+/* Tells a joining node why it is refused. That node keeps retrying, and shows the reason in its
+ * status. */
 static void send_join_refused(struct member *m, uint64_t peer_id, const char *reason)
 {
     Tidemark__Peer__V1__JoinRefused refused;
@@ -286,8 +294,9 @@ static void refuse_join(struct member *m, uint64_t peer_id, const char *name, co
     send_join_refused(m, peer_id, reason);
 }
 
-/* A spare gets no log, so it can't know that it was added, nor that a person has to say what
- * becomes of it. One that replaces its old self by itself needs nobody. */
+/* Tells a spare that it was added and now waits for an operator. It receives no log, so it cannot
+ * find that out itself. A spare that will replace its predecessor automatically needs no such
+ * message. */
 static void reply_to_member(struct member *m, const struct server *s, const char *name)
 {
     const struct server *old = member_manage_replica_before(&m->configuration, s);
@@ -325,11 +334,13 @@ void member_join_request(struct member *m, uint64_t peer_id, const char *name,
         refuse_join(m, peer_id, name, why_not);
         return;
     }
-    /* At another level a cluster takes back its own, it does not grow (safety-rules.md F1). */
+    /* Below WAL level 3 a cluster accepts replacements for its members, but does not grow
+     * (safety-rules.md F1). */
     bool grows =
         member_server_named(m, name, true) == NULL && member_server_named(m, name, false) == NULL;
     if (grows && member_leadership_is_behind(m)) {
-        return; /* the leader before may have changed the level; it asks again */
+        /* The previous leader may have changed the WAL level; the joining node will retry. */
+        return;
     }
     if (grows && m->settings.wal_level != WAL_LEVEL_BYRL) {
         refuse_join(m, peer_id, name,

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Proposes a higher cluster version once all members support it, and refuses commands and peers
+ * that do not match the current version. */
 #include "node/member/membership/member_upgrade.h"
 
 #include <inttypes.h>
@@ -7,7 +9,7 @@
 #include "node/member/member_internal.h"
 #include "proto/cluster_version.h"
 
-/* --- the mark of the directory --- */
+/* --- recording the required version in the data directory --- */
 
 struct mark_job {
     struct job job;
@@ -41,7 +43,8 @@ void member_upgrade_applied(struct member *m, uint32_t version)
                  m->upgrade.version, version);
     }
     m->upgrade.version = version;
-    /* The mark is missing only if an older program has logged the entry, and stopped at it. */
+    /* The directory's version is lower only if an older release has logged the upgrade entry and
+     * then stopped at it. */
     if (version > storage_cluster_version(m->storage)) {
         struct mark_job *j = mem_zalloc(sizeof *j);
         j->member = m;
@@ -65,7 +68,8 @@ enum err_code member_upgrade_allows(const struct member *m, enum command_kind ki
 {
     uint32_t needed = command_cluster_version(kind);
     if (kind == COMMAND_ACCEPT_CLOCK && needed > m->upgrade.version) {
-        /* member_clock_accept() proposes an older command, but an older leader cannot do that. */
+        /* On the leader, member_clock_accept() substitutes an older command. A follower must not
+         * forward the request, because the leader may run an older release. */
         return member_may_propose(m)
                    ? ERR_OK
                    : cluster_version_refuse(e, ERR_STATE, needed,

@@ -20,25 +20,28 @@
 #include "node/member/member.h"
 
 struct member_upgrade {
-    uint32_t version;     /* as applied; 0: the state is not open yet */
-    uint64_t first_index; /* of the entry that raises a starting standalone node; 0: none */
+    uint32_t version; /* the cluster version in the applied state; 0: the state is not open yet */
+    /* Index of the entry that raises a starting standalone node's version; 0: none. */
+    uint64_t first_index;
 };
 
-/* The state was opened or replaced, or a CLUSTER_VERSION command was applied. */
+/* Call this when the state was opened or replaced, or a CLUSTER_VERSION command was applied. */
 void member_upgrade_applied(struct member *m, uint32_t version);
-/* Closes the links to peers whose program is too old for the directory's mark. */
+/* Closes the links to peers whose release does not support the cluster version that the data
+ * directory requires. */
 void member_upgrade_tick(struct member *m);
 /* ERR_STATE: commands of this kind need a higher cluster version. */
 MUST_CHECK enum err_code member_upgrade_allows(const struct member *m, enum command_kind kind,
                                                struct err *e);
 
-/* The leader of a cluster that is forming: proposes the highest version that all initial members
- * support. False: it cannot decide yet. */
+/* On the leader of a forming cluster, proposes the highest version that all initial members
+ * support. Returns false if it cannot decide yet. */
 bool member_upgrade_new_cluster(struct member *m);
-/* STANDALONE, after the replay: proposes the version that the directory is marked with. A new
- * directory is marked when it is created. */
+/* On a standalone node after the replay, proposes the cluster version that the data directory
+ * requires. A new directory gets that version when it is created. */
 void member_upgrade_standalone(struct member *m);
-/* That proposal is open. Clients wait, so that a new node never serves at version 1. */
+/* Whether the proposal of member_upgrade_standalone() is pending. Clients wait meanwhile, so that a
+ * new node never serves at version 1. */
 bool member_upgrade_is_starting(const struct member *m);
 
 #endif

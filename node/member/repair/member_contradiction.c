@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Detects that the cluster's log differs from entries that this node has committed, sets the node's
+ * data aside, and reports it until acknowledged. */
 #include "node/member/repair/member_contradiction.h"
 
 #include <inttypes.h>
@@ -10,7 +12,8 @@
 
 enum {
     PROBE_AGAIN_MS = 2000,
-    PROBE_SEARCH_MAX = 64, /* entries searched for a command; barriers are all alike */
+    /* How many entries to search for a command to compare; barrier entries all look alike. */
+    PROBE_SEARCH_MAX = 64,
 };
 
 uint64_t member_committed_index(const struct member *m)
@@ -117,7 +120,8 @@ bool member_contradiction_response(struct member *m, uint64_t peer_id, struct by
     uint64_t index = c->probe->index;
     bool differs = theirs != NULL && theirs->index == index && theirs->term == c->probe->term &&
                    !bytes_equal(entry_payload(theirs), entry_payload(c->probe));
-    /* A leader of our term has every committed entry. */
+    /* A leader of our term or a later one must have every committed entry, so a shorter log is a
+     * contradiction. */
     bool lacks = ours && said.leader == peer_id && said.leader_term >= c->term && said.last < index;
     repair_said_deinit(&said);
     if (ours) {

@@ -15,27 +15,30 @@
 #include "raft/repair.h"
 
 struct member_contradiction {
-    bool acknowledged;   /* the one that the data directory reported at the start */
+    /* An operator has acknowledged the contradiction that was found on disk at startup. */
+    bool acknowledged;
     struct entry *probe; /* our entry that is being compared, one reference; NULL: none */
     uint64_t leader;
-    uint64_t term;       /* in which it leads */
+    uint64_t term;       /* the term of 'leader' */
     uint64_t request;    /* id of the request for the leader's copy */
-    uint64_t request_ms; /* when to send it */
+    uint64_t request_ms; /* when to send that request */
 };
 
 /* The highest index that this node knows, or knew before a restart, to be committed. */
 uint64_t member_committed_index(const struct member *m);
-/* Peer 'peer_id' (0: unknown) has another entry at a committed index. The member restarts. */
+/* Restarts the member, because peer 'peer_id' (0: unknown) has a different entry at a committed
+ * index. */
 void member_contradicted(struct member *m, uint64_t peer_id, uint64_t index);
 /* True: the repair action would change a committed entry, and the member restarts. */
 bool member_contradicted_by_repair(struct member *m, const struct repair_action *a);
 /* The contradiction that is not acknowledged yet; "": none. */
 const char *member_contradiction_text(const struct member *m);
 
-/* The replica follows another leader; 0: none. */
+/* Starts comparing our last committed command with a new leader's copy. A 'leader' of 0 ends the
+ * comparison. */
 void member_contradiction_leader(struct member *m, uint64_t leader);
 void member_contradiction_tick(struct member *m);
-/* False: the message responds to no request of this module. */
+/* Handles a peer's response. Returns false if it belongs to no request of this module. */
 bool member_contradiction_response(struct member *m, uint64_t peer_id, struct bytes message);
 
 #endif

@@ -21,8 +21,8 @@
 
 #include "node/member/member_internal.h"
 
-/* Two versions of the program may differ for as long as both run: at most a fifth of the time
- * goes into reading. */
+/* The pause after hashing, as a multiple of its duration. Two releases may write different
+ * manifests for as long as both run, so hashing is limited to a fifth of the time. */
 enum { PAUSE_FACTOR = 4 };
 
 static bool is_none(struct hash128 h)
@@ -30,11 +30,12 @@ static bool is_none(struct hash128 h)
     return h.low == 0 && h.high == 0;
 }
 
-/* --- the hash of what a checkpoint says --- */
+/* --- hashing a checkpoint's decoded content --- */
 
-/* Opened a second time, beside the state in use: only its files are read. */
+/* Hashes a checkpoint's content. It opens the checkpoint as a second tsdb beside the live one, and
+ * only reads its files. */
 struct content_job {
-    struct job job; /* opens, reads, closes */
+    struct job job; /* reused for opening, reading and closing */
     struct member *member;
     uint64_t index;
     struct tsdb *db;
@@ -80,13 +81,13 @@ static void end_content(struct content_job *c, bool go)
 {
     struct member *m = c->member;
     struct member_divergence *a = &m->divergence;
-    if (go && c->index == a->reading_index) { /* else it is forgotten */
+    if (go && c->index == a->reading_index) { /* otherwise the hashing was cancelled */
         a->reading_index = 0;
         a->again_ms = m->now_ms + PAUSE_FACTOR * (m->now_ms - a->begun_ms);
         if (c->code == ERR_OK) {
             a->read_index = c->index;
             a->content = c->hash;
-        } else { /* replaced meanwhile, or damaged: a later one is judged */
+        } else { /* the checkpoint was replaced or is corrupt; a later one will be compared */
             log_warn(m->log, "node", "checkpoint-not-compared", "index=%" PRIu64 " reason=\"%s\"",
                      c->index, c->err.text);
         }
@@ -167,25 +168,25 @@ void member_divergence_close(struct member *m)
     }
 }
 
-/* --- judging --- */
+/* --- comparing with the peers --- */
 
-/* What the voters say of the checkpoint that we read last. */
+/* The voters' content hashes of the checkpoint that we hashed last. */
 struct views {
     size_t voters;
-    size_t with_us; /* ourselves included, if we vote */
+    size_t with_us; /* voters that agree with us, including this node if it votes */
     struct hash128 others[LIMIT_NODES_MAX];
     const struct peer *names[LIMIT_NODES_MAX];
     size_t count;
-    size_t differ; /* voters that did when they were compared last */
-    bool awaited;  /* somebody is still reading it */
-    /* of our newest one */
-    bool unlike; /* another manifest than ours */
-    bool asked;  /* somebody reads it, or has */
-    bool busy;   /* somebody still reads another one */
-    bool slower; /* somebody still reads the last one that we did */
+    size_t differ; /* voters that differed at their last comparison */
+    bool awaited;  /* some voter is still hashing that checkpoint */
+    /* The following fields concern our newest checkpoint. */
+    bool unlike; /* some peer has a different manifest */
+    bool asked;  /* some peer is hashing our newest checkpoint, or has done so */
+    bool busy;   /* some peer is still hashing another checkpoint */
+    bool slower; /* some peer is still hashing the checkpoint that we have finished */
 };
 
-/* Both have the same checkpoint: whether its manifest is the same, too. */
+/* Compares the manifest hashes of a checkpoint that both we and the peer have. */
 static void compare_manifests(const struct member_divergence *a, struct views *v, struct peer *p)
 {
     if (hash128_equal(p->checkpoint_hash, a->manifest)) {
@@ -195,12 +196,13 @@ static void compare_manifests(const struct member_divergence *a, struct views *v
         return;
     }
     v->unlike = true;
-    p->differs |= !p->compared; /* until it is read; then what was found last counts */
+    /* Assume a difference until contents are compared; after that the last result stands. */
+    p->differs |= !p->compared;
 }
 
 static void add_view(const struct member_divergence *a, struct views *v, struct peer *p)
 {
-    if (p->checkpoint_index == 0) { /* it has given its own up */
+    if (p->checkpoint_index == 0) { /* the peer has dropped its checkpoint */
         p->equal_index = 0;
         p->compared = false;
         p->differs = false;
@@ -232,7 +234,7 @@ static struct views collect(struct member *m)
         const struct server *s = &m->configuration.servers[i];
         bool self = s->id == member_hard(m)->directory_id;
         struct peer *p = self ? NULL : member_peer(m, s->id);
-        if (p != NULL) { /* a standby wants to know, too */
+        if (p != NULL) { /* non-voters can ask for a comparison too */
             v.asked |= p->reading_index == a->index || p->read_index == a->index;
             bool reads = member_peer_is_awaited(m, p) && p->reading_index != 0;
             v.busy |= reads && p->reading_index != a->index;
@@ -250,7 +252,8 @@ static struct views collect(struct member *m)
     return v;
 }
 
-/* The largest number of others that agree with each other, and one of them. */
+/* Returns the size of the largest group of differing voters that agree with each other. *one gets
+ * the index of one of them. */
 static size_t largest(const struct views *v, size_t *one)
 {
     size_t most = 0;
@@ -300,17 +303,17 @@ static void judge(struct member *m)
         return;
     }
     struct views v = collect(m);
-    if (v.slower) { /* who reads longest needs the longest pause */
+    if (v.slower) { /* the pause must scale with the slowest node's hashing time */
         m->divergence.again_ms = m->now_ms + PAUSE_FACTOR * (m->now_ms - m->divergence.begun_ms);
     }
     if (member_disk_space_is_low(m) && v.differ == 0) {
-        member_divergence_close(
-            m); /* parts that were dropped since stay on the disk while it is read */
+        member_divergence_close(m); /* hashing keeps obsolete parts on the full disk */
     } else if (must_read(m, &v)) {
         read_content(m);
     }
     if (v.count == 0 && v.differ > 0) {
-        return; /* not at one index at this moment */
+        /* The differing voters have no hash for our index right now, so keep the last verdict. */
+        return;
     }
     if (v.count == 0) {
         m->divergence.disputed = false;

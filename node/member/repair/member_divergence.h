@@ -13,21 +13,21 @@
 struct peer;
 
 struct member_divergence {
-    uint64_t index;          /* of our newest durable checkpoint */
-    struct hash128 manifest; /* hash of its manifest; 0: unknown */
+    uint64_t index;          /* index of our newest durable checkpoint */
+    struct hash128 manifest; /* hash of that checkpoint's manifest; 0: unknown */
     uint64_t read_index;     /* the last checkpoint whose content was hashed; 0: none */
-    struct hash128 content;  /* that hash */
+    struct hash128 content;  /* the content hash of checkpoint read_index */
     uint64_t reading_index;  /* the checkpoint being hashed; 0: none */
-    uint64_t tried_index;    /* the last one for which hashing began */
-    uint64_t begun_ms;       /* when it began */
-    uint64_t again_ms;       /* no hashing before this, unless a peer begins */
-    struct tsdb_view *view;  /* being hashed; NULL: none */
+    uint64_t tried_index;    /* the last checkpoint for which hashing began */
+    uint64_t begun_ms;       /* when the last hashing began */
+    uint64_t again_ms;       /* the earliest time to hash again, unless a peer begins first */
+    struct tsdb_view *view;  /* the view of the checkpoint being hashed; NULL: none */
     bool long_read;          /* a read of all rows is running, here or for a service */
     bool disputed;           /* checkpoints differ and none has a majority */
-    char text[200];          /* for the status; "": all agree */
+    char text[200];          /* the status message; "": all checkpoints agree */
 };
 
-/* Our newest checkpoint's manifest has this hash. */
+/* Records the manifest hash of our newest checkpoint, for comparison with the peers. */
 void member_divergence_own(struct member *m, struct hash128 manifest);
 void member_divergence_peer(struct member *m, struct peer *p,
                             const Tidemark__Peer__V1__Progress *progress);
@@ -35,7 +35,7 @@ void member_divergence_peer(struct member *m, struct peer *p,
 void member_divergence_forget(struct member *m);
 /* Stops hashing. */
 void member_divergence_close(struct member *m);
-/* On a lane: reads and hashes a manifest. 0: it is unreadable. */
+/* Reads and hashes a manifest, on a worker thread. Returns 0 if it is unreadable. */
 struct hash128 member_manifest_hash(const struct member *m, uint64_t index);
 /* The state was opened from a checkpoint whose manifest has this hash. */
 void member_divergence_opened(struct member *m, struct hash128 manifest);

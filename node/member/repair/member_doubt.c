@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* After a power failure, asks the peers how far the log must reach, and restricts this node's
+ * voting while its own log may be too short. */
 #include "node/member/repair/member_doubt.h"
 
 #include <inttypes.h>
@@ -36,14 +38,14 @@ void member_doubt_close(struct member *m)
     m->doubt.verdict = (struct tail_doubt_verdict){0};
 }
 
-/* "name@address"; "": not a member. */
+/* Returns a member's "name@address", or "" if 'id' is not a member. */
 static const char *label_of(const struct member *m, uint64_t id)
 {
     const struct server *s = configuration_find(&m->configuration, id);
     return s != NULL ? s->address : "";
 }
 
-/* Whether a later node has the name of this member. */
+/* Whether a newer connected node has the name of this voter. */
 static bool is_replaced(const struct member *m, const struct server *voter)
 {
     size_t size = strcspn(voter->address, "@");

@@ -9,22 +9,24 @@
 #include "raft/tail_doubt.h"
 
 struct member_doubt {
-    bool begun;                  /* a process begins its doubt at most once */
-    struct tail_doubt *protocol; /* NULL: not in doubt */
+    bool begun; /* the check for a lost log tail has begun; that happens at most once per process */
+    struct tail_doubt *protocol; /* NULL: the log's tail is not in doubt */
     struct tail_doubt_verdict verdict;
     uint64_t request_ms; /* when to ask the peers again */
     bool warned;
 };
 
-/* The Raft log is loaded: the grace period begins, if the node is in doubt. */
+/* Call this once the Raft log is loaded. It starts the grace period if the log may have lost its
+ * tail. */
 void member_doubt_begin(struct member *m);
 void member_doubt_tick(struct member *m);
 uint64_t member_doubt_deadline_ms(const struct member *m);
-/* False: the message responds to no request of this module. */
+/* Handles a peer's response. Returns false if it belongs to no request of this module. */
 bool member_doubt_response(struct member *m, uint64_t peer_id, struct bytes message);
-/* For a replica that starts now. */
+/* Returns the restrictions on voting and campaigning for a replica that starts now. */
 struct replica_floor member_doubt_floor(struct member *m);
-/* True: the node must not tell a peer that its log never went beyond its end. */
+/* Whether the log may have lost its tail. The node must then not tell a peer that it never had
+ * entries beyond its last one. */
 bool member_doubt_hides_end(const struct member *m);
 /* Appends to the text in 'dst' which voter the node waits for, if any. */
 void member_doubt_message(const struct member *m, char *dst, size_t size);

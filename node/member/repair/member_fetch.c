@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Fetches a byte range of a checkpoint file from a peer, with resends and a timeout. */
 #include "node/member/repair/member_fetch.h"
 
 #include <stdio.h>

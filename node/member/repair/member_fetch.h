@@ -15,22 +15,22 @@
 #include "tsdb/tsdb_install.h"
 
 struct member_fetch {
-    /* Set by the user. */
+    /* The caller sets the fields from peer_id to size. */
     uint64_t peer_id;
-    char part[TSDB_NAME_SIZE]; /* "": the manifest of checkpoint 'index' */
+    char part[TSDB_NAME_SIZE]; /* the file name; "": the manifest of checkpoint 'index' */
     uint64_t index;
     uint64_t offset;
     size_t size; /* 1 to LIMIT_CHUNK_SIZE_MAX */
 
-    uint64_t token;   /* of the request in flight, however often it is sent; 0: none */
-    uint64_t send_ms; /* when to send it again */
+    uint64_t token;   /* identifies the request in flight, also across resends; 0: none */
+    uint64_t send_ms; /* when to resend the request */
     uint64_t give_up_ms;
 };
 
 enum fetch_outcome {
     FETCH_NOT_OURS, /* the response belongs to another request */
     FETCH_GOES_ON,  /* the peer is busy or the response was garbled: the tick asks again */
-    FETCH_ENDED,    /* it has the start of the range, no data, or 'gone' */
+    FETCH_ENDED,    /* the response has a prefix of the range, or no data, or the flag 'gone' */
 };
 
 /* Lists the connected members of our cluster and returns their count. */

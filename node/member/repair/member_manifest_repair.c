@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Rebuilds a corrupt manifest or series file by merging the local copy with those of the peers. */
 #include "node/member/repair/member_manifest_repair.h"
 
 #include <inttypes.h>
@@ -18,13 +19,14 @@ struct manifest_repair {
     struct member *member;
     enum manifest_state state;
     uint64_t wait_ms;
-    uint64_t start_ms; /* of the next attempt */
+    uint64_t start_ms; /* when the next attempt begins */
     uint64_t peer_ids[MEMBER_PEERS_MAX];
-    size_t peer_count; /* at the start of the last attempt */
+    size_t peer_count; /* connected peers at the start of the last attempt */
     size_t peer_at;
     struct member_fetch fetch;
-    struct buf copies[COPY_MERGE_COPIES_MAX]; /* ours, then one for each peer that has some */
-    size_t copy_count;                        /* complete; the next one is being fetched */
+    /* Our copy of the file, then one for each peer that has sent data. */
+    struct buf copies[COPY_MERGE_COPIES_MAX];
+    size_t copy_count; /* copies that are finished; the next one is being fetched */
     struct durable_checkpoint checkpoint;
     struct tsdb_file series; /* the corrupt series file; no name: the manifest is corrupt */
     enum err_code code;
@@ -106,7 +108,8 @@ static void fetch_more(struct manifest_repair *r)
         member_submit(r->member, &r->job, LANE_POOL, work_merge, done_merge);
         return;
     }
-    /* Asked by index, a peer refuses a checkpoint that the nodes disagree about. */
+    /* Request the manifest by index, so that a peer refuses a checkpoint that the nodes disagree
+     * about. */
     r->state = MANIFEST_FETCHING;
     r->fetch = (struct member_fetch){.peer_id = r->peer_ids[r->peer_at],
                                      .index = r->checkpoint.index,

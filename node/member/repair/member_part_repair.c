@@ -42,42 +42,44 @@ enum part_state {
 struct part_repair {
     enum part_state state;
     bool job_out;
-    bool seen;      /* damage was seen since the last look */
-    bool all;       /* the round looks for every damaged part, not only for new ones */
-    bool full;      /* the last look may have left some out */
-    bool helped;    /* a part was refilled, or is needed no more, since the last look */
-    bool disk_full; /* the disk had no room for a part, since the last look for all */
+    bool seen;      /* corruption was reported since the corrupt parts were last listed */
+    bool all;       /* this round retries all corrupt parts, not only the new ones */
+    bool full;      /* the last listing was full, and may have omitted some parts */
+    bool helped;    /* a part was repaired or became obsolete since the last listing */
+    bool disk_full; /* a repair lacked disk space since the last round over all parts */
     struct tsdb_damage parts[TSDB_DAMAGE_MAX];
     size_t count;
-    size_t at;                           /* being refilled; those before it could not be */
-    struct part_rebuild *rebuild;        /* of parts[at] */
-    uint64_t peer_ids[MEMBER_PEERS_MAX]; /* its replicas, by their number */
+    size_t at; /* index of the part being repaired; the earlier ones could not be repaired */
+    struct part_rebuild *rebuild;        /* the rebuild of parts[at] */
+    uint64_t peer_ids[MEMBER_PEERS_MAX]; /* the peers to fetch from, indexed by replica number */
     size_t peer_count;
-    uint32_t reported;  /* replicas that were told that their copy is corrupt */
+    uint32_t reported;  /* bit set of the replicas that were told that their copy is corrupt */
     bool was_corrupt;   /* the file was not intact when it was read again */
     bool gone;          /* every peer that was given up has compacted the part away */
-    size_t voters_past; /* voters that have compacted it away and hold a newer checkpoint */
+    size_t voters_past; /* voters that have compacted the part away and hold a newer checkpoint */
     struct member_fetch fetch;
-    uint64_t wait_ms, again_ms; /* WAITING */
+    uint64_t wait_ms, again_ms; /* in PART_WAITING: the current backoff, and when to retry */
     size_t connected;
 };
 
 struct part_job {
     struct job job;
     struct member *member;
-    /* For LANE_APPLY, which closes it behind this job if it is replaced: the loop changes what the
-     * member has meanwhile. NULL: a checkpoint takes its place just now. */
+    /* A copy of m->db, which the loop may change while the job is queued. It stays valid on
+     * LANE_APPLY, because that lane closes a replaced tsdb only after this job. NULL: a snapshot is
+     * replacing the tsdb. */
     struct tsdb *db;
     struct part_repair *refill;
-    struct tsdb_damage parts[TSDB_DAMAGE_MAX]; /* LOOKING */
+    struct tsdb_damage parts[TSDB_DAMAGE_MAX]; /* the result in PART_LISTING */
     size_t count;
-    enum rebuild_progress progress; /* REBUILDING */
+    enum rebuild_progress progress; /* the result in PART_REBUILDING */
     enum err_code code;
     struct err err;
 };
 
-/* A newcomer that waits for its seat gets no log: it has nothing to refill a part from.
- * No checkpoint waits for a read replica that is away (rule B6). */
+/* Whether a server cannot supply parts for a repair. A new spare receives no log, and so has no
+ * data. An absent read replica does not count either, because no checkpoint may wait for it (rule
+ * B6). */
 static bool has_nothing(const struct member *m, const struct server *s)
 {
     const struct peer *p = member_peer_find(m, s->id);
@@ -99,8 +101,8 @@ bool member_has_others(const struct member *m)
     return m->state != MEMBER_STANDALONE && others > 0;
 }
 
-/* Who votes alone may be the only one to have the checkpoint, or an entry: a spare gets no log, and
- * a standby may not be as far. */
+/* A sole voter may have the only copy of a checkpoint or an entry, because a spare gets no log and
+ * a standby may lag. */
 bool member_is_sole_voter(const struct member *m)
 {
     const struct hard_state_blob *blobs[] = {&member_hard(m)->committed, &member_hard(m)->pending};
@@ -141,7 +143,7 @@ static bool part_job_ended(struct part_job *j)
     return member_job_ended(j->member, &j->job);
 }
 
-/* --- looking --- */
+/* --- listing the corrupt parts --- */
 
 static void work_list(struct job *job)
 {
@@ -161,7 +163,8 @@ static bool is_listed(const struct tsdb_damage *parts, size_t count, const char 
     return false;
 }
 
-/* What was seen and not looked at yet counts as one: no moment may say that all is whole. */
+/* Updates the count of parts that await repair. Corruption that is reported but not listed yet
+ * counts as one part, so that the status never looks healthy in between. */
 static void count_waiting(struct member *m)
 {
     const struct part_repair *r = m->part_repair;
@@ -177,7 +180,8 @@ static void take_list(struct member *m, const struct part_job *j)
     struct part_repair *r = m->part_repair;
     r->full = j->count == TSDB_DAMAGE_MAX;
     r->helped = false;
-    for (size_t i = 0; i < r->count; i++) { /* merged into another, or of a state replaced */
+    /* Count the corrupt parts that a compaction or a snapshot has made obsolete. */
+    for (size_t i = 0; i < r->count; i++) {
         bool gone = !is_listed(j->parts, j->count, r->parts[i].file.name);
         m->damage.parts_dropped += gone && !r->parts[i].is_awaited ? 1 : 0;
     }
@@ -188,13 +192,15 @@ static void take_list(struct member *m, const struct part_job *j)
             log_error(m->log, "node", "part-damaged",
                       "part=%s vgroup=%u rows=%" PRIu64 " size=%" PRIu64, d->file.name,
                       vgroup_number(d->vgroup), d->row_count, d->file.size);
-            if (d->vgroup >= PART_GROUP_SERIES) { /* a checkpoint writes it again from memory */
+            /* A checkpoint rewrites a series file from memory. */
+            if (d->vgroup >= PART_GROUP_SERIES) {
                 member_checkpoint_need(m, member_control(m)->checkpoint_index + 1);
             }
         }
     }
     size_t known = 0;
-    for (size_t i = 0; i < r->count; i++) { /* what nobody has comes first, and is passed over */
+    /* Parts that no peer could supply go first, so that the round can skip them. */
+    for (size_t i = 0; i < r->count; i++) {
         if (is_listed(j->parts, j->count, r->parts[i].file.name)) {
             r->parts[known++] = r->parts[i];
         }
@@ -208,7 +214,7 @@ static void take_list(struct member *m, const struct part_job *j)
     r->count = count;
     r->at = r->all ? 0 : known;
     if (count > known) {
-        r->wait_ms = 0; /* the new ones are not looked for in vain yet */
+        r->wait_ms = 0; /* reset the backoff, because the new parts have not been tried yet */
     }
     count_waiting(m);
 }
@@ -226,7 +232,8 @@ static void done_list(struct job *job)
     mem_free(j);
 }
 
-/* 'all': also for those that nobody had a moment ago. */
+/* Starts a repair round by listing the corrupt parts. With 'all', it also retries those that no
+ * peer could supply before. */
 static void look(struct member *m, bool all)
 {
     m->part_repair->state = PART_LISTING;
@@ -252,7 +259,7 @@ void member_damage_seen(struct member *m)
 struct suspect_job {
     struct job job;
     struct member *member;
-    struct tsdb *db; /* as in part_job */
+    struct tsdb *db; /* a copy of m->db; see struct part_job */
     char name[TSDB_NAME_SIZE];
 };
 
@@ -282,7 +289,7 @@ void member_suspect(struct member *m, const char *part)
     member_submit(m, &s->job, LANE_APPLY, work_suspect, done_suspect);
 }
 
-/* --- one part --- */
+/* --- repairing one part --- */
 
 static void close_files(struct part_repair *r)
 {
@@ -326,7 +333,8 @@ static void use_part(struct member *m);
 static void give_up_part(struct member *m);
 static void continue_rebuild(struct member *m);
 
-/* The disk takes no files: no room, or worse; the log lane will notice the latter. */
+/* Skips a part whose new file could not be written. If the cause is worse than a full disk, the log
+ * lane will notice it. */
 static void fail_part(struct member *m, const struct part_job *j)
 {
     log_warn(m->log, "node", "part-not-written", "part=%s reason=\"%s\"", part_of(m->part_repair),
@@ -335,8 +343,8 @@ static void fail_part(struct member *m, const struct part_job *j)
     pass_part(m);
 }
 
-/* A refill must not be why writes are refused, unless a checkpoint waits for it: once that has
- * the part, it makes room. */
+/* Whether there is disk space to repair the part. A repair must not use the reserve for writes,
+ * unless a checkpoint waits for the part, since that checkpoint will free space. */
 static bool has_space(const struct member *m)
 {
     uint64_t size = part_rebuild_size_left(m->part_repair->rebuild);
@@ -363,7 +371,7 @@ static void done_drop(struct job *job)
     mem_free(j);
 }
 
-/* It waits, and what came of it takes no room meanwhile. */
+/* Postpones the repair and deletes its partial file, so that it takes no disk space meanwhile. */
 static void drop_part(struct member *m)
 {
     member_submit(m, &new_job(m)->job, LANE_POOL, work_drop, done_drop);
@@ -398,7 +406,8 @@ static size_t count_connected(const struct member *m)
     return count;
 }
 
-/* Each look reads the damaged files anew, so it comes less and less often. */
+/* Schedules the next round with exponential backoff, because each round reads the corrupt files
+ * again. */
 static void set_next_poll(struct member *m)
 {
     struct part_repair *r = m->part_repair;
@@ -415,9 +424,9 @@ static void end_round(struct member *m)
 {
     struct part_repair *r = m->part_repair;
     set_next_poll(m);
-    /* What a checkpoint or a merge waits for may be whole now, whatever else is damaged: also
-     * since before they said that they wait, hence now and then without a reason. Where no
-     * other node is, they spare that. */
+    /* Retry a blocked checkpoint or compaction, whose part may be intact now even if others are
+     * not. The repair may have preceded the blocking, so also retry occasionally without one. A
+     * node without peers retries too, and then skips the corrupt part. */
     bool seldom = r->all && r->wait_ms == WAIT_MAX_MS;
     if (r->count == 0 || r->helped || seldom || !member_has_others(m)) {
         member_checkpoint_again(m);
@@ -446,7 +455,7 @@ static void check_part(struct member *m)
 
 /* --- rebuilding --- */
 
-/* Of a thawed part that the store does not bring. */
+/* Returns why a thawed part cannot be downloaded from the object store. */
 static const char *why_not_downloaded(const struct member *m)
 {
     const char *trouble = tier_fetch_trouble(m);
@@ -628,7 +637,7 @@ bool member_part_repair_response(struct member *m, uint64_t peer_id,
     return outcome != FETCH_NOT_OURS;
 }
 
-/* --- using it --- */
+/* --- reopening the repaired part --- */
 
 static void work_use(struct job *job)
 {
@@ -664,7 +673,7 @@ static void use_part(struct member *m)
     member_submit(m, &new_job(m)->job, LANE_APPLY, work_use, done_use);
 }
 
-/* --- time --- */
+/* --- the tick and the status --- */
 
 void member_part_repair_tick(struct member *m)
 {
@@ -749,7 +758,8 @@ void member_part_repair_message(const struct member *m, char *dst, size_t size)
     const char *what = "it is being repaired from a replica";
     if (!member_has_others(m)) {
         what = "no other node has it, so its rows cannot be read; all other rows can";
-    } else if (r->state == PART_WAITING || r->wait_ms > 0) { /* also during a retry */
+    } else if (r->state == PART_WAITING || r->wait_ms > 0) {
+        /* Keep the waiting message during a retry too. */
         what =
             r->disk_full ? "waiting for disk space" : "waiting for a node that has an intact copy";
     }

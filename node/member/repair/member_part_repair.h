@@ -16,7 +16,7 @@ struct part_repair;
 /* A peer reports that the copy of this part that we sent is corrupt. */
 void member_suspect(struct member *m, const char *part);
 void member_part_repair_tick(struct member *m);
-/* A file has arrived by another way: looks at the waiting parts at once. */
+/* Rechecks the waiting corrupt parts at once, because a file has arrived from another source. */
 void member_part_repair_again(struct member *m);
 /* A part is corrupt or suspect. */
 bool member_part_repair_is_due(const struct member *m);
@@ -26,7 +26,8 @@ size_t member_part_repair_lost(const struct member *m, struct tsdb_damage out[TS
 /* False: the response belongs to another request. */
 bool member_part_repair_response(struct member *m, uint64_t peer_id,
                                  const Tidemark__Peer__V1__FetchAnswer *answer);
-/* For the status: which part is corrupt and how its repair stands. "": none is. */
+/* Describes a corrupt part and the state of its repair, for the status. The text is "" if no part
+ * is corrupt. */
 void member_part_repair_message(const struct member *m, char *dst, size_t size);
 void member_part_repair_close(struct member *m);
 /* This node is the only voter in the configurations of its hard state. */

@@ -21,12 +21,12 @@ struct repair_job {
     size_t count;
     uint64_t commit;
     struct log_map map;
-    bool disk_full; /* the disk is full: the rest is to be done when it has room */
+    bool disk_full; /* the disk was full; the job continues when there is space */
     struct err err;
 };
 
-/* The entries, of rising index, fill holes or replace the log's end. Holes that were filled
- * before the disk was full are none any more. */
+/* Writes the fetched entries, which are in index order, into holes or over the end of the log. A
+ * retry after a full disk skips the holes that are already filled. */
 static enum err_code write_entries(struct repair_job *r, struct wal *w, struct err *e)
 {
     struct wal_entry *records = mem_array(r->count, sizeof *records);
@@ -60,7 +60,7 @@ static enum err_code change_log(struct repair_job *r, struct wal *w, struct err 
         return write_entries(r, w, e);
     case REPAIR_DROP:
         return drop(r, w, e);
-    case REPAIR_SNAPSHOT: /* our own: the log goes on behind it */
+    case REPAIR_SNAPSHOT: /* use our own checkpoint, and continue the log after it */
         return wal_cut(w, r->index, r->term, e);
     case REPAIR_ASK:
     case REPAIR_PERSIST_TERM:
@@ -151,7 +151,8 @@ struct term_job {
     struct job job;
     struct member *member;
     struct hard_state hard;
-    /* For an answer that waits for it (C2.3); 0: our own repair. */
+    /* The peer whose response waits until the term is durable (C2.3). 0: the term is stored for our
+     * own repair. */
     uint64_t asker;
     struct buf question;
 };
@@ -194,7 +195,8 @@ static void submit_term(struct member *m, uint64_t term, uint64_t asker, struct 
     member_submit(m, &t->job, LANE_LOG, work_term, done_term);
 }
 
-/* Starts again from disk, where another repair begins if there is something left. */
+/* Ends the repair and reloads the log from disk. If corruption remains, that starts another
+ * repair. */
 static void leave_repair(struct member *m)
 {
     struct repair_status status = repair_status(m->repair.protocol);
@@ -333,7 +335,8 @@ void member_repair_tick(struct member *m)
         return;
     }
     if (repair_is_overtaken(m->repair.protocol, member_control(m)->checkpoint_index)) {
-        leave_repair(m); /* and keep the term in which it began (safety-rules.md C7) */
+        /* The hard state keeps the term in which the repair began (safety-rules.md C7). */
+        leave_repair(m);
     } else if (m->now_ms >= repair_deadline_ms(m->repair.protocol)) {
         struct repair_event ev = {.type = REPAIR_TICK};
         step_repair(m, &ev);
@@ -388,8 +391,9 @@ uint64_t member_repair_deadline_ms(const struct member *m)
     return m->repair.protocol != NULL ? repair_deadline_ms(m->repair.protocol) : UINT64_MAX;
 }
 
-/* Who votes alone might find the entry nowhere, nor another one that is damaged above our checkpoint.
- * What they did is in memory: a new checkpoint holds it, and the peer gets that. */
+/* Requests a new checkpoint instead of a log repair. A sole voter might find no other copy of this
+ * corrupt entry, or of others above its checkpoint. Their effects are in memory, so the new
+ * checkpoint covers them, and the peer gets it as a snapshot. */
 static void send_snapshot_instead(struct member *m, uint64_t index)
 {
     uint64_t next = member_control(m)->checkpoint_index + 1;
@@ -412,9 +416,10 @@ bool member_repair_again(struct member *m, uint64_t index, const char *what)
     return true;
 }
 
-/* --- answering --- */
+/* --- responding to peers --- */
 
-/* Identities of our log: those of the running replica, else those of the map. */
+/* These callbacks describe our log as the running replica sees it. Without a replica, the loader's
+ * summary is used instead. */
 static uint64_t live_first(void *context)
 {
     return replica_status(((struct member *)context)->replica).first_index;
@@ -456,8 +461,8 @@ static struct slot live_at(void *context, uint64_t index)
     return slot;
 }
 
-/* Entries that an answer needs and that are not in memory are read once and
- * kept for the second try. */
+/* Reads entries from disk that a response needs. The request is then handled a second time, with
+ * these entries at hand. */
 struct response_job {
     struct job job;
     struct member *member;
@@ -468,7 +473,7 @@ struct response_job {
     size_t count;
     struct entry **entries;
     size_t read_count;
-    bool hole; /* the first one is damaged */
+    bool hole; /* the first requested entry is corrupt */
 };
 
 static struct entry *entry_for_response(void *context, uint64_t index, bool *need)
@@ -516,8 +521,8 @@ static void done_response(struct job *job)
     struct member *m = a->member;
     bool go = member_job_ended(m, job);
     bool same = m->state == MEMBER_RUNNING && a->generation == m->raft.generation;
-    /* As in member_raft.c. Above the checkpoint we stay: our going would help nobody, and the next
-     * checkpoint holds it. */
+    /* Leave Raft to repair a corrupt entry that the checkpoint covers, as when a follower needs it.
+     * For a later entry, leaving would help nobody, and the next checkpoint will cover it. */
     bool left =
         go && same && a->hole && a->index <= member_control(m)->checkpoint_index &&
         member_repair_again(m, a->index, "a peer needs an entry that is corrupt on this node");
@@ -547,15 +552,15 @@ static void read_for_response(struct member *m, uint64_t asker, struct bytes que
     member_submit(m, &a->job, LANE_LOG, work_response, done_response);
 }
 
-/* C2.3: a voter that says "never had" first persists a term above the asker's.
- * A running core can't be told a term: it is started again from disk, behind the
- * term in the same lane, and the asker gets its answer when it asks again. */
+/* Rule C2.3: before a voter responds that it never had an entry, it persists a term above the
+ * requester's. A running replica cannot be given a term. So it is reloaded from disk, after the
+ * term is written on the same lane. The requester gets its response when it asks again. */
 static void raise_term_first(struct member *m, uint64_t asker, struct bytes question, uint64_t term)
 {
     bool early = is_weakened(m->options.weaken, WEAKEN_PROMISES);
     bool again = m->state == MEMBER_RUNNING && !early;
     if (again && !member_raft_stop(m)) {
-        return; /* it asks again */
+        return; /* the requester will retry */
     }
     submit_term(m, term, asker, question);
     if (early) {
@@ -571,7 +576,7 @@ void member_repair_request(struct member *m, uint64_t peer_id, struct bytes ques
     bool live = m->replica != NULL;
     bool read = m->state == MEMBER_REPAIRING || (m->state == MEMBER_STARTING && m->loader.ready);
     if ((!(live || read) && !is_weakened(m->options.weaken, WEAKEN_TOLD)) || m->db == NULL) {
-        return; /* we don't know our own log (any more): m->loader.map is older; the asker asks again */
+        return; /* our log is not loaded, and m->loader.map is outdated; the requester will retry */
     }
     if (member_hard(m)->term != member_term_durable(m)) {
         submit_term(m, member_hard(m)->term, peer_id, question);

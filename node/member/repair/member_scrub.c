@@ -25,7 +25,7 @@
 
 enum {
     STEP_SIZE = 256 * 1024,
-    LOG_STEP_SIZE = 64 * 1024, /* appends wait for it */
+    LOG_STEP_SIZE = 64 * 1024, /* small, because appends wait while the log is scrubbed */
     FILL_AGAIN_MS = 1000,
     HOLES_MAX = LIMIT_REPAIR_WANTS,
 };
@@ -40,21 +40,22 @@ enum target {
 };
 
 struct scrub {
-    int64_t allowed; /* bytes that may be read by now; below 0: one step read more */
+    int64_t allowed; /* read budget in bytes; negative if the last step exceeded it */
     uint64_t allowed_ms;
     bool job_out;
     enum target turn;
-    int64_t round_ms[TARGET_COUNT]; /* when the round began, which may be before the start */
+    /* When each target's round began, which may be before the process started. */
+    int64_t round_ms[TARGET_COUNT];
     bool round_ended[TARGET_COUNT];
     struct tsdb_scrub *parts, *new_parts; /* NULL: the progress is not loaded yet */
-    struct scrub_progress progress;       /* belongs to the job while one is out */
+    struct scrub_progress progress;       /* belongs to the job while one is in flight */
     uint64_t index_new; /* the newest checkpoint when the round over new parts began */
-    /* holes of the Raft log that were found */
-    bool holes; /* there may be some */
+    /* The repair of holes (corrupt entries) found in the Raft log. */
+    bool holes; /* the Raft log may have holes */
     bool fill_out;
-    uint64_t fill_ms;  /* when to try again */
-    uint64_t question; /* that is out, however often it is asked; 0: none */
-    uint64_t ask_ms;   /* when to ask it again */
+    uint64_t fill_ms;  /* when to try filling the holes again */
+    uint64_t question; /* id of the outstanding request, also across resends; 0: none */
+    uint64_t ask_ms;   /* when to resend the request */
 };
 
 struct scrub_job {
@@ -64,11 +65,11 @@ struct scrub_job {
     enum target target;
     size_t read;
     unsigned found;
-    bool ended;         /* the round */
+    bool ended;         /* this step completed the round */
     uint64_t hole_last; /* highest index of a hole; 0: none */
     struct tsdb_scrubbed parts;
-    uint64_t index;          /* of the checkpoint that was the newest */
-    struct hash128 manifest; /* its hash, if has_manifest */
+    uint64_t index;          /* the newest checkpoint when the job was created */
+    struct hash128 manifest; /* hash of that checkpoint's manifest, if has_manifest */
     bool has_manifest;
 };
 
@@ -123,7 +124,8 @@ static void work_load(struct job *job)
     struct scrub_job *j = (struct scrub_job *)job;
     struct storage *storage = j->member->storage;
     struct scrub_progress stored;
-    /* Progress from the future has a wrong clock or other data as its cause. */
+    /* Ignore stored progress that lies in the future. It stems from a wrong clock or from other
+     * data. */
     if (scrub_progress_read(storage_io(storage), storage_dir(storage), &stored) &&
         stored.began_ms <= j->scrub->progress.began_ms && stored.index_verified <= j->index) {
         j->scrub->round_ms[TARGET_PARTS] -=
@@ -155,7 +157,8 @@ static struct scrub_job *new_job(struct member *m)
     return j;
 }
 
-/* Without stored progress, the first round covers the parts that exist, so they are not new. */
+/* Loads the stored scrub progress. Without it, the first full round covers all existing parts, so
+ * none counts as new. */
 static void load(struct member *m)
 {
     for (unsigned i = 0; i < TARGET_COUNT; i++) {
@@ -167,7 +170,8 @@ static void load(struct member *m)
 
 /* --- a step --- */
 
-/* From the disk: what the cache has of it is whole for months. */
+/* Hashes the manifest as it is on disk. The page cache is dropped first, because it could hide
+ * corruption for months. */
 static void read_manifest(struct scrub_job *j)
 {
     struct storage *s = j->member->storage;
@@ -250,7 +254,8 @@ static void work_log(struct job *job)
     j->hole_last = count > 0 ? holes[count - 1].index : 0;
 }
 
-/* No start could read it. One that was replaced meanwhile may be gone. */
+/* Requests a new checkpoint if the current manifest is corrupt, since a restart could not read it.
+ * A manifest that was replaced meanwhile is ignored, because it may be deleted. */
 static void check_manifest(struct member *m, const struct scrub_job *j)
 {
     const struct member_divergence *a = &m->divergence;
@@ -301,7 +306,7 @@ static void done_step(struct job *job)
     mem_free(j);
 }
 
-/* The next target whose round goes on, or may begin again. */
+/* Chooses the next target in round-robin order whose scrub round is in progress or due. */
 static bool choose(struct member *m, enum target *target)
 {
     struct scrub *s = m->scrub;
@@ -336,7 +341,7 @@ static void begin_step(struct member *m)
     struct scrub_job *j = new_job(m);
     j->target = target;
     if (reads_parts(target)) {
-        member_view_opened(m); /* the tsdb stays */
+        member_view_opened(m); /* keeps the tsdb from being replaced during the job */
         member_submit(m, &j->job, LANE_POOL, target == TARGET_PARTS ? work_parts : work_new_parts,
                       done_step);
     } else {
@@ -349,7 +354,8 @@ static void step_tick(struct member *m)
     struct scrub *s = m->scrub;
     uint64_t rate = m->settings.scrub_rate;
     uint64_t passed_ms = m->now_ms - s->allowed_ms;
-    passed_ms = passed_ms < 1000 ? passed_ms : 1000; /* what was missed is not made up for */
+    /* Credit at most one second, so that a stall causes no burst. */
+    passed_ms = passed_ms < 1000 ? passed_ms : 1000;
     uint64_t more = rate * passed_ms / 1000;
     if (more > 0 || rate == 0) {
         s->allowed_ms = m->now_ms;
@@ -362,15 +368,15 @@ static void step_tick(struct member *m)
     }
 }
 
-/* --- filling holes of the Raft log while the node takes part (safety-rules.md C6) --- */
+/* --- repairing corrupt Raft log entries while Raft runs (safety-rules.md C6) --- */
 
 struct fill_job {
     struct job job;
     struct member *member;
     struct scrub *scrub;
-    struct wal_hole holes[HOLES_MAX]; /* that are left */
+    struct wal_hole holes[HOLES_MAX]; /* the holes that remain after the job */
     size_t count;
-    struct entry **entries; /* to fill with; their references */
+    struct entry **entries; /* the entries to write into the holes; one reference each */
     size_t entry_count;
 };
 
@@ -381,7 +387,8 @@ static bool is_for_hole(const struct wal *w, const struct entry *entry)
            hole->type == log_map_wal_type(entry->type);
 }
 
-/* What doesn't fit a hole, or comes twice or out of order, is left out. */
+/* Writes the entries into the log's holes. Entries that match no hole, are duplicated or are out of
+ * order are skipped. */
 static enum err_code fill_holes(const struct fill_job *f, struct wal *w, struct err *e)
 {
     struct wal_entry *records = mem_array(f->entry_count, sizeof *records);
@@ -435,7 +442,8 @@ static void submit_fill(struct member *m, struct entry **entries, size_t count)
     member_submit(m, &f->job, LANE_LOG, work_fill, done_fill);
 }
 
-/* What is in memory needs no question. */
+/* Fills holes from the replica's entry cache, without asking a peer. Returns false if none of the
+ * entries is cached. */
 static bool fill_from_memory(struct member *m, const struct fill_job *f)
 {
     struct entry **entries = mem_array(HOLES_MAX, sizeof *entries);
@@ -476,7 +484,8 @@ static void ask_for_holes(struct member *m, const struct fill_job *f)
         }
     }
     s->question = q.question;
-    s->ask_ms = m->now_ms + MEMBER_PROGRESS_MS; /* what comes later is behind the answer */
+    /* A progress report that arrives after this time would have followed the response. */
+    s->ask_ms = m->now_ms + MEMBER_PROGRESS_MS;
     buf_deinit(&message);
 }
 
@@ -491,7 +500,8 @@ static void done_fill(struct job *job)
             log_info(m->log, "raft", "holes-filled", "entries=%zu", f->entry_count);
         }
         f->scrub->holes = f->count > 0;
-        bool again = f->entry_count > 0; /* what did not help now does not help at once */
+        /* After a fill that left holes, do not retry from memory at once. */
+        bool again = f->entry_count > 0;
         if (f->count > 0 && (again || !fill_from_memory(m, f))) {
             ask_for_holes(m, f);
             if (member_is_sole_voter(m)) {
@@ -530,7 +540,7 @@ void member_scrub_response(struct member *m, struct bytes answer)
     repair_said_deinit(&said);
 }
 
-/* --- life --- */
+/* --- the tick and closing --- */
 
 void member_scrub_tick(struct member *m)
 {
@@ -555,7 +565,7 @@ uint64_t member_scrub_deadline_ms(const struct member *m)
     if (s == NULL || rate == 0 || s->job_out || !takes_part(m)) {
         return UINT64_MAX;
     }
-    uint64_t at = UINT64_MAX; /* of the next round that goes on or begins */
+    uint64_t at = UINT64_MAX; /* when the next step of any target is due */
     for (unsigned i = 0; i < TARGET_COUNT; i++) {
         uint64_t begins = due_ms(m, (enum target)i);
         at = begins < at ? begins : at;

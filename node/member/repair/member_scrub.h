@@ -9,16 +9,17 @@
 #include "node/member/member.h"
 
 enum {
-    MEMBER_SCRUB_PAUSE_MS = 10000, /* the shortest period, and that of the search for new parts */
-    MEMBER_SCRUB_PERIOD_MS = 7 * 24 * 3600 * 1000, /* with default settings */
+    /* The shortest scrub period, and the interval between checks for new parts. */
+    MEMBER_SCRUB_PAUSE_MS = 10000,
+    MEMBER_SCRUB_PERIOD_MS = 7 * 24 * 3600 * 1000, /* the scrub period with default settings */
 };
 
 struct scrub;
 
 void member_scrub_tick(struct member *m);
 uint64_t member_scrub_deadline_ms(const struct member *m);
-/* A RepairAnswer while no repair runs: entries for holes that the scrubber
- * found. */
+/* Handles a RepairAnswer that arrives while no repair runs. It has copies of corrupt entries that
+ * the scrubber found. */
 void member_scrub_response(struct member *m, struct bytes answer);
 void member_scrub_close(struct member *m);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The status of tiering. tier_requests.c has the requests. */
+/* Assembles the tiering status and its message. tier_requests.c handles the requests. */
 #include "node/member/tier/member_tier.h"
 
 #include <inttypes.h>
@@ -33,7 +33,8 @@ struct cold_store *member_cold_store(const struct member *m)
     return m->options.tier.cold;
 }
 
-/* As cold_store_failing_ms(). */
+/* Returns how long reads of cold parts have been failing (cold_store_failing_ms()), or 0 without a
+ * store. */
 static uint64_t reads_failing_ms(const struct member *m, struct err *last)
 {
     *last = (struct err){0};

@@ -21,7 +21,7 @@ struct compare_job {
     struct member *member;
     struct tsdb *db;
     uint64_t cluster_id;
-    struct cold_key *known; /* the keys of the slice */
+    struct cold_key *known; /* the state's keys in the listed range of hashes */
     size_t known_count;
     struct tier_notes suspects;
     struct tier_amount orphans;
@@ -67,7 +67,8 @@ static bool is_complete(const struct object_listing *listing, const struct tier_
         uint64_t number = i < count ? i : COLD_SUMMARY;
         char url[IO_PATH_MAX];
         cold_object_url("", &o->location.key, number, url);
-        const char *name = strchr(url + 1, '/') + 2; /* behind the cluster and the digit */
+        /* Skip the listing's prefix: the cluster id and the first hash digit. */
+        const char *name = strchr(url + 1, '/') + 2;
         const struct object_entry *entry = object_listing_find(listing, name);
         if (entry == NULL || entry->size != cold_object_size(&o->location, o->size, number)) {
             return false;
@@ -191,7 +192,7 @@ bool tier_audit_take_orphan(struct member *m, struct cold_key *out)
     return has_orphan;
 }
 
-/* --- the job --- */
+/* --- the listing job --- */
 
 static bool prepare_list(struct member *m)
 {

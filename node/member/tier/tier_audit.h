@@ -16,29 +16,31 @@
 struct cold_download;
 
 struct tier_scrubber {
-    uint64_t next_ms;  /* of the next round */
-    size_t left_count; /* parts that this round has not passed */
-    size_t position;   /* among the parts of all VGroups */
+    uint64_t next_ms;  /* when the next scrub round begins */
+    size_t left_count; /* parts that this round has yet to visit */
+    size_t position;   /* index of the current part among the cold parts of all VGroups */
     struct rate_limiter limiter;
     struct {
         struct cold_download *download; /* NULL: none is open */
         struct tier_object object;
-        uint64_t size; /* of the last step */
+        uint64_t size; /* bytes read by the last step */
     } task;
 };
 
 struct tier_lister {
-    uint64_t next_ms; /* of the next round */
-    unsigned slice;   /* a round lists the keys by the first digit of their hashes */
-    bool is_listed;   /* 'task' waits to be compared */
+    uint64_t next_ms; /* when the next listing round begins */
+    /* The current sixteenth of the keys; a round lists them by the first hex digit of their
+     * hash. */
+    unsigned slice;
+    bool is_listed; /* task.listing is complete and waits to be compared */
     bool is_comparing;
-    struct tier_amount counted; /* orphans of this round so far */
-    struct tier_amount orphans; /* of the last round */
+    struct tier_amount counted; /* unknown objects found so far in this round */
+    struct tier_amount orphans; /* unknown objects found in the last complete round */
     bool has_orphan;
     struct cold_key orphan;
     struct {
         unsigned slice;
-        uint64_t index; /* the parts that had cooled up to here must appear */
+        uint64_t index; /* parts that became cold up to this log index must appear in the listing */
         struct object_listing listing;
     } task;
 };
@@ -53,9 +55,10 @@ extern const struct tier_job_ops tier_list_job;
 
 void tier_audit_init(struct member *m);
 void tier_audit_deinit(struct tier_auditor *a);
-/* Compares a listing in the pool. */
+/* Submits a pool job that compares a finished listing of the store with the state. */
 void tier_audit_tick(struct member *m);
-/* For the test switch of rule O9. */
+/* Yields the key of an object that the state does not know. Only the test switch that disables rule
+ * O9 uses it. */
 bool tier_audit_take_orphan(struct member *m, struct cold_key *out);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Writes and lists the claims that reveal a copy of the cluster (tier_deleting.h). */
+/* Writes and lists claim objects, which reveal whether a copy of this cluster uses the same store
+ * (tier_deleting.h). */
 #include <inttypes.h>
 #include <string.h>
 
@@ -7,7 +8,8 @@
 #include "node/member/tier/tier_mover.h"
 #include "tsdb/tier_weaken.h"
 
-/* Our newest claims stay in the store, so that a slow listing by a copy still meets one. */
+/* This many of our newest claim objects stay in the store, so that even a slow listing by a copy of
+ * the cluster finds one. */
 enum { KEPT_CLAIMS = 4 };
 
 static bool is_obsolete(const struct tier_state *s, const struct tier_claim *claim)
@@ -73,7 +75,8 @@ void tier_claims_tick(struct member *m)
         c->is_listed = false;
     }
     for (size_t i = 0; i < c->foreign_count; i++) {
-        if (tier_state_find_claim(t->state, c->foreign[i]) != NULL) { /* it was dismissed */
+        /* An operator has dismissed this foreign claim. */
+        if (tier_state_find_claim(t->state, c->foreign[i]) != NULL) {
             c->is_reviewed = false;
         }
     }
@@ -95,7 +98,7 @@ bool tier_claims_allow(const struct member *m, const struct tier_retired *r)
            (c->is_clear || tier_is_weakened(m->options.weaken_tier, TIER_WEAKEN_CLAIMS));
 }
 
-/* --- the job --- */
+/* --- the job that stores and lists claims --- */
 
 static bool prepare_claim(struct member *m)
 {

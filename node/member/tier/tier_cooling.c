@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Uploads due parts to the object store on the leader, and proposes making them cold once the
+ * members have verified the objects. */
 #include "node/member/tier/tier_cooling.h"
 
 #include <inttypes.h>
@@ -10,12 +12,14 @@
 #include "tsdb/tier_weaken.h"
 
 enum {
-    COPIES_MAX = 4,    /* each keeps a file on the leader's disk */
-    PROPOSALS_MAX = 3, /* of a step that does not take effect */
+    /* Concurrent copies of another cluster's parts; each keeps a file on the leader's disk. */
+    COPIES_MAX = 4,
+    PROPOSALS_MAX = 3, /* how often a step that does not take effect is proposed */
     FAILURES_SHOWN = 2,
 };
 
-/* Late writes over an upload take the slow path of rule O6, so few bytes are open at a time. */
+/* Limits the bytes of parts that are being uploaded at once, because late writes into such parts
+ * take the slow path of rule O6. */
 #define OPEN_SIZE_MAX (8 * 1024 * (uint64_t)LIMIT_MIB)
 
 #define BIT(stage) (1U << (stage))
@@ -73,7 +77,7 @@ static void fail_upload(struct member *m, struct tier_open_upload *u, const char
     set_stage(u, TIER_UPLOAD_FAILED);
 }
 
-/* --- rule O4 --- */
+/* --- conditions for making a part cold (rule O4) --- */
 
 static bool verifies(const struct member *m)
 {
@@ -158,7 +162,8 @@ static void end_upload(struct member *m, const struct tier_open_upload *u)
     m->tier->cooler.backoff.failure_count = 0;
 }
 
-/* A copy is uploaded from a file that the leader first downloads under the borrowed key. */
+/* Fails the copy of another cluster's part if its objects are damaged. The leader must download
+ * that part before it can upload the copy. */
 static void follow_copy(struct member *m, struct tier_open_upload *u)
 {
     const struct part *p = part_of(m, u);
@@ -168,7 +173,7 @@ static void follow_copy(struct member *m, struct tier_open_upload *u)
     }
 }
 
-/* False: the upload is over. */
+/* Advances an upload's stage to match the replicated state. Returns false if the upload is over. */
 static bool follow_upload(struct member *m, struct tier_open_upload *u)
 {
     bool is_answered = !member_is_open(m, m->schedule.index_proposed);
@@ -177,7 +182,8 @@ static bool follow_upload(struct member *m, struct tier_open_upload *u)
             end_upload(m, u);
             return false;
         }
-        if (u->proposal_count > 0 && is_answered) { /* the part has entered a merge, for example */
+        /* The step had no effect, for example because the part has entered a compaction. */
+        if (u->proposal_count > 0 && is_answered) {
             m->tier->surveyor.is_stale = true;
             return false;
         }
@@ -354,7 +360,7 @@ void tier_cooling_deinit(struct tier_cooler *c)
     c->task.upload = NULL;
 }
 
-/* --- the job --- */
+/* --- the upload job --- */
 
 static bool may_send(const struct member *m, const struct tier_open_upload *u)
 {

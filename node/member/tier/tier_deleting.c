@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Releases the retired object keys that no member needs any more, and deletes their objects from
+ * the store. */
 #include "node/member/tier/tier_deleting.h"
 
 #include <inttypes.h>
@@ -9,11 +11,11 @@
 #include "tsdb/tier/tier_steps.h"
 #include "tsdb/tier_weaken.h"
 
-enum { REMOVED_MAX = 1024 }; /* keys that wait for their DELETED step */
+enum { REMOVED_MAX = 1024 }; /* limit on deleted keys whose DELETED step is not logged yet */
 
 /* --- releasing (rule O10) --- */
 
-/* The oldest retirement of a key that is not released; 0: there is none. */
+/* Returns the log index at which the oldest unreleased key was retired, or 0 if there is none. */
 static uint64_t find_unreleased(const struct tier_state *s)
 {
     size_t low = 0;
@@ -29,7 +31,7 @@ static uint64_t find_unreleased(const struct tier_state *s)
     return low < s->retired_count ? s->retired[low].index_retired : 0;
 }
 
-/* The index up to which keys may be released; 0: none may be. */
+/* Returns the log index up to which retired keys may be released for deletion, or 0 if none may. */
 static uint64_t find_release(const struct member *m, struct tier_blocker *b)
 {
     const struct tier_mover *t = m->tier;
@@ -62,7 +64,7 @@ static uint64_t find_release(const struct member *m, struct tier_blocker *b)
 
 /* --- steps --- */
 
-/* The first keys of the state whose objects are removed. */
+/* Returns how many keys at the front of the retired list have had their objects deleted. */
 static size_t count_removed(const struct member *m)
 {
     const struct tier_state *s = m->tier->state;
@@ -100,7 +102,8 @@ void tier_deleting_put_steps(const struct member *m, struct buf *steps)
     const struct tier_mover *t = m->tier;
     const struct tier_claimer *c = &t->deleter.claimer;
     struct tier_blocker unused = {0};
-    /* The claim comes first, so that it does not count for the keys that are released with it. */
+    /* Log the claim before the releases, so that it does not count toward the waiting time of keys
+     * released in the same checkpoint. */
     if (c->drawn != 0) {
         tier_step_put(steps, &(struct tier_step){.kind = TIER_STEP_CLAIM,
                                                  .claim = c->drawn,
@@ -134,7 +137,7 @@ void tier_deleting_deinit(struct tier_deleter *d)
     mem_free(d->claim_task.listed.items);
 }
 
-/* --- the job --- */
+/* --- the deletion job --- */
 
 static bool prepare_delete(struct member *m)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Tracks which cold parts this node must verify or keep a file of, and downloads them one at a
+ * time. */
 #include "node/member/tier/tier_fetch.h"
 
 #include <inttypes.h>
@@ -9,7 +11,8 @@
 #include "tsdb/store/cold_transfer.h"
 
 enum {
-    SUSPECTS_MAX = TIER_NOTES_MAX / 2, /* the rest is left for orders */
+    /* The other half of the items is reserved for the leader's orders. */
+    SUSPECTS_MAX = TIER_NOTES_MAX / 2,
     DOUBLINGS_MAX = 12,
 };
 
@@ -28,7 +31,7 @@ static struct tier_item *find_item(struct tier_fetcher *f, const struct cold_key
     return NULL;
 }
 
-/* NULL: there are too many. */
+/* Finds or adds the item for an object. Returns NULL if there are 'count_max' items already. */
 static struct tier_item *add_item(struct tier_fetcher *f, const struct tier_object *object,
                                   size_t count_max)
 {
@@ -41,8 +44,8 @@ static struct tier_item *add_item(struct tier_fetcher *f, const struct tier_obje
     return item;
 }
 
-/* Also a part whose key the running checkpoint has retired, because that checkpoint may still have
- * to rewrite it. NULL: there is none. */
+/* Returns the cold part with this object's key, or NULL. That includes a part whose key the running
+ * checkpoint has retired, because that checkpoint may still have to rewrite it. */
 static const struct part *find_cold(const struct member *m, const struct tier_object *o)
 {
     const struct part *p = tier_place_find(m->tier->version->parts, &o->place);
@@ -57,7 +60,7 @@ static bool is_upload(const struct member *m, const struct tier_object *o)
     return u != NULL && cold_key_equal(&u->key, &o->location.key);
 }
 
-/* --- what is wanted --- */
+/* --- deciding what to download --- */
 
 void tier_fetch_suspect(struct member *m, const struct tier_object *object)
 {
@@ -132,8 +135,9 @@ static void collect_wishes(struct member *m)
     }
 }
 
-/* A file stays while it is wanted or is the last copy. It also stays until this node has applied
- * whatever ended the order, which may be the thaw. */
+/* Whether the part's local file must be kept: while it is wanted, or is the last intact copy. After
+ * the leader stops asking for it, it stays until this node has applied the entries up to then,
+ * which may thaw the part. */
 static bool must_hold(const struct member *m, struct tier_item *item)
 {
     if ((item->wanted & TIER_FACT_FILE) != 0 || (item->facts & TIER_FACT_DAMAGED) != 0) {
@@ -237,7 +241,8 @@ static bool is_thawed(const struct member *m, struct hash128 hash)
     return is_found;
 }
 
-/* A store that fails may come back, and its objects are then intact (rule O14). */
+/* A failing store still counts as a source, because it may come back with its objects intact (rule
+ * O14). */
 bool tier_fetch_brings(struct member *m, const char *part)
 {
     struct tier_fetcher *f = &m->tier->fetcher;
@@ -249,13 +254,14 @@ bool tier_fetch_brings(struct member *m, const char *part)
         if (!hash128_equal(key_of(item)->hash, hash) || (item->wanted & TIER_FACT_FILE) == 0) {
             continue;
         }
-        /* The file came after the repair had looked for it, or has been damaged since. */
+        /* Check the file again. It arrived after part repair had looked for it, or has been damaged
+         * since. */
         if (item->is_announced) {
             forget_file(item);
         }
         return (item->facts & TIER_FACT_DAMAGED) == 0;
     }
-    return works && is_thawed(m, hash); /* no tick has seen it yet */
+    return works && is_thawed(m, hash); /* a newly thawed part has no item until the next tick */
 }
 
 bool tier_fetch_stalls_checkpoint(const struct member *m)
@@ -281,7 +287,7 @@ void tier_fetch_deinit(struct tier_fetcher *f)
     mem_free(f->items);
 }
 
-/* --- the job --- */
+/* --- the download job --- */
 
 static bool is_damage_recent(const struct member *m, const struct tier_item *item)
 {
@@ -290,7 +296,7 @@ static bool is_damage_recent(const struct member *m, const struct tier_item *ite
                            backoff_pause(first_ms, first_ms << DOUBLINGS_MAX, item->damage_count);
 }
 
-/* TIER_FETCH_CANCEL: the item needs nothing now. */
+/* Chooses the next task for an item. TIER_FETCH_CANCEL means that it needs none now. */
 static enum tier_fetch_kind choose_kind(const struct member *m, const struct tier_item *item)
 {
     bool is_damaged = (item->facts & TIER_FACT_DAMAGED) != 0;
@@ -342,7 +348,7 @@ static bool prepare_fetch(struct member *m)
     f->lacks_space = false;
     for (size_t i = 0; i < f->count; i++) {
         enum tier_fetch_kind kind = choose_kind(m, &f->items[i]);
-        /* The rewrite of a thawed part takes as much again. */
+        /* Require twice the part's size, because the thawed part will also be rewritten. */
         if (kind == TIER_FETCH_FILE &&
             (member_disk_space_is_tight(m) ||
              !member_disk_space_beside(m, 2 * f->items[i].object.size))) {

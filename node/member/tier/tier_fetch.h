@@ -18,16 +18,17 @@ struct cold_download;
 
 struct tier_item {
     struct tier_object object;
-    unsigned facts;  /* enum tier_fact */
-    unsigned wanted; /* facts that are asked for, as of the last tick */
+    unsigned facts;  /* what is known about the objects: a mask of enum tier_fact */
+    unsigned wanted; /* mask of enum tier_fact that should be established, as of the last tick */
     bool is_suspect;
     bool is_in_use;       /* the part is thawed, and the state has its intact file */
-    bool is_held;         /* tsdb_tier_hold_file() */
-    bool is_told;         /* tsdb_tier_set_verified() */
-    bool file_is_checked; /* since it was held */
-    bool is_announced;    /* to part repair, which takes the file of a thawed part into use */
-    /* The order for the file has ended, perhaps because of an entry up to this one that is not
-     * applied here yet. 0: it has not ended. */
+    bool is_held;         /* the part's file is protected from cleanup by tsdb_tier_hold_file() */
+    bool is_told;         /* tsdb_tier_set_verified() was called */
+    bool file_is_checked; /* the local file was checked since is_held was set */
+    /* Part repair was told of the file, so that it opens it for the thawed part. */
+    bool is_announced;
+    /* The leader's log index when it stopped asking for the file; 0: it still asks. The cause may
+     * be an entry up to this index that is not applied here yet. */
     uint64_t index_unordered;
     unsigned damage_count;
     uint64_t damaged_ms;
@@ -40,22 +41,23 @@ struct tier_fetcher {
     size_t count;
     size_t capacity;
     bool lacks_space;
-    bool is_task_void; /* the state was replaced since it began */
+    bool is_task_void; /* the state was replaced since the current task began */
     struct {
         enum tier_fetch_kind kind;
         struct tier_object object;
-        struct part_info info;          /* TIER_FETCH_CHECK */
+        struct part_info info;          /* only for TIER_FETCH_CHECK */
         struct cold_download *download; /* NULL: none is open */
-        uint64_t size;                  /* of the last step */
+        uint64_t size;                  /* bytes read by the last step */
         bool is_done;
     } task;
 };
 
 extern const struct tier_job_ops tier_fetch_job;
 
-/* Follows the orders and the state, and writes the notes and the trouble of our report. */
+/* Updates the wanted downloads from the leader's orders and the state. Fills in the 'notes' and
+ * 'trouble' of our report. */
 void tier_fetch_tick(struct member *m);
-/* Has the objects of a cold part verified. */
+/* Schedules a verification of a cold part's objects. */
 void tier_fetch_suspect(struct member *m, const struct tier_object *object);
 void tier_fetch_forget(struct member *m);
 void tier_fetch_deinit(struct tier_fetcher *f);

@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the rest of the member tells tiering and asks it. tier_mover.h describes the protocol. */
+/* The interface between tiering and the rest of the member. tier_mover.h describes the protocol. */
 #ifndef TIDEMARK_NODE_MEMBER_TIER_TIER_HOOKS_H
 #define TIDEMARK_NODE_MEMBER_TIER_TIER_HOOKS_H
 
 #include "node/member/member_request.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 
-/* On the leader. */
+/* The administrators' tiering requests that wait on the leader. */
 struct tier_requests {
-    /* Of member_tier_now(). 'index' is the checkpoint that it needs. 'token' is 0 while parts are
-     * due, and then 1 more than the index up to which files must go. 'held_ms' is the last time at
-     * which nothing blocked it. 'peer' is the count of cooled parts at its start. */
+    /* Requests of member_tier_now(), which reuse fields of member_request. 'index' is the
+     * checkpoint that the request needs. 'token' is 0 while parts are due, and then 1 more than the
+     * index up to which local files must be removed. 'held_ms' is the last time at which nothing
+     * blocked the request. 'peer' is the count of cooled parts when it began. */
     struct request_list moves;
-    struct request_list dismissals; /* 'token' is the claim */
+    /* Requests of member_tier_dismiss(); 'token' holds the claim id. */
+    struct request_list dismissals;
 };
 
 /* Fills in the defaults of m->options.tier. */
@@ -21,9 +23,10 @@ void tier_mover_close(struct member *m);
 void tier_mover_tick(struct member *m);
 uint64_t tier_mover_deadline_ms(const struct member *m); /* UINT64_MAX: none */
 
-/* The tsdb was opened or replaced, and knows nothing of what was verified or held. */
+/* Call this when the tsdb was opened or replaced. The new one does not know which parts were
+ * verified or which files must be kept. */
 void tier_mover_forget(struct member *m);
-/* A checkpoint has ended, or obsolete files were removed. */
+/* Call this when a checkpoint has ended, or obsolete files were removed. */
 void tier_mover_cleaned(struct member *m);
 
 /* Adds the steps that are due to the body of a CHECKPOINT command that is proposed now. */
@@ -31,7 +34,7 @@ void tier_mover_put_steps(struct member *m, struct buf *checkpoint);
 bool tier_mover_wants_checkpoint(const struct member *m);
 /* A client waits for tiering, so checkpoints and compaction should not pause. */
 bool tier_mover_is_urgent(const struct member *m);
-/* Too few voters have the file of a thawed part that the current merge rewrites (rule O7). */
+/* Too few voters have the file of a thawed part that the current compaction rewrites (rule O7). */
 bool tier_mover_delays_merge(const struct member *m);
 /* A vacuum can do nothing until a part is thawed. */
 bool tier_mover_delays_vacuum(const struct member *m);
@@ -40,7 +43,7 @@ bool tier_mover_delays_vacuum(const struct member *m);
 bool tier_fetch_brings(struct member *m, const char *part);
 /* This node's checkpoint waits for the file of a thawed part, and the store fails. */
 bool tier_fetch_stalls_checkpoint(const struct member *m);
-/* What keeps this node from downloading. "": nothing does. */
+/* Returns why this node cannot download from the store, or "" if it can. */
 const char *tier_fetch_trouble(const struct member *m);
 
 void tier_mover_take_report(struct member *m, uint64_t peer_id,

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Schedules the tiering jobs one at a time with backoff, and checks the cluster's identity object
+ * in the store. */
 #include "node/member/tier/tier_jobs.h"
 
 #include <stdio.h>
@@ -43,8 +45,9 @@ static bool prepare_identity(struct member *m)
     return t->term != 0 && t->jobs.identity_term != t->term && is_surveyed;
 }
 
-/* An identity in the wrong bucket would make every cold part look damaged. So it is written only
- * where a cold part is readable, or while there is none. */
+/* Checks the cluster's identity object, and writes it if it is missing. In the wrong S3 bucket it
+ * would make every cold part look damaged. So it is written only where a cold part is readable, or
+ * while there is no cold part. */
 static enum err_code work_identity(struct member *m, const struct tier_site *site, struct err *e)
 {
     const struct tier_jobs *c = &m->tier->jobs;
@@ -74,7 +77,7 @@ static void finish_identity(struct member *m, enum err_code code, const struct e
 
 static const struct tier_job_ops identity_job = {prepare_identity, work_identity, finish_identity};
 
-/* --- turns --- */
+/* --- scheduling --- */
 
 static const struct tier_job_ops *const ops[TIER_JOB_COUNT] = {
     [TIER_JOB_IDENTITY] = &identity_job,  [TIER_JOB_CLAIM] = &tier_claim_job,
@@ -106,7 +109,8 @@ static void note_failure(struct member *m)
     }
     m->tier->counters.failure_count++;
     if (c->backoffs[c->turn].failure_count > DOUBLINGS_MAX) {
-        c->identity_term = 0; /* its loss makes every missing object look like an outage */
+        /* Recheck the identity object: without it, every missing object looks like an outage. */
+        c->identity_term = 0;
     }
     if (log_news_take(&m->news, m->now_ms, c->turn, "tier-store-fails")) {
         log_warn(m->log, "node", "tier-store-fails", "reason=\"%s\"", c->err.text);
@@ -124,7 +128,8 @@ static void done_job(struct job *job)
     if (c->code != ERR_OK) {
         (void)snprintf(c->last_error, sizeof c->last_error, "%s", c->err.text);
     }
-    if (c->code == ERR_OK || c->code == ERR_CORRUPT) { /* damage concerns one key only */
+    /* Corruption concerns a single key, so the job needs no backoff. */
+    if (c->code == ERR_OK || c->code == ERR_CORRUPT) {
         c->backoffs[c->turn].failure_count = 0;
     } else {
         note_failure(m);
@@ -165,7 +170,7 @@ void tier_jobs_tick(struct member *m)
         if (ops[job]->prepare(m)) {
             submit(m, job);
         } else {
-            c->backoffs[job].failure_count = 0; /* what failed is no longer wanted */
+            c->backoffs[job].failure_count = 0; /* the work that failed is no longer needed */
         }
     }
 }

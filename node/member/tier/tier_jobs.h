@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Gives the jobs their turns on LANE_TIER, and pauses each one after it fails.
+/* Runs the jobs that access the object store in round-robin order on LANE_TIER, and pauses each one
+ * after it fails.
  *
  *   loop: prepare() ── true ──► lane: work() ──► loop: finish() ──► the next job
  *
@@ -26,34 +27,36 @@ struct tier_site {
     struct cold_place place;
     uint64_t cluster_id;
     struct io *io;
-    const char *dir; /* of the parts */
+    const char *dir; /* the local directory of the parts */
 };
 
 struct tier_job_ops {
-    bool (*prepare)(struct member *m); /* during a tick; false: there is nothing to do now */
+    /* Called during a tick; returns false if there is nothing to do now. */
+    bool (*prepare)(struct member *m);
     enum err_code (*work)(struct member *m, const struct tier_site *site, struct err *e);
     void (*finish)(struct member *m, enum err_code code, const struct err *e);
 };
 
-/* Starts as zeros. */
+/* The retry state of a failing job. Initialize it with zeros. */
 struct tier_backoff {
-    unsigned failure_count; /* in a row */
+    unsigned failure_count; /* consecutive failures */
     uint64_t first_ms;
     uint64_t last_ms;
-    struct err err; /* of the last one */
+    struct err err; /* the last failure */
 };
 
 struct tier_jobs {
     struct job job;
     bool is_running;
-    enum tier_job turn; /* that runs, or ran last */
+    enum tier_job turn; /* the job that is running, or ran last */
     struct tier_site site;
     enum err_code code;
     struct err err;
     struct tier_backoff backoffs[TIER_JOB_COUNT];
     char last_error[MEMBER_TIER_TEXT_SIZE];
 
-    uint64_t identity_term; /* the leader has found the identity in this term */
+    /* The term in which this leader found the cluster's identity object in the store. */
+    uint64_t identity_term;
     struct {
         uint64_t term;
         bool has_key;
@@ -66,11 +69,11 @@ bool tier_backoff_waits(const struct member *m, const struct tier_backoff *b);
 
 /* Starts the next job, if the lane is free. */
 void tier_jobs_tick(struct member *m);
-/* This node leads, and has found the identity object. */
+/* Whether this node leads and has found the cluster's identity object in the store. */
 bool tier_jobs_may_lead(const struct member *m);
-/* Describes in 'b' why the job, or the search for the identity, has last failed. */
+/* Describes in 'b' the last failure of the job, or of the check of the store's identity object. */
 void tier_jobs_block(const struct member *m, enum tier_job job, struct tier_blocker *b);
-/* For how long requests have failed; 0: they do not. */
+/* Returns how long store requests have been failing, or 0 if they succeed. */
 uint64_t tier_jobs_failing_ms(const struct member *m);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Exchanges the reports of tier_report.h, and answers what the members have said (tier_mover.h). */
+/* Exchanges the tiering reports (tier_report.h) with the peers, and answers queries about them
+ * (tier_mover.h). */
 #include <stdio.h>
 #include <string.h>
 
@@ -11,7 +12,7 @@
 
 enum { LEADER_SILENT_MS = 10 * MEMBER_PROGRESS_MS };
 
-/* NULL: it has never reported. */
+/* Returns a peer's tiering state, or NULL if it has never sent a report. */
 static const struct tier_peer *find_peer(const struct member *m, uint64_t id)
 {
     const struct peer *p = member_peer_find(m, id);
@@ -61,13 +62,15 @@ const char *member_peer_store_trouble(const struct member *m, uint64_t id)
 void tier_members_send_report(struct member *m)
 {
     struct tier_mover *t = m->tier;
-    /* A node that lags may not know yet that the cluster uses tiering. */
+    /* A follower reports as soon as the leader does, because it may lag and not know yet that the
+     * cluster uses tiering. */
     if (m->peers.count == 0 || (!t->is_used && (t->term != 0 || tier_mover_leader(m) == NULL))) {
         return;
     }
     struct buf message = {0};
     uint64_t log_index = t->report.log_index;
-    t->report.log_index = 0; /* a new entry is no reason to send it */
+    /* Exclude the log index from the hash, so that a new entry alone triggers no report. */
+    t->report.log_index = 0;
     tier_report_encode(&t->report, &message);
     t->report.log_index = log_index;
     uint64_t hash = hash64(buf_bytes(&message));
@@ -87,7 +90,7 @@ void tier_members_send_report(struct member *m)
     buf_deinit(&message);
 }
 
-/* --- the members of a tick --- */
+/* --- the list of members, rebuilt on each tick --- */
 
 static void add_peer(struct member *m, const struct server *s)
 {
@@ -95,13 +98,13 @@ static void add_peer(struct member *m, const struct server *s)
     const struct peer *p = member_peer_find(m, s->id);
     const struct tier_peer *heard = find_peer(m, s->id);
     bool is_connected = p != NULL && p->connected;
-    /* A newcomer that waits for its seat gets no log, so it neither reads nor needs objects. */
+    /* Skip a new spare. It gets no log, so it neither reads nor needs objects. */
     if (s->role == SERVER_SPARE && is_connected && p->clock_ms != 0 && p->checkpoint_index == 0 &&
         p->applied_index == 0) {
         return;
     }
     if (s->is_read_replica && (p == NULL || !member_peer_is_lively(m, p))) {
-        return; /* what it has reported may be outdated */
+        return; /* an absent read replica's report may be outdated */
     }
     struct tier_member *who = &t->members[t->member_count++];
     *who = (struct tier_member){

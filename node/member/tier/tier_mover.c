@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The tick of tiering. It runs the tiering modules in order, and requests checkpoints for their
+ * pending steps. */
 #include "node/member/tier/tier_mover.h"
 
 #include <stdio.h>
@@ -12,7 +14,7 @@
 
 enum {
     POLL_MS = 20,
-    LASTING_RETRIES = 3, /* a blocker is shown when it has lasted so many times retry_ms */
+    LASTING_RETRIES = 3, /* a blocker is reported once it has lasted this many times retry_ms */
     CLAIM_COUNT = 24,
     CLAIM_MS = 3600 * 1000,
     LISTING_MS = 24 * CLAIM_MS,
@@ -73,7 +75,7 @@ const struct tier_part *tier_mover_part(const struct member *m, const struct tie
     return p != NULL && cold_key_equal(&part_location(p->part)->key, &o->location.key) ? p : NULL;
 }
 
-/* --- the frame of a tick --- */
+/* --- beginning and ending a tick --- */
 
 static uint64_t find_term(const struct member *m)
 {
@@ -105,7 +107,8 @@ void tier_mover_follow_term(struct member *m)
     tier_deleting_reset(&t->deleter);
 }
 
-/* The control file names a checkpoint before it is on disk, but the divergence check does not. */
+/* Returns the newest checkpoint that is durable both here and on a majority. It uses the divergence
+ * check's index, because the in-memory control file names a checkpoint before that is on disk. */
 static uint64_t find_index_durable(const struct member *m)
 {
     uint64_t own = m->divergence.index;
@@ -138,7 +141,7 @@ static void end_tick(struct member *m, struct version *v)
     version_unpin(v);
 }
 
-/* --- the leader's part --- */
+/* --- the leader's work --- */
 
 static void put_steps(struct member *m, bool is_proposed, struct buf *steps)
 {
@@ -147,7 +150,7 @@ static void put_steps(struct member *m, bool is_proposed, struct buf *steps)
     tier_deleting_put_steps(m, steps);
 }
 
-/* A checkpoint would begin or end a merge that tiering waits for. */
+/* Whether a checkpoint would begin or complete a compaction that tiering waits for. */
 static bool waits_for_merge(const struct member *m)
 {
     const struct tier_mover *t = m->tier;
@@ -213,7 +216,7 @@ static void lead(struct member *m)
     tier_thawing_tick(m);
     tier_deleting_tick(m);
     show_blockers(m);
-    tier_fetch_tick(m); /* the leader follows its own orders */
+    tier_fetch_tick(m); /* the leader also does the downloads that it has just ordered */
     tier_requests_tick(m);
     pace_steps(m);
 }
@@ -257,7 +260,7 @@ static void step_aside(struct member *m)
     t->stalled_index = m->applied_index;
     struct event ev = {.type = EVENT_TRANSFER, .id = find_voter_ahead(m)};
     if (member_is_leader(m) && ev.id != 0) {
-        (void)member_raft_step(m, &ev, NULL); /* refused while one is under way */
+        (void)member_raft_step(m, &ev, NULL); /* refused while another transfer is under way */
     }
 }
 
@@ -282,7 +285,7 @@ static void work(struct member *m)
     tier_jobs_tick(m);
 }
 
-/* Tiering has ended: the last downloads and figures go. */
+/* Cleans up the remaining downloads and statistics once tiering is no longer in use. */
 static void wind_up(struct member *m)
 {
     struct tier_mover *t = m->tier;
@@ -297,7 +300,8 @@ static void wind_up(struct member *m)
     }
 }
 
-/* Rule O5. A full disk must not keep the node from catching up. */
+/* Allows cleanup of the part files found at startup, once the node has caught up (rule O5). A
+ * nearly full disk ends that hold early, so that it cannot keep the node from catching up. */
 static void release_found_files(struct member *m)
 {
     bool needs_space = member_disk_space_is_tight(m) || member_checkpoint_lacks_space(m);
@@ -350,7 +354,7 @@ uint64_t tier_mover_deadline_ms(const struct member *m)
     return t->is_woken ? m->now_ms : is_busy ? t->ticked_ms + POLL_MS : UINT64_MAX;
 }
 
-/* --- the rest of the member --- */
+/* --- calls from the rest of the member --- */
 
 void tier_mover_forget(struct member *m)
 {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds, encodes and decodes the tiering reports that members exchange. */
 #include "node/member/tier/tier_report.h"
 
 #include <stdio.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The requests of member_tier.h. A follower forwards one as:  kind u8 | claim u64 */
+/* Serves the administrators' tiering requests (member_tier.h) on the leader. A follower forwards a
+ * request encoded as: kind u8 | claim u64 */
 #include <inttypes.h>
 
 #include "node/member/member_access.h"
@@ -11,10 +12,11 @@ enum request_kind { REQUEST_MOVE = 1, REQUEST_DISMISS };
 
 enum {
     REQUESTS_MAX = 64,
-    PATIENCE_RETRIES = 10, /* a request fails when it is blocked for so many times retry_ms */
+    PATIENCE_RETRIES = 10, /* a request fails after being blocked for this many times retry_ms */
 };
 
-/* A dismissal can be repeated. */
+/* Checks that the claim can be dismissed. An already dismissed claim passes, so that the request
+ * can be retried. */
 static enum err_code check_claim(const struct member *m, uint64_t claim, struct err *e)
 {
     const struct tier_claimer *c = &m->tier->deleter.claimer;
@@ -158,7 +160,8 @@ static bool are_files_gone(const struct member *m, uint64_t index, struct tier_b
     return are_gone;
 }
 
-/* 'cold' tells the caller that another leader would fail too. */
+/* Fails a blocked request. If the store is at fault, result.cold tells the caller that another
+ * leader would fail too. */
 static void reply_blocked(struct member_request *r, const struct tier_blocker *b)
 {
     bool store_fails = b->cause == TIER_STORE_FAILS;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads this voter's share of the cold parts (tier_audit.h). */
+/* Scrubs this voter's share of the cold parts in the object store (tier_audit.h). */
 #include "node/member/member_internal.h"
 #include "node/member/tier/tier_mover.h"
 #include "tsdb/store/cold_transfer.h"
@@ -19,7 +19,8 @@ static const struct tier_part *part_at(const struct tier_state *s, size_t positi
     return &s->parts[vgroup][position];
 }
 
-/* The voters that are connected and have a store divide the keys by their random numbers. */
+/* Whether this node scrubs the key. The connected voters that have a store divide the keys among
+ * themselves by key->random. */
 static bool is_our_share(const struct member *m, const struct cold_key *key)
 {
     size_t own = SIZE_MAX;
@@ -52,7 +53,7 @@ static bool prepare_scrub(struct member *m)
     if (s->task.download == NULL && s->left_count == 0 && m->now_ms >= s->next_ms) {
         s->next_ms = m->now_ms + m->options.tier.listing_ms;
         s->left_count = count;
-        /* A node that restarts often still comes to all parts. */
+        /* Start at a random part, so that a node that restarts often still reaches all parts. */
         s->position = (size_t)random_below(&m->random, count);
     }
     for (; s->task.download == NULL && s->left_count > 0; s->left_count--) {

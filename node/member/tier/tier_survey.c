@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Scans all parts in a background job for tiering work: parts to upload, thaw or verify, and keys
+ * to release. */
 #include "node/member/tier/tier_survey.h"
 
 #include "node/member/member_internal.h"
@@ -147,7 +149,8 @@ static void done_survey(struct job *job)
     member_view_closed(m);
     s->is_running = false;
     if (member_job_ended(m, job)) {
-        /* A file that was verified meanwhile stays until the next cleanup. */
+        /* Do not advance files_index while a cleanup is pending, because the file of a part
+         * verified meanwhile stays until then. */
         if (member_checkpoint_is_to_clean(m)) {
             j->result.files_index = lower(j->result.files_index, s->last.files_index);
         }
@@ -157,8 +160,9 @@ static void done_survey(struct job *job)
     mem_free(j);
 }
 
-/* The checkpoints of a waiting tier_now() make small parts of the rows that arrive meanwhile.
- * Those stay local, so that compaction can join them. */
+/* Returns the last log index whose parts a waiting tier_now() moves. Its checkpoints make small
+ * parts of the rows that arrive meanwhile. Those stay local, so that compaction can combine
+ * them. */
 static uint64_t find_index_last(const struct member *m)
 {
     uint64_t index = 0;
@@ -188,7 +192,8 @@ static void start_survey(struct member *m, bool is_thorough)
     member_submit(m, &j->job, LANE_POOL, work_survey, done_survey);
 }
 
-/* An idle cluster takes no further checkpoint that would drop the older manifests. */
+/* Requests removal of the older manifests that delay tiering. An idle cluster makes no further
+ * checkpoint that would drop them. */
 static void clean_older(struct member *m)
 {
     struct tier_surveyor *s = &m->tier->surveyor;
@@ -208,7 +213,8 @@ void tier_survey_tick(struct member *m)
 {
     struct tier_surveyor *s = &m->tier->surveyor;
     bool is_thorough = m->options.tier.is_thorough || m->tier_requests.moves.first != NULL;
-    /* A survey lets tier_now() return, whose caller counts on the space of the removed files. */
+    /* Wait until the free disk space is measured again. A survey lets tier_now() return, and its
+     * caller counts on the space of the removed files. */
     if (!s->is_running && !member_disk_space_is_outdated(m) &&
         (s->is_stale || m->now_ms >= s->next_ms || is_thorough != s->last.is_thorough)) {
         start_survey(m, is_thorough);

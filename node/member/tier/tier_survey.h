@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Walks all parts in the pool, and leaves the loop a short list of what tiering has to do.
+/* Walks all parts on a worker thread, and gives the event loop a short list of what tiering has to
+ * do.
  *
  * A survey describes one version of the state and may be outdated, so its users look each part up
  * again. A new one follows every checkpoint and cleanup, and otherwise every look_ms. */
@@ -11,7 +12,7 @@
 
 enum { TIER_SURVEY_MAX = 64, TIER_PARENTS_MAX = 8 };
 
-/* The first parts of a kind, and the amount of all. */
+/* The first few parts of one category, and the count and size of all of them. */
 struct tier_sample {
     struct tier_object items[TIER_SURVEY_MAX];
     size_t count;
@@ -19,27 +20,29 @@ struct tier_sample {
 };
 
 struct tier_survey {
-    uint64_t checkpoint_index; /* that was complete here when the survey began */
-    uint64_t time_ms;          /* since 1970 */
+    uint64_t checkpoint_index; /* the newest complete local checkpoint when the survey began */
+    uint64_t time_ms;          /* wall-clock time of the survey, since 1970 */
     bool is_thorough;
 
     struct tsdb_tier_due due;
     struct tier_place due_places[TIER_SURVEY_MAX];
     size_t due_count;
     /* Parts that are due or being uploaded begin at or after this index. UINT64_MAX: there is none.
-     * 0: an old part waits for a merge. */
+     * 0: an old part waits for a compaction. */
     uint64_t index_pending;
 
     struct tier_sample thaws, borrowed, unverified;
-    bool vacuum_waits;                  /* for a thaw */
-    uint64_t parents[TIER_PARENTS_MAX]; /* the clusters of the borrowed keys */
+    bool vacuum_waits; /* a vacuum waits for a cold part to be thawed */
+    /* Ids of the other clusters whose objects this one still uses. */
+    uint64_t parents[TIER_PARENTS_MAX];
     size_t parent_count;
     bool has_own_key;
-    struct cold_key own_key; /* of any cold part that is not borrowed */
+    struct cold_key own_key; /* the key of any cold part that this cluster has uploaded itself */
 
-    uint64_t index_cooled;  /* the last checkpoint that gave a part its key */
-    uint64_t index_retired; /* the last one that retired a key that is not released; 0: none */
-    uint64_t files_index;   /* as in struct tier_report */
+    uint64_t index_cooled; /* the last checkpoint that gave a part its key */
+    /* The last checkpoint that retired a key that is not released yet; 0: none. */
+    uint64_t index_retired;
+    uint64_t files_index; /* as in struct tier_report */
     struct tier_amount cold, uploading, thawed, retired, released;
 };
 
@@ -49,8 +52,8 @@ struct tier_surveyor {
     bool is_stale;
     uint64_t next_ms;
     uint64_t index_cleaned; /* tsdb_tier_index_needed() after the last cleanup */
-    uint64_t clean_index;   /* the files of older checkpoints were last asked to go for this one */
-    uint64_t clean_ms;      /* they are not asked again before this */
+    uint64_t clean_index;   /* the index last passed to member_checkpoint_clean() */
+    uint64_t clean_ms;      /* the earliest time to repeat that cleanup request */
 };
 
 /* Starts a survey if one is due. Asks for a cleanup while files or kept manifests delay tiering. */

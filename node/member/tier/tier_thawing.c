@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Chooses the cold parts that must return to the local disks for a rewrite or a repair, and thaws
+ * them once enough members have their files. */
 #include "node/member/tier/tier_thawing.h"
 
 #include <inttypes.h>
@@ -102,7 +104,8 @@ static void choose_thaws(struct member *m)
     }
 }
 
-/* Compaction rewrites a thawed part only where it has the file and the space. */
+/* Records why compaction cannot rewrite a thawed part: this node lacks its file or the disk
+ * space. */
 static void find_rewrite_blocker(const struct member *m, struct tier_blocker *b)
 {
     const struct part_set *parts = m->tier->version->parts;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Sets up login checking for the servers, rechecks open calls when rights change, and warns about
+ * unprotected ports. */
 #include "node/service/access/service_access.h"
 
 #include <stdio.h>

@@ -28,7 +28,7 @@ struct service_access {
     struct access_gate gate;
     struct login_throttle *throttle;
     struct login_checker *checker; /* NULL until the service starts */
-    struct first_admin *admin;     /* NULL: not asked for */
+    struct first_admin *admin;     /* NULL: no admin password file was given */
     struct user_report *report;
     struct access *reviewed; /* the state that the open calls were last checked against */
     const char *http_hosts;  /* as in struct service_options */
@@ -38,7 +38,8 @@ struct service_access {
     const char *warned;       /* the warning that was logged last */
 };
 
-/* Before the servers are opened, and after they are closed. */
+/* Call service_access_open() before the servers are opened, and service_access_close() after they
+ * are closed. */
 void service_access_open(struct service *s, const struct service_options *options);
 void service_access_close(struct service *s);
 void service_access_start(struct service *s);
@@ -46,7 +47,7 @@ void service_access_tick(struct service *s);
 
 /* The member's status, but not healthy while the access gate is closed. */
 struct member_status service_member_status(struct service *s);
-/* What an operator should know about the node's protection. "": nothing. */
+/* Returns a security warning for the operator, or "" if there is none. */
 const char *service_access_warning(const struct service *s);
 /* A node with an expired certificate is unhealthy. It stays ready, because its peers' links and
  * clients that do not verify it still work. */

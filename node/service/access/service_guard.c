@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verdict on one gRPC or HTTP request (rpc/request_guard.h). It combines the table of rights,
- * the access gate and the login. */
+/* Decides whether to admit a gRPC or HTTP request (rpc/request_guard.h). It combines the table of
+ * rights, the access gate and the login. */
 #include "node/access/known_hosts.h"
 #include "node/access/request_rights.h"
 #include "node/member/member_current.h"
@@ -8,7 +8,8 @@
 #include "node/service/service_internal.h"
 #include "tsdb/access/access_limits.h"
 
-/* The users, if there are any; one reference, the caller's. */
+/* Returns the users and rights, or NULL if the cluster has no users. The caller owns one
+ * reference. */
 static struct access *pin_users(const struct service *s)
 {
     struct access *a = s->member == NULL ? NULL : member_access(s->member);
@@ -46,7 +47,8 @@ static bool passes_gate(struct service *s, const struct request_rule *rule, bool
     return false;
 }
 
-/* Where clients need a login, a web page that reaches the node gains nothing. */
+/* Whether the Host header must be checked against DNS rebinding. That is needless once logins are
+ * required, because a hostile web page then gains nothing. */
 static bool needs_known_host(const struct service *s, const struct request_rule *rule,
                              const struct guard_request *r)
 {
@@ -59,7 +61,8 @@ static bool needs_known_host(const struct service *s, const struct request_rule 
     return !has_users;
 }
 
-/* A node that is about to load its users will accept the host, so it asks for a retry. */
+/* Refuses an unknown Host header. A node that is about to load its users will accept any host then,
+ * so it tells the client to retry. */
 static enum guard_verdict refuse_host(struct service *s, struct err *why)
 {
     struct access_gate *gate = &s->access.gate;
@@ -111,7 +114,8 @@ static enum guard_verdict admit(void *context, const struct guard_request *r, st
     return verdict;
 }
 
-/* 'a' is NULL without users. */
+/* Checks a request's login, its rights and the access gate. 'a' is NULL if the cluster has no
+ * users. */
 static enum guard_verdict judge(struct service *s, const struct access *a,
                                 const struct guard_pass *pass, struct err *why)
 {

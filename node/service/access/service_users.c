@@ -16,13 +16,13 @@
 enum { APPLY_WAIT_MS = 2000 };
 
 struct user_call {
-    struct call call; /* first */
+    struct call call; /* must be the first field */
     struct buf request;
     struct access_change change; /* borrows from 'request' and 'own_name' */
     struct bytes password;
-    bool names_backup; /* among the rights of a grant */
+    bool names_backup; /* the rights of the grant include BACKUP */
     char own_name[LIMIT_NAME_SIZE_MAX + 1];
-    char token[SECRET_TOKEN_SIZE]; /* "": the response has none */
+    char token[SECRET_TOKEN_SIZE]; /* the new token for the response; "": none */
     uint64_t index;
     struct err err;
 };
@@ -38,7 +38,7 @@ static void release(struct call *c)
     mem_free(u);
 }
 
-/* NULL: the client has left. */
+/* Returns the call of a finished job, or NULL if the client has disconnected. */
 static struct user_call *resume(struct job *job)
 {
     struct call *c = call_of_job(job);
@@ -48,7 +48,8 @@ static struct user_call *resume(struct job *job)
 
 /* --- changes --- */
 
-/* The change is committed, so a failure of the wait is no error. */
+/* Responds with success even if the wait for the local apply has failed, because the change is
+ * committed. */
 static void done_applied(struct member_request *r, const struct member_reply *reply)
 {
     (void)reply;
@@ -137,7 +138,7 @@ static void read_grant_field(struct user_call *u, struct cursor *c, const struct
     }
 }
 
-/* SetPasswordRequest is the beginning of CreateUserRequest. */
+/* Also reads SetPasswordRequest, whose fields are a prefix of CreateUserRequest's. */
 static void read_user_field(struct user_call *u, struct cursor *c, const struct wire_field *f)
 {
     if (f->number == PB_CREATE_USER_REQUEST_PASSWORD) {
@@ -156,7 +157,7 @@ static void read_drop_field(struct user_call *u, struct cursor *c, const struct 
     }
 }
 
-/* CreateTokenRequest is the beginning of RevokeTokenRequest. */
+/* Also reads CreateTokenRequest, whose fields are a prefix of RevokeTokenRequest's. */
 static void read_token_field(struct user_call *u, struct cursor *c, const struct wire_field *f)
 {
     if (f->number == PB_REVOKE_TOKEN_REQUEST_NAME) {
@@ -186,7 +187,8 @@ static void settle_grant(struct user_call *u)
     }
 }
 
-/* Fills in the caller where it is the default, and refuses before any work is done. */
+/* Defaults the target user to the caller for password and token changes. Refuses an invalid or
+ * forbidden request before any work is done. */
 static void check_caller(struct user_call *u)
 {
     struct access_change *c = &u->change;
@@ -317,7 +319,7 @@ static void put_user(struct buf *out, const struct access *a, const struct acces
 }
 
 struct list_call {
-    struct call call; /* first */
+    struct call call; /* must be the first field */
     struct access *access;
     struct buf answer;
 };

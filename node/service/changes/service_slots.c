@@ -9,7 +9,7 @@
 #include "proto/wire_message.h"
 #include "tsdb/changes/change_log.h"
 
-/* Never NULL; the caller frees it. */
+/* Returns a copy of the replication slots, which the caller frees. It is never NULL. */
 static struct slots *copy_slots(const struct member *m)
 {
     struct slots *slots = member_tsdb(m) != NULL ? change_log_slots(member_tsdb(m)) : NULL;
@@ -30,7 +30,8 @@ static void done_change(struct member_request *r, const struct member_reply *rep
     buf_deinit(&response);
 }
 
-/* The three requests use different numbers for different fields. */
+/* Reads a CreateSlot, AdvanceSlot or DropSlot request. They share the field number of the slot's
+ * name, and the other fields depend on the action. */
 static bool read_request(struct bytes message, struct slot_change *change)
 {
     const struct wire_target fields[] = {

@@ -31,22 +31,22 @@ static const unsigned allowed[] = {
 };
 
 struct stream {
-    struct call call; /* first */
+    struct call call; /* must be the first field */
     struct member_stream listed;
     enum state state;
     uint64_t after_lsn;
     bool follow;
-    bool must_send;    /* also a response without changes */
+    bool must_send;    /* send the next response even if it has no changes */
     uint64_t quiet_ms; /* when the next BARRIER is due */
-    struct err err;    /* of the last job or member request */
+    struct err err;    /* the result of the last job or member request */
 
-    struct tsdb_view *view; /* READING */
+    struct tsdb_view *view; /* held in the state READING */
     struct change_reader *reader;
     uint64_t until_lsn;
     uint64_t complete_lsn;
     bool caught_up;
     bool has_changes;
-    const struct change *change; /* whose text is not sent completely; NULL: none */
+    const struct change *change; /* the change whose text is not completely sent yet; NULL: none */
     struct buf text;
     size_t text_sent;
     struct buf response;
@@ -217,7 +217,7 @@ static void go_on(struct stream *s)
     if (s->caught_up && !s->follow) {
         call_end_stream(&s->call);
     } else if (!grpc_call_writable(s->call.grpc)) {
-        return; /* until on_writable() */
+        return; /* on_writable() continues the stream */
     } else if (s->caught_up) {
         wait_for_entries(s);
     } else {
@@ -229,7 +229,7 @@ static void send_response(struct stream *s)
 {
     s->must_send = false;
     s->quiet_ms = now_ms(s) + QUIET_MS;
-    s->call.job_out = true; /* sending may end the call */
+    s->call.job_out = true; /* sending may end the call, which must not be freed yet */
     grpc_call_send_take(s->call.grpc, &s->response);
     s->call.job_out = false;
     set_state(s, SENDING);
@@ -255,7 +255,7 @@ static void fail(struct stream *s)
     call_fail(&s->call, code == ERR_DEADLINE ? ERR_UNAVAILABLE : code, s->err.text, NULL);
 }
 
-/* The job or the member request of the current state has ended. */
+/* Advances the state machine after the current state's job or member request has ended. */
 static void tick(struct stream *s)
 {
     if (s->state == READING) {

@@ -6,7 +6,7 @@
 
 struct grouping {
     struct promql_task *task;
-    struct promql_map *groups; /* by the labels of the result */
+    struct promql_map *groups; /* keyed by the labels of the result series */
 };
 
 static const struct promql_node *input_of(const struct promql_task *t)
@@ -110,7 +110,7 @@ void promql_run_count_values(struct promql_task *t)
 
 /* --- quantile, topk and bottomk --- */
 
-/* Each value is a list of the series of a group. */
+/* Returns a map from each group's labels to the list of its series. */
 static struct promql_map collect_groups(struct promql_task *t)
 {
     struct promql_map groups = {.arena = t->arena};
@@ -169,7 +169,8 @@ static int compare_ranks(const void *a, const void *b)
     return order != 0 ? order : (x->index > y->index) - (x->index < y->index);
 }
 
-/* Puts the best floats of one time in order, and returns their number. 'ranks' has room for all. */
+/* Ranks the series by their float value at 'step', and returns how many are kept, at most 'wanted'.
+ * 'ranks' must have an element for every series. */
 static size_t rank_series(const struct promql_task *t, struct sql_list series, size_t step,
                           size_t wanted, struct rank *ranks)
 {

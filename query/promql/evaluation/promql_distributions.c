@@ -7,7 +7,8 @@
 #include "sql/core/sql_strings.h"
 
 #define BOUND_LABEL bytes_str("le")
-#define TOLERANCE 1e-12 /* relative differences between buckets that come from rounding */
+/* Smaller relative differences between bucket counts are treated as rounding errors. */
+#define TOLERANCE 1e-12
 
 struct bucket_series {
     double bound;
@@ -19,7 +20,7 @@ struct distribution {
     const struct promql_series *native;
 };
 
-/* Of a classic histogram: the observations up to the bound. */
+/* A cumulative bucket of a classic histogram: 'count' observations are at most 'bound'. */
 struct level {
     double bound;
     double count;
@@ -28,10 +29,11 @@ struct level {
 struct estimator {
     struct promql_task *task;
     const struct promql_node *input;
-    const double *first;  /* the quantile, or the lower end */
-    const double *second; /* the upper end; NULL for a quantile */
+    const double *first; /* per step: the quantile, or the lower bound of histogram_fraction() */
+    /* Per step: the upper bound of histogram_fraction(); NULL for a quantile. */
+    const double *second;
     struct promql_map distributions;
-    struct bytes labels; /* of the current one */
+    struct bytes labels; /* the labels of the histogram being estimated */
 };
 
 static struct distribution *put_distribution(struct estimator *e, struct bytes labels)
@@ -78,7 +80,8 @@ static int compare_bounds(const void *a, const void *b)
 
 /* --- classic histograms --- */
 
-/* Series whose bounds are the same number are added. */
+/* Reads the cumulative buckets at 'step' into 'levels', and returns their number. Series with
+ * numerically equal bounds are summed. */
 static size_t read_levels(struct sql_list buckets, size_t step, struct level *levels)
 {
     size_t count = 0;
@@ -114,7 +117,8 @@ static void make_monotonic(const struct estimator *e, struct level *levels, size
     }
 }
 
-/* The lowest bucket begins at zero, if it ends above. */
+/* Returns the lower bound of bucket i and the count below it. The lowest bucket starts at zero if
+ * its upper bound is positive. */
 static struct level level_before(const struct level *levels, size_t i)
 {
     if (i > 0) {
@@ -178,7 +182,7 @@ static double classic_fraction(double lower, double upper, const struct level *l
                                 total;
 }
 
-/* --- both kinds --- */
+/* --- classic and native histograms --- */
 
 static double estimate_native(const struct estimator *e, const struct metric_histogram *h,
                               size_t step)

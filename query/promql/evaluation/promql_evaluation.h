@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The evaluation of a PromQL tree.
  *
- * A node is evaluated for all times of a grid at once, and passes one series after another to its
- * parent. A scalar is one series without labels. So a sum of rates holds one series of samples and
- * the sums of its groups, and nothing else.
+ * A node is evaluated for all evaluation times (the grid) at once, and passes one series after
+ * another to its parent. A scalar is one series without labels. So a sum of rates holds one series
+ * of samples and the sums of its groups, and nothing else.
  *
  *   storage ──► window ──► function ──► aggregation ──► result
  *
- * A node that must see all its input collects it, as topk() and one side of an operator do. Where
- * a node may give two series the same labels, its output is collected and merged. */
+ * A node that must see all its input collects it, as topk() and one side of an operator do. Where a
+ * node may give two series the same labels, its output is collected and merged. */
 #ifndef TIDEMARK_SQL_PROMQL_EVALUATION_PROMQL_EVALUATION_H
 #define TIDEMARK_SQL_PROMQL_EVALUATION_PROMQL_EVALUATION_H
 
@@ -18,9 +18,9 @@ enum promql_level { PROMQL_WARNING, PROMQL_INFO, PROMQL_LEVEL_COUNT };
 
 struct promql_result {
     enum promql_type type;
-    struct bytes text;      /* of a string */
+    struct bytes text;      /* the value of a string result */
     struct sql_list series; /* of struct promql_series, none of them empty; a scalar has one */
-    struct sql_list notes[PROMQL_LEVEL_COUNT]; /* terminated texts */
+    struct sql_list notes[PROMQL_LEVEL_COUNT]; /* warning and info messages, as C strings */
 };
 
 /* The result lives in the arena. */
@@ -31,11 +31,14 @@ struct promql_result promql_evaluate(struct sql_arena *a, const struct promql_re
 
 struct promql_evaluator {
     const struct promql_request *request;
-    struct promql_map notes[PROMQL_LEVEL_COUNT]; /* from the text to its position */
-    bool is_ordered;                             /* a function has chosen the order of series */
-    const struct promql_node *selected; /* a selector whose series are known; may be NULL */
-    struct sql_list stored;             /* those series */
-    struct promql_views views;          /* that have their expired samples */
+    /* Maps each message to its position in the query text. */
+    struct promql_map notes[PROMQL_LEVEL_COUNT];
+    bool is_ordered; /* a function has chosen the order of series */
+    /* A selector whose series have already been looked up; may be NULL. */
+    const struct promql_node *selected;
+    struct sql_list stored; /* struct promql_stored: the series that 'selected' matches */
+    /* The materialized views that cover the expired samples of those series. */
+    struct promql_views views;
 };
 
 struct promql_sink {
@@ -50,16 +53,16 @@ struct promql_task {
     struct promql_grid grid;
     struct promql_sink sink;
     struct sql_arena *arena;   /* lives as long as the task */
-    struct sql_arena *scratch; /* is reset after each series that the task takes */
+    struct sql_arena *scratch; /* reset after each input series */
 };
 
 /* Evaluates a scalar or a vector on the task's grid. */
 void promql_each(struct promql_task *t, const struct promql_node *n, struct promql_sink sink);
-/* The same, as a list in the task's arena. */
+/* Evaluates 'n' and returns all its series as a list in the task's arena. */
 struct sql_list promql_collect(struct promql_task *t, const struct promql_node *n);
 const double *promql_scalar(struct promql_task *t, const struct promql_node *n);
 
-/* A series of the task's grid in its scratch arena. */
+/* Allocates an empty output series on the task's grid, in its scratch arena. */
 static inline struct promql_series *promql_begin(struct promql_task *t, struct bytes labels)
 {
     return promql_series_new(t->scratch, labels, t->grid);
@@ -73,13 +76,13 @@ static inline void promql_emit(struct promql_task *t, const struct promql_series
     t->sink.take(t->sink.self, s);
 }
 
-/* Adds a note to the response, once for each text. */
+/* Adds a warning or info message to the response. Duplicates are dropped. */
 void promql_note(struct promql_task *t, enum promql_level level, const struct promql_node *at,
                  const char *format, ...) ERR_FORMAT(4, 5);
-/* The same for 'text', which is followed by the metric name if the labels have one. */
+/* Like promql_note(), but appends the metric name to 'text' if 'labels' has one. */
 void promql_note_metric(struct promql_task *t, enum promql_level level,
                         const struct promql_node *at, const char *text, struct bytes labels);
-/* Warns of each quantile of that argument which is not from 0 to 1. */
+/* Evaluates the quantile argument 'n' at each step, and warns of values outside 0 to 1. */
 const double *promql_quantiles(struct promql_task *t, const struct promql_node *n);
 
 #define PROMQL_MIXED_TYPES "encountered a mix of histograms and floats"
@@ -88,29 +91,32 @@ const double *promql_quantiles(struct promql_task *t, const struct promql_node *
 
 /* --- promql_windows.c: selectors and subqueries --- */
 
-/* Where the samples of a series come from frozen buckets. */
+/* The samples of a series that come from the frozen buckets of a materialized view. */
 struct promql_frozen {
     int64_t width_ms;
-    const int64_t *times; /* of those samples, up to one width past the last window */
-    size_t count;         /* 0: nowhere */
+    const int64_t *times; /* the sample times in ms, up to one bucket width past the last window */
+    size_t count;         /* 0: no sample comes from a frozen bucket */
 };
 
-/* The samples of one series in the range before one time of the grid. It has at least one. */
+/* The samples of one series in the range that ends at one evaluation time. A window is never
+ * empty. */
 struct promql_window {
     struct promql_task *task;
-    const struct promql_node *node; /* that has the range */
-    struct promql_series samples;   /* 'histograms' is NULL unless the window has one */
+    const struct promql_node *node; /* the range selector or subquery */
+    /* samples.histograms is NULL unless the window contains a histogram. */
+    struct promql_series samples;
     struct promql_frozen frozen;
     size_t histogram_count;
-    double folded_count; /* of the further samples that sums from buckets stand for */
-    int64_t start_ms;    /* not included */
+    /* Samples to count in addition, because a frozen bucket's sum stands for several samples. */
+    double folded_count;
+    int64_t start_ms; /* exclusive */
     int64_t end_ms;
-    int64_t time_ms;  /* of the evaluation */
+    int64_t time_ms;  /* the evaluation time */
     double parameter; /* the scalar argument of the function */
     bool only_rises;  /* no float is less than the one before it; false may mean unknown */
 };
 
-/* The first sample from 'at' on that is later than the time. */
+/* Returns the index of the first sample from 'at' on that is later than 'time_ms'. */
 static inline size_t promql_skip_until(const struct promql_series *samples, size_t at,
                                        int64_t time_ms)
 {
@@ -123,26 +129,31 @@ static inline size_t promql_skip_until(const struct promql_series *samples, size
 /* The times of the samples that a selector or subquery needs on the task's grid. */
 struct promql_period promql_period_of(const struct promql_task *t, const struct promql_node *n);
 void promql_run_selector(struct promql_task *t);
-/* The same, but each value is the time of its sample, in seconds. */
+/* Evaluates an instant selector, but outputs each sample's timestamp in seconds instead of its
+ * value. */
 void promql_each_time(struct promql_task *t, const struct promql_node *selector,
                       struct promql_sink sink);
 /* Emits the samples of a range, at their own times. */
 void promql_run_range(struct promql_task *t);
-/* Runs a function that has 'over'. */
+/* Runs a range function, calling its 'over' callback for each window. */
 void promql_run_over_time(struct promql_task *t);
 
 /* --- promql_rates.c --- */
 
-/* Does promql_over_change() for each time of 'out', in one loop. 'all' has a whole series of floats,
- * and a range with plain edges and without @. False: a counter has a reset, and nothing is done. */
+/* Fast path that computes promql_over_change() for every step of 'out' in one loop. 'all' holds a
+ * complete float series, and its range has no @, anchored or smoothed modifier. Returns false and
+ * does nothing if a counter has a reset. */
 bool promql_slide_changes(const struct promql_window *all, struct promql_series *out);
 enum promql_rate_variant { PROMQL_PER_RANGE, PROMQL_PER_SECOND };
 
-struct promql_sample promql_over_change(const struct promql_window *w);      /* rate(), ... */
-struct promql_sample promql_over_last_change(const struct promql_window *w); /* irate(), ... */
+/* rate(), increase() and delta(). */
+struct promql_sample promql_over_change(const struct promql_window *w);
+/* irate() and idelta(). */
+struct promql_sample promql_over_last_change(const struct promql_window *w);
 struct promql_sample promql_over_resets(const struct promql_window *w);
 struct promql_sample promql_over_changes(const struct promql_window *w);
-/* The value at a time between sample 'i' and the next. A counter that falls has begun at zero. */
+/* Interpolates the value at 'time_ms' between sample 'i' and the next. A counter that decreases is
+ * assumed to have restarted at zero. */
 struct promql_sample promql_interpolate(const struct promql_window *w, size_t i, int64_t time_ms,
                                         bool is_counter);
 
@@ -161,9 +172,9 @@ enum promql_statistic {
 
 struct promql_histogram_sum;
 
-/* Starts as zeros. */
+/* The running state of a statistic. Zero-initialize it. */
 struct promql_accumulator {
-    double count; /* of the floats; with COUNT and GROUP, of all samples */
+    double count; /* the number of float samples; for COUNT and GROUP, of all samples */
     double value;
     union {
         double rounding_error;    /* SUM and AVG: what rounding has dropped from 'value' */
@@ -172,19 +183,21 @@ struct promql_accumulator {
     struct promql_histogram_sum *histograms;
 };
 
-/* Only SUM, AVG, COUNT and GROUP take histograms. 'keep' is the arena of the accumulator. */
+/* Adds a sample to the accumulator. Only SUM, AVG, COUNT and GROUP accept histograms. 'keep' is the
+ * arena that owns the accumulator. */
 void promql_accumulate(struct promql_task *t, struct sql_arena *keep, struct promql_accumulator *a,
                        struct promql_sample sample);
 /* Adds each float of a series to the accumulator of its time. */
 void promql_accumulate_floats(enum promql_statistic statistic, struct promql_accumulator *each,
                               const struct promql_series *s);
-/* Adds the accumulators of each time to others. None has histograms. */
+/* Merges more[i] into each[i] for every step. No accumulator may hold histograms. */
 void promql_merge_floats(const struct promql_task *t, struct promql_accumulator *each,
                          const struct promql_accumulator *more);
-/* Notes name the metric of 'labels'. The result may be in the scratch arena. */
+/* Returns the accumulator's final value, which may live in the scratch arena. 'labels' supplies the
+ * metric name for warnings. */
 struct promql_sample promql_conclude(struct promql_task *t, const struct promql_accumulator *a,
                                      struct bytes labels);
-double promql_quantile_of(double q, double *values, size_t count); /* sorts them */
+double promql_quantile_of(double q, double *values, size_t count); /* sorts 'values' in place */
 
 struct promql_sample promql_over_statistic(const struct promql_window *w);
 struct promql_sample promql_over_quantile(const struct promql_window *w);
@@ -192,25 +205,26 @@ struct promql_sample promql_over_regression(const struct promql_window *w);
 
 /* --- the other kinds of nodes --- */
 
-void promql_run_binary(struct promql_task *t);             /* promql_operators.c */
-void promql_run_matching(struct promql_task *t);           /* promql_matching.c */
-void promql_run_aggregate(struct promql_task *t);          /* promql_aggregates.c */
-void promql_run_quantile(struct promql_task *t);           /* the same */
-void promql_run_count_values(struct promql_task *t);       /* the same */
-void promql_run_top(struct promql_task *t);                /* the same; the variant is 1 or -1 */
-void promql_run_sort(struct promql_task *t);               /* the same */
+void promql_run_binary(struct promql_task *t);       /* promql_operators.c */
+void promql_run_matching(struct promql_task *t);     /* promql_matching.c */
+void promql_run_aggregate(struct promql_task *t);    /* promql_aggregates.c */
+void promql_run_quantile(struct promql_task *t);     /* promql_aggregates.c */
+void promql_run_count_values(struct promql_task *t); /* promql_aggregates.c */
+/* promql_aggregates.c; the variant is 1 for topk and -1 for bottomk. */
+void promql_run_top(struct promql_task *t);
+void promql_run_sort(struct promql_task *t);               /* promql_aggregates.c */
 void promql_run_label_replace(struct promql_task *t);      /* promql_relabeling.c */
-void promql_run_label_join(struct promql_task *t);         /* the same */
-void promql_run_absent(struct promql_task *t);             /* the same */
+void promql_run_label_join(struct promql_task *t);         /* promql_relabeling.c */
+void promql_run_absent(struct promql_task *t);             /* promql_relabeling.c */
 void promql_run_histogram_estimate(struct promql_task *t); /* promql_distributions.c */
 
 /* Adds the input of an aggregation to its groups, which have an accumulator for each time. */
 void promql_fold(struct promql_task *t, struct promql_map *groups);
 void promql_fold_in_slices(struct promql_task *t, struct promql_map *groups); /* promql_slices.c */
-/* The operator of the task's node, without a set operator. */
+/* Applies the binary operator of the task's node to two samples. It must not be a set operator. */
 struct promql_sample promql_apply(struct promql_task *t, struct promql_sample left,
                                   struct promql_sample right);
-/* Fails unless the argument can be the name of a label. */
+/* Returns the string argument 'n'. Fails unless it is a valid label name. */
 struct bytes promql_label_name(struct promql_task *t, const struct promql_node *n);
 
 #endif

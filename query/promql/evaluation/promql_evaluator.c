@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs the nodes of a tree, and keeps the notes of the response. */
+/* Evaluates the nodes of a PromQL tree, and collects the response's warnings and info messages. */
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -8,7 +8,7 @@
 
 enum { NOTES_MAX = 10, NOTE_SIZE_MAX = 1024 };
 
-/* --- notes --- */
+/* --- warnings and info messages --- */
 
 void promql_note(struct promql_task *t, enum promql_level level, const struct promql_node *at,
                  const char *format, ...)

@@ -20,7 +20,7 @@ enum histogram_field { COUNT, SUM, MEAN, VARIANCE, DEVIATION };
 struct mapping {
     struct promql_task *task;
     struct promql_sample (*map)(const struct mapping *m, struct promql_sample sample, size_t step);
-    bool takes_histograms;    /* as well as floats */
+    bool takes_histograms;    /* 'map' accepts histograms as well as floats */
     const double *scalars[2]; /* the arguments after the first; NULL: not given */
 };
 
@@ -46,7 +46,8 @@ static struct promql_series *make_times(struct promql_task *t)
     return s;
 }
 
-/* Without arguments, the input is the time of the evaluation. */
+/* Applies m.map to each sample of the first argument, or to the evaluation times if the call has no
+ * arguments. */
 static void run_mapping(struct mapping m)
 {
     struct promql_task *t = m.task;
@@ -95,7 +96,8 @@ static void run_math(struct promql_task *t)
 
 static struct promql_sample map_round(const struct mapping *m, struct promql_sample s, size_t step)
 {
-    double inverse = m->scalars[0] != NULL ? 1 / m->scalars[0][step] : 1; /* exact for 0.1 */
+    /* Using the inverse keeps a step such as 0.1 exact. */
+    double inverse = m->scalars[0] != NULL ? 1 / m->scalars[0][step] : 1;
     return promql_float(floor((s.value * inverse) + 0.5) / inverse);
 }
 
@@ -169,7 +171,8 @@ static struct promql_sample map_time(const struct mapping *m, struct promql_samp
     return promql_float((double)m->task->grid.times[step] / 1000);
 }
 
-/* Only a stored sample has a time of its own. */
+/* timestamp() returns the stored sample times for a selector, and the evaluation time for any other
+ * input. */
 static void run_timestamp(struct promql_task *t)
 {
     const struct promql_node *input = promql_arg(t->node, 0);
@@ -182,7 +185,8 @@ static void run_timestamp(struct promql_task *t)
     }
 }
 
-/* The tables have no start times, as in a Prometheus that is not told to keep them. */
+/* Start timestamps are not stored, so the result is empty, as in a Prometheus that is not
+ * configured to keep them. */
 static void run_start_timestamp(struct promql_task *t)
 {
     promql_note(t, PROMQL_INFO, t->node, "start timestamps are not stored");
@@ -247,7 +251,7 @@ static void run_scalar(struct promql_task *t)
     promql_emit(t, out);
 }
 
-/* --- the table --- */
+/* --- the function table --- */
 
 static struct promql_sample over_first(const struct promql_window *w)
 {
@@ -308,7 +312,7 @@ static const struct promql_function functions[] = {
     {"quantile_over_time", "vnm", promql_run_over_time, FLOATS, .over = promql_over_quantile},
     OVER("first_over_time", over_first, PROMQL_KEEPS_NAME),
     OVER("last_over_time", over_last, PROMQL_KEEPS_NAME),
-    /* From MetricsQL. vmalert restores its alerts with it. */
+    /* A MetricsQL function, which vmalert uses to restore its alerts. */
     OVER("default_rollup", over_last, PROMQL_KEEPS_NAME | PROMQL_SEES_STALE),
 
     {"absent", "vv", promql_run_absent, .flags = 0},
@@ -372,7 +376,7 @@ static const struct promql_function functions[] = {
     MATH("rad", to_radians),
 };
 
-/* Aggregations are keywords, which may have any case. */
+/* Aggregation names are keywords and ignore case. Function names are case-sensitive. */
 const struct promql_function *promql_function_named(struct bytes name)
 {
     for (const struct promql_function *f = functions; f < functions + SQL_COUNT(functions); f++) {

@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Binary operators between two vectors. One side is collected, and the other passes by. */
+/* Binary operators between two vectors, as a hash join: one side is collected by its matching
+ * labels, and the other is streamed. */
 #include "promql/evaluation/promql_evaluation.h"
 
 /* The series of the collected side that have the same matching labels. */
 struct group {
     struct sql_list members;
-    bool *is_used; /* at each time; for one-to-one matching and the set operators */
+    /* Per step: the group has a sample or a match; for one-to-one matching and the set
+     * operators. */
+    bool *is_used;
 };
 
 struct matcher {
     struct promql_task *task;
     struct promql_map groups;
-    const struct promql_entry **ambiguous; /* at each time, a group with two samples; may be NULL */
+    /* Per step: a group that has two samples at that step, or NULL. */
+    const struct promql_entry **ambiguous;
 };
 
 static struct bytes key_of(struct promql_task *t, struct bytes labels)

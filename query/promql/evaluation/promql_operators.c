@@ -64,7 +64,8 @@ const struct promql_operator *promql_operator_named(struct bytes name)
     return NULL;
 }
 
-/* The result of a comparison. */
+/* Returns the result of a comparison: 0 or 1 with the bool modifier, and otherwise the vector
+ * operand's sample if the comparison holds. */
 static struct promql_sample decide(const struct promql_task *t, bool holds,
                                    struct promql_sample left, struct promql_sample right)
 {

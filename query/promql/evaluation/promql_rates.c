@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The functions that compare the samples of a window: rate(), delta(), resets() and their kin. */
+/* The functions that compare the samples of a window: rate(), increase(), delta(), irate(),
+ * idelta(), resets() and changes(). */
 #include "promql/evaluation/promql_evaluation.h"
 #include "tsdb/query/aggregate.h"
 
@@ -31,7 +32,8 @@ static void check_flavor(const struct promql_window *w, const struct metric_hist
     }
 }
 
-/* NULL, with a warning: the two have no common layout. */
+/* Adds or subtracts two histograms. Warns and returns NULL if their bucket layouts are
+ * incompatible. */
 static struct metric_histogram *combine(const struct promql_window *w,
                                         const struct metric_histogram *x,
                                         const struct metric_histogram *y,
@@ -88,7 +90,7 @@ static double change_of_floats(const struct promql_window *w)
     return change;
 }
 
-/* NULL: there is none. */
+/* Returns the change of a histogram series over the window, or NULL if it cannot be computed. */
 static struct metric_histogram *change_of_histograms(const struct promql_window *w)
 {
     const struct metric_histogram *const *all = w->samples.histograms;
@@ -96,7 +98,8 @@ static struct metric_histogram *change_of_histograms(const struct promql_window 
     bool is_counter = is_for_counters(w);
     check_flavor(w, all[0]);
     check_flavor(w, all[count - 1]);
-    /* Nothing of the first sample counts if a reset follows, not even its layout. */
+    /* If a reset follows the first sample, ignore that sample entirely, including its bucket
+     * layout. */
     struct metric_histogram base = *all[0];
     if (is_counter && is_reset(w, all[0], all[1]) &&
         (w->node->edges == PROMQL_EDGES_PLAIN ||
@@ -124,10 +127,10 @@ static struct metric_histogram *change_of_histograms(const struct promql_window 
     return change;
 }
 
-/* The seconds between the outer samples of a window, and by how many their change is extended to
- * its ends. If an end is much farther than the samples are from each other, the series is taken to
- * end half a distance out. A frozen bucket keeps only its outer samples, so a gap of its width is no
- * sign of an end. */
+/* The extrapolation of a rate, in seconds: the span from a window's first to its last sample, and
+ * the extension toward each window edge. If an edge is much farther away than the sample interval,
+ * the series is assumed to end half an interval out. A frozen bucket keeps only its first and last
+ * sample, so a gap of one bucket width does not count as an end. */
 struct reach {
     double sampled;
     double before;
@@ -139,8 +142,9 @@ static bool is_frozen(const struct promql_frozen *f, int64_t ms)
     return f->count > 0 && ms <= f->times[f->count - 1];
 }
 
-/* Whether buckets have a sample within a width on each side of a window's end. Later samples must
- * not count, or a step would depend on the end of its query. */
+/* Whether the series continues past the window's end: frozen buckets have a sample within one
+ * bucket width on each side of it. Later samples are ignored, or a step's result would depend on
+ * where the query ends. */
 static bool goes_on(const struct promql_frozen *f, int64_t last_ms, int64_t end_ms)
 {
     if (!is_frozen(f, last_ms + 1) || end_ms - last_ms >= f->width_ms) {
@@ -164,7 +168,7 @@ static struct reach reach_of(const int64_t *times, size_t count, int64_t start_m
                           has_end ? after : distance / 2};
 }
 
-/* A counter is not extended below zero. */
+/* Returns the extrapolation factor. A counter is not extrapolated below zero. */
 static double extend(struct reach r, bool is_counter, double first, double change)
 {
     if (is_counter && change > 0 && first >= 0 && r.sampled * (first / change) < r.before) {

@@ -22,7 +22,7 @@ struct bytes promql_label_name(struct promql_task *t, const struct promql_node *
     return n->text;
 }
 
-/* Releases 'value'. */
+/* Emits 's' with the target label set to 'value', and frees 'value'. */
 static void emit_with(const struct relabeler *r, const struct promql_series *s, struct buf *value)
 {
     struct promql_task *t = r->task;
@@ -41,7 +41,8 @@ static void emit_with(const struct relabeler *r, const struct promql_series *s, 
 
 /* --- label_replace() --- */
 
-/* Takes the name or {name} that follows a dollar sign off *rest. Empty: there is none. */
+/* Consumes the name or {name} that follows a dollar sign from *rest. Returns an empty string if
+ * there is none. */
 static struct bytes take_reference(struct bytes *rest)
 {
     size_t first = rest->size > 0 && rest->data[0] == '{';
@@ -131,7 +132,8 @@ void promql_run_label_join(struct promql_task *t)
 
 /* --- absent() and absent_over_time() --- */
 
-/* Those that a selector sets to exactly one value. */
+/* Returns the labels that the selector's equality matchers fix to exactly one value, without the
+ * metric name. */
 static struct bytes labels_of_selector(struct promql_task *t, const struct promql_node *n)
 {
     struct promql_map seen = {.arena = t->arena};

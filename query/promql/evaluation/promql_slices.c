@@ -7,7 +7,8 @@
 #include "promql/evaluation/promql_evaluation.h"
 
 enum { SLICES_MAX = 16, USUAL_SCRAPE_MS = 15000 };
-enum { SERIES_SAMPLES = 200 }; /* finding the blocks of a series takes as long as reading so many */
+/* Locating the blocks of a series costs as much as reading this many samples. */
+enum { SERIES_SAMPLES = 200 };
 
 struct division;
 
@@ -23,14 +24,15 @@ struct slice {
 };
 
 struct division {
-    const struct sql_settings *settings; /* of the statement */
+    const struct sql_settings *settings; /* the statement's settings */
     struct slice *slices;
     size_t count;
     atomic_bool is_dropped;
-    struct slice *failed; /* the first that did */
+    struct slice *failed; /* the first slice that failed */
 };
 
-/* The selector, if each result of the node depends on one of its series alone. */
+/* Returns the selector under 'n' if each output series depends on only one of its series, so that
+ * the work can be split. Otherwise returns NULL. */
 static const struct promql_node *find_selector(const struct promql_node *n)
 {
     while (n->kind == PROMQL_BINARY &&

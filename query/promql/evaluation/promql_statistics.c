@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sums, means, extremes, variances, quantiles and regressions of samples. Sums carry their rounding
- * error along, so that the order of the samples hardly matters. */
+/* Sums, means, extremes, variances, quantiles and regressions of samples. Sums use compensated
+ * (Kahan) summation, so that the order of the samples hardly matters. */
 #include <stdlib.h>
 
 #include "promql/evaluation/promql_evaluation.h"
 
-/* A mean is summed at this scale once its sum would overflow. A power of two loses nothing. */
+/* The sum of a mean is multiplied by this factor once it would overflow. Scaling by a power of two
+ * is exact. */
 #define SCALE 0x1p-64
 
 struct promql_histogram_sum {
     struct metric_histogram sum;
     struct metric_histogram error;
     double count;
-    unsigned hints; /* a bit for each that was seen */
+    unsigned hints; /* a bit for each counter reset hint seen */
     bool has_error;
     bool is_scaled;
     bool is_incompatible;
@@ -24,7 +25,7 @@ static enum promql_statistic statistic_of(const struct promql_task *t)
     return (enum promql_statistic)t->node->function->variant;
 }
 
-/* What x + y loses by rounding. */
+/* Returns the rounding error of x + y. */
 static inline double error_of_sum(double x, double y)
 {
     double sum = x + y;
@@ -45,7 +46,7 @@ static double total_of(const struct promql_accumulator *a)
     return a->value + a->rounding_error;
 }
 
-/* --- floats. The count of a mean is negative while it is scaled. --- */
+/* --- floats. A negative count marks a mean whose sum is multiplied by SCALE. --- */
 
 static struct promql_accumulator scale_mean(struct promql_accumulator a)
 {
@@ -239,7 +240,7 @@ static struct promql_sample conclude_histograms(struct promql_task *t,
     return promql_histogram(h);
 }
 
-/* --- both --- */
+/* --- floats and histograms --- */
 
 void promql_accumulate(struct promql_task *t, struct sql_arena *keep, struct promql_accumulator *a,
                        struct promql_sample sample)
@@ -274,8 +275,8 @@ struct promql_sample promql_conclude(struct promql_task *t, const struct promql_
     return PROMQL_NONE;
 }
 
-/* The sum of a window without branches, and with Knuth's form of the rounding error. False: it is
- * not finite, which needs the care of add_float(). */
+/* Sums a window without branches, tracking the rounding error with Knuth's TwoSum. Returns false if
+ * the sum is not finite, in which case add_float() must be used. */
 static bool sum_quickly(const struct promql_series *s, struct promql_accumulator *out)
 {
     double sum = 0;
@@ -317,7 +318,7 @@ struct promql_sample promql_over_statistic(const struct promql_window *w)
 
 /* --- quantiles --- */
 
-/* NaN is the least. */
+/* NaN sorts first. */
 static int compare_floats(const void *a, const void *b)
 {
     double x = *(const double *)a;
@@ -339,7 +340,7 @@ double promql_quantile_of(double q, double *values, size_t count)
     size_t lower = (size_t)rank;
     double weight = rank - (double)lower;
     if (weight == 0) {
-        return values[lower]; /* its neighbour may be infinite */
+        return values[lower]; /* do not interpolate: an infinite neighbor times 0 would give NaN */
     }
     return (values[lower] * (1 - weight)) + (values[lower + 1] * weight);
 }
@@ -361,7 +362,8 @@ struct promql_sample promql_over_regression(const struct promql_window *w)
         return PROMQL_NONE;
     }
     bool predicts = w->task->node->args.count > 1;
-    int64_t origin_ms = predicts ? w->time_ms : s->times[0]; /* small numbers are more exact */
+    /* Times relative to a nearby origin lose less precision. */
+    int64_t origin_ms = predicts ? w->time_ms : s->times[0];
     struct promql_accumulator x = {0};
     struct promql_accumulator y = {0};
     struct promql_accumulator xy = {0};

@@ -10,13 +10,13 @@ struct slider {
     const struct promql_node *node; /* the selector or subquery */
     struct promql_sink output;
     void (*slide)(struct slider *s, const struct promql_series *samples);
-    const double *parameters; /* may be NULL */
+    const double *parameters; /* the function's scalar argument at each step; may be NULL */
     bool gives_times;
     struct promql_history history;
-    struct promql_frozen frozen; /* of the current series */
+    struct promql_frozen frozen; /* the current series' samples from frozen buckets */
 };
 
-/* Where the window of a time of the grid ends. */
+/* Returns the end of the window at 'step' in ms, after applying @ and offset. */
 static int64_t end_at(const struct promql_task *t, const struct promql_node *n, size_t step)
 {
     return (n->has_at ? n->at_ms : t->grid.times[step]) - n->offset_ms;
@@ -130,7 +130,7 @@ struct promql_period promql_period_of(const struct promql_task *t, const struct 
     return period;
 }
 
-/* What the function that reads the selector needs of a bucket. */
+/* Chooses the aggregate of a frozen bucket that the function on this selector needs. */
 static enum promql_summary summary_for(const struct slider *s)
 {
     const struct promql_function *f = s->task->node->function;
@@ -150,8 +150,9 @@ static enum promql_summary summary_for(const struct slider *s)
     return f->over == promql_over_statistic ? summaries[f->variant] : PROMQL_ENDS;
 }
 
-/* Returns the period to read. It reaches a bucket past the last window, so that each window sees
- * the same buckets wherever the query ends. */
+/* Chooses the materialized views for expired samples, and returns the period to read. It extends
+ * one bucket past the last window, so that each window sees the same buckets wherever the query
+ * ends. */
 static struct promql_period begin_history(struct slider *s, struct promql_period period)
 {
     struct promql_task *t = s->task;
@@ -201,7 +202,8 @@ static void slide_instants(struct slider *s, const struct promql_series *samples
     for (size_t step = 0; step < out->count; step++) {
         int64_t time_ms = end_at(s->task, s->node, step);
         end = promql_skip_until(samples, end, time_ms);
-        /* A sample from a bucket stands until the next bucket has one. */
+        /* A sample from a frozen bucket stays valid for an extra bucket width, until the next
+         * bucket's sample. */
         int64_t age_max_ms = lookback_ms + (end <= s->frozen.count ? s->frozen.width_ms : 0);
         if (end == 0 || samples->times[end - 1] <= time_ms - age_max_ms ||
             !promql_has(samples, end - 1)) {
@@ -249,8 +251,8 @@ static void set_samples(struct promql_window *w, const struct promql_series *all
     }
 }
 
-/* For anchored and smoothed: gives the window a sample at each of its ends. 'first' and 'end' are
- * those of the plain window. False: it has no samples. */
+/* Implements the anchored and smoothed modifiers by adding a sample at each edge of the window.
+ * 'first' and 'end' delimit the samples inside the range. Returns false if the window is empty. */
 static bool frame(const struct slider *s, struct promql_window *w, const struct promql_series *all,
                   size_t first, size_t end)
 {
@@ -289,14 +291,14 @@ static bool frame(const struct slider *s, struct promql_window *w, const struct 
     return promql_has(out, 0) && promql_has(out, count - 1);
 }
 
-/* Where a window is in its series. It only moves forward. */
+/* The sample indexes of a window within its series. They only move forward. */
 struct place {
     size_t first;
     size_t end;
     size_t fall; /* the first sample after 'first' that is less than the one before it */
 };
 
-/* False: it has no samples. */
+/* Moves the window to 'step'. Returns false if it is empty. */
 static bool move_window(const struct slider *s, struct promql_window *w, struct place *p,
                         const struct promql_series *all, size_t step)
 {
@@ -334,7 +336,7 @@ void promql_run_range(struct promql_task *t)
     read_samples(&(struct slider){t, t->node, t->sink, .slide = emit_range});
 }
 
-/* False: it had nothing else. */
+/* Removes the histograms from a window. Returns false if it has no float samples. */
 static bool drop_histograms(struct promql_window *w)
 {
     struct promql_task *t = w->task;
@@ -377,7 +379,7 @@ static void slide_windows(struct slider *s, const struct promql_series *samples,
 {
     struct promql_task *t = s->task;
     const struct promql_function *f = t->node->function;
-    /* What one window needs is released before the next. */
+    /* Use a separate arena, so that each window's memory is freed before the next window. */
     struct sql_arena scratch = {.context = t->arena->context};
     struct promql_task one = *t;
     one.scratch = &scratch;

@@ -56,7 +56,7 @@ static void read_words(const struct promql_bucket_reading *r)
     promql_scan_close(&scan);
 }
 
-/* --- a state view: state_views.h has its groups, and sql_state_format.h their states --- */
+/* --- a view that stores SQL aggregate states (see state_views.h and sql_state_format.h) --- */
 
 static void merge_extreme(struct aggregate_state *s, struct cursor *in, int sign)
 {
@@ -81,7 +81,7 @@ static void merge_end(struct aggregate_state *s, struct cursor *in, const struct
     }
 }
 
-/* False: the bytes are malformed. */
+/* Merges an encoded SQL aggregate state into 's'. Returns false if it is malformed. */
 static bool merge_state(struct aggregate_state *s, enum measure_function f, const struct table *t,
                         struct bytes encoded)
 {
@@ -123,7 +123,7 @@ static void merge_group(const struct promql_bucket_reading *r, struct cursor *in
     }
 }
 
-/* False: there is no further bucket. */
+/* Reads the next stored bucket and passes it to r->take. Returns false at the end. */
 static bool take_next(const struct promql_bucket_reading *r, struct rollup_stored *stored)
 {
     struct sql_context *c = r->arena->context;
@@ -158,7 +158,8 @@ static bool take_next(const struct promql_bucket_reading *r, struct rollup_store
 struct state_reader {
     struct rollup_plan plan;
     struct rollup_pieces pieces;
-    struct rollup_stored *stored; /* of the current piece; may be NULL */
+    /* Reads the stored buckets of the current item of 'pieces'; may be NULL. */
+    struct rollup_stored *stored;
 };
 
 static void release(void *reader)
@@ -168,7 +169,8 @@ static void release(void *reader)
     rollup_pieces_deinit(&s->pieces);
 }
 
-/* The times that no level has stored still have their rows, which the caller reads itself. */
+/* Reads the buckets of a view that stores SQL aggregate states. Times without stored buckets are
+ * skipped: they still have table rows, which the caller reads. */
 static void read_states(const struct promql_bucket_reading *r)
 {
     const struct tsdb_view *v = r->arena->context->view;

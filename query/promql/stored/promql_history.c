@@ -12,14 +12,14 @@ static const enum measure_function summary_measures[] = {[PROMQL_ENDS_AND_PEAK] 
                                                          [PROMQL_GREATEST] = MEASURE_MAX,
                                                          [PROMQL_TOTAL] = MEASURE_SUM};
 
-/* Growing arrays in an arena. */
+/* The samples made from frozen buckets for one series, as growable arrays in an arena. */
 struct points {
     struct sql_arena *arena;
     const struct promql_history *history;
-    unsigned measures;                /* as in struct promql_bucket_reading */
+    unsigned measures;                /* a bit for each enum measure_function to read */
     const struct promql_series *rows; /* the samples that the table has */
-    size_t row;                       /* the first one that has been neither added nor replaced */
-    int64_t end_ms;                   /* of the period, not included */
+    size_t row; /* index of the first sample in 'rows' that has been neither added nor replaced */
+    int64_t end_ms; /* exclusive end of the period */
     int64_t *times;
     double *values;
     double *weights;
@@ -43,7 +43,8 @@ static void reserve(struct points *p, size_t more)
     }
 }
 
-/* The points of buckets end where the remaining rows begin. */
+/* Returns the time of the next table row, or the end of the period. Samples from buckets must
+ * precede it. */
 static int64_t next_row_ms(const struct points *p)
 {
     return p->row < p->rows->count ? p->rows->times[p->row] : p->end_ms;
@@ -77,8 +78,9 @@ static bool has_time(const struct promql_series *s, int64_t ms)
     return at < s->count && s->times[at] == ms;
 }
 
-/* Rows expire from the oldest on. So if the table lacks the last sample of a bucket, its rows up to
- * that time came late, and must not hide the bucket. Those of earlier buckets stay. */
+/* Skips table rows that arrived late, so that they do not hide a bucket. Rows expire oldest first,
+ * so if the table lacks a bucket's last sample, its rows before that time are late. Late rows from
+ * earlier buckets are kept. */
 static void pass_late_rows(struct points *p, const struct promql_history *h, int64_t last_time)
 {
     const struct rollup_definition *d = &h->view->offer.view->declared.rollup;
@@ -117,7 +119,8 @@ static void add_bucket(void *points, const struct aggregate_state *states)
     if (last->count == 0 || (summary != NULL && summary->count == 0)) {
         return;
     }
-    /* A view takes NaN for the greatest value, and PromQL for none. The real one is not stored. */
+    /* SQL treats NaN as the greatest value, while PromQL ignores it. The true extreme is then
+     * unknown, so use the first and last samples. */
     if (summary != NULL && h->summary != PROMQL_TOTAL && isnan(metric_value_of(summary->extreme))) {
         summary = NULL;
     }
@@ -134,7 +137,8 @@ static void add_bucket(void *points, const struct aggregate_state *states)
     if (first_ms < last_ms) {
         add_point(p, first_ms, value_of(first), 1);
     }
-    /* A counter whose greatest value is not its last has begun again, or has ended. */
+    /* If the bucket's maximum exceeds its last value, the counter was reset or has ended. Add the
+     * maximum just before the last sample. */
     if (summary != NULL && !(metric_value_of(summary->extreme) <= value_of(last))) {
         add_point(p, last_ms - 1, metric_value_of(summary->extreme), 1);
     }
@@ -146,7 +150,8 @@ static unsigned choose_measures(const struct promql_history *h)
     const struct sample_view *offer = &h->view->offer;
     unsigned measures = 0;
     for (enum measure_function f = 0; f <= MEASURE_LAST; f++) {
-        /* In a state view, a sum from LOAD FROZEN does not know its count. */
+        /* A view with SQL aggregate states also needs COUNT, because a sum from LOAD FROZEN has no
+         * count. */
         bool is_wanted =
             f >= MEASURE_FIRST ||
             (h->summary != PROMQL_ENDS && f == summary_measures[h->summary]) ||
@@ -156,7 +161,7 @@ static unsigned choose_measures(const struct promql_history *h)
     return measures;
 }
 
-/* The first view that has the series, or else the last. */
+/* Returns the first view that contains the series, or else the last view. */
 static const struct promql_view *view_for(const struct tsdb_view *v, struct sql_list views,
                                           const struct series *series)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the samples of one series after another, and merges those of twins. */
+/* Reads the samples of one series after another. Stored series with equal labels (twins) are merged
+ * into one. */
 #include "base/text/calendar.h"
 #include "promql/stored/promql_stored.h"
 #include "tsdb/catalog/series.h"
@@ -12,7 +13,7 @@ struct source {
     int64_t units_per_ms;
     bool may_repeat_ms; /* a series may have several rows in one millisecond */
     struct series_gaps gaps;
-    /* Those of the current series. */
+    /* The samples of the current series: */
     int64_t *times;
     double *values;
     const struct metric_histogram **histograms; /* only in the table of histograms */
@@ -26,7 +27,7 @@ struct reader {
     struct source sources[PROMQL_TABLE_COUNT];
     struct metric_histogram decoded;
     struct sql_arena arena;
-    struct sql_arena scratch; /* for one series */
+    struct sql_arena scratch; /* reset for each series */
 };
 
 static void release(void *reader)
@@ -34,7 +35,8 @@ static void release(void *reader)
     metric_histogram_deinit(&((struct reader *)reader)->decoded);
 }
 
-/* Returns their number. 'out' may be NULL. */
+/* Writes the series that belong to 'table' to 'out', which may be NULL, and returns their
+ * number. */
 static size_t list_series(struct sql_list stored, enum promql_table table,
                           const struct series **out)
 {
@@ -124,7 +126,8 @@ static struct promql_sample decode(struct reader *r, const struct scan_batch *b,
                     "a row of table \"%s\" is no histogram: %s; delete that row", b->table->name,
                     e.text);
     }
-    /* A sender's hint refers to its own previous sample, which may not be the one that we have. */
+    /* Discard the sender's counter reset hint. It refers to the sender's previous sample, which may
+     * not be the previous stored sample. */
     if (r->decoded.reset_hint != METRIC_RESET_GAUGE) {
         r->decoded.reset_hint = METRIC_RESET_UNKNOWN;
     }
@@ -205,7 +208,8 @@ static struct promql_series read_rows(struct reader *r, const struct promql_stor
     return (struct promql_series){stored->labels, s->count, s->times, s->values, s->histograms};
 }
 
-/* Valid until the next call. */
+/* Reads a series from its table and from frozen buckets. The result is valid until the next
+ * call. */
 static struct promql_series read_series(struct reader *r, const struct promql_stored *stored)
 {
     struct promql_series s = read_rows(r, stored);
@@ -230,7 +234,8 @@ static int64_t next_ms(const struct side *s)
     return s->at < s->samples.count ? s->samples.times[s->at] : INT64_MAX;
 }
 
-/* At the same time, 'first' wins unless it has a stale marker. Sets the reader's history. */
+/* Merges two series with equal labels. At equal times, 'first' wins unless it has a stale marker.
+ * Updates r->history for the result. */
 static struct promql_series merge(struct reader *r, struct side *first, struct side *second)
 {
     struct sql_arena *a = &r->scratch;
@@ -249,7 +254,7 @@ static struct promql_series merge(struct reader *r, struct side *first, struct s
             (s == first ? second : first)->at++;
         }
         size_t at = s->at++;
-        /* A range drops its stale markers later, which would shift the weights. */
+        /* Drop stale markers now. A range would drop them later, which would misalign 'weights'. */
         if (r->history->summary == PROMQL_ENDS || promql_has(&s->samples, at)) {
             times[n] = s->samples.times[at];
             weights[n] = at < s->history.count ? s->history.weights[at] : 1;
@@ -265,7 +270,8 @@ static struct promql_series read_twins(struct reader *r, const struct promql_sto
 {
     struct promql_series s = read_series(r, stored);
     if (s.count > 0 && stored->twin != NULL && stored->twin->table == stored->table) {
-        s = *promql_series_copy(&r->scratch, &s); /* the twin's rows take the same place */
+        /* Copy, because reading the next series of this table reuses the buffers. */
+        s = *promql_series_copy(&r->scratch, &s);
     }
     for (stored = stored->twin; stored != NULL; stored = stored->twin) {
         struct side first = {s, *r->history, 0};
@@ -275,7 +281,7 @@ static struct promql_series read_twins(struct reader *r, const struct promql_sto
     return s;
 }
 
-/* Also starts to load those that follow. */
+/* Returns item 'at', and prefetches later items into the CPU cache. */
 static const struct promql_stored *stored_at(struct sql_list stored, size_t at)
 {
     if (at + SERIES_PREFETCH_DISTANCE < stored.count) {

@@ -11,21 +11,25 @@
 
 enum {
     STEP_SERIES = 256,
-    VALUES_PER_SERIES = 4, /* a pattern tests so many in the time that one series takes */
+    /* A regex can test this many label values in the time it takes to test one series. */
+    VALUES_PER_SERIES = 4,
     USUAL_KEY_SIZE = 160,
-    ORDERED_SERIES_MIN = 32,  /* fewer gain nothing from the order of VGroups */
-    ORDERED_SERIES_MAX = 512, /* at a time, so that they stay in the processor's cache */
+    ORDERED_SERIES_MIN = 32, /* sorting fewer series by VGroup gains nothing */
+    /* Series sorted by VGroup at a time, so that they stay in the CPU cache. */
+    ORDERED_SERIES_MAX = 512,
 };
 
 struct searcher {
     const struct promql_search *search;
     enum promql_table table;
-    struct series_gaps gaps; /* also has the table and its view */
+    /* Rules out series without rows in the period; also holds the table and its read view. */
+    struct series_gaps gaps;
     bool uses_gaps;
     struct label_search candidates;
     size_t places[METRIC_TAG_COUNT];
-    struct sql_list matchers[METRIC_TAG_COUNT]; /* by the tag that holds their label */
-    struct bytes last[METRIC_TAG_LABELS];       /* the value of each tag that was tested last */
+    /* Grouped by the tag that stores the matched label. */
+    struct sql_list matchers[METRIC_TAG_COUNT];
+    struct bytes last[METRIC_TAG_LABELS]; /* the value of each tag that was tested last */
     bool last_fits[METRIC_TAG_LABELS];
     struct metric_labels labels;
     struct sql_arena arena;
@@ -41,7 +45,8 @@ static void release(void *searcher)
 
 /* --- testing candidates --- */
 
-/* Neighbouring series often come from the same target, so a pattern seldom runs. */
+/* Whether a tag value satisfies its matchers. The last result is cached, because adjacent series
+ * often come from the same scrape target. */
 static bool tag_fits(struct searcher *s, size_t tag, struct bytes value)
 {
     if (s->last[tag].data == NULL || !bytes_equal(s->last[tag], value)) {
@@ -54,7 +59,8 @@ static bool tag_fits(struct searcher *s, size_t tag, struct bytes value)
     return s->last_fits[tag];
 }
 
-/* Invalid labels fail only the queries that may mean them. */
+/* Whether a series with invalid labels could match the selector. Only then does it make the query
+ * fail. */
 static bool may_fit(struct searcher *s, const struct bytes tags[METRIC_TAG_COUNT])
 {
     struct sql_list matchers = s->matchers[METRIC_TAG_LABELS];
@@ -75,7 +81,8 @@ static bool may_fit(struct searcher *s, const struct bytes tags[METRIC_TAG_COUNT
     return true;
 }
 
-/* False: it also has an empty tag or a further one, which add no label. */
+/* Reads the standard metric tags of a series. Returns false if it also has an empty or extra tag,
+ * which adds no label. */
 static bool read_tags(const struct searcher *s, const struct series *series,
                       struct bytes tags[METRIC_TAG_COUNT])
 {
@@ -96,7 +103,8 @@ static bool read_tags(const struct searcher *s, const struct series *series,
     return is_plain;
 }
 
-/* A label whose own tag is empty may stand in the tag 'labels'. */
+/* Whether the matchers of 'tag' must be tested on the JSON tag 'labels'. A label whose dedicated
+ * tag is empty may be stored there. */
 static bool is_for_json(const struct bytes tags[METRIC_TAG_COUNT], size_t tag)
 {
     return tag == METRIC_TAG_LABELS || tags[tag].size == 0;
@@ -127,7 +135,8 @@ static bool has_rows(const struct searcher *s, const struct series *series)
     return has;
 }
 
-/* Reads any spelling. False: the labels are invalid, and the query does not need them. */
+/* Parses labels that may not be in canonical form. Invalid labels fail the query if it could select
+ * the series. Otherwise they make this return false. */
 static bool parse_labels(struct searcher *s, const struct bytes tags[METRIC_TAG_COUNT],
                          struct promql_stored *found)
 {
@@ -171,7 +180,7 @@ static void examine(struct searcher *s, const struct series *series, uint32_t po
     s->search->visit(s->search->self, &found);
 }
 
-/* Examines some candidates from 'first' on. */
+/* Tests up to STEP_SERIES candidates, starting at 'first'. */
 static void examine_step(struct searcher *s, size_t first)
 {
     uint32_t positions[STEP_SERIES];
@@ -202,7 +211,7 @@ static void examine_all(struct searcher *s)
 
 /* --- the label index --- */
 
-/* NULL: the tag is not primary. */
+/* Returns the label index of a tag, or NULL if it is not a primary tag. */
 static struct label_index *index_of(const struct searcher *s, enum metric_tag tag)
 {
     bool was_paused = sql_guard_pause();
@@ -213,7 +222,7 @@ static struct label_index *index_of(const struct searcher *s, enum metric_tag ta
     return x;
 }
 
-/* The index that lists all series with that label. NULL: there is none. */
+/* Returns an index that lists all series with the label 'name', or NULL. */
 static struct label_index *index_for(const struct searcher *s, struct bytes name)
 {
     enum metric_tag tag = metric_tag_of(name);
@@ -238,7 +247,8 @@ static void narrow(struct searcher *s, struct label_term *terms, size_t count)
     promql_check(s->search->context);
 }
 
-/* Whether it fits just the values of its list. The empty value would be the first. */
+/* Whether the matcher accepts exactly a list of non-empty values. The list is sorted, so an empty
+ * value would be first. */
 static bool is_list(const struct promql_matcher *m)
 {
     return !m->is_negated && m->value_count > 0 && m->values[0].size > 0;
@@ -266,7 +276,8 @@ static const struct label_value *newest_value(const struct label_name *n)
     return n != NULL ? atomic_load(&n->newest) : NULL;
 }
 
-/* The values of a name that fit the matcher, or all without one. 'n' may be NULL. */
+/* Returns the indexed values of label 'n' that satisfy 'm', or all of them if 'm' is NULL. 'n' may
+ * be NULL. */
 static struct label_term find_values(struct searcher *s, struct label_index *x,
                                      const struct label_name *n, const struct promql_matcher *m)
 {
@@ -303,7 +314,7 @@ static void narrow_by_values(struct searcher *s, const struct promql_matcher *m)
 
 /* --- lists of names and values --- */
 
-/* Visits the series of a value until the list has the item. */
+/* Visits the series that have label value 'v' until the caller has listed 'item'. */
 static void find_item(struct searcher *s, struct label_index *x, const struct label_value *v,
                       struct bytes item)
 {
@@ -343,7 +354,8 @@ static void find_items(struct searcher *s, struct label_index *x, const struct l
     }
 }
 
-/* False: a tag has no index. SQL may have put any name into the tag 'labels'. */
+/* Lists label names or values from the label indexes. Returns false if a tag has no index. The tag
+ * 'labels' is always searched, because SQL may have stored any label there. */
 static bool list_items(struct searcher *s)
 {
     const struct promql_items *items = s->search->items;
@@ -380,7 +392,8 @@ static void search_table(struct searcher *s, const struct table *t)
     for (enum metric_tag tag = 0; tag < METRIC_TAG_COUNT; tag++) {
         s->places[tag] = promql_find_tag(c, t, metric_tag_name(tag));
     }
-    /* A series may have buckets in the period, and no rows. */
+    /* With frozen buckets, a series without rows in the period may still have samples, so it cannot
+     * be skipped. */
     s->uses_gaps = s->table != PROMQL_FLOATS || !promql_has_frozen(c, t, search->period);
     label_search_init(&s->candidates, t, view_series_count(s->gaps.view, t), sql_scan_stop(c));
     if (search->items != NULL && search->matchers.count == 0 && list_items(s)) {
@@ -409,7 +422,7 @@ void promql_search(const struct promql_search *search)
             search_table(&s, t);
         }
     }
-    promql_check(c); /* a pattern may have failed */
+    promql_check(c); /* a regular expression may have raised an error */
     sql_undo_pop(&undo);
     release(&s);
     sql_arena_deinit(&s.arena);
@@ -450,7 +463,8 @@ static void link_twins(struct sql_context *c, struct sql_list *all)
     sql_arena_deinit(&arena);
 }
 
-/* A scan keeps the index pages and bundles of its last series, and each VGroup has other parts. */
+/* Sorts series by VGroup for locality. A scan caches the index pages and blocks of its previous
+ * series, and each VGroup has its own parts. */
 static void order_by_vgroup(void **items, size_t count)
 {
     void *copy[ORDERED_SERIES_MAX];

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Chooses the materialized views that stand for expired samples, and says why others cannot. */
+/* Chooses the materialized views that replace expired samples, and explains why other views cannot
+ * be used. */
 #include "base/text/calendar.h"
 #include "base/text/utc_text.h"
 #include "promql/stored/promql_stored.h"
@@ -35,7 +36,8 @@ static int64_t first_in_memory(const struct tsdb_view *v, const struct table *st
     return span.row_count > 0 ? span.first : INT64_MAX;
 }
 
-/* Where the stored buckets begin. A view has none for the rows that expired before its creation. */
+/* Returns the start of the view's oldest stored bucket. A view has no buckets for rows that expired
+ * before its creation. */
 static int64_t first_bucket_ms(const struct tsdb_view *v, const struct promql_view *h)
 {
     const struct table *store = catalog_table_of_id(v->version->catalog, h->offer.view->id)->store;
@@ -46,7 +48,8 @@ static int64_t first_bucket_ms(const struct tsdb_view *v, const struct promql_vi
                : INT64_MAX;
 }
 
-/* Whether 'h' begins within the period, and the other view has a whole bucket before that. */
+/* Whether 'other' covers more of the period: the buckets of 'h' start after 'from_ms', and 'other'
+ * has a whole bucket before them. */
 static bool falls_short(const struct tsdb_view *v, const struct promql_view *h,
                         const struct promql_view *other, int64_t from_ms)
 {
@@ -54,7 +57,9 @@ static bool falls_short(const struct tsdb_view *v, const struct promql_view *h,
     return first_ms > from_ms && first_bucket_ms(v, other) <= first_ms - other->width_ms;
 }
 
-/* A state view often has a special purpose, and must not displace a view that gives more. */
+/* Whether view 's' is less complete than 'other', because it has a WHERE clause or stores SQL
+ * aggregate states and lacks an aggregate. Such a view often has a special purpose, and must not
+ * displace a general one. */
 static bool gives_less(const struct sample_view *s, const struct sample_view *other)
 {
     if (s->is_filtered != other->is_filtered) {
@@ -67,7 +72,8 @@ static bool gives_less(const struct sample_view *s, const struct sample_view *ot
     return lacks && s->state_count > 0 && other->state_count == 0;
 }
 
-/* The view that gives more is better, and else the finer one, unless it falls short. */
+/* Whether 'h' is better than 'best'. The more complete view wins, and then the one with narrower
+ * buckets, unless it covers less of the period. */
 static bool is_better(const struct tsdb_view *v, const struct promql_view *h,
                       const struct promql_view *best, int64_t from_ms)
 {
@@ -76,7 +82,7 @@ static bool is_better(const struct tsdb_view *v, const struct promql_view *h,
     return is_preferred ? !falls_short(v, h, best, from_ms) : falls_short(v, best, h, from_ms);
 }
 
-/* Removes it from the list, which is not empty. */
+/* Removes the best view from the non-empty list and returns it. */
 static struct promql_view *take_best(const struct tsdb_view *v, struct sql_list *views,
                                      int64_t from_ms)
 {
@@ -109,7 +115,8 @@ bool promql_has_frozen(const struct sql_context *c, const struct table *t,
     return has;
 }
 
-/* A stacked view also stands for the times that are frozen only beneath it. */
+/* Returns the latest frozen boundary of a view and the views that it is built on, since it covers
+ * their frozen times too. */
 static int64_t frozen_end_of(const struct rollups *all, const struct rollup_state *s)
 {
     int64_t end = s->frozen;
@@ -127,7 +134,8 @@ static bool may_read(const struct sql_context *c, const struct table *view)
     return (sql_rights_on(c->settings, view->database, view->name) & ACCESS_SELECT) != 0;
 }
 
-/* NULL: the statement does not see the view. */
+/* Describes a materialized view for PromQL. Returns NULL if it is not in the statement's
+ * catalog. */
 static struct promql_view *describe(struct sql_arena *a, const struct table *t,
                                     const struct rollup_state *s)
 {

@@ -49,7 +49,7 @@ void promql_unexpected(struct promql_parser *p, const char *expected)
                   expected);
 }
 
-/* -1 past the end. */
+/* Returns the byte 'ahead' positions from the current one, or -1 past the end. */
 static int peek(const struct promql_parser *p, size_t ahead)
 {
     struct bytes text = p->request->text;
@@ -106,7 +106,7 @@ bool promql_read_duration(struct bytes text, int64_t *ms)
     return true;
 }
 
-/* Decimal, hexadecimal or octal, with single underscores between digits. */
+/* Parses a decimal, hexadecimal or octal number. Single underscores may separate digits. */
 static bool read_literal(struct promql_parser *p, struct bytes text, double *out)
 {
     uint8_t *plain = sql_take(p->arena, text.size);

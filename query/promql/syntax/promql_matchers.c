@@ -29,7 +29,8 @@ static bool is_special(uint8_t c)
     return c != 0 && strchr("\\.+*?()|[]{}^$", c) != NULL;
 }
 
-/* Dashboards write their variables as (a|b\.c). Such a list needs no pattern, and can use an index. */
+/* Turns a regex such as (a|b\.c), which dashboards write for variables, into a list of values. A
+ * list needs no regex engine and can use an index. */
 static bool read_alternatives(struct sql_arena *a, struct promql_matcher *m, struct bytes pattern)
 {
     if (pattern.size >= 2 && pattern.data[0] == '(' && pattern.data[pattern.size - 1] == ')') {
@@ -68,7 +69,7 @@ static bool read_alternatives(struct sql_arena *a, struct promql_matcher *m, str
     return true;
 }
 
-/* Nor does api-.* or .+ need a pattern. */
+/* Turns a regex such as api-.* or .+ into a prefix test, which needs no regex engine. */
 static bool read_prefix(struct promql_matcher *m, struct bytes pattern)
 {
     const uint8_t *p = pattern.data;

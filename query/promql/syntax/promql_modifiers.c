@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Parses ranges, subqueries, offset, @, anchored and smoothed. Durations are computed at once. */
+/* Parses ranges, subqueries, offset, @, anchored and smoothed. Duration expressions are evaluated
+ * during parsing. */
 #include "promql/syntax/promql_syntax.h"
 
 static double parse_arithmetic(struct promql_parser *p, int precedence_min);
@@ -14,7 +15,7 @@ static bool accept_call(struct promql_parser *p, const char *name)
     return true;
 }
 
-/* A duration in seconds that has no operator outside parentheses. */
+/* Parses one operand of a duration expression, and returns its value in seconds. */
 static double parse_term(struct promql_parser *p)
 {
     bool is_min = promql_sees(p, "min_of");
@@ -44,7 +45,7 @@ static double parse_term(struct promql_parser *p)
     return promql_advance(p).number;
 }
 
-/* 0: there is none. */
+/* Consumes a sign and returns -1 or 1. Returns 0 if there is no sign. */
 static double accept_sign(struct promql_parser *p)
 {
     return promql_accept(p, "-") ? -1 : promql_accept(p, "+");
@@ -114,7 +115,8 @@ static struct promql_node *parse_range(struct promql_parser *p, struct promql_no
     return n;
 }
 
-/* Takes the word of a modifier, which may follow a selector or a subquery once. */
+/* Consumes a modifier's keyword and returns its position. A modifier must follow a selector or
+ * subquery, and may appear only once. */
 static uint32_t begin_modifier(struct promql_parser *p, const struct promql_node *n, bool *is_set)
 {
     struct promql_token t = promql_advance(p);

@@ -65,7 +65,8 @@ static struct sql_list parse_labels(struct promql_parser *p)
     return names;
 }
 
-/* Such as by (...) or without (...). */
+/* Parses an optional label clause: by or without, or on or ignoring. Returns whether there was
+ * one. */
 static bool accept_labels(struct promql_parser *p, struct promql_node *n, const char *keeping,
                           const char *dropping)
 {
@@ -253,7 +254,7 @@ static void parse_matching(struct promql_parser *p, struct promql_node *n)
     }
 }
 
-/* NULL: there is none. */
+/* Returns the error message for an invalid binary expression, or NULL if it is valid. */
 static const char *problem_of(const struct promql_node *n)
 {
     enum promql_type left = promql_arg(n, 0)->type;
@@ -307,7 +308,7 @@ static void finish_binary(struct promql_parser *p, struct promql_node *n, struct
                       !promql_names_have(n->included, PROMQL_NAME);
 }
 
-/* A minus is a multiplication by -1. */
+/* Parses a unary sign. A minus becomes a multiplication by -1. */
 static struct promql_node *parse_signed(struct promql_parser *p, int precedence)
 {
     bool is_negative = promql_sees(p, "-");

@@ -16,10 +16,10 @@
 
 enum {
     PROMQL_LIMIT_TEXT_SIZE = 1024 * 1024,
-    PROMQL_LIMIT_STEPS = 11000, /* of a range query, after the first */
+    PROMQL_LIMIT_STEPS = 11000, /* steps of a range query, not counting the first */
     PROMQL_LIMIT_SUBQUERY_STEPS = 10 * 1000 * 1000,
     PROMQL_LOOKBACK_MS = 5 * 60 * 1000,
-    PROMQL_SUBQUERY_STEP_MS = 60 * 1000, /* unless the subquery has its own */
+    PROMQL_SUBQUERY_STEP_MS = 60 * 1000, /* the default step of a subquery */
 };
 
 struct promql_request {
@@ -30,7 +30,7 @@ struct promql_request {
     int64_t lookback_ms; /* how old the sample of an instant selector may be */
 };
 
-/* The letters are those of a function's signature. */
+/* The values are the letters used in promql_function.signature. */
 enum promql_type {
     PROMQL_SCALAR = 'n',
     PROMQL_STRING = 's',
@@ -43,7 +43,7 @@ enum promql_kind {
     PROMQL_TEXT,
     PROMQL_SELECTOR, /* with or without a range */
     PROMQL_SUBQUERY,
-    PROMQL_CALL, /* of a function or an aggregation */
+    PROMQL_CALL, /* a function call or an aggregation */
     PROMQL_BINARY,
 };
 
@@ -61,16 +61,16 @@ struct promql_operator {
 enum promql_function_flag {
     PROMQL_AGGREGATES = 1,
     PROMQL_VARIADIC = 2,   /* the last argument may be repeated */
-    PROMQL_KEEPS_NAME = 4, /* its results have the metric name */
+    PROMQL_KEEPS_NAME = 4, /* the results keep the metric name */
     PROMQL_RELABELS = 8,   /* any two series may get the same labels */
-    PROMQL_ORDERS = 16,    /* the order of its results counts */
+    PROMQL_ORDERS = 16,    /* the order of the result series is significant */
     PROMQL_COUNTER = 32,   /* a falling value means a reset */
     PROMQL_TAKES_ANCHORED = 64,
     PROMQL_TAKES_SMOOTHED = 128,
-    PROMQL_FLOATS_ONLY = 256,  /* its windows have no histograms */
-    PROMQL_READS_TOTALS = 512, /* of histograms: only the count and the sum */
+    PROMQL_FLOATS_ONLY = 256,  /* histograms are removed from the function's windows */
+    PROMQL_READS_TOTALS = 512, /* reads only the count and the sum of histograms */
     PROMQL_READS_BUCKETS = 1024,
-    PROMQL_SEES_STALE = 2048, /* its windows keep their stale markers */
+    PROMQL_SEES_STALE = 2048, /* stale markers are kept in the function's windows */
 };
 
 struct promql_task;
@@ -81,9 +81,9 @@ struct promql_function {
     const char *signature; /* the types of the result and of each argument */
     void (*run)(struct promql_task *t);
     unsigned flags;
-    unsigned optional_count; /* of the last arguments */
+    unsigned optional_count; /* the number of trailing arguments that may be omitted */
     int variant;             /* lets several entries share one implementation */
-    /* For the 'run' that needs it: */
+    /* Callbacks that some 'run' implementations apply to each value or each window: */
     double (*math)(double value);
     struct promql_sample (*over)(const struct promql_window *w);
 };
@@ -109,7 +109,7 @@ struct promql_node {
     uint32_t position; /* in bytes from the start of the text */
     uint32_t depth;
     bool is_enclosed;  /* in parentheses */
-    bool has_one_name; /* its series do not differ in their metric names */
+    bool has_one_name; /* all series of this node have the same metric name */
     struct sql_list args;
 
     double number;
@@ -128,11 +128,11 @@ struct promql_node {
 
     const struct promql_function *function;
     const struct promql_operator *op;
-    struct sql_list labels; /* of by, without, on or ignoring */
-    bool keeps_labels;      /* by or on; an aggregation without either has it too */
+    struct sql_list labels; /* the label names after by, without, on or ignoring */
+    bool keeps_labels; /* true for by and on, and for an aggregation without a grouping clause */
     bool returns_bool;
     int many_side;            /* -1: group_left; 1: group_right; 0: one to one */
-    struct sql_list included; /* the labels of those two */
+    struct sql_list included; /* the label names after group_left or group_right */
 };
 
 static inline struct promql_node *promql_arg(const struct promql_node *n, size_t index)
@@ -142,18 +142,19 @@ static inline struct promql_node *promql_arg(const struct promql_node *n, size_t
 
 /* The tree lives in the arena, and borrows the text. */
 struct promql_node *promql_parse(struct sql_arena *a, const struct promql_request *request);
-/* The matchers of a text that must be a plain selector. */
+/* Parses a text that must be a plain selector, and returns its matchers. */
 struct sql_list promql_parse_selector(struct sql_arena *a, struct bytes text);
-/* "1:5": the line and the column. */
+/* Formats a byte position as "line:column". */
 const char *promql_print_position(struct sql_arena *a, struct bytes text, uint32_t position);
-/* Such as 1h30m. False: the whole text is no duration, or it is too long. */
+/* Parses a duration such as 1h30m. Returns false if the text is not exactly one duration, or if it
+ * exceeds the limit. */
 bool promql_read_duration(struct bytes text, int64_t *ms);
 
-/* 'operator' is =, !=, =~ or !~. */
+/* 'symbol' is =, !=, =~ or !~. */
 struct promql_matcher *promql_matcher_make(struct sql_arena *a, struct bytes name,
                                            const char *symbol, struct bytes value);
 bool promql_matches(const struct promql_matcher *m, struct bytes value);
-/* A pattern that must match a whole label value. */
+/* Compiles a regular expression that must match a whole label value. */
 struct sql_regex *promql_regex(struct sql_context *c, struct bytes pattern);
 
 /* These two return NULL if there is none of that name. */
@@ -165,7 +166,7 @@ const struct promql_operator *promql_operator_named(struct bytes name);
 enum promql_token_kind {
     PROMQL_TOKEN_END,
     PROMQL_TOKEN_WORD,
-    PROMQL_TOKEN_NUMBER, /* or a duration, in seconds */
+    PROMQL_TOKEN_NUMBER, /* a number, or a duration converted to seconds */
     PROMQL_TOKEN_STRING,
     PROMQL_TOKEN_SYMBOL,
 };
@@ -173,17 +174,17 @@ enum promql_token_kind {
 struct promql_token {
     enum promql_token_kind kind;
     uint32_t position;
-    struct bytes text; /* of a string, its value */
+    struct bytes text; /* for a string, the decoded value */
     double number;
 };
 
 struct promql_parser {
     struct sql_arena *arena;
     const struct promql_request *request;
-    struct promql_token token; /* the next one */
-    size_t at;                 /* where that token ends */
-    bool in_brackets;          /* a colon is a symbol there, and otherwise a letter */
-    bool in_braces;            /* Inf and NaN are names there */
+    struct promql_token token; /* the next token */
+    size_t at;                 /* the offset at which 'token' ends */
+    bool in_brackets;          /* inside [ ], a colon is a symbol rather than part of a name */
+    bool in_braces;            /* inside { }, Inf and NaN are names rather than numbers */
     uint32_t depth;
 };
 
@@ -192,7 +193,7 @@ _Noreturn void promql_refuse(struct promql_parser *p, uint32_t position, const c
 _Noreturn void promql_unexpected(struct promql_parser *p, const char *expected);
 /* Returns the next token, and reads the one after it. */
 struct promql_token promql_advance(struct promql_parser *p);
-/* Whether the next token is this symbol, or this word in any case. */
+/* Whether the next token is the symbol or word 'text', ignoring case. */
 bool promql_sees(const struct promql_parser *p, const char *text);
 bool promql_accept(struct promql_parser *p, const char *text);
 void promql_expect(struct promql_parser *p, const char *text);
@@ -202,12 +203,13 @@ void promql_descend(struct promql_parser *p);
 struct promql_node *promql_node_make(struct promql_parser *p, enum promql_kind kind,
                                      enum promql_type type, uint32_t position);
 void promql_node_add(struct promql_parser *p, struct promql_node *n, struct promql_node *arg);
-/* Ranges, subqueries, offset, @, anchored and smoothed. */
+/* Parses the suffixes of operand 'n': ranges, subqueries, offset, @, anchored and smoothed. */
 struct promql_node *promql_parse_modifiers(struct promql_parser *p, struct promql_node *n);
-/* The braces of a selector, if there are any. 'name' stood before them, or is empty. */
+/* Parses a selector's optional {...} matchers. 'name' is the metric name before them, or is
+ * empty. */
 struct promql_node *promql_parse_matchers(struct promql_parser *p, struct bytes name,
                                           uint32_t position);
-/* A word without a colon, or a string. */
+/* Parses a label name, which is a word without a colon or a quoted string. */
 struct bytes promql_parse_label_name(struct promql_parser *p);
 
 #endif

@@ -3,7 +3,8 @@
  * within custom buckets and the zero bucket, and evenly in their logarithm within the others. */
 #include "promql/values/promql_values.h"
 
-/* The zero bucket of a histogram that has other buckets on only one side ends at zero. */
+/* Lists the buckets. If all other buckets are on one side of zero, the zero bucket is narrowed to
+ * that side. */
 static struct promql_buckets list_buckets(struct sql_arena *a, const struct metric_histogram *h)
 {
     struct promql_buckets list = promql_histogram_buckets(a, h);
@@ -21,13 +22,14 @@ static bool is_linear(const struct metric_histogram *h, const struct promql_buck
     return promql_is_custom(h) || b->side == 0;
 }
 
-/* The lowest custom bucket begins at zero, if it ends above. */
+/* Returns a bucket's lower bound. The lowest custom bucket starts at zero if its upper bound is
+ * positive. */
 static double lower_end(const struct metric_histogram *h, const struct promql_bucket *b)
 {
     return promql_is_custom(h) && b->lower == -INFINITY && b->upper > 0 ? 0 : b->lower;
 }
 
-/* The value below which that share of a finite bucket lies. */
+/* Returns the value below which the fraction 'share' of a finite bucket's observations lies. */
 static double value_at(const struct metric_histogram *h, const struct promql_bucket *b,
                        double share)
 {
@@ -40,7 +42,7 @@ static double value_at(const struct metric_histogram *h, const struct promql_buc
                        : -exp2(to + ((from - to) * (1 - share)));
 }
 
-/* The share of a bucket that is not above the value. */
+/* Returns the fraction of a bucket's observations that are at most 'value'. */
 static double share_below(const struct metric_histogram *h, const struct promql_bucket *b,
                           double value)
 {
@@ -147,8 +149,8 @@ double promql_histogram_variance(struct sql_arena *a, const struct metric_histog
 
 /* --- trimming --- */
 
-/* The share of a bucket that stays. Nothing is known about the inside of an infinite bucket, so its
- * observations are taken to be at the infinite end. */
+/* Returns the fraction of a bucket that remains after trimming at 'cut'. Nothing is known about the
+ * inside of an infinite bucket, so its observations are taken to be at the infinite end. */
 static double share_kept(const struct metric_histogram *h, const struct promql_bucket *b,
                          double cut, bool keeps_lower)
 {
@@ -162,7 +164,7 @@ static double share_kept(const struct metric_histogram *h, const struct promql_b
     return keeps_lower ? share_below(h, b, cut) : 1 - share_below(h, b, cut);
 }
 
-/* The typical value of what stays. */
+/* Returns the midpoint of the part of a bucket that remains after trimming at 'cut'. */
 static double middle_kept(const struct metric_histogram *h, const struct promql_bucket *b,
                           double cut, bool keeps_lower)
 {

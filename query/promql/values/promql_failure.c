@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Ends the parsing or evaluation of a query. */
+/* Aborts the parsing or evaluation of a query after an error, by a jump out of sql_guard_run(). */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 void promql_leave(struct sql_context *c)
 {
     sql_guard_leave(c);
-    abort(); /* no guard of 'c' is running, which is a bug */
+    abort(); /* reached only outside sql_guard_run() for 'c', which is a bug */
 }
 
 void promql_check(struct sql_context *c)
@@ -21,7 +21,8 @@ void promql_check(struct sql_context *c)
 
 void promql_fail(struct sql_context *c, const char *state, const char *format, ...)
 {
-    char message[2 * SQL_ERROR_TEXT_SIZE]; /* sql_fail() shortens it between two characters */
+    /* Oversized, so that sql_fail() truncates it at a character boundary. */
+    char message[2 * SQL_ERROR_TEXT_SIZE];
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(message, sizeof message, format, arguments);

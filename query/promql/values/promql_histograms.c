@@ -5,7 +5,8 @@
 #include "base/text/calendar.h"
 #include "promql/values/promql_values.h"
 
-enum { EXPONENT_MAX = 2 * DBL_MAX_EXP }; /* beyond it, a power of two is zero or infinite */
+/* Beyond this exponent, a power of two is zero or infinite as a double. */
+enum { EXPONENT_MAX = 2 * DBL_MAX_EXP };
 
 double promql_add(double x, double y)
 {
@@ -78,7 +79,7 @@ static double power_of_two(double factor, int64_t exponent)
     return ldexp(factor, exponent < -EXPONENT_MAX ? -EXPONENT_MAX : (int)exponent);
 }
 
-/* Where a positive bucket ends. */
+/* Returns the upper bound of the positive bucket 'index'. */
 static double bound_of(const struct metric_histogram *h, int64_t index)
 {
     if (promql_is_custom(h)) {
@@ -142,7 +143,8 @@ bool promql_histogram_same_bounds(const struct metric_histogram *x,
 
 /* --- a common layout --- */
 
-/* The end of the bucket with observations that 'threshold' would split, or 'threshold' itself. */
+/* If the zero threshold 'threshold' would split a non-empty bucket, returns that bucket's upper
+ * bound. Otherwise returns 'threshold'. */
 static double widen(const struct metric_histogram *h, double threshold)
 {
     const struct metric_buckets *sides[] = {&h->positive, &h->negative};
@@ -185,7 +187,7 @@ static const struct metric_histogram *coarsen(struct sql_arena *a, const struct 
     return out;
 }
 
-/* Keeps only the bounds that 'other' has too. */
+/* Returns a copy of 'h' with only the custom bucket bounds that 'other' also has. */
 static const struct metric_histogram *share_bounds(struct sql_arena *a,
                                                    const struct metric_histogram *h,
                                                    const struct metric_histogram *other)
@@ -242,7 +244,7 @@ static bool align(struct sql_arena *a, const struct metric_histogram **x,
     return true;
 }
 
-/* Walks over the indexes that either of two sides has. */
+/* Iterates over two bucket lists together, visiting each index that occurs in either. */
 struct pairing {
     struct metric_buckets x;
     struct metric_buckets y;
@@ -366,7 +368,8 @@ bool promql_histogram_is_reset(struct sql_arena *a, const struct metric_histogra
 {
     int32_t schema = after->schema;
     double threshold = after->zero_threshold;
-    /* A counter can only lose resolution. */
+    /* Without a reset, a counter's bucket resolution can only decrease, so a finer layout also
+     * means a reset. */
     return !align(a, &before, &after) || after->schema != schema ||
            after->zero_threshold != threshold || any_count(before, after, falls);
 }

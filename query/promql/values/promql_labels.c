@@ -8,7 +8,7 @@ enum { VARINT_SIZE_MAX = 10, LABEL_OVERHEAD = 2 * VARINT_SIZE_MAX };
 
 _Static_assert(LIMIT_STRING_SIZE_MAX < 1 << 21, "the size of a label in a tag takes three bytes");
 
-/* Memory that is known to be large enough. */
+/* Appends to a buffer that is known to be large enough, without bounds checks. */
 struct packer {
     uint8_t *data;
     size_t size;
@@ -59,7 +59,8 @@ struct bytes promql_labels_pack(struct sql_arena *a, const struct metric_labels 
     return bytes_of(p.data, p.size);
 }
 
-/* Takes a JSON string that is plain and not empty, and the byte before it. Zeros follow the text. */
+/* Consumes the byte 'before' and a non-empty ASCII JSON string without escapes. The input must be
+ * padded with zeros, because it is read 8 bytes at a time. */
 static inline bool take_plain(const uint8_t **at, uint8_t before, struct bytes *out)
 {
     const uint64_t each = UINT64_C(0x0101010101010101);
@@ -68,7 +69,8 @@ static inline bool take_plain(const uint8_t **at, uint8_t before, struct bytes *
     }
     const uint8_t *first = *at + 2;
     const uint8_t *end = first;
-    uint64_t marks = 0; /* the lowest is the top bit of the first byte that is not plain */
+    /* The lowest set bit marks the first quote, backslash, control or non-ASCII byte. */
+    uint64_t marks = 0;
     while (marks == 0) {
         uint64_t word = bytes_get_u64(end);
         marks = (word | (word - (' ' * each)) | ((word ^ ('"' * each)) - each) |
@@ -88,7 +90,8 @@ bool promql_labels_of_plain_tags(struct sql_arena *a, const struct bytes tags[ME
                                        {bytes_str("instance"), tags[METRIC_TAG_INSTANCE]},
                                        {bytes_str("job"), tags[METRIC_TAG_JOB]}};
     struct bytes json = tags[METRIC_TAG_LABELS];
-    size_t size = json.size; /* a label's sizes take no more room than its quotes and separators */
+    /* A label's length prefixes need no more bytes than its JSON quotes and separators. */
+    size_t size = json.size;
     for (size_t i = 0; i < SQL_COUNT(own); i++) {
         size += own[i].name.size + own[i].value.size + LABEL_OVERHEAD;
     }
@@ -197,7 +200,7 @@ bool promql_labels_are_sorted(struct bytes labels)
 
 int promql_labels_compare(struct bytes a, struct bytes b)
 {
-    size_t same = 0; /* bytes at the front of both */
+    size_t same = 0; /* bytes of the common prefix */
     while (same + 8 <= a.size && same + 8 <= b.size &&
            memcmp(a.data + same, b.data + same, 8) == 0) {
         same += 8;

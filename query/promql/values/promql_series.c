@@ -22,7 +22,8 @@ struct promql_series *promql_series_new(struct sql_arena *a, struct bytes labels
     struct promql_series *s = sql_take(a, sizeof *s);
     double *values = sql_take(a, grid.count * sizeof *values);
     double missing = PROMQL_NONE.value;
-    sql_charge(grid.count * SQL_WORK_STEP); /* also for the loop that fills it */
+    /* Also covers the caller's loop that fills the series. */
+    sql_charge(grid.count * SQL_WORK_STEP);
     for (size_t i = 0; i < grid.count; i++) {
         values[i] = missing;
     }

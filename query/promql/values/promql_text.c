@@ -11,7 +11,8 @@
 #include "sql/core/sql_strings.h"
 
 enum { NUMBER_SIZE_MAX = 400 }; /* the largest double has 309 digits */
-enum boundary_rule { OPEN_LEFT = 0, OPEN_RIGHT = 1, CLOSED_BOTH = 3 }; /* of the HTTP API */
+/* The HTTP API's codes for which bucket bounds are inclusive. */
+enum boundary_rule { OPEN_LEFT = 0, OPEN_RIGHT = 1, CLOSED_BOTH = 3 };
 
 /* A positive number: 0.DIGITS times 10 to the power of 'point'. */
 struct decimal {
@@ -94,7 +95,8 @@ bool promql_read_number(struct bytes text, double *out)
     copy[text.size] = '\0';
     char *end = NULL;
     double value = strtod(copy, &end);
-    *out = isnan(value) ? NAN : value; /* never a stale marker */
+    /* Use the standard NaN, so that the value is never a stale marker. */
+    *out = isnan(value) ? NAN : value;
     return end == copy + text.size;
 }
 
@@ -172,7 +174,8 @@ const char *promql_print_sample(struct sql_arena *a, struct promql_sample sample
     return sql_keep_buf(a, &out);
 }
 
-/* Appends the object, unless a text needs escapes. */
+/* Fast path that appends labels as a JSON object. Returns false if a name or value needs
+ * escaping. */
 static bool put_plain_labels(struct buf *out, struct bytes labels)
 {
     buf_reserve(out, (3 * labels.size) + 1);
@@ -218,7 +221,8 @@ void promql_json_histogram(struct sql_arena *a, struct json_writer *j,
                            const struct metric_histogram *h)
 {
     struct metric_histogram shown = *h;
-    shown.zero_count = h->zero_count > 0 ? h->zero_count : 0; /* as in Prometheus's responses */
+    /* Omit a negative zero bucket, as Prometheus's responses do. */
+    shown.zero_count = h->zero_count > 0 ? h->zero_count : 0;
     struct promql_buckets list = promql_histogram_buckets(a, &shown);
     json_begin_object(j);
     json_key(j, "count");

@@ -5,8 +5,8 @@
  *
  *   labels:  (name blob | value blob) ...     sorted by name, without empty values
  *
- * All memory comes from arenas. Everything in promql runs under a guard (sql_guard.h), and a
- * failure leaves the guard at once. */
+ * All memory comes from arenas. Everything in sql/promql runs under a guard (sql_guard.h), and a
+ * failure jumps out of the guard with longjmp(). */
 #ifndef TIDEMARK_SQL_PROMQL_VALUES_PROMQL_VALUES_H
 #define TIDEMARK_SQL_PROMQL_VALUES_PROMQL_VALUES_H
 
@@ -21,9 +21,9 @@
 
 #define PROMQL_NAME bytes_str("__name__")
 
-/* Leaves the guard, with the error that 'c' has. */
+/* Aborts the query by jumping out of sql_guard_run(). 'c' must already hold the error. */
 _Noreturn void promql_leave(struct sql_context *c);
-/* Leaves it if the statement has failed or is interrupted. */
+/* Calls promql_leave() if the statement has failed or is interrupted. */
 void promql_check(struct sql_context *c);
 _Noreturn void promql_fail(struct sql_context *c, const char *state, const char *format, ...)
     ERR_FORMAT(3, 4);
@@ -35,7 +35,7 @@ _Noreturn void promql_fail(struct sql_context *c, const char *state, const char 
 
 struct bytes promql_copy(struct sql_arena *a, struct bytes text);
 
-/* Takes a name or a value off *rest. */
+/* Consumes one length-prefixed name or value from *rest. */
 static inline struct bytes promql_labels_take(struct bytes *rest)
 {
     size_t size = 0;
@@ -49,7 +49,7 @@ static inline struct bytes promql_labels_take(struct bytes *rest)
     return bytes_of(p, size);
 }
 
-/* Takes the first label off *rest. False: there is none. */
+/* Consumes the next label from *rest. Returns false at the end. */
 static inline bool promql_labels_next(struct bytes *rest, struct metric_label *out)
 {
     if (rest->size == 0) {
@@ -61,22 +61,24 @@ static inline bool promql_labels_next(struct bytes *rest, struct metric_label *o
 }
 
 struct bytes promql_labels_pack(struct sql_arena *a, const struct metric_labels *sorted);
-/* False: the tags are not spelled as remote write does, or their JSON has escapes or is not ASCII. */
+/* Fast path that builds a label set from stored tags. Returns false if they are not in the form
+ * that remote write produces, or if their JSON has escapes or is not ASCII. */
 bool promql_labels_of_plain_tags(struct sql_arena *a, const struct bytes tags[METRIC_TAG_COUNT],
                                  struct bytes *out);
-struct bytes promql_labels_get(struct bytes labels, struct bytes name); /* empty: there is none */
+/* Empty if the label is absent. */
+struct bytes promql_labels_get(struct bytes labels, struct bytes name);
 /* An empty value removes the label. */
 struct bytes promql_labels_set(struct sql_arena *a, struct bytes labels, struct bytes name,
                                struct bytes value);
 struct bytes promql_labels_drop_name(struct sql_arena *a, struct bytes labels);
-/* With 'keeps', only the labels of these names. Otherwise all others. */
+/* Keeps only the labels in 'names' if 'keeps' is set. Otherwise drops them. */
 struct bytes promql_labels_filter(struct sql_arena *a, struct bytes labels, struct sql_list names,
                                   bool keeps);
 bool promql_names_have(struct sql_list names, struct bytes name);
 bool promql_labels_are_sorted(struct bytes labels);
 int promql_labels_compare(struct bytes a, struct bytes b);
 
-/* --- promql_map.c: values by key, in the order of insertion. Starts as {.arena = a}. --- */
+/* --- promql_map.c: a hash map that keeps insertion order. Initialize it as {.arena = a}. --- */
 
 struct promql_entry {
     struct bytes key;
@@ -91,8 +93,8 @@ struct promql_map {
     size_t slot_count;
 };
 
-void *promql_map_get(const struct promql_map *m, struct bytes key); /* NULL: there is none */
-/* A new entry has a copy of the key, and the value NULL. */
+void *promql_map_get(const struct promql_map *m, struct bytes key); /* NULL if the key is absent */
+/* Finds or adds an entry. A new entry has a copy of the key and a NULL value. */
 struct promql_entry *promql_map_put(struct promql_map *m, struct bytes key);
 
 static inline struct promql_entry *promql_map_at(const struct promql_map *m, size_t index)
@@ -102,7 +104,8 @@ static inline struct promql_entry *promql_map_at(const struct promql_map *m, siz
 
 /* --- promql_series.c --- */
 
-/* A missing sample has the value of a stale marker. That of a histogram is 0. */
+/* A float or histogram sample. 'value' is the stale marker for a missing sample, and 0 for a
+ * histogram. */
 struct promql_sample {
     double value;
     const struct metric_histogram *histogram;
@@ -114,9 +117,9 @@ struct promql_sample {
 struct promql_series {
     struct bytes labels;
     size_t count;
-    const int64_t *times; /* rising, in milliseconds */
+    const int64_t *times; /* ascending, in milliseconds */
     double *values;
-    const struct metric_histogram **histograms; /* NULL: there are none */
+    const struct metric_histogram **histograms; /* NULL if the series has no histograms */
 };
 
 /* The times at which an expression is evaluated. */
@@ -166,17 +169,17 @@ static inline void promql_set(struct sql_arena *a, struct promql_series *s, size
 
 struct promql_grid promql_grid_make(struct sql_arena *a, int64_t start_ms, int64_t end_ms,
                                     int64_t step_ms);
-/* All its samples are missing. Borrows the labels. */
+/* Creates a series whose samples are all missing. Borrows 'labels'. */
 struct promql_series *promql_series_new(struct sql_arena *a, struct bytes labels,
                                         struct promql_grid grid);
 bool promql_series_times_rise(const struct promql_series *s);
 bool promql_series_is_empty(const struct promql_series *s);
-/* The same without missing samples. It borrows from 's'. */
+/* Returns 's' without its missing samples. The result borrows from 's'. */
 struct promql_series promql_series_compact(struct sql_arena *a, const struct promql_series *s);
-/* A copy that borrows nothing. */
+/* Returns a deep copy. */
 struct promql_series *promql_series_copy(struct sql_arena *a, const struct promql_series *s);
-/* Copies a series of a grid into a map by labels, unless it is empty. It merges with one of the
- * same labels. False: both have a sample at one time. */
+/* Copies a non-empty series into 'vector', a map keyed by labels, merging it with any series that
+ * has equal labels. Returns false if both have a sample at the same step. */
 bool promql_series_merge(struct promql_map *vector, const struct promql_series *s);
 void promql_series_sort(struct sql_list series); /* by labels */
 
@@ -191,7 +194,7 @@ struct promql_bucket {
 };
 
 struct promql_buckets {
-    struct promql_bucket *items; /* rising; none is empty */
+    struct promql_bucket *items; /* the non-empty buckets, in ascending order */
     size_t count;
 };
 
@@ -202,13 +205,14 @@ static inline bool promql_is_custom(const struct metric_histogram *h)
 
 struct metric_histogram *promql_histogram_copy(struct sql_arena *a,
                                                const struct metric_histogram *h);
-/* Overwrites 'to', which starts as zeros, and uses its arrays again if they are large enough. */
+/* Copies 'from' into 'to', reusing the arrays of 'to' if they are large enough. Zero-initialize
+ * 'to' before its first use. */
 void promql_histogram_assign(struct sql_arena *a, struct metric_histogram *to,
                              const struct metric_histogram *from);
 struct promql_buckets promql_histogram_buckets(struct sql_arena *a,
                                                const struct metric_histogram *h);
-/* Applies 'apply' to the counts and sums of both, in the finest layout that they share. NULL: only
- * one has custom buckets. The result has the reset hint of 'x'. */
+/* Applies 'apply' to the counts and sums of 'x' and 'y', in their finest common bucket layout.
+ * Returns NULL if only one of them has custom buckets. The result has the reset hint of 'x'. */
 struct metric_histogram *promql_histogram_combine(struct sql_arena *a,
                                                   const struct metric_histogram *x,
                                                   const struct metric_histogram *y,
@@ -221,7 +225,7 @@ struct metric_histogram *promql_histogram_scale(struct sql_arena *a,
 bool promql_histogram_same_bounds(const struct metric_histogram *x,
                                   const struct metric_histogram *y);
 bool promql_histogram_equal(const struct metric_histogram *x, const struct metric_histogram *y);
-/* Whether a counter must have started again between the two. */
+/* Whether a counter reset must have occurred between 'before' and 'after'. */
 bool promql_histogram_is_reset(struct sql_arena *a, const struct metric_histogram *before,
                                const struct metric_histogram *after);
 
@@ -232,7 +236,7 @@ double promql_divide(double x, double y);
 
 /* --- promql_estimates.c: what buckets tell about the observations --- */
 
-/* Whether NaN was observed, which counts but is in no bucket. */
+/* Whether the histogram has NaN observations, which are in its count but in no bucket. */
 bool promql_histogram_has_nan(struct sql_arena *a, const struct metric_histogram *h);
 double promql_histogram_quantile(struct sql_arena *a, const struct metric_histogram *h, double q);
 double promql_histogram_fraction(struct sql_arena *a, const struct metric_histogram *h,
@@ -245,11 +249,12 @@ struct metric_histogram *promql_histogram_trim(struct sql_arena *a,
 
 /* --- promql_text.c: values as Prometheus prints them --- */
 
-/* When a number gets an exponent. Each form has the fewest digits that read back exactly. */
+/* Selects when a number is printed with an exponent. Each form uses the fewest digits that read
+ * back exactly. */
 enum promql_number_form {
-    PROMQL_NUMBER_PLAIN,   /* never */
-    PROMQL_NUMBER_JSON,    /* below 1e-6, and from 1e21 on */
-    PROMQL_NUMBER_GENERAL, /* below 1e-4, and from 1e6 on */
+    PROMQL_NUMBER_PLAIN,   /* never an exponent */
+    PROMQL_NUMBER_JSON,    /* an exponent below 1e-6 and from 1e21 on */
+    PROMQL_NUMBER_GENERAL, /* an exponent below 1e-4 and from 1e6 on */
 };
 
 struct json_writer;
@@ -260,7 +265,8 @@ const char *promql_quote(struct sql_arena *a, struct bytes text);
 const char *promql_print_labels(struct sql_arena *a, struct bytes labels);
 const char *promql_print_sample(struct sql_arena *a, struct promql_sample sample);
 void promql_json_labels(struct json_writer *j, struct bytes labels);
-void promql_json_number(struct json_writer *j, double value); /* as a string */
+/* Writes the number as a JSON string. */
+void promql_json_number(struct json_writer *j, double value);
 void promql_json_histogram(struct sql_arena *a, struct json_writer *j,
                            const struct metric_histogram *h);
 
@@ -269,7 +275,7 @@ static inline bool promql_is_character(uint32_t code)
     return code < 0xd800 || (code > 0xdfff && code <= 0x10ffff);
 }
 
-/* False: the whole text is no number. */
+/* Returns false unless the entire text is a number. */
 bool promql_read_number(struct bytes text, double *out);
 
 #endif

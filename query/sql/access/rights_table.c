@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The tables of the rights that each statement, system function and statistics view requires, and
+ * their lookup. */
 #include "sql/access/rights_table.h"
 
 #include "sql/access/sql_rights.h"
@@ -8,7 +10,8 @@
 #define ADMIN(action) action, 0
 #define TARGET(rights) NULL, rights
 #define ANY_RIGHT NULL, ACCESS_ALL
-/* A user may do it for itself. access_change_check() or the statement decides. */
+/* For statements that users may run on their own account, and admins on any. access_change_check()
+ * or the statement itself enforces that. */
 #define SELF_OR_ADMIN NULL, 0
 
 const struct sql_rule sql_missing_rule = {"", ADMIN("use this feature")};
@@ -21,7 +24,7 @@ static const struct sql_rule statements[] = {
     {"update", TARGET(ACCESS_UPDATE)},
     {"delete", TARGET(ACCESS_DELETE)},
     {"truncate", TARGET(ACCESS_DELETE)},
-    {"lock", ANY_RIGHT}, /* and then the rights of its mode */
+    {"lock", ANY_RIGHT}, /* LOCK also checks the rights that its lock mode needs */
 
     {"begin", LOGIN},
     {"start transaction", LOGIN},
@@ -38,7 +41,7 @@ static const struct sql_rule statements[] = {
     {"set session characteristics as transaction", LOGIN},
     {"prepare transaction", LOGIN},
 
-    /* The statements that these hold have their own rules. */
+    /* These wrap another statement, which is checked by its own rule. */
     {"prepare", LOGIN},
     {"execute", LOGIN},
     {"deallocate", LOGIN},
@@ -59,7 +62,7 @@ static const struct sql_rule statements[] = {
     {"listen", LOGIN},
     {"unlisten", LOGIN},
     {"unlisten *", LOGIN},
-    {"create schema", LOGIN}, /* it changes nothing */
+    {"create schema", LOGIN}, /* the statement is a no-op */
 
     {"create database", ADMIN("create databases")},
     {"create ts database", ADMIN("create databases")},
@@ -96,7 +99,7 @@ static const struct sql_rule statements[] = {
     {"alter sequence", TARGET(ACCESS_DEFINE)},
     {"drop sequence", TARGET(ACCESS_DEFINE)},
     {"comment on", TARGET(ACCESS_DEFINE)},
-    {"create extension", LOGIN}, /* it changes nothing */
+    {"create extension", LOGIN}, /* the statement is a no-op */
     {"alter extension", LOGIN},
     {"drop extension", LOGIN},
     {"call", LOGIN}, /* the procedure checks the rights on its table */

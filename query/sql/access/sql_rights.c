@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Checks the rights of the session's user, and records each passed check so that it can be repeated
+ * after a revocation. */
 #include "sql/access/sql_rights.h"
 
 #include <stdio.h>
@@ -10,7 +12,7 @@
 /* A check that has passed. */
 struct need {
     const struct sql_settings *settings;
-    const char *action; /* only an admin may; NULL: 'rights' on the object */
+    const char *action; /* the admin-only action; NULL: the check is for 'rights' on the object */
     unsigned rights;
     char database[SQL_LIMIT_NAME_SIZE + 1];
     char table[SQL_LIMIT_NAME_SIZE + 1];

@@ -17,22 +17,25 @@ struct setting;
 
 bool sql_has_users(const struct sql_settings *s);
 bool sql_is_admin(const struct sql_settings *s);
-/* The bits of enum access_right. */
+/* Returns the user's rights on the table or database, as bits of enum access_right. */
 unsigned sql_rights_on(const struct sql_settings *s, const char *database, const char *table);
 /* Whether listings show the database or table. */
 bool sql_may_see(const struct sql_settings *s, const char *database, const char *table);
 /* Whether that user's account, connections and statements are shown. */
 bool sql_may_see_user(const struct sql_settings *s, const char *user);
-/* 'value', or a placeholder. Free text, such as a shell command, may hold a secret. */
+/* Returns 'value', or a placeholder if the user may not see it. A free-text setting, such as a
+ * shell command, may hold a secret. */
 const char *sql_visible_setting(const struct sql_settings *s, const struct setting *setting,
                                 const char *value);
 
-/* 'action' is a literal that completes "may not ...". */
+/* Requires an admin. 'action' is a string literal that completes the error message "may not
+ * ...". */
 bool sql_need_admin(struct sql_context *c, const char *action);
-/* One of 'rights' is enough. With 0, only an admin passes. */
+/* Requires at least one of 'rights' on the table or database. If 'rights' is 0, only an admin
+ * passes. */
 bool sql_need_rights(struct sql_context *c, unsigned rights, const char *database,
                      const char *table);
-/* SELECT, to read a table that the statement names at 'position'. */
+/* Requires SELECT on a table that the statement names at text offset 'position'. */
 bool sql_need_scan(struct sql_context *c, const char *database, const char *table,
                    uint32_t position);
 /* UPDATE and DELETE find their rows with a scan. That scan needs no SELECT if the condition only
@@ -41,7 +44,7 @@ bool sql_need_scan(struct sql_context *c, const char *database, const char *tabl
 void sql_allow_own_scan(struct sql_context *c, struct sql_table_name table,
                         const struct sql_node *where, struct sql_list values);
 
-/* Repeats the checks that have passed in 'earlier', and fails in 'c'. */
+/* Repeats the checks that passed in context 'earlier', and reports any failure in 'c'. */
 bool sql_rights_recheck(struct sql_context *c, const struct sql_context *earlier);
 
 #endif

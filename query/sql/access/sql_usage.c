@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Enforces the per-user limits on connections, running statements and memory on this node. */
 #include "sql/access/sql_usage.h"
 
 #include <inttypes.h>
@@ -32,7 +33,8 @@ void sql_usages_close(struct sql_usages *all)
     mem_free(all);
 }
 
-/* Takes over an idle usage of another user, so dropped users leave nothing behind. */
+/* Returns the user's usage record. A new user takes over an idle record if there is one, so that
+ * records of dropped users do not accumulate. */
 static struct sql_usage *find_usage(struct sql_usages *all, uint64_t user)
 {
     struct sql_usage *idle = NULL;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sorts the conditions of an ASOF join into its keys and the conditions on one input. */
+/* Splits the conditions of an ASOF join into join keys and filters on a single input. */
 #include "sql/binder/binder.h"
 
 /* A condition that compares a value of the left input with one of the right input. */
 struct link {
     struct sql_expr *left;
     struct sql_expr *right;
-    uint8_t comparison; /* 0: it is no such condition */
+    uint8_t comparison; /* 0: the condition does not compare the two inputs */
     bool nulls_match;
 };
 

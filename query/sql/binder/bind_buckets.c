@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Rewrites the plan of a materialized view into the form that a DELETE of its stored buckets needs
+ * (see bind_buckets.h). */
 #include "sql/binder/bind_buckets.h"
 
 #include "sql/core/sql_strings.h"
 
-/* An expression over the output of 'plan', over the keys of 'lowest'. NULL: it reads more. */
+/* Rewrites 'e', an expression over the output of 'plan', in terms of the group keys of the
+ * aggregation 'lowest'. Returns NULL if 'e' reads anything else. */
 static struct sql_expr *over_keys(struct sql_program *p, const struct sql_plan *plan,
                                   const struct sql_plan *lowest, struct sql_expr *e)
 {
@@ -33,7 +36,8 @@ static struct sql_list upper_tag_conditions(struct sql_program *p, const struct 
     return found;
 }
 
-/* Returns the tags, as columns of the scan. */
+/* Adds all tags of the table to the aggregation's group keys. Returns the tags as columns of the
+ * scan. */
 static struct sql_list group_by_tags(struct sql_program *p, struct sql_plan *aggregation,
                                      const struct sql_plan *scan)
 {
@@ -50,7 +54,8 @@ static struct sql_list group_by_tags(struct sql_program *p, struct sql_plan *agg
     return tags;
 }
 
-/* The optimizer moves no condition past a volatile value. */
+/* Returns a placeholder for a column that has no value. It is marked volatile, so that the
+ * optimizer pushes no condition past it. */
 static struct sql_expr *unknown_value(struct sql_program *p, enum sql_type type)
 {
     struct sql_expr *e = sql_constant(p, type, (struct sql_datum){.null = true});

@@ -11,8 +11,9 @@
 
 #include "sql/binder/binder.h"
 
-/* Takes the bound view. The result has its columns, and then the table's tags and grouped columns
- * whose names are still free. The caller checks the right to read those. */
+/* Rebuilds the bound materialized view for a DELETE. The result has the view's columns, followed by
+ * the source table's tags and grouped columns whose names are not yet taken. The caller checks the
+ * right to read these extra columns. */
 struct sql_result sql_bind_stored_groups(struct sql_binder *b, struct sql_result view);
 
 #endif

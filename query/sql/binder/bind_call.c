@@ -90,7 +90,7 @@ struct sql_expr *sql_collect_call(struct sql_binder *b, struct sql_scope *scope,
                                   struct sql_plan_call *call, enum sql_trait kind)
 {
     if (call->call->kind != SQL_EXPR_CALL) {
-        return call->call; /* the placeholder of an error */
+        return call->call; /* binding has failed, and this is its placeholder */
     }
     struct sql_block *block = scope->block;
     struct sql_list *list = kind == SQL_HAS_AGGREGATE ? &block->aggregates : &block->windows;
@@ -128,7 +128,8 @@ static struct sql_expr *time_of_row(struct sql_binder *b, const struct sql_expr 
     return found;
 }
 
-/* first(value) and its like take the time from the table of the value. Returns the name to call. */
+/* Adds the implicit time argument of first(value), last(value) and their variants, taken from the
+ * value's table. Returns the name of the function to call. */
 static const char *add_implicit_time(struct sql_binder *b, const struct sql_node *node,
                                      struct sql_list *args)
 {
@@ -145,7 +146,7 @@ static const char *add_implicit_time(struct sql_binder *b, const struct sql_node
         {"first_row_ts", "first row time"},
         {"last_row_ts", "last row time"},
     };
-    /* KWDB's last(value, 'time') names the latest time that counts. */
+    /* In KWDB's last(value, 'time'), the second argument is an upper bound on the rows' times. */
     bool bounded = args->count == 2 && sql_expr_at(*args, 1)->type == SQL_UNKNOWN &&
                    strcmp(node->text, "last") == 0;
     for (size_t i = 0; i < SQL_COUNT(forms) && (args->count == 1 || bounded); i++) {
@@ -153,7 +154,8 @@ static const char *add_implicit_time(struct sql_binder *b, const struct sql_node
             continue;
         }
         struct sql_expr *row_time = time_of_row(b, args->items[0]);
-        if (row_time == NULL || row_time->type == SQL_INT8) { /* a row id */
+        /* An int8 here is an ordinary table's row id, not a time. */
+        if (row_time == NULL || row_time->type == SQL_INT8) {
             sql_fail_at(b->context, node->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                         "%s() with one argument needs a column of a time-series table", node->text);
             sql_hint(b->context, "Name the time: first(value, time) or last(value, time).");
@@ -166,7 +168,8 @@ static const char *add_implicit_time(struct sql_binder *b, const struct sql_node
     return node->text;
 }
 
-/* NULLIF compares in the common type. Between integers, floats or times, it keeps the first. */
+/* Binds NULLIF, which compares in the common type. Among integers, floats or times, the result
+ * keeps the type of the first argument. */
 static struct sql_expr *bind_nullif(struct sql_binder *b, struct sql_list args, uint32_t position)
 {
     enum sql_type own = sql_expr_at(args, 0)->type;
@@ -180,7 +183,7 @@ static struct sql_expr *bind_nullif(struct sql_binder *b, struct sql_list args, 
     return keeps ? sql_coerce(b, call, own, SQL_CAST_EXPLICIT) : call;
 }
 
-/* A period of OVERLAPS ends at a time, or after an interval. */
+/* Converts each (start, interval) period of OVERLAPS to (start, start + interval). */
 static void add_period_lengths(struct sql_binder *b, struct sql_list args, uint32_t position)
 {
     for (uint32_t i = 1; i < args.count; i += 2) {
@@ -268,7 +271,8 @@ static void check_clauses(struct sql_binder *b, const struct sql_node *node,
     }
 }
 
-/* PostgreSQL finds distinct values by sorting, and users rely on that order in collections. */
+/* Sorts the input of array_agg(DISTINCT x) and similar aggregates. PostgreSQL finds distinct values
+ * by sorting, and users rely on that order. */
 static void order_distinct_values(struct sql_binder *b, struct sql_plan_call *call)
 {
     if (call->distinct && call->order.count == 0 &&
@@ -279,7 +283,8 @@ static void order_distinct_values(struct sql_binder *b, struct sql_plan_call *ca
     }
 }
 
-/* An aggregate over the columns of an outer query belongs to that query. NULL: it is no such call. */
+/* Binds an aggregate over the columns of an outer query, which belongs to that query. Returns NULL
+ * for any other call. */
 static struct sql_expr *bind_outer_aggregate(struct sql_binder *b, struct sql_scope *scope,
                                              const struct sql_node *node)
 {
@@ -291,7 +296,8 @@ static struct sql_expr *bind_outer_aggregate(struct sql_binder *b, struct sql_sc
     return sql_capture(b, scope, owner, sql_bind_call(b, owner, node));
 }
 
-/* An ordered-set aggregate needs no sorted rows. Its entry says the direction of the order. */
+/* Removes the sort key of an ordered-set aggregate, which needs no sorted input. For DESC, the call
+ * switches to the function's "descending" variant. */
 static void leave_order_to_aggregate(struct sql_binder *b, struct sql_plan_call *call)
 {
     const struct sql_sort_key *key = call->order.count == 1 ? call->order.items[0] : NULL;

@@ -53,8 +53,8 @@ static bool any_acts(struct sql_list fields)
     return acts;
 }
 
-/* Orders two rows and evaluates no field twice. COALESCE finds the first pair that is not equal,
- * and CASE turns its difference into the result. */
+/* Binds <, <=, > or >= between two rows without evaluating any field twice. COALESCE finds the
+ * first unequal pair, and CASE turns its difference into the result. */
 static struct sql_expr *order_rows_once(struct sql_binder *b, const char *name,
                                         struct sql_list left, struct sql_list right,
                                         uint32_t position)
@@ -136,7 +136,8 @@ struct sql_expr *sql_bind_operator(struct sql_binder *b, const char *name, struc
     enum sql_type type = comparable_type(b, left->type, right->type, name, position);
     left = sql_coerce(b, left, type, SQL_CAST_IMPLICIT);
     right = sql_coerce(b, right, type, SQL_CAST_IMPLICIT);
-    /* The side that varies comes first, which is the form that the optimizer looks for. */
+    /* Put the operand that reads a column on the left, which is the form that the optimizer looks
+     * for. */
     bool swap = (left->traits & SQL_HAS_COLUMN) == 0 && (right->traits & SQL_HAS_COLUMN) != 0 &&
                 !(b->program->has_effects && (left->traits & SQL_HAS_VOLATILE) != 0);
     struct sql_expr *e = logic(b, SQL_EXPR_COMPARE, swap ? right : left, swap ? left : right);
@@ -258,7 +259,8 @@ static struct sql_expr *match_array(struct sql_binder *b, const struct sql_node 
     return quantify(b, node, left, sql_resolve(b, "array of", items, NULL, node->position));
 }
 
-/* 'first' is a test that precedes those of the items, or NULL. */
+/* Binds IN as an OR of one equality for each item. 'first' is an optional condition that is tested
+ * before them. */
 static struct sql_expr *match_each(struct sql_binder *b, const struct sql_node *node,
                                    struct sql_expr *left, struct sql_list items,
                                    struct sql_expr *first)
@@ -272,7 +274,8 @@ static struct sql_expr *match_each(struct sql_binder *b, const struct sql_node *
                             : sql_expr_new(b->program, SQL_EXPR_OR, SQL_BOOL, tests);
 }
 
-/* Whether one array of all items gives the same result as = for each. */
+/* Whether comparing with one array of all items gives the same result as a separate = for each
+ * item. */
 static bool compare_alike(enum sql_type left, struct sql_list items)
 {
     enum sql_type type = type_of_items(left, items, sql_common_type);
@@ -283,8 +286,9 @@ static bool compare_alike(enum sql_type left, struct sql_list items)
     return alike || sql_type_is_integer(type) || type == SQL_NUMERIC;
 }
 
-/* An operand without a type takes that of the whole list where a single comparison could give it too
- * narrow a type: as a parameter on the left, and beside an integer. */
+/* Gives untyped operands of IN the widest type of the list, where a single comparison could infer
+ * too narrow a type. That applies to a parameter on the left, and to an operand that is compared
+ * with an integer. */
 static void type_unknowns(struct sql_binder *b, struct sql_list args, enum sql_type widest)
 {
     const struct sql_expr *left = args.items[0];
@@ -300,9 +304,9 @@ static void type_unknowns(struct sql_binder *b, struct sql_list args, enum sql_t
     }
 }
 
-/* As in PostgreSQL, two or more items without columns come first, as one array. The left side is then
- * evaluated anew for each other item, and compared as by =. If neither types nor effects can show
- * the difference, all items form one array. */
+/* Binds IN with a list. As in PostgreSQL, two or more items that read no column are tested first,
+ * as one array. For each other item, the left side is evaluated again and compared with =. If
+ * neither types nor side effects can show the difference, all items form one array. */
 static struct sql_expr *bind_in(struct sql_binder *b, const struct sql_node *node,
                                 struct sql_list args)
 {
@@ -329,7 +333,8 @@ static struct sql_expr *bind_in(struct sql_binder *b, const struct sql_node *nod
 
 /* --- subqueries --- */
 
-/* Converts the column of the subquery and not its array, so that the planner can join on it. */
+/* Casts the subquery's column to the comparison type. Casting the array of its results instead
+ * would keep the planner from joining on the column. */
 static void widen_column(struct sql_binder *b, struct sql_subquery *subquery,
                          const struct sql_node *node, enum sql_type other)
 {
@@ -345,7 +350,8 @@ static void widen_column(struct sql_binder *b, struct sql_subquery *subquery,
     }
 }
 
-/* The rows of the subquery become an array, of records if there are several columns. */
+/* Binds IN, ANY or ALL over a subquery. The subquery's rows become an array, which holds records if
+ * there are several columns. */
 static struct sql_expr *quantify_subquery(struct sql_binder *b, struct sql_scope *scope,
                                           const struct sql_node *node, struct sql_expr *left)
 {
@@ -391,8 +397,9 @@ static struct sql_expr *quantify_subquery(struct sql_binder *b, struct sql_scope
                     sql_subquery_expr(b, subquery, SQL_ARRAY_OF(subquery->column->type)));
 }
 
-/* Rewrites a value of 'scope' for the subquery that the scope is capturing for. Calls with effects
- * and their observers move into the subquery. All else becomes an argument of it. */
+/* Rewrites an expression of 'scope' for use inside the subquery that is being bound. Calls that
+ * have or observe side effects move into the subquery. Everything else is passed to it as an
+ * argument. */
 static struct sql_expr *move_inside(struct sql_binder *b, struct sql_scope *scope,
                                     struct sql_expr *e)
 {
@@ -420,8 +427,9 @@ static struct sql_expr *select_value(struct sql_binder *b, struct sql_subquery *
     return sql_subquery_expr(b, subquery, value->type);
 }
 
-/* (a, b) = (SELECT x, y): the row of the subquery becomes a record, which is split again. That runs
- * a correlated subquery once for each field. So if it has effects, it makes the comparison itself. */
+/* Binds (a, b) = (SELECT x, y). The subquery's row becomes a record, which is split into fields
+ * again. That runs a correlated subquery once for each field, so if it has side effects, the
+ * comparison moves into the subquery instead. */
 static struct sql_expr *compare_with_subquery(struct sql_binder *b, struct sql_scope *scope,
                                               const struct sql_node *node, struct sql_expr *left)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The forms of a query in which PostgreSQL calls a function with effects later than the text
- * suggests, less often, or never. planner/effects.h describes the rest. */
+/* Handles the forms of a query in which PostgreSQL calls a function with side effects later than
+ * the text suggests, less often, or never. planner/effects.h describes the other rules for side
+ * effects. */
 #include "sql/binder/binder.h"
 
 static bool is_null_constant(const struct sql_expr *e)
@@ -14,7 +15,8 @@ static bool is_strict(const struct sql_expr *e)
            (e->kind == SQL_EXPR_CALL && (e->function->flags & SQL_CALLED_ON_NULL) == 0);
 }
 
-/* A constant operand of AND or OR that decides the result then keeps the others from running. */
+/* Moves the constant operands of AND or OR to the front, so that a constant that decides the result
+ * keeps the other operands from running. */
 static struct sql_expr *with_constants_first(struct sql_binder *b, const struct sql_expr *e)
 {
     struct sql_list args = {0};
@@ -74,13 +76,13 @@ static void rename_columns(void *context, struct sql_expr **at)
 {
     const struct renaming *r = context;
     struct sql_expr *e = sql_substitute(r->program, *at, r->from, r->to);
-    if (e != NULL) { /* it is NULL only after an error */
+    if (e != NULL) { /* NULL only after an error */
         *at = e;
     }
 }
 
-/* The early projection has the keys, nulls in place of the other values, and then a copy of each
- * column of the input. The optimizer removes those that nothing reads. */
+/* The projection below the sort has the sort keys, nulls in place of the other values, and then a
+ * copy of each input column. The optimizer removes the copies that nothing reads. */
 struct sql_late_list sql_postpone_values(struct sql_binder *b, struct sql_plan *input,
                                          struct sql_list values, const bool *is_key,
                                          struct sql_list sets)
@@ -96,7 +98,8 @@ struct sql_late_list sql_postpone_values(struct sql_binder *b, struct sql_plan *
         sql_list_add(b->arena, &r.from, early.items[i]);
         sql_list_add(b->arena, &r.to, late.early.columns.items[i]);
     }
-    for (uint32_t i = 0; i < sets.count; i++) { /* a call is listed after those in its arguments */
+    /* Nested calls are listed before the call that contains them. */
+    for (uint32_t i = 0; i < sets.count; i++) {
         struct sql_plan_call *call = sets.items[i];
         sql_call_visit(call, rename_columns, &r);
         sql_list_extend(b->arena, &r.from, call->results);
@@ -118,7 +121,7 @@ struct sql_late_list sql_postpone_values(struct sql_binder *b, struct sql_plan *
 struct sharing {
     struct sql_binder *binder;
     struct sql_plan *aggregation;
-    struct sql_plan *projection; /* the one that is being built, or NULL */
+    struct sql_plan *projection; /* the projection under construction, or NULL */
 };
 
 static void note_volatile(void *found, struct sql_expr **at)
@@ -212,7 +215,8 @@ void sql_share_volatile_inputs(struct sql_binder *b, struct sql_plan *aggregatio
         return;
     }
     struct sharing s = {.binder = b, .aggregation = aggregation};
-    for (uint32_t i = 0; i < aggregation->values.count; i++) { /* their calls come first */
+    /* Calls in group keys run before those in aggregate arguments. */
+    for (uint32_t i = 0; i < aggregation->values.count; i++) {
         aggregation->values.items[i] = share(&s, aggregation->values.items[i], NULL);
     }
     for (uint32_t i = 0; i < aggregation->calls.count; i++) {

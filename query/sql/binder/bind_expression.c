@@ -250,7 +250,7 @@ static struct sql_expr *subscript_jsonb(struct sql_binder *b, struct sql_expr *v
                              position);
 }
 
-/* 'high' NULL: the item at 'low'. */
+/* Binds array[low:high], or array[low] if 'high' is NULL. */
 static struct sql_expr *part_of_array(struct sql_binder *b, struct sql_expr *array,
                                       struct sql_expr *low, struct sql_expr *high,
                                       uint32_t position)
@@ -263,7 +263,8 @@ static struct sql_expr *part_of_array(struct sql_binder *b, struct sql_expr *arr
     return sql_resolve(b, high == NULL ? "item of" : "slice of", args, NULL, position);
 }
 
-/* n[0] is the first character of a name. pg_dump finds array types by it. */
+/* Binds a subscript of a value of type name, where n[0] is the first character. pg_dump uses this
+ * to recognize array types. */
 static struct sql_expr *character_of_name(struct sql_binder *b, struct sql_expr *name,
                                           struct sql_expr *index, uint32_t position)
 {

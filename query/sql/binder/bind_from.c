@@ -12,7 +12,7 @@
 /* What an item of FROM can see outside itself. */
 struct surroundings {
     struct sql_scope *outer;   /* the queries around this SELECT */
-    struct sql_scope *lateral; /* those, and the items to its left */
+    struct sql_scope *lateral; /* the enclosing queries, plus the FROM items to the left */
 };
 
 static struct sql_source bind_item(struct sql_binder *b, struct surroundings around,
@@ -47,7 +47,9 @@ static bool find_readable(struct sql_binder *b, struct sql_table_name name, stru
 {
     struct sql_context *c = b->context;
     struct sql_table_name spelled = sql_class_respell(c, name);
-    /* A stored table of that name may be on its way to this node. Statistics must not need a leader. */
+    /* If sys_NAME was taken for pg_NAME, require an up-to-date catalog: a user table of that name
+     * may not have reached this node yet. Statistics views are exempt, because they must work
+     * without a leader. */
     b->program->reads_catalog |=
         spelled.name != name.name && strncmp(name.name, "sys_stat_", strlen("sys_stat_")) != 0;
     if (b->home != NULL ? !sql_find_at_home(b, name, r) : !sql_relation_find(c, spelled, r)) {
@@ -56,7 +58,8 @@ static bool find_readable(struct sql_binder *b, struct sql_table_name name, stru
     if (r->virtual != NULL) {
         return sql_rule_check(c, sql_rule_of_view(r->virtual->name, r->virtual->fill != NULL));
     }
-    /* The functions that read a sequence check the rights, which may be those on its owner. */
+    /* A sequence is not checked here. The functions that read it check the rights, which may be
+     * those on its owning table. */
     return b->home != NULL || table_is_sequence(r->stored) ||
            sql_need_scan(c, r->stored->database, r->stored->name, name.position);
 }
@@ -135,8 +138,9 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
     return result;
 }
 
-/* Appends the columns of a call with a column definition list. Only json_to_record() and its like
- * take one, and each has a function that gives its objects. */
+/* Appends the columns of a call with a column definition list. Only json_to_record() and its
+ * relatives take such a list. Each has an internal function "NAME source" that returns the JSON
+ * objects. */
 static void bind_defined_columns(struct sql_binder *b, struct sql_scope *scope,
                                  const struct sql_from *from, struct sql_list *values)
 {
@@ -440,7 +444,8 @@ struct sql_list sql_joined_names(struct sql_binder *b, const struct sql_from *jo
     return joined;
 }
 
-/* The join is bound only for its names. Their values follow those of the supplied rows. */
+/* Adds the columns of a join's other side to the supplied rows, after the rows' own columns. The
+ * join is bound only to get their names and types. */
 static void add_joined_names(struct sql_binder *b, struct surroundings around,
                              const struct sql_from *join, struct sql_source *supplied)
 {
@@ -470,7 +475,8 @@ static struct sql_source bind_item(struct sql_binder *b, struct surroundings aro
         source = source_of(b, bind_table(b, around.outer, from), from->table.name);
     } else if (from->kind == SQL_FROM_SUPPLIED) {
         source = source_of(b, bind_supplied(b, from->supplied), from->table.name);
-        b->has_nanoseconds |= from->table.name == NULL; /* checks and defaults keep their digits */
+        /* Times in checks and defaults are not rounded to microseconds. */
+        b->has_nanoseconds |= from->table.name == NULL;
     } else if (from->kind == SQL_FROM_FUNCTION) {
         source = source_of(b, bind_functions(b, around.lateral, from),
                            sql_column_label(from->function->args.items[0]));

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the start and the finish of gap filling in the conditions of a query.
  *
- * A bound is a comparison of the bucketed time with a value that reads no column, and has no effect
- * that computing it once more would repeat. The search goes down from the grouping through filters
- * and inner joins, and follows the time into subqueries, views and queries of WITH that only select
- * and filter. TimescaleDB sees the same conditions, because PostgreSQL merges such subqueries into
- * the query. The tightest bound wins. */
+ * A bound is a comparison of the bucketed time with a value that reads no column, and has no side
+ * effect that a second evaluation would repeat. The search goes down from the grouping through
+ * filters and inner joins, and follows the time into subqueries, views and queries of WITH that
+ * only select and filter. TimescaleDB sees the same conditions, because PostgreSQL merges such
+ * subqueries into the query. The tightest bound wins. */
 #include "sql/binder/binder.h"
 #include "sql/functions/time/sql_bucket.h"
 
 struct search {
     struct sql_binder *binder;
-    enum sql_type type;    /* of the buckets */
+    enum sql_type type;    /* type of the buckets */
     size_t side;           /* 0: the start; 1: the finish */
-    struct sql_list found; /* struct sql_expr, of that type */
+    struct sql_list found; /* the bounds found: struct sql_expr of type 'type' */
 };
 
 static bool is_time(enum sql_type type)
@@ -21,7 +21,7 @@ static bool is_time(enum sql_type type)
     return type >= SQL_DATE && type <= SQL_TIMESTAMPTZ;
 }
 
-/* A comparison converts the narrower operand, which may be the time. */
+/* Strips implicit widening casts, which a comparison may have put around the time column. */
 static const struct sql_expr *without_widening(const struct sql_expr *e)
 {
     while (sql_is_call(e, "cast") && e->modifier < 0 &&
@@ -32,7 +32,8 @@ static const struct sql_expr *without_widening(const struct sql_expr *e)
     return e;
 }
 
-/* From a value to the next. After 23:59:59.999999 a new day begins, unless a table has nanoseconds. */
+/* Returns the distance between adjacent values, for converting between inclusive and exclusive
+ * bounds. For timestamps it is a microsecond, unless a table of the query stores nanoseconds. */
 static int64_t step_of(const struct search *s)
 {
     enum { MICROSECOND = 1000, MICROSECOND_DIGITS = 6 };
@@ -45,7 +46,8 @@ static int64_t step_of(const struct search *s)
     return has_microseconds ? MICROSECOND : 1;
 }
 
-/* 'unfit' has the traits of the values that cannot be computed above the grouping. */
+/* Adds the bounds that 'conditions' put on 'time' to s->found. Skips values with a trait in
+ * 'unfit', which cannot be computed above the grouping. */
 static void take_bounds(struct search *s, struct sql_list conditions, const struct sql_expr *time,
                         unsigned unfit)
 {

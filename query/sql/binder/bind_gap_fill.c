@@ -11,7 +11,8 @@
 
 enum { WIDTH, TIME, ZONE, START, FINISH, GAPFILL_ARGUMENTS };
 
-/* Puts each argument at the index of its name. The others take the first indexes, in order. */
+/* Puts each named argument at the index of its name in 'names'. Positional arguments keep their
+ * positions. */
 static void arrange(struct sql_binder *b, const struct sql_node *call, const char *const *names,
                     size_t count, const struct sql_node **out)
 {
@@ -43,8 +44,8 @@ static void bind_gapfill_arguments(struct sql_binder *b, struct sql_scope *scope
         args[i] =
             nodes[i] != NULL ? sql_bind_clause(b, scope, nodes[i], "time_bucket_gapfill()") : NULL;
     }
-    /* Without names, the zone is left out of four arguments. A third of three is a zone if it is
-     * a text that does not start as a date does. */
+    /* The time zone is optional. Four positional arguments do not include it. With three, the third
+     * is the zone if it is text that does not start like a date. */
     const struct sql_node *third = call->args.count > ZONE ? call->args.items[ZONE] : NULL;
     if (third == NULL || third->kind == SQL_NODE_NAMED || args[ZONE] == NULL) {
         return;
@@ -80,7 +81,8 @@ static void swap_time_and_width(struct sql_binder *b, struct sql_expr **args)
     args[WIDTH] = width;
 }
 
-/* Dates give dates, unless another argument needs a time of day. */
+/* Whether buckets over a date can have the type date, because no other argument needs a time of
+ * day. */
 static bool fits_dates(struct sql_expr *const *args)
 {
     const struct sql_expr *width = args[WIDTH];
@@ -101,7 +103,8 @@ static struct sql_expr *bind_bucket(struct sql_binder *b, const struct sql_gaps 
     if (is_timestamp(type)) {
         args[WIDTH] = sql_require(b, args[WIDTH], SQL_INTERVAL, clause);
     }
-    /* Release 0.3.0 gave a timestamp. Nothing tells its views, stored or dumped, from newer ones. */
+    /* Inside views, buckets over dates stay timestamps, as in release 0.3.0. Views that it stored
+     * or dumped cannot be distinguished from newer views. */
     bool keeps_timestamp = b->rules.fills_timestamps || b->view_count > 0;
     if (type == SQL_DATE && (keeps_timestamp || !gaps->bounded_by_where || !fits_dates(args))) {
         type = SQL_TIMESTAMP;
@@ -174,8 +177,8 @@ static struct sql_expr *has_role(struct sql_binder *b, struct sql_gaps *gaps,
     return sql_bind_operator(b, "=", sql_bind_operator(b, "&", gaps->role, bit, 0), bit, 0);
 }
 
-/* For prev and next, which are often costly subqueries: null, and not computed, unless the row has
- * that role and lacks a value. */
+/* Wraps a 'prev' or 'next' argument, often a costly subquery, so that it is evaluated only for a
+ * row that has 'role' and no known value. For other rows it is null. */
 static struct sql_expr *only_where_needed(struct sql_binder *b, struct sql_gaps *gaps,
                                           struct sql_expr *outside, enum sql_gap_role role,
                                           struct sql_expr *known)
@@ -187,7 +190,8 @@ static struct sql_expr *only_where_needed(struct sql_binder *b, struct sql_gaps 
     return sql_expr_new(b->program, SQL_EXPR_CASE, outside->type, steps);
 }
 
-/* 'known' selects the rows that keep their value. */
+/* Adds a fill call for locf() or interpolate() to the block, and returns its result column. Rows
+ * for which 'known' is true keep their value. */
 static struct sql_expr *collect_fill(struct sql_binder *b, struct sql_block *block,
                                      const char *name, struct sql_list args, struct sql_expr *known)
 {
@@ -230,13 +234,14 @@ static struct sql_expr *bind_locf(struct sql_binder *b, struct sql_scope *scope,
     if (args.count > 1) {
         args = sql_resolve(b, "fill previous", args, NULL, value->position)->args;
     }
-    if (args.count > 1) { /* it has its type now */
+    if (args.count > 1) { /* resolving has given the 'prev' argument its type */
         args.items[1] = only_where_needed(b, gaps, args.items[1], SQL_GAP_START, known);
     }
     return args.count > 0 ? collect_fill(b, scope->block, "fill previous", args, known) : value;
 }
 
-/* KWDB names a method, with or without quotes, or gives a constant. */
+/* Whether the argument is the fill method 'name'. KWDB's interpolate() takes a method name, quoted
+ * or not, or a constant. */
 static bool is_method(const struct sql_node *node, const char *name)
 {
     return (node->kind == SQL_NODE_STRING ||
@@ -251,7 +256,8 @@ static struct sql_list linear_arguments(struct sql_binder *b, struct sql_expr *v
                        exact ? value : sql_require(b, value, SQL_FLOAT8, "interpolate()"), NULL);
 }
 
-/* TimescaleDB's form. Its prev and next are records of a time and a value. */
+/* Binds TimescaleDB's form of interpolate(), whose 'prev' and 'next' arguments are (time, value)
+ * records. */
 static struct sql_expr *bind_line(struct sql_binder *b, struct sql_scope *scope,
                                   const struct sql_node *const *nodes, struct sql_expr *value)
 {
@@ -270,7 +276,8 @@ static struct sql_expr *bind_line(struct sql_binder *b, struct sql_scope *scope,
     return collect_fill(b, scope->block, "fill linear", args, known);
 }
 
-/* KWDB has no named arguments, so prev => NULL is not its method NULL. */
+/* Whether the call is KWDB's interpolate(value, method). KWDB has no named arguments, so prev =>
+ * NULL does not mean the method NULL. */
 static bool names_method(const struct sql_node *call, const struct sql_node *const *nodes)
 {
     const struct sql_node *second = nodes[1];

@@ -10,12 +10,14 @@ struct key_binder {
     struct sql_plan *plan;
     struct sql_list targets;
     struct sql_list labels;
-    /* With grouping sets, two equal items of the select list are two keys: a set may have only one
-     * of them. By item: the column of its key, or NULL. Without grouping sets the array is NULL. */
+    /* For each select list item: the column of its group key, or NULL. Only grouping sets need the
+     * array, which is NULL otherwise. With them, two equal items are separate keys, because a set
+     * may contain only one of the two. */
     struct sql_expr **item_keys;
 };
 
-/* A grouping set is a list of key columns, and the result of an item is a list of such lists. */
+/* Appends the concatenation of 'first' and 'second' to 'sets'. A grouping set is a list of key
+ * columns, and each GROUP BY item yields a list of sets. */
 static void add_set(struct key_binder *k, struct sql_list *sets, struct sql_list first,
                     struct sql_list second)
 {
@@ -47,8 +49,9 @@ static struct sql_expr *define_key(struct key_binder *k, struct sql_expr *value)
     return key;
 }
 
-/* Returns the column of the key, which may exist already. 'item' is its place in the select list.
- * An expression, with SIZE_MAX, stands for the first equal item. */
+/* Returns the column of a group key, adding the key if it is new. 'item' is its position in the
+ * select list. SIZE_MAX means that GROUP BY spells out the expression, which then refers to the
+ * first equal item. */
 static struct sql_expr *add_key(struct key_binder *k, struct sql_expr *value, size_t item)
 {
     if (item == SIZE_MAX && k->item_keys != NULL) {
@@ -125,7 +128,8 @@ static struct sql_list bind_item(struct key_binder *k, const struct sql_node *no
     return sets;
 }
 
-/* A table's key decides its other columns, so grouping by them too gives the same groups. */
+/* If the query groups by the key of a virtual table, adds that table's other columns as group keys.
+ * They depend on the key, so the groups stay the same. */
 static void add_dependent_keys(struct key_binder *k, const struct sql_plan *from)
 {
     if (from->kind == SQL_PLAN_FILTER || from->kind == SQL_PLAN_JOIN) {
@@ -175,7 +179,8 @@ bool sql_has_grouping_sets(struct sql_list group)
     return false;
 }
 
-/* sql_regroup() could not tell the keys of equal items apart. */
+/* Replaces select list items by their group keys now, because sql_regroup() could not distinguish
+ * the keys of two equal items. */
 static void replace_items_by_keys(const struct key_binder *k)
 {
     for (uint32_t i = 0; k->item_keys != NULL && i < k->targets.count; i++) {

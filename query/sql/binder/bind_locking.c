@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Binds FOR UPDATE and its kin.
+/* Binds FOR UPDATE and the other row-locking clauses.
  *
- * A filter above the limit tells the transaction each row that the query returns, and the transaction
- * locks those when the query has run. With SKIP LOCKED the query then runs again, and a filter below
- * the limit leaves out the rows that others hold. */
+ * A filter above the limit tells the transaction each row that the query returns, and the
+ * transaction locks those when the query has run. With SKIP LOCKED the query then runs again, and a
+ * filter below the limit leaves out the rows that others hold. */
 #include "sql/access/sql_rights.h"
 #include "sql/binder/binder.h"
 #include "sql/planner/row_locking.h"

@@ -270,7 +270,8 @@ static const char *label_of_select(const struct sql_select *select)
     return first->alias != NULL ? first->alias : sql_column_label(first->value);
 }
 
-/* The name of a column or function in the expression; NULL if only its form can name it. */
+/* Returns the result column name that a column or function in the expression provides, or NULL if
+ * there is none. */
 static const char *proper_label(const struct sql_node *node)
 {
     if (node->kind == SQL_NODE_NAME || node->kind == SQL_NODE_CALL ||

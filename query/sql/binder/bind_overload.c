@@ -17,7 +17,7 @@ enum { NO_MATCH = 1000000 };
 struct candidate {
     const struct sql_function *function;
     struct sql_list args;  /* in the order of the signature */
-    enum sql_type element; /* of SQL_ANYELEMENT */
+    enum sql_type element; /* the type inferred for SQL_ANYELEMENT */
     int64_t cost;
     unsigned defaults; /* a bit for each argument that is a default, which costs nothing */
 };
@@ -45,7 +45,7 @@ static int64_t argument_cost(struct candidate *c, enum sql_type from, enum sql_t
         return 0;
     }
     if (from == SQL_UNKNOWN) {
-        /* unnest() takes a literal for an array, and not for a result of lttb(). */
+        /* unnest() treats an untyped literal as an array, not as the jsonb result of lttb(). */
         bool is_chart = to == SQL_JSONB && strcmp(c->function->name, "unnest") == 0;
         return is_chart ? NO_MATCH : literal_cost(to);
     }
@@ -58,7 +58,8 @@ static int64_t argument_cost(struct candidate *c, enum sql_type from, enum sql_t
         if (element == SQL_NONE || c->element == SQL_NONE) {
             return NO_MATCH;
         }
-        /* A stored view spells out no cast of an array, so it relies on the type of such a result. */
+        /* An array result gets the widest element type. Stored views rely on that type, because
+         * their text has no explicit casts of arrays. */
         c->element = c->function->result == SQL_ANYARRAY ? sql_widest_type(c->element, element)
                                                          : sql_common_type(c->element, element);
         if (c->element == SQL_NONE) {
@@ -145,7 +146,7 @@ static struct candidate rate(struct sql_binder *b, const struct sql_function *f,
         }
         cost += i < arity && (c.defaults >> i & 1) == 0 ? more : 0;
     }
-    /* Between two literals, an operator of arrays comes before that of jsonb or inet. */
+    /* Between two untyped literals, prefer the array operator to the jsonb or inet operator. */
     if (is_operator(f->name) && cost == 2 * literal_cost(f->args[0]) && f->args[0] >= SQL_JSONB &&
         f->args[0] <= SQL_CIDR) {
         cost = 2 * literal_cost(SQL_ANYARRAY);
@@ -180,7 +181,7 @@ static const char *similar_name(const char *name)
     return best;
 }
 
-/* For what other databases call by that name. */
+/* Returns a hint for a function or operator name that other databases have and this one lacks. */
 static const char *advice_for(const char *name, struct sql_list args)
 {
     static const struct {

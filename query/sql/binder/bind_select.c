@@ -4,8 +4,8 @@
  *   FROM, WHERE, grouping, HAVING, gap fill, windows, set-returning functions, the select list,
  *   DISTINCT, ORDER BY, DISTINCT ON, LIMIT
  *
- * As in PostgreSQL, set-returning functions and the values that are no keys move to just before
- * LIMIT if there is an ORDER BY. That is done only where it changes the result. */
+ * As in PostgreSQL, set-returning functions and the values that are not sort keys move to just
+ * before LIMIT if there is an ORDER BY. That is done only where it changes the result. */
 #include <stdlib.h>
 
 #include "sql/binder/sql_notes.h"
@@ -14,11 +14,11 @@
 /* The select list, followed by the other expressions that ORDER BY and DISTINCT ON need. */
 struct outputs {
     struct sql_list values;
-    struct sql_list labels; /* only of the select list */
+    struct sql_list labels; /* column names, for the select list only */
     size_t *order;          /* for each item of ORDER BY: its index in 'values' */
     size_t *distinct_on;
-    struct sql_list sets;   /* struct sql_plan_call: the set-returning calls that are not planned */
-    struct sql_list tests;  /* the conditions of WHERE that follow the sort */
+    struct sql_list sets;   /* struct sql_plan_call: set-returning calls that are not yet planned */
+    struct sql_list tests;  /* WHERE conditions that are evaluated after the sort */
     struct sql_list locked; /* struct sql_locked_table */
 };
 
@@ -223,7 +223,9 @@ static struct sql_plan *plan_limit(struct sql_binder *b, struct sql_scope *outer
     struct sql_plan *sort =
         input->kind == SQL_PLAN_PROJECT && order.count > 0 ? input->left : input;
     struct sql_plan *plan = sql_plan_new(b->program, SQL_PLAN_LIMIT, input, NULL);
-    /* OFFSET 0 hides a view's rows from its reader's conditions, and so from their estimates. */
+    /* Unlink the columns from the nodes that define them. OFFSET 0 is a barrier that hides a view's
+     * rows from the outer query's conditions, so estimates for those conditions must not look
+     * through it either. */
     for (uint32_t i = 0; i < input->columns.count; i++) {
         sql_info(b->program, input->columns.items[i])->definer = NULL;
     }
@@ -253,7 +255,7 @@ static struct sql_list sort_keys(struct sql_binder *b, const struct sql_select *
     return order;
 }
 
-/* DISTINCT, ORDER BY and DISTINCT ON. */
+/* Adds the plan nodes for DISTINCT, ORDER BY and DISTINCT ON. */
 static struct sql_plan *plan_order(struct sql_binder *b, const struct sql_select *s,
                                    const struct outputs *o, struct sql_result r)
 {
@@ -268,7 +270,7 @@ static struct sql_plan *plan_order(struct sql_binder *b, const struct sql_select
     return s->distinct_on.count > 0 ? plan_distinct_on(b, s, o, r) : r.plan;
 }
 
-/* The set-returning functions, the select list, and the order of the rows. */
+/* Plans the set-returning functions, the select list and the ordering of the rows. */
 static struct sql_result plan_outputs(struct sql_binder *b, const struct sql_select *s,
                                       const struct outputs *o, struct sql_plan *input)
 {
@@ -397,8 +399,9 @@ static struct sql_plan *plan_locking(struct sql_binder *b, const struct sql_bloc
     return sql_plan_row_locks(b, input, o->locked, (struct sql_list){0});
 }
 
-/* For ORDER BY an indexed column with a LIMIT, PostgreSQL reads the index and stops early. A queue
- * relies on that when WHERE calls pg_try_advisory_lock(). So such conditions follow the sort. */
+/* Moves WHERE conditions with side effects above the sort if the query orders by an indexed column
+ * and has a LIMIT. PostgreSQL then reads the index and stops early, and job queues that call
+ * pg_try_advisory_lock() in WHERE rely on that. */
 static void postpone_tests(struct sql_binder *b, const struct sql_block *block, struct outputs *o,
                            struct sql_plan *filter)
 {

@@ -2,8 +2,8 @@
 /* Plans the calls of set-returning functions, and selects the fields of their records. */
 #include "sql/binder/binder.h"
 
-/* How many set-returning calls are nested in an expression. The column of a result has its own
- * number as its source. */
+/* Returns the nesting depth of set-returning calls in an expression. The result column of such a
+ * call stores its own depth in 'source'. */
 static size_t set_depth(const struct sql_binder *b, const struct sql_expr *e)
 {
     if ((e->traits & SQL_HAS_SET) == 0) {
@@ -47,14 +47,15 @@ static bool mark_end(struct sql_call *call)
     return sql_return_integer(call, 1);
 }
 
-/* As the last call of a node, it adds a row after the results of each input row. It is null in all
- * other rows. */
+/* An internal set-returning function that, as the last call of a plan node, adds a marker row after
+ * the results of each input row. Its value is null in all other rows. */
 static const struct sql_function end_of_sets = {
     "end of sets", SQL_BOOL, {SQL_NONE}, .call = mark_end, .flags = SQL_RETURNS_SET};
 
-/* PostgreSQL computes the select list in the same step as the outermost calls, unless one of those
- * is inside an expression. It notices the end of the results only after it has computed the list
- * once more. That shows if the list has effects. */
+/* Whether the select list needs one extra evaluation after the last result row, to match
+ * PostgreSQL's side effects. PostgreSQL computes the list in the same step as the outermost
+ * set-returning calls, unless one of them is inside an expression. It notices the end of the
+ * results only after computing the list once more. */
 static bool acts_after_sets(const struct sql_binder *b, const struct sql_plan *expand,
                             struct sql_list values)
 {
@@ -117,7 +118,8 @@ struct sql_plan *sql_plan_sets_of_keys(struct sql_binder *b, struct sql_plan *in
     }
     bool *used = sql_new(b->arena, b->program->infos.count, sizeof *used);
     mark_sets(keys, used);
-    for (uint32_t i = calls->count; i-- > 0;) { /* a call is listed after those in its arguments */
+    /* Nested calls are listed before the call that contains them. */
+    for (uint32_t i = calls->count; i-- > 0;) {
         const struct sql_plan_call *call = calls->items[i];
         if (used[sql_expr_at(call->results, 0)->id]) {
             mark_sets(call->call->args, used);

@@ -28,7 +28,8 @@ void sql_note_time_digits(struct sql_binder *b, int32_t digits)
     b->has_nanoseconds |= digits > MICROSECOND_DIGITS;
 }
 
-/* An interval below a microsecond stays, because zero is no valid width or step. */
+/* Whether the value may have sub-microsecond digits to round away. An interval shorter than a
+ * microsecond is not rounded, because zero is not a valid bucket width or step. */
 static bool may_have_extra_digits(enum sql_type type, struct sql_datum datum)
 {
     if (datum.null || !sql_has_seconds(type)) {
@@ -49,7 +50,7 @@ void sql_round_to_microseconds(struct sql_arena *a, enum sql_type type, struct s
     if (!may_have_extra_digits(type, *datum)) {
         return;
     }
-    /* PostgreSQL reads exactly half a microsecond of an interval as none. */
+    /* In an interval, PostgreSQL rounds exactly half a microsecond toward zero. */
     if (type == SQL_INTERVAL && abs(datum->value.interval->nanos) == MICROSECOND / 2) {
         struct sql_interval whole = *datum->value.interval;
         whole.nanos = 0;
@@ -69,7 +70,8 @@ static bool cast_and_round(struct sql_call *call)
     return !sql_failed(call->context);
 }
 
-/* As in '1500 ns', which PostgreSQL does not read. */
+/* Whether an interval literal uses a nanosecond unit, as in '1500 ns'. PostgreSQL does not accept
+ * that form. */
 static bool names_nanoseconds(const struct sql_expr *source, const struct sql_expr *result)
 {
     if (source->type != SQL_UNKNOWN || result->type != SQL_INTERVAL ||
@@ -107,8 +109,9 @@ void sql_adjust_time_cast(struct sql_binder *b, const struct sql_expr *source,
     }
 }
 
-/* A function such as drop_chunks() names its table in a value, and a target without a modifier is a
- * parameter of another statement. Both may have nanoseconds. */
+/* Nothing is rounded if the query calls a DDL function such as drop_chunks(), whose table is known
+ * only at run time, or has a target without a type modifier, which is a parameter of another
+ * statement. Both may need nanoseconds. */
 bool sql_round_time_literals(struct sql_binder *b)
 {
     for (uint32_t i = 0; i < b->program->tables.count; i++) {
@@ -141,7 +144,8 @@ static struct sql_expr *or_default(struct sql_binder *b, struct sql_expr *e, uni
                         sql_list_of(b->program, e, fallback));
 }
 
-/* Such a call fails only when it runs. */
+/* Whether the call may extract a time-of-day field from a date. Such a call binds, but fails at run
+ * time. */
 static bool may_extract_time_of_date(const struct sql_expr *call)
 {
     if (!sql_is_call(call, "extract") || sql_expr_at(call->args, 1)->type != SQL_DATE) {

@@ -145,7 +145,8 @@ struct sql_expr *sql_settle(struct sql_binder *b, struct sql_expr *e)
     return sql_coerce(b, e, inferred ? b->parameters[e->id] : SQL_TEXT, SQL_CAST_IMPLICIT);
 }
 
-/* Each of these types converts implicitly to the others, so none wins over an earlier one. */
+/* Whether the type is text, varchar or char(n). These convert implicitly to each other, so the
+ * first one encountered is the common type. */
 static bool is_plain_string(enum sql_type type)
 {
     return type == SQL_TEXT || type == SQL_VARCHAR || type == SQL_BPCHAR;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Binds a view as a subquery, and finds the relations that stored texts name.
+/* Binds a view as a subquery, and resolves the relation names in stored SQL text, such as the query
+ * of a view or a column default.
  *
- * A stored text was checked against the rights of the user who wrote it. Its names are therefore
- * found in the database of its relation, whoever reads it. */
+ * Stored text was checked against the rights of its author. Its names are therefore resolved in the
+ * database of the relation that owns the text, whichever user reads it. */
 #include "sql/binder/binder.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_temporary_names.h"
@@ -82,7 +83,8 @@ static struct sql_result bind_inside(struct sql_binder *b, const struct table *v
     return result;
 }
 
-/* The columns keep their types, also if a column of a time-series table was widened since. */
+/* Casts the result to the view's declared column types, which stay the same even if a column of a
+ * time-series table has since been widened. */
 static struct sql_result project(struct sql_binder *b, const struct table *view,
                                  struct sql_result input)
 {
@@ -123,7 +125,7 @@ struct sql_result sql_bind_view(struct sql_binder *b, const struct table *view, 
                  "the query of view \"%s\" does not give its columns", view->name);
     }
     if (sql_failed(b->context)) {
-        b->context->error.position = position; /* it counted in the view's text */
+        b->context->error.position = position; /* the old position referred to the view's text */
         return (struct sql_result){.plan = sql_one_row(b)};
     }
     if (table_is_rollup(view)) {

@@ -2,7 +2,8 @@
 /* Binds the windows of calls, and plans their evaluation. */
 #include "sql/binder/binder.h"
 
-enum { SORTS_MAX = 100 }; /* each copies all columns, so the work grows with the square */
+/* Limit on window sorts: each sort copies all columns, so the work grows quadratically. */
+enum { SORTS_MAX = 100 };
 
 /* A window with what it inherits from the first 'visible' windows of the WINDOW clause. */
 static struct sql_window complete(struct sql_binder *b, const struct sql_select *select,
@@ -62,7 +63,7 @@ static void bind_range_offset(struct sql_binder *b, struct sql_plan_call *call, 
     }
     call->offsets[edge] = sql_coerce(b, call->offsets[edge], offset_type, SQL_CAST_IMPLICIT);
     if (type == SQL_INT8 || type == SQL_FLOAT8 || type == SQL_TIME) {
-        return; /* the executor adds these itself */
+        return; /* for these types the executor adds the offset itself */
     }
     if (type == SQL_DATE) {
         key->value = sql_coerce(b, key->value, SQL_TIMESTAMP, SQL_CAST_IMPLICIT);

@@ -58,7 +58,7 @@ bool sql_bind_shared(struct sql_binder *b, struct sql_scope *scope, struct sql_t
         return bind_outer(b, name, out);
     }
     struct sql_with_entry *entry = owner->with;
-    struct sql_with_plan *shared = entry->shared;
+    struct sql_shared *shared = entry->shared;
     if (entry->defining && (shared->plan == NULL || entry->working_references++ > 0 ||
                             b->repeat_level != entry->repeat_level + 1)) {
         sql_fail_at(
@@ -88,7 +88,8 @@ bool sql_bind_shared(struct sql_binder *b, struct sql_scope *scope, struct sql_t
     return true;
 }
 
-/* Whether the plan reads the previous repetition. Fails where that would have no fixed point. */
+/* Whether the plan reads the previous iteration of the recursive query. Fails if it does so in a
+ * way that has no fixed point. */
 static bool check_recursion(struct sql_binder *b, const struct sql_plan *plan,
                             const struct sql_with_entry *entry)
 {
@@ -128,7 +129,8 @@ static struct sql_result bind_recursive(struct sql_binder *b, struct sql_scope *
     if (entry->working_references == 0) {
         struct sql_result plain =
             sql_bind_tail(b, scope, select, sql_combine(b, select, SQL_PLAN_APPEND, left, right));
-        if (entry->working_references == 0) { /* a subquery of the tail may have added one */
+        /* A subquery in ORDER BY or LIMIT may have added a recursive reference. */
+        if (entry->working_references == 0) {
             return plain;
         }
     }
@@ -145,7 +147,8 @@ static struct sql_result bind_recursive(struct sql_binder *b, struct sql_scope *
     return result;
 }
 
-/* 'self' is the query's own entry, if it may be recursive. */
+/* Binds a query with its WITH clause. 'self' is the query's own WITH entry if the query may be
+ * recursive, otherwise NULL. */
 static struct sql_result bind_query(struct sql_binder *b, struct sql_scope *outer,
                                     const struct sql_select *select, struct sql_with_entry *self)
 {
@@ -162,11 +165,11 @@ static struct sql_result bind_query(struct sql_binder *b, struct sql_scope *oute
     return result;
 }
 
-/* Returns the scope in which the query is visible. */
+/* Binds one WITH query, and returns a new scope in which its name is visible. */
 static struct sql_scope *bind_with(struct sql_binder *b, struct sql_scope *outer,
                                    const struct sql_with *with, bool recursive)
 {
-    struct sql_with_plan *shared = sql_new(b->arena, 1, sizeof *shared);
+    struct sql_shared *shared = sql_new(b->arena, 1, sizeof *shared);
     struct sql_with_entry *entry = sql_take(b->arena, sizeof *entry);
     struct sql_scope *scope = sql_take(b->arena, sizeof *scope);
     *entry =

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Records the binder's results for each syntax node, in a hash table that is keyed by address. */
 #include "sql/binder/sql_notes.h"
 
 #include "base/hash.h"
@@ -6,7 +7,7 @@
 enum { FIRST_CAPACITY = 64 };
 
 struct sql_note_slot {
-    const void *key; /* NULL: free */
+    const void *key; /* NULL: the slot is free */
     struct sql_note *note;
 };
 

@@ -53,7 +53,8 @@ static bool table_is_visible(struct sql_call *call)
     return true;
 }
 
-/* Types, functions and the like are all in pg_catalog. */
+/* Implements the visibility tests for types, functions and similar objects. They are all in
+ * pg_catalog, so they are always visible. */
 static bool return_true(struct sql_call *call)
 {
     call->result.integer = true;
@@ -208,7 +209,7 @@ static const struct sql_function functions[] = {
     EXPAND_ARRAY(SQL_ARRAY_OF(SQL_OID), SQL_OID),
     EXPAND_ARRAY(SQL_ARRAY_OF(SQL_TEXT), SQL_TEXT),
 
-    /* No object has what these describe. */
+    /* These return null, because no object here has the property that they describe. */
     {"shobj_description", SQL_TEXT, {SQL_OID, SQL_NAME}, .call = sql_return_null},
     {"pg_describe_object", SQL_TEXT, {SQL_OID, SQL_OID, SQL_INT4}, .call = sql_return_null},
     {"pg_get_functiondef", SQL_TEXT, {SQL_OID}, .call = sql_return_null},

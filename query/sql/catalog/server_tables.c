@@ -10,7 +10,8 @@
 #define EXTENSION_NAME "timescaledb"
 #define EXTENSION_VERSION "2.13.0"
 
-/* With any other list, pg_dump would write statements that change the rights on the schema. */
+/* Sets a schema's ACL to PostgreSQL's initial value. With any other ACL, pg_dump would write
+ * statements that change the rights on the schema. */
 static void set_initial_rights(struct sql_row *r)
 {
     struct sql_array *list = sql_array_new(r->arena, SQL_TEXT, 2);
@@ -78,7 +79,7 @@ static const struct sql_virtual_table tables[] = {
 
 const struct sql_virtual_set sql_server_tables = {tables, SQL_COUNT(tables), false};
 
-/* psql 18 calls this for \dx. */
+/* Implements pg_available_extensions(), which psql 18 calls for \dx. */
 static bool available_extensions(struct sql_call *call)
 {
     call->done = call->index > 0;
@@ -90,7 +91,8 @@ static bool available_extensions(struct sql_call *call)
     return true;
 }
 
-/* The planner has no use for PostgreSQL's statistics. The result says that none were set. */
+/* Accepts and ignores restored PostgreSQL statistics, which this planner cannot use. The SQL result
+ * is false, meaning that none were set. */
 static bool restore_statistics(struct sql_call *call)
 {
     if (call->count % 2 != 0) {

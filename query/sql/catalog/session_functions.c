@@ -36,8 +36,8 @@ const char *sql_search_path(const struct sql_context *c)
     return path != NULL ? path : "public";
 }
 
-/* Where a path first names a schema, from 1, or SIZE_MAX. Commas and blanks end a name, except
- * between quotes. */
+/* Returns the 1-based offset at which a search_path first names 'schema', or SIZE_MAX. Commas and
+ * blanks end a name, except between quotes. */
 static size_t place_in_path(const char *path, const char *schema)
 {
     for (const char *at = path; *at != 0;) {
@@ -61,7 +61,8 @@ bool sql_path_has_public(const char *path)
     return place_in_path(path, "public") != SIZE_MAX;
 }
 
-/* A path that lacks pg_catalog has it at its start, and one that lacks public has that at its end. */
+/* If search_path omits pg_catalog, that schema is searched first. If it omits public, that schema
+ * is searched last. */
 struct sql_temporary_place sql_path_temporary_place(const char *path)
 {
     size_t own = place_in_path(path, SQL_TEMPORARY_SCHEMA);
@@ -98,8 +99,8 @@ static bool current_schema(struct sql_call *call)
     return sql_return_text(call, bytes_str(is_temporary ? SQL_TEMPORARY_SCHEMA : "public"));
 }
 
-/* The argument asks also for the schemas that are searched although the path lacks them. pg_dump makes
- * the result the search_path of its script. */
+/* Implements current_schemas(). A true argument includes the schemas that are searched implicitly.
+ * pg_dump uses the result as the search_path of its script. */
 static bool current_schemas(struct sql_call *call)
 {
     enum { TEMPORARY, SYSTEM, PUBLIC, COUNT };
@@ -208,7 +209,7 @@ static bool char_to_encoding(struct sql_call *call)
     return true;
 }
 
-/* Outside a session, a query has the default. */
+/* Returns a session setting, or 'otherwise' if the query runs outside a session. */
 static const char *setting_or(const struct sql_call *call, const char *name, const char *otherwise)
 {
     const struct sql_settings *s = call->context->settings;
@@ -221,7 +222,7 @@ static bool client_encoding(struct sql_call *call)
     return sql_return_text(call, bytes_str(setting_or(call, "client_encoding", "UTF8")));
 }
 
-/* Drivers ask this to find a server that takes writes. */
+/* Implements pg_is_in_recovery(), which drivers call to find a server that accepts writes. */
 static bool is_in_recovery(struct sql_call *call)
 {
     call->result.integer = strcmp(setting_or(call, "in_hot_standby", "off"), "on") == 0;

@@ -42,7 +42,8 @@ static bool relation_size(struct sql_call *call)
     return !sql_failed(call->context);
 }
 
-/* The table or materialized view of the first argument. NULL if it has no time. */
+/* Returns the time-series table or materialized view that the first argument names, or NULL for any
+ * other relation. */
 static const struct table *timed_table(const struct sql_call *call)
 {
     struct sql_class k;
@@ -77,7 +78,8 @@ static const struct sql_column compression_stats[] = {
 
 enum { CHUNK_COLUMNS = 2, AFTER_COMPRESSION = 6 };
 
-/* The variant is the place of the four sizes. No size before the compression is recorded. */
+/* Returns a row with the table, index, TOAST and total size, starting at the column given by the
+ * function's variant. Sizes before compression are not recorded, so they are null. */
 static bool size_row(struct sql_call *call)
 {
     const struct table *t = call->index == 0 ? timed_table(call) : NULL;
@@ -115,7 +117,7 @@ static bool fork_size(struct sql_call *call)
     return !bytes_equal(*call->args[1].text, bytes_str("main")) || relation_size(call);
 }
 
-/* 'database' NULL: all. */
+/* Sums the sizes of the visible tables in 'database', or in all databases if it is NULL. */
 static bool sum_sizes(struct sql_call *call, const char *database)
 {
     const struct catalog *catalog = call->context->catalog;

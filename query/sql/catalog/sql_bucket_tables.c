@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Adds the catalog rows that make pg_dump export the stored buckets of materialized views (see
+ * sql_bucket_tables.h). */
 #include "sql/catalog/sql_bucket_tables.h"
 
 #include "sql/catalog/sql_class.h"
@@ -7,8 +9,9 @@
 
 enum { OID_PG_EXTENSION = 3079, OID_EXTENSION = 13001 };
 
-/* Returns the OID of the next view's table; 0 after the last. It is listed also if the user may not
- * export the buckets, so that pg_dump fails and does not leave them out unnoticed. */
+/* Returns the OID of the next materialized view's bucket table, or 0 after the last. The table is
+ * listed even if the user may not export the buckets, so that pg_dump fails instead of silently
+ * omitting them. */
 static uint32_t next_table(struct sql_context *c, size_t *position, struct sql_class *view)
 {
     bool is_dumping = sql_is_dump_session(c) || sql_is_pg_dump(c);

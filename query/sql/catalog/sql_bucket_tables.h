@@ -17,7 +17,8 @@
 #define SQL_BUCKETS_COLUMN "stored buckets"
 #define SQL_BUCKETS_FUNCTION "export_buckets"
 
-/* The first three add the rows of those tables to pg_class, pg_attribute and pg_depend. */
+/* These three add the rows that describe the bucket tables to pg_class, pg_attribute and
+ * pg_depend. */
 void sql_bucket_tables_fill_class(struct sql_row *r);
 void sql_bucket_tables_fill_attribute(struct sql_row *r);
 void sql_bucket_tables_fill_depend(struct sql_row *r);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Resolves the names of schemas, databases, relations, types and functions, and converts between
+ * those names and OIDs. */
 #include "sql/catalog/sql_catalog.h"
 
 #include "base/hash.h"
@@ -132,7 +134,8 @@ struct sql_column sql_stored_column(const struct table *t, struct stored_index i
                                  : (struct sql_column){name, s.type, s.modifier};
 }
 
-/* A function or an operator, which must be the only one of its name. */
+/* Returns the OID of the only function or operator with this name, or 0 if there is none or more
+ * than one. */
 static int64_t find_procedure(struct sql_context *c, const char *name, bool is_operator,
                               bool required)
 {
@@ -188,7 +191,7 @@ static int64_t find_type(struct sql_parser *p, bool required)
     return oid;
 }
 
-/* name(type, ...) */
+/* Parses "name(type, ...)" and returns the OID of the function with that signature. */
 static int64_t find_signature(struct sql_parser *p, bool required)
 {
     const char *name = sql_parse_table_name(p).name;
@@ -259,7 +262,7 @@ static bool find_object(struct sql_arena *a, enum sql_type type, struct bytes na
     if (p.token.kind != SQL_TOKEN_END) {
         sql_syntax_error(&p);
     }
-    a->context->error.position = 0; /* it counts in the name, not in the statement */
+    a->context->error.position = 0; /* the position refers to 'name', not to the statement */
     return !sql_failed(a->context);
 }
 

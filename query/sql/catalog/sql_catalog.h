@@ -12,9 +12,9 @@
 #include "sql/types/sql_text.h"
 #include "tsdb/catalog/table_field.h"
 
-/* All are below 2^31, because some drivers keep an OID in a signed integer. */
+/* All OIDs are below 2^31, because some drivers keep an OID in a signed integer. */
 enum {
-    SQL_OID_TABLE_METHOD = 2, /* of time-series tables */
+    SQL_OID_TABLE_METHOD = 2, /* access method of time-series tables */
     SQL_OID_HEAP_METHOD = 3,
     SQL_OID_OWNER = 10,
     SQL_OID_PG_CATALOG = 11,
@@ -26,13 +26,15 @@ enum {
     SQL_OID_FIRST_FUNCTION = 7000,
     SQL_OID_INFORMATION_SCHEMA = 13000,
     SQL_OID_TIMESCALE_SCHEMA = 15000,
-    SQL_OID_FIRST_TABLE = 16384,        /* plus the relation id */
-    SQL_OID_BUCKETS_OFFSET = 1 << 27,   /* plus the OID of a view: see sql_bucket_tables.h */
-    SQL_OID_FIRST_ROLE = 1 << 28,       /* plus the id of a user */
-    SQL_OID_FIRST_INDEX = 1 << 29,      /* this and the next two: see sql_constraint.h */
-    SQL_OID_FIRST_CONSTRAINT = 2 << 29, /* also of the rule of a view */
+    SQL_OID_FIRST_TABLE = 16384, /* a table's OID is this plus its relation id */
+    /* Added to a materialized view's OID for its bucket table (sql_bucket_tables.h). */
+    SQL_OID_BUCKETS_OFFSET = 1 << 27,
+    SQL_OID_FIRST_ROLE = 1 << 28, /* a role's OID is this plus the user id */
+    /* For the OIDs of indexes, constraints and defaults, see sql_constraint.h. */
+    SQL_OID_FIRST_INDEX = 1 << 29,
+    SQL_OID_FIRST_CONSTRAINT = 2 << 29, /* also the base for the rewrite rule of a view */
     SQL_OID_FIRST_DEFAULT = 0,
-    SQL_OID_FIRST_DATABASE = 3 << 29, /* plus a hash of the name */
+    SQL_OID_FIRST_DATABASE = 3 << 29, /* a database's OID is this plus a hash of its name */
 };
 
 static inline uint32_t sql_relation_oid(const struct table *t)
@@ -42,12 +44,13 @@ static inline uint32_t sql_relation_oid(const struct table *t)
 
 /* The schema with that index; NULL after the last. pg_temp is listed while it has a relation. */
 const char *sql_schema_at(const struct sql_context *c, size_t index);
-uint32_t sql_schema_oid(const char *name); /* 0: there is none */
+uint32_t sql_schema_oid(const char *name); /* returns 0 for an unknown schema */
 /* Steps through defaultdb, the current database and those that the user may see.
  * *position starts at 0. */
 const char *sql_database_next(const struct sql_context *c, size_t *position);
 uint32_t sql_database_oid(const char *name);
-uint32_t sql_method_oid(const char *name); /* in pg_am; that of btree if there is none */
+/* OID in pg_am; an unknown name gives the OID of btree. */
+uint32_t sql_method_oid(const char *name);
 
 /* One of the two is set. */
 struct sql_relation {
@@ -58,7 +61,7 @@ struct sql_relation {
 /* Fails with 42P01, or with 42501 if the user would have no right on a table of that name. */
 bool sql_relation_find(struct sql_context *c, struct sql_table_name name, struct sql_relation *out);
 
-/* The type of the values that a field takes and gives. That of a varchar is text. */
+/* Describes a stored field as queries read and write it. A varchar field has the type text here. */
 struct sql_column sql_stored_column(const struct table *t, struct stored_index index);
 
 /* As sql_object_find(), but gives 0 for an object that does not exist. */
@@ -71,7 +74,8 @@ struct sql_temporary_place sql_path_temporary_place(const char *path);
 bool sql_path_is_empty(const char *path);
 /* Whether search_path is empty, as pg_dump and its scripts set it. */
 bool sql_is_dump_session(const struct sql_context *c);
-/* Also while it matches the patterns of --table, for which it has the usual search_path. */
+/* Whether the client is pg_dump. Unlike sql_is_dump_session(), this also holds while pg_dump
+ * matches the patterns of --table with the usual search_path. */
 bool sql_is_pg_dump(const struct sql_context *c);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Enumerates and looks up the relations that pg_class lists, and describes their columns and
+ * sizes. */
 #include "sql/catalog/sql_class.h"
 
 #include <stdio.h>
@@ -192,7 +194,8 @@ bool sql_postgres_spelling(const char *name, char out[SQL_LIMIT_NAME_SIZE + 1])
     return true;
 }
 
-/* Of a name that is read in the database 'current'. NULL: it can name no stored relation. */
+/* Returns the database that 'name' refers to when it is used in database 'current', or NULL if it
+ * cannot name a stored relation. */
 static const char *database_of(const struct sql_context *c, struct sql_table_name name,
                                const char *current)
 {
@@ -277,7 +280,7 @@ struct sql_attribute sql_stored_attribute(const struct table *t, struct stored_i
         return a;
     }
     if (field.is_tag && field.declared->comment == NULL && table_traits(t)->replaces_duplicates) {
-        /* Telegraf takes a column for a tag if its comment starts with this word. */
+        /* Telegraf treats a column as a tag if its comment starts with "tag". */
         a.comment = field.is_key ? "tag (primary)" : "tag";
     }
     struct sql_stored_type stored = sql_stored_type_of(t, index);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Lists the constraints and indexes of stored tables, and derives OIDs for them and for column
+ * defaults. */
 #include "sql/catalog/sql_constraint.h"
 
 #include <stdio.h>
@@ -7,8 +9,8 @@
 #include "base/hash.h"
 #include "tsdb/catalog/catalog.h"
 
-/* The offsets from SQL_OID_FIRST_INDEX and SQL_OID_FIRST_CONSTRAINT. The relation ids of undeclared
- * keys come first. */
+/* Layout of the offsets that are added to SQL_OID_FIRST_INDEX and SQL_OID_FIRST_CONSTRAINT.
+ * Implicit primary keys come first, and use their relation id as the offset. */
 enum {
     RANGE_BITS = 27,
     RANGE_SIZE = 1 << RANGE_BITS,

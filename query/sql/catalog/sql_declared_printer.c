@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats SQL type names and stored values as text for the change stream and gRPC. */
 #include "sql/catalog/sql_declared_printer.h"
 
 #include "sql/catalog/sql_procedure.h"

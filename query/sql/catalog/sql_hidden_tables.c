@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Shows pg_dump a placeholder table that it cannot lock, so that a dump fails if its user cannot
+ * see all tables. */
 #include "sql/catalog/sql_hidden_tables.h"
 
 #include "sql/catalog/sql_class.h"
@@ -22,7 +24,8 @@ static bool is_due(const struct sql_context *c)
 void sql_hidden_tables_fill_class(struct sql_row *r)
 {
     if (is_due(r->context)) {
-        sql_row_integer(r, "oid", SQL_OID_BUCKETS_OFFSET); /* no view has the OID 0 */
+        /* An unused OID: it would be the bucket table of a view with OID 0. */
+        sql_row_integer(r, "oid", SQL_OID_BUCKETS_OFFSET);
         sql_row_text(r, "relname", stand_in);
         sql_row_integer(r, "relnamespace", SQL_OID_PUBLIC);
         sql_row_char(r, "relkind", 'r');

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Assigns OIDs to the built-in functions and operators, and provides the type properties that
+ * pg_proc and pg_type show. */
 #include "sql/catalog/sql_procedure.h"
 
 #include <stdio.h>
@@ -7,10 +9,12 @@
 #include "sql/catalog/sql_catalog.h"
 #include "sql/parser/sql_print.h"
 
-/* The input and output functions come first. Those of arrays take the place of SQL_NONE. */
+/* The types' input and output functions have the first OIDs. The functions for arrays use the slots
+ * of SQL_NONE. */
 enum { IO_COUNT = (int)SQL_TYPE_END * (int)SQL_IO_END };
 
-/* No function here has the last four, but clients name them to exclude functions. */
+/* The pseudo-types. No function here uses the last four, but clients name them in queries that
+ * filter out functions. */
 static const struct {
     enum sql_type type;
     uint32_t oid;

@@ -22,7 +22,7 @@ struct sql_procedure {
 bool sql_procedure_next(size_t *position, struct sql_procedure *out);
 bool sql_procedure_of_oid(int64_t oid, struct sql_procedure *out);
 uint32_t sql_procedure_io_oid(enum sql_type type, enum sql_type_io io);
-/* The OIDs of the types of its arguments. Returns their number. */
+/* Stores the type OIDs of the function's arguments in 'oids', and returns their number. */
 size_t sql_procedure_arguments(const struct sql_procedure *p, uint32_t oids[SQL_SIGNATURE_SIZE]);
 
 /* The OID and the name of a type in a signature, which may be polymorphic. */
@@ -33,7 +33,7 @@ uint32_t sql_pseudo_type_oid(const char *name); /* such as anyarray or trigger; 
 bool sql_type_print(int64_t oid, int32_t modifier, struct buf *out);
 /* The OID of the collation of a type; 0: none. */
 uint32_t sql_type_collation(enum sql_type type);
-/* typalign and typstorage. */
+/* These return a type's pg_type.typalign and pg_type.typstorage. */
 char sql_type_alignment(enum sql_type type);
 char sql_type_toast(enum sql_type type);
 

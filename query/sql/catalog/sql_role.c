@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Presents users as PostgreSQL roles, and fills the pg_catalog tables that list them. */
 #include "sql/catalog/sql_role.h"
 
 #include "base/text/ascii.h"
@@ -89,14 +90,15 @@ union sql_value sql_role_acl_item(struct sql_arena *a, bool to_owner, const char
     return item;
 }
 
-/* --- tables. None of them shows a verifier --- */
+/* --- catalog tables; none exposes a password verifier --- */
 
 union sql_value sql_role_expiry(struct sql_context *c, uint64_t valid_until_ms)
 {
     return sql_integer(sql_time_make(c, (sql_wide)valid_until_ms * 1000000));
 }
 
-/* Sets the column to the role's defaults and caps in that database. False: there are none. */
+/* Sets the column to the role's default settings and limits in 'database'. Returns false if there
+ * are none. */
 static bool set_config(struct sql_row *r, const char *column, const struct sql_role *role,
                        const char *database)
 {
@@ -146,8 +148,8 @@ void sql_role_add_settings(struct sql_row *r)
 
 struct role_columns {
     const char *name, *oid, *admin, *creates, *valid_until;
-    const char *config; /* NULL: there is none */
-    bool lists_all;     /* also the roles that cannot log in */
+    const char *config; /* NULL: the table has no column for settings */
+    bool lists_all;     /* the table also lists roles that cannot log in */
 };
 
 static void add_role(struct sql_row *r, const struct role_columns *columns,

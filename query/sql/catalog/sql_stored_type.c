@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Maps SQL types to storage types, and converts values in both directions. sql_stored_type.h lists
+ * the stored forms. */
 #include "sql/catalog/sql_stored_type.h"
 
 #include "sql/functions/sql_cast.h"
@@ -18,7 +20,7 @@ enum { INTEGER_DIGITS_MAX = 18, MICROSECOND_DIGITS = 6, INTERVAL_SIZE = 16, UTF8
 static const struct form {
     enum sql_type type;
     enum value_type stored;
-    uint32_t size_max; /* of a long value; 0: the largest */
+    uint32_t size_max; /* maximum bytes of a variable-length value; 0: the largest size allowed */
     bool is_opaque;
 } forms[] = {
     {SQL_DATE, VALUE_INT64, 0, false},
@@ -36,7 +38,8 @@ static const struct form {
     {SQL_INTERVAL, VALUE_BYTES, INTERVAL_SIZE, true},
 };
 
-/* The stored type that shows as this type, and holds all its values. 0: there is none. */
+/* Returns the stored type that maps to this SQL type and can hold all its values, or 0 if there is
+ * none. */
 static enum value_type plain_type_of(enum sql_type type)
 {
     for (enum value_type stored = VALUE_TIMESTAMP; stored < VALUE_TYPE_END; stored++) {
@@ -81,7 +84,8 @@ struct sql_stored_type sql_stored_type_plain(enum value_type stored, uint32_t pr
                                     .precision = precision};
 }
 
-/* How many digits of a second a field of such a type can keep. 0: it has none. */
+/* Returns how many fractional digits of a second a field of this type can store, or 0 for a type
+ * without seconds. */
 static int32_t second_digits_max(enum sql_type type, uint32_t precision)
 {
     enum sql_type item = type >= SQL_ARRAY ? sql_type_element(type) : type;
@@ -131,7 +135,8 @@ struct sql_stored_type sql_stored_type_of(const struct table *t, struct stored_i
         return s;
     }
     struct form form = form_of(sql_type_of_oid(field.declared->type_oid), field.declared->modifier);
-    /* SQL writes no declaration that contradicts the stored type. Following one would be unsafe. */
+    /* Ignore a declaration that contradicts the stored type. SQL never writes one, and trusting it
+     * would be unsafe. */
     if (form.stored == field.type) {
         s.type = form.type;
         s.modifier = field.declared->modifier;
@@ -170,7 +175,7 @@ static sql_wide word_of_time(const struct sql_stored_type *s, int64_t code)
                : code;
 }
 
-/* The number times 10^scale, rounded. False: that is no int64. */
+/* Sets *out to x * 10^scale, rounded. Returns false if the result does not fit. */
 static bool scale_up(struct sql_arena *a, const struct sql_numeric *x, int32_t scale,
                      enum sql_rounding rounding, int64_t *out)
 {
@@ -191,7 +196,8 @@ static bool scale_up(struct sql_arena *a, const struct sql_numeric *x, int32_t s
     return true;
 }
 
-/* The builders of json do not count levels, and a value with too many could not be read back. */
+/* Validates a json value before it is stored. The functions that build json do not limit nesting,
+ * and a value that is nested too deeply could not be read back. */
 static bool check_json(struct sql_context *c, enum sql_type type, union sql_value value)
 {
     bool ok = type != SQL_JSON || sql_json_check(c, *value.text);
@@ -270,7 +276,8 @@ static union sql_value value_of_word(struct sql_arena *a, const struct sql_store
     return value;
 }
 
-/* The checksums of storage vouch for JSON, which would take long to check for each row. */
+/* Decodes a stored variable-length value. JSON is not validated again, because that would be slow
+ * and storage checksums protect it. */
 static bool read_bytes(struct sql_arena *a, const struct sql_stored_type *s, struct bytes bytes,
                        union sql_value *out)
 {
@@ -322,8 +329,8 @@ bool sql_stored_format(struct sql_arena *a, const struct sql_stored_type *s,
     return !datum.null;
 }
 
-/* The first word whose time is at least 'code'. Far from 1970 several words show as one time, so
- * this is a search there. */
+/* Returns the lowest stored word whose SQL timestamp is at least 'code'. Far from 1970, several
+ * words map to one timestamp, so binary search is needed there. */
 static sql_wide first_word_from(const struct sql_stored_type *s, sql_wide code)
 {
     if (code > -SQL_TIME_EXACT && code < SQL_TIME_EXACT) {

@@ -37,8 +37,8 @@ struct sql_stored_type {
     enum sql_type type;
     int32_t modifier; /* -1: none */
     enum value_type stored;
-    uint32_t size_max;  /* bytes of a long value; else 0 */
-    uint32_t precision; /* of the table's times */
+    uint32_t size_max;  /* maximum bytes of a variable-length value; else 0 */
+    uint32_t precision; /* fractional digits of a second in the table's timestamps */
     bool is_declared;
     bool is_opaque;
 };
@@ -46,52 +46,55 @@ struct sql_stored_type {
 /* A value as a scan gives it (tsdb/query/scan_batch.h), and as a write takes it. */
 struct sql_stored_value {
     uint64_t word;
-    struct bytes bytes; /* if the stored type is long */
+    struct bytes bytes; /* used if the stored type has variable length */
 };
 
-/* How a new field of that type is stored in a table of that precision. It has a declared type only
- * if no stored type shows as that type. False: no field can have it. */
+/* Chooses how a new field of an SQL type is stored in a table with the given time precision. The
+ * field gets a declared type only if no stored type maps to that SQL type. Returns false if the
+ * type cannot be stored. */
 bool sql_stored_type_choose(enum sql_type type, int32_t modifier, uint32_t precision,
                             struct sql_stored_type *out);
-/* Sets the type of a declaration, and leaves the rest. */
+/* Sets the type members of 'field' from 's', and leaves its other members unchanged. */
 void sql_stored_type_declare(const struct sql_stored_type *s, struct declared_field *field);
 struct sql_stored_type sql_stored_type_of(const struct table *t, struct stored_index index);
-/* Without a declared type. */
+/* Returns the description of a field that has no declared SQL type. */
 struct sql_stored_type sql_stored_type_plain(enum value_type stored, uint32_t precision);
 
-/* Of a numeric that is stored as an integer: the digits after the point. Else -1. */
+/* Returns the scale of a numeric that is stored as an integer, or -1 for any other field. */
 int32_t sql_stored_scale(const struct sql_stored_type *s);
-/* Whether the words of a scan are the values. */
+/* Whether the 64-bit words that a scan returns are SQL values without any conversion. */
 bool sql_stored_is_value(const struct sql_stored_type *s);
 
 /* --- values, none of which is null. Results may point into the argument. --- */
 
-/* For a declared type: rounds or pads a value to the one that reading would give after it is
- * stored. Fails if the field cannot hold it, except for its size in bytes. */
+/* For a declared type: rounds or pads a value to what a read would return after it is stored. Fails
+ * if the field cannot hold the value, but does not check its size in bytes. */
 bool sql_stored_assign(struct sql_arena *a, const struct sql_stored_type *s,
                        union sql_value *value);
 /* For a declared type: the stored form of a value that sql_stored_assign() has accepted. */
 struct sql_stored_value sql_stored_encode(struct sql_arena *a, const struct sql_stored_type *s,
                                           union sql_value value);
-/* For any field. Bytes that are no value of the type fail with XX001 and give a null. */
+/* Converts a stored value of any field to an SQL datum. Bytes that are invalid for the type fail
+ * with SQLSTATE XX001 and give null. */
 struct sql_datum sql_stored_decode(struct sql_arena *a, const struct sql_stored_type *s,
                                    struct sql_stored_value stored);
-/* One datum for each tag of the table. Texts are borrowed from 'tags'. */
+/* Decodes a series' tags into one datum for each tag of the table. Text values point into
+ * 'tags'. */
 void sql_read_tags(struct sql_arena *a, const struct table *t, struct bytes tags,
                    struct sql_datum *out);
 /* For any field: appends the text form, with the settings of the arena's context. */
 bool sql_stored_format(struct sql_arena *a, const struct sql_stored_type *s,
                        struct sql_stored_value stored, struct buf *out);
 
-/* The words that stand for values equal to a given one are those from 'first' to before 'end'. Both
- * are from INT64_MIN to INT64_MAX + 1. Smaller words stand for smaller values. */
+/* The range [first, end) of stored 64-bit words that equal a given SQL value. Both bounds lie
+ * between INT64_MIN and INT64_MAX + 1. Smaller words represent smaller values. */
 struct sql_word_range {
     sql_wide first;
     sql_wide end;
 };
 
-/* For a field that stores signed integers, times or booleans. The value is not rounded. Only a
- * numeric needs the arena. */
+/* Returns the range of stored words that equal 'value', which is not rounded. The field must store
+ * signed integers, times or booleans. Only a numeric needs the arena. */
 struct sql_word_range sql_stored_words_of(struct sql_arena *a, const struct sql_stored_type *s,
                                           union sql_value value);
 

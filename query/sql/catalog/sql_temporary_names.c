@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Resolves names that may refer to the session's temporary relations in the schema pg_temp. */
 #include "sql/catalog/sql_temporary_names.h"
 
 #include "sql/catalog/sql_virtual.h"

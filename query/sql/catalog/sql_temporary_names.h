@@ -11,7 +11,7 @@
 
 enum { SQL_OID_TEMPORARY_SCHEMA = 15001 };
 
-/* Of a relation that the session's catalogs list. */
+/* Returns the schema name of a relation that the session's catalogs list. */
 static inline const char *sql_schema_of(const struct table *t)
 {
     return table_is_temporary(t) ? SQL_TEMPORARY_SCHEMA : "public";
@@ -24,14 +24,15 @@ static inline bool sql_is_temporary_schema(const char *schema)
 
 /* Whether the context's catalog has a temporary relation. */
 bool sql_has_temporary(const struct sql_context *c);
-/* Whether that name without a schema means a temporary relation or index. */
+/* Whether the unqualified 'name' resolves to a temporary relation or index. */
 bool sql_finds_temporary(const struct sql_context *c, const char *name);
-/* Adds the schema pg_temp to a name without one that means a temporary relation or index. */
+/* Qualifies a name with pg_temp if it is unqualified and resolves to a temporary relation or
+ * index. */
 struct sql_table_name sql_prefer_temporary(const struct sql_context *c, struct sql_table_name name);
-/* The database that a name in pg_temp means. As with any name of two parts, pg_temp may also be a
- * database of the user. That has all names that no temporary relation or index has. */
+/* Returns the database that pg_temp.NAME refers to. A user database may also be called pg_temp. It
+ * is meant whenever no temporary relation or index has the name. */
 const char *sql_temporary_database_of(const struct sql_context *c, struct sql_table_name name);
-/* Fails with 0A000. 'what' completes "temporary table t cannot". */
+/* Fails with SQLSTATE 0A000. 'what' completes the message "temporary table t cannot ...". */
 bool sql_refuse_temporary(struct sql_context *c, const struct table *t, const char *what);
 
 #endif

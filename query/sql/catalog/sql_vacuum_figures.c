@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Fills the pg_catalog columns on transaction ids, VACUUM and ANALYZE, and the view
+ * pg_stat_undo. */
 #include "sql/catalog/sql_vacuum_figures.h"
 
 #include "sql/access/sql_rights.h"
@@ -14,7 +16,7 @@ struct sql_list sql_vacuum_sessions(struct sql_arena *a)
     return all != NULL ? sql_activities_read(all, a) : (struct sql_list){0};
 }
 
-/* 0 stands for none. */
+/* Returns the lower of two ids, ignoring 'b' if it is 0 (no id). */
 static uint64_t lower(uint64_t a, uint64_t b)
 {
     return b != 0 && b < a ? b : a;
@@ -42,7 +44,8 @@ static struct vacuum_table record_of(const struct sql_row *r, const struct table
     return found != NULL ? *found : (struct vacuum_table){.id = t->id};
 }
 
-/* No transaction before it has left dead rows in the table. */
+/* Returns the table's frozen transaction id: no earlier transaction has left dead rows in the
+ * table. */
 static uint64_t frozen_id(const struct table *t, const struct vacuum_table *record)
 {
     return record->index_clean != 0 ? record->index_clean : t->index_created;
@@ -160,7 +163,8 @@ static void fill_undo(struct sql_row *r)
         sql_row_integer(r, "pid", s->process_id);
         sql_row_add(r);
     }
-    /* The files that a vacuum has replaced are the old versions of those who still read them. */
+    /* Files that a vacuum has replaced, but that open snapshots still read, are reported as pinned
+     * old versions. */
     if (view->held_size > 0 && oldest_xmin <= view->index) {
         sql_row_integer(r, "transaction_id", (int64_t)oldest_xmin);
         sql_row_text(r, "state", "pinned");

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The registry of all virtual tables, the parser of their column lists, and the helpers that build
+ * their rows. */
 #include "sql/catalog/sql_virtual.h"
 
 #include <inttypes.h>
@@ -93,7 +95,8 @@ static char *split_at(char *text, char separator)
     return found;
 }
 
-/* 'defaults' may be NULL. */
+/* Parses the table's column list. Stores the columns' default values in 'defaults', unless it is
+ * NULL. */
 static struct sql_column *read_columns(struct sql_arena *a, const struct sql_virtual_table *v,
                                        struct sql_datum *defaults)
 {
@@ -143,7 +146,8 @@ void sql_virtual_fill(struct sql_arena *scratch, const struct sql_virtual_table 
     v->fill(&r);
 }
 
-/* The search starts at the column before, because rows mostly set their columns in order. */
+/* Returns the index of the named column. The search starts at the column that was set last, because
+ * rows mostly set their columns in order. */
 static size_t find_column(struct sql_row *r, const char *name)
 {
     for (size_t tried = 1; strcmp(r->columns[r->position].name, name) != 0; tried++) {

@@ -29,7 +29,7 @@ struct sql_row {
     const struct sql_datum *defaults;
     struct sql_datum *values;
     size_t count;
-    size_t position; /* of the column that was set last */
+    size_t position; /* index of the column that was set last */
 };
 
 struct sql_virtual_table {
@@ -44,18 +44,18 @@ struct sql_virtual_table {
 struct sql_virtual_set {
     const struct sql_virtual_table *tables;
     size_t count;
-    bool reads_catalog; /* the others can be read while the cluster has no leader */
+    bool reads_catalog; /* if false, the set's tables can be read while the cluster has no leader */
 };
 
 extern const struct sql_virtual_set sql_archive_tables;
 extern const struct sql_virtual_set sql_type_tables;
 extern const struct sql_virtual_set sql_server_tables;
 extern const struct sql_virtual_set sql_role_tables;
-extern const struct sql_virtual_set sql_slot_tables; /* in slots/ */
+extern const struct sql_virtual_set sql_slot_tables; /* defined in rollups/ */
 extern const struct sql_virtual_set sql_lock_tables; /* in locks/ */
 extern const struct sql_virtual_set sql_empty_tables;
 extern const struct sql_virtual_set sql_undo_tables;
-/* In describe/. */
+/* These sets are defined in monitoring/. */
 extern const struct sql_virtual_set sql_relation_tables;
 extern const struct sql_virtual_set sql_constraint_tables;
 extern const struct sql_virtual_set sql_dependency_tables;
@@ -70,35 +70,38 @@ extern const struct sql_virtual_set sql_log_tables;
 extern const struct sql_virtual_set sql_statement_tables;
 extern const struct sql_virtual_set sql_tier_tables;
 extern const struct sql_virtual_set sql_rollup_tables; /* in rollups/ */
-/* In hypertables/. No catalog lists these or their schema, so that pg_dump leaves them out. */
+/* Defined in hypertables/. No catalog lists these tables or their schema, so that pg_dump leaves
+ * them out. */
 extern const struct sql_virtual_set sql_timescale_tables;
 
-/* NULL after the last. */
+/* Returns virtual table number 'index', or NULL after the last. */
 const struct sql_virtual_table *sql_virtual_table_at(size_t index);
 const struct sql_virtual_table *sql_virtual_find(const char *schema,
-                                                 const char *name); /* or NULL */
+                                                 const char *name); /* NULL if not found */
 bool sql_virtual_reads_catalog(const struct sql_virtual_table *v);
 const char *sql_virtual_schema(const struct sql_virtual_table *v);
 bool sql_virtual_has_key(const struct sql_virtual_table *v);
 size_t sql_virtual_width(const struct sql_virtual_table *v);
-/* sql_virtual_width() columns, in the arena. */
+/* Returns the table's sql_virtual_width() column descriptions, allocated in the arena. */
 const struct sql_column *sql_virtual_columns(struct sql_arena *a,
                                              const struct sql_virtual_table *v);
-/* Appends all rows of the table. After its columns they have the system column tableoid. */
+/* Appends all rows of the table. Each row ends with the system column tableoid. */
 void sql_virtual_fill(struct sql_arena *scratch, const struct sql_virtual_table *v,
                       struct sql_rows *rows);
 
-/* --- for fill(). Each column must exist. --- */
+/* --- for fill() callbacks; the named column must exist --- */
 
 void sql_row_value(struct sql_row *r, const char *column, union sql_value value);
 void sql_row_integer(struct sql_row *r, const char *column, int64_t value);
 void sql_row_char(struct sql_row *r, const char *column, char value);
-/* Reads the text as a value of the column's type. NULL is null. */
+/* Parses 'text' as a value of the column's type. A NULL pointer gives an SQL null. */
 void sql_row_text(struct sql_row *r, const char *column, const char *text);
-/* The same, and releases the buffer. */
+/* Like sql_row_text(), and frees the buffer. */
 void sql_row_buf(struct sql_row *r, const char *column, struct buf *text);
-void sql_row_digits(struct sql_row *r, const char *column, int64_t value);        /* as a text */
-void sql_row_texts(struct sql_row *r, const char *column, struct sql_list texts); /* none: null */
+/* Stores the number as decimal text. */
+void sql_row_digits(struct sql_row *r, const char *column, int64_t value);
+/* An empty list gives null. */
+void sql_row_texts(struct sql_row *r, const char *column, struct sql_list texts);
 /* Appends the row, and starts the next one with the defaults. */
 void sql_row_add(struct sql_row *r);
 

@@ -156,8 +156,9 @@ static void fill_collation(struct sql_row *r)
     }
 }
 
-/* pg_dump names the method of each table, and PostgreSQL knows only heap. An index that is only
- * recorded may name any of PostgreSQL's methods. */
+/* The access methods in pg_am. heap is listed because pg_dump names each table's method, and
+ * PostgreSQL knows only heap. An index that is recorded but not built may name any of PostgreSQL's
+ * index methods. */
 static const struct {
     const char *name;
     uint32_t oid;

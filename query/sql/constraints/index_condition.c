@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Evaluates the condition of a partial unique index for rows, and matches it against the WHERE of
+ * an ON CONFLICT target. */
 #include "sql/constraints/index_condition.h"
 
 #include "base/mem.h"
@@ -24,12 +26,13 @@ static bool pass_error(struct sql_index_filter *f)
 {
     if (sql_failed(&f->inner.context) && !sql_failed(f->outer)) {
         f->outer->error = f->inner.context.error;
-        f->outer->error.position = 0; /* it counts in another text */
+        /* The position refers to the index condition, not to the statement. */
+        f->outer->error.position = 0;
     }
     return !sql_failed(&f->inner.context);
 }
 
-/* Appends a byte for each row, or fewer after an error. */
+/* Evaluates the condition, and appends 1 or 0 to 'out' for each row. Stops early after an error. */
 static void evaluate(struct sql_index_filter *f, struct sql_batch rows, struct buf *out)
 {
     if (pass_error(f)) {
@@ -133,7 +136,7 @@ static const char *print_node(struct sql_arena *a, const struct sql_node *node)
     return sql_keep_buf(a, &text);
 }
 
-/* A stored text names its columns without their table. */
+/* Removes table qualifiers from column names, because stored conditions have none. */
 static const char *drop_qualifiers(struct sql_arena *a, const char *text)
 {
     struct buf out = {0};

@@ -13,22 +13,23 @@
 
 struct sql_index_filter;
 
-/* Borrows all. NULL: 'k' is not partial. The other functions take that for a condition that every
- * row meets. */
+/* Prepares the index condition of 'k', borrowing all arguments. Returns NULL if the index is not
+ * partial. The other functions treat NULL as a condition that every row meets. */
 struct sql_index_filter *sql_index_filter_open(struct sql_context *c, const struct table *t,
                                                const struct constraint *k);
 void sql_index_filter_close(struct sql_index_filter *f);
 /* Evaluates the condition for all rows of a batch, which may be NULL. */
 void sql_index_filter_read(struct sql_index_filter *f, const struct write_batch *w,
                            struct buf *out);
-/* Whether a row of the batch that was read into 'results' meets it. */
+/* Whether a row meets the condition, according to the 'results' of sql_index_filter_read(). */
 bool sql_index_filter_passes(const struct sql_index_filter *f, const struct buf *results,
                              size_t row);
-/* For key_lookup_set_condition(). It lives as long as the filter. */
+/* Returns the condition in the form for key_lookup_set_condition(). It lives as long as the
+ * filter. */
 const struct key_condition *sql_index_filter_condition(const struct sql_index_filter *f);
 
-/* Whether every row of 't' that meets 'given' also meets the condition of 'k'. It knows that only if
- * each part of that condition between ANDs is also such a part of 'given', which may be NULL. */
+/* Whether 'given', which may be NULL, implies the index condition of 'k'. That is recognized only
+ * if each AND operand of the index condition is also an AND operand of 'given'. */
 bool sql_index_condition_follows(struct sql_arena *a, const struct table *t,
                                  const struct constraint *k, const struct sql_node *given);
 

@@ -18,8 +18,9 @@ bool sql_inner_deinit(struct sql_inner *inner, struct sql_context *outer)
 {
     if (sql_failed(&inner->context) && !sql_failed(outer)) {
         outer->error = inner->context.error;
-        outer->error.position = 0;  /* it counts in another text */
-        outer->error.detail[0] = 0; /* it may show values that the user may not read */
+        /* The position refers to the internal statement, not to the user's. */
+        outer->error.position = 0;
+        outer->error.detail[0] = 0; /* the detail could reveal values that the user may not read */
     }
     buf_deinit(&inner->text);
     sql_arena_deinit(&inner->arena);
@@ -41,7 +42,8 @@ void sql_inner_put_table(struct sql_inner *inner, const struct table *t)
 
 /* --- referential actions --- */
 
-/* Its parameters are the fields of the old key, and then those of the new one. */
+/* The internal statement of a referential action. Its parameters are the fields of the old key,
+ * followed by those of the new key. */
 struct action {
     struct sql_inner inner;
     enum sql_type types[2 * KEY_FIELDS_MAX];

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The checks of a transaction stand in one buffer:
+/* Records and runs the unique key and foreign key checks of a transaction. They are stored in one
+ * buffer:
  *
  *   check:  change u8 | flags u8 | relation id varint | constraint id varint | key blob
  *           | reservation u64 | new key blob
@@ -22,9 +23,12 @@ enum { FLAGS_OFFSET = 1 };
 
 enum entry_flag {
     ENTRY_RESERVATIONS = 1 << 0,
-    ENTRY_ADAPTS = 1 << 1,   /* of an upsert or an action, which would have dealt with a rival */
-    ENTRY_DEFERRED = 1 << 2, /* its statement has not run it */
-    ENTRY_DISABLED = 1 << 3, /* by DISABLE TRIGGER: it has no action, and waits for the commit */
+    /* From an upsert or a referential action, which would have handled a concurrent row had it seen
+     * it. */
+    ENTRY_ADAPTS = 1 << 1,
+    ENTRY_DEFERRED = 1 << 2, /* the check was deferred, so its statement has not run it */
+    /* Under DISABLE TRIGGER: no referential action runs, and the check waits for the commit. */
+    ENTRY_DISABLED = 1 << 3,
 };
 
 struct entry {
@@ -77,9 +81,10 @@ void sql_key_checks_rewind(struct sql_transaction *t, size_t size)
     (void)sql_transaction_account(t, NULL, &t->keys.accounted, size);
 }
 
-/* --- noting --- */
+/* --- recording checks --- */
 
-/* Nodes of different releases reserve the same keys, so this must never change. */
+/* Returns the hash under which a key is reserved. It must never change, because nodes of different
+ * releases have to agree on it. */
 static uint64_t reservation_of(uint64_t relation_id, uint32_t constraint_id, struct bytes key)
 {
     uint8_t bytes[20];
@@ -108,7 +113,8 @@ struct wanted {
     const struct entry *entry;
 };
 
-/* An item of the statement's map is one more than an offset. */
+/* Equality test for the statement's map of checks. An item is the check's buffer offset plus
+ * one. */
 static bool is_same(const void *item, const void *key)
 {
     const struct wanted *w = key;
@@ -125,8 +131,9 @@ static bool is_noted(const struct sql_transaction *t, struct entry x, enum sql_k
            NULL;
 }
 
-/* The actions run one after the other, so the children of both rows would end at the last key.
- * PostgreSQL refuses such an update too, because it checks each row by itself. */
+/* Refuses a cascading update in which one row takes a key that a later row gives up. The cascades
+ * run one after the other, so the children of both rows would end up with the last key. PostgreSQL
+ * refuses such an update too, because it checks each row separately. */
 static bool refuse_chain(struct sql_context *c, const struct sql_key_check *check)
 {
     const struct table *parent = catalog_relation(c->catalog, check->constraint->parent_id);
@@ -149,7 +156,8 @@ static enum referential_action action_of(const struct constraint *k, const struc
     return REFERENCE_NO_ACTION;
 }
 
-/* As in PostgreSQL, the triggers of the table that has changed decide. */
+/* Whether DISABLE TRIGGER applies to a foreign key check. As in PostgreSQL, the setting of the
+ * table whose rows changed decides. */
 static bool is_disabled(const struct sql_transaction *t, const struct sql_key_check *check)
 {
     return check->change != SQL_KEY_ADDED &&
@@ -226,23 +234,24 @@ void sql_key_checks_put_reservations(const struct sql_transaction *t, struct buf
 
 /* --- checking --- */
 
-/* A constraint as a view has it, with the lookups that were needed so far. */
+/* A constraint resolved in the checker's catalog, with its lazily opened key lookups. */
 struct resolved {
     uint64_t relation_id;
     uint32_t constraint_id;
     const struct table *table;
-    const struct constraint *constraint; /* NULL: it was dropped */
+    const struct constraint *constraint; /* NULL: the constraint was dropped */
     struct key_lookup *lookup;
     struct key_lookup *parent_lookup;
-    struct sql_index_filter *filter; /* of 'lookup'; NULL: the key is not partial */
+    /* Partial index condition for 'lookup'; NULL if there is none. */
+    struct sql_index_filter *filter;
 };
 
 struct checker {
     struct sql_transaction *transaction;
     struct sql_context *context;
     struct catalog *catalog;
-    bool reads_present;     /* and not the snapshot */
-    struct tsdb_view *view; /* with the transaction's changes; NULL: not needed so far */
+    bool reads_present;     /* check against the newer view reads.present instead of the snapshot */
+    struct tsdb_view *view; /* view with the transaction's changes; NULL until needed */
     struct resolved resolved[LOOKUPS_MAX];
     size_t resolved_total;
 };
@@ -283,7 +292,9 @@ static struct resolved *resolve(struct checker *k, const struct entry *x)
     return r;
 }
 
-/* An overlay costs as much as the rows of a bulk load, and the parents of those are in the snapshot. */
+/* Opens a key lookup in the constraint's table or its parent. Reads the plain snapshot if the
+ * transaction cannot have changed that table. For a bulk load, this avoids building an overlay of
+ * all loaded rows just to look up their parents. */
 static struct key_lookup *open_lookup(struct checker *k, struct resolved *r, bool of_parent)
 {
     uint64_t relation_id = of_parent ? r->constraint->parent_id : r->relation_id;
@@ -325,7 +336,8 @@ static bool has_row(struct checker *k, struct key_lookup *lookup, struct bytes k
     return count > 0;
 }
 
-/* 'restricts': another row of the parent may not stand in for the one that had the key. */
+/* Whether the constraint holds for the key of 'x'. With 'restricts' (RESTRICT), another parent row
+ * cannot take the place of the row that had the key. */
 static bool holds(struct checker *k, const struct entry *x, bool restricts)
 {
     struct resolved *r = resolve(k, x);
@@ -377,11 +389,12 @@ struct pass {
     enum selection selection;
     bool is_repeatable;
     struct checker now;
-    struct checker past; /* of the snapshot; used only if 'now' reads the present */
+    struct checker past; /* checks against the snapshot; used only if 'now' reads a newer view */
 };
 
-/* Whether a child may have come while the actions took their locks. SET DEFAULT can also restore
- * the key by itself, so it is not tried for ever. */
+/* Whether a child row may have been added while the referential actions waited for locks, so that a
+ * rerun can help. SET DEFAULT can also recreate the missing key itself, so its reruns are
+ * limited. */
 static bool has_missed_child(const struct sql_transaction *t, enum referential_action action)
 {
     const struct sql_statement_run *s = t->statement;
@@ -390,10 +403,11 @@ static bool has_missed_child(const struct sql_transaction *t, enum referential_a
            (action != REFERENCE_SET_DEFAULT || s->attempt < DOUBTFUL_ATTEMPTS_MAX);
 }
 
-/* A violation is a rival's doing if the check has held before: on the snapshot, or in its statement
- * when the commit repeats it. An upsert or an action would have had another result with the rival's
- * rows, so that is a conflict. Any other statement would have failed, so it keeps the violation.
- * As in PostgreSQL, a parent that goes after the snapshot of REPEATABLE READ is a conflict too. */
+/* Reports a failed check as a constraint violation or as a conflict. A concurrent transaction is
+ * the cause if the check passed earlier: on the snapshot, or in its statement when the commit
+ * repeats it. An upsert or a referential action would have handled the concurrent rows, so it gets
+ * a conflict. Any other statement would have failed anyway, so it gets the violation. As in
+ * PostgreSQL, a parent row that is removed after a REPEATABLE READ snapshot is a conflict too. */
 static void fail_check(struct pass *p, const struct entry *x, bool has_held)
 {
     struct sql_transaction *t = p->now.transaction;
@@ -410,7 +424,8 @@ static void fail_check(struct pass *p, const struct entry *x, bool has_held)
         (void)sql_transaction_ask_rerun(t, c, e.text);
         return;
     }
-    if (has_held && t->statement != NULL) { /* its query may yield other rows on a new snapshot */
+    /* Rerun, because the statement's query may yield other rows on a new snapshot. */
+    if (has_held && t->statement != NULL) {
         t->statement->wants_rerun = true;
     }
     sql_fail_key(c, p->now.catalog,
@@ -439,7 +454,8 @@ static void run_check(struct pass *p, const struct entry *x, size_t offset)
         fail_check(p, x, has_past && holds(&p->past, x, restricts));
     } else if (has_past && p->is_repeatable && x->change == SQL_KEY_REFERRED &&
                !holds(&p->past, x, restricts)) {
-        fail_check(p, x, false); /* the transaction must see the parent */
+        /* Under REPEATABLE READ, the parent must also exist in the snapshot. */
+        fail_check(p, x, false);
     }
 }
 
@@ -480,8 +496,9 @@ static bool is_violation(const struct sql_context *c)
            sqlstate_is(c->error.state, SQLSTATE_FOREIGN_KEY_VIOLATION);
 }
 
-/* What this node has applied includes the commits of all earlier holders of the key locks. It may
- * lack a commit that took none, so a violation is confirmed on a view of all commits. */
+/* Runs the checks on this node's applied state, which includes the commits of all earlier holders
+ * of the key locks. That state may lack a commit that took no locks, so a violation is confirmed on
+ * a view with all commits. */
 static bool run_confirmed(struct sql_transaction *t, struct sql_context *c,
                           enum selection selection)
 {
@@ -497,7 +514,8 @@ static bool run_confirmed(struct sql_transaction *t, struct sql_context *c,
     return sql_transaction_see_present(t, c, SQL_ALL_COMMITS) && run_checks(t, c, selection);
 }
 
-/* Each action is a statement, which may note further checks. */
+/* Runs the referential actions of the new checks. Each action is a statement, which may record
+ * further checks. */
 static bool run_actions(struct sql_transaction *t, struct sql_context *c)
 {
     struct buf keys = {0};
@@ -525,7 +543,8 @@ static bool run_actions(struct sql_transaction *t, struct sql_context *c)
     return !sql_failed(c);
 }
 
-/* A table that takes no locks has had no reason to pin a view. */
+/* Ensures that the transaction has a snapshot. Writes to a table that takes no locks have not
+ * pinned one. */
 static bool need_snapshot(struct sql_transaction *t, struct sql_context *c)
 {
     if (t->reads.snapshot != NULL || t->state != SQL_IMPLICIT) {
@@ -535,8 +554,9 @@ static bool need_snapshot(struct sql_transaction *t, struct sql_context *c)
     return view != NULL && sql_transaction_move_snapshot(t, c, view, true);
 }
 
-/* After a violation: whether a key of ON CONFLICT may have come after the statement looked for it.
- * Any other duplicate would fail a rerun too, which draws further values from sequences. */
+/* After a unique violation: whether an ON CONFLICT key may have been inserted after the statement
+ * looked for it. Only then is a rerun useful. Any other duplicate would fail again and waste
+ * sequence values. */
 static bool has_missed_conflict(struct sql_transaction *t, struct sql_context *c)
 {
     const struct sql_statement_run *s = t->statement;

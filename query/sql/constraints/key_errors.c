@@ -29,7 +29,7 @@ struct sql_datum sql_key_next_value(struct sql_arena *a, const struct table *t, 
     return sql_stored_decode(a, &type, stored);
 }
 
-/* Key (a, b)=(1, x) */
+/* Appends "Key (a, b)=(1, x)", or only "Key" if the user may not read the table. */
 static void print_key(struct sql_context *c, const struct table *t, const struct constraint *k,
                       struct bytes key, struct buf *out)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds written rows that give only some columns of a CHECK constraint, and tests the constraint on
+ * the result of merging them with the stored rows. */
 #include "sql/constraints/merge_checks.h"
 
 #include "base/mem.h"
@@ -7,7 +9,7 @@
 #include "tsdb/query/row_key.h"
 #include "tsdb/transaction/request_builder.h"
 
-enum { CHECKED_SIZE = 256 * LIMIT_KIB }; /* of the merged rows that are checked together */
+enum { CHECKED_SIZE = 256 * LIMIT_KIB }; /* bytes of merged rows that are checked in one batch */
 
 /* The columns of a check that a merge can take from either row. */
 static struct key_fields merged_fields(const struct table *t, const struct constraint *k)
@@ -36,7 +38,8 @@ bool sql_merge_checks_apply_to(const struct table *table)
     return false;
 }
 
-/* Returns their number. */
+/* Lists the rows that have values for some, but not all, columns of a CHECK. Returns their
+ * number. */
 static size_t list_partial_rows(const struct write_batch *w, struct sql_sorted_row *out)
 {
     const struct declarations *d = &w->table->declared;
@@ -61,7 +64,8 @@ static size_t list_partial_rows(const struct write_batch *w, struct sql_sorted_r
     return count;
 }
 
-/* Takes *rows, which may be NULL. */
+/* Tests the CHECK constraints on the merged rows in *rows, and frees that builder, which may be
+ * NULL. */
 static void check_merged(struct sql_transaction *t, struct sql_context *c,
                          struct request_builder **rows)
 {
@@ -98,7 +102,7 @@ static void check_rows(struct sql_transaction *t, struct sql_context *c, struct 
         if (row_lookup_find(lookup, series->key, rows[i].time, rows[i].last_time, &found, &e) !=
             ERR_OK) {
             sql_fail_with(c, &e);
-        } else if (found.rows != NULL) { /* otherwise it has expired */
+        } else if (found.rows != NULL) { /* a row that is not found has expired */
             merged = merged != NULL ? merged : request_builder_open(w->table);
             request_builder_add_row(merged, series);
             request_builder_put_written(merged, &w->columns[0], rows[i].row);
@@ -113,7 +117,8 @@ static void check_rows(struct sql_transaction *t, struct sql_context *c, struct 
     check_merged(t, c, &merged);
 }
 
-/* The statement may have been bound before its snapshot was taken. */
+/* Asks for a rerun if the table was altered, which can happen between binding the statement and
+ * taking its snapshot. */
 static bool is_current(struct sql_transaction *t, struct sql_context *c, const struct table *table)
 {
     struct catalog *catalog = sql_transaction_catalog(t);
@@ -145,7 +150,7 @@ static void check_results(struct sql_transaction *t, struct sql_context *c,
 bool sql_merge_checks_write(struct sql_transaction *t, struct sql_context *c,
                             const struct table *table, struct buf *request)
 {
-    struct buf kept = {0}; /* the step takes the request */
+    struct buf kept = {0}; /* a copy, because the step takes ownership of the request */
     struct write_batch w = {0};
     struct err e;
     buf_put_bytes(&kept, buf_bytes(request));
@@ -155,7 +160,8 @@ bool sql_merge_checks_write(struct sql_transaction *t, struct sql_context *c,
     struct sql_sorted_row *rows = mem_array(w.row_count + 1, sizeof *rows);
     size_t count = sql_failed(c) ? 0 : list_partial_rows(&w, rows);
     if (count > 0 && (t->statement->has_new_snapshot || sql_transaction_refresh(t, c))) {
-        (void)sql_transaction_pin(t, c, false); /* before the step, which records it */
+        /* Pin first, because the step records the snapshot. */
+        (void)sql_transaction_pin(t, c, false);
     }
     if (sql_transaction_add_step(t, c, table, STEP_WRITE, request) && count > 0) {
         check_results(t, c, &w, rows, count);

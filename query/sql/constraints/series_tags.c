@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Determines the tags that written rows will have, from the stored series or from the first row of
+ * a new series. */
 #include "sql/constraints/series_tags.h"
 
 #include "sql/sql.h"
@@ -15,7 +17,8 @@ static bool has_key(const void *series, const void *key)
     return bytes_equal(((const struct write_series *)series)->key, *(const struct bytes *)key);
 }
 
-/* The first row of a new series decides. */
+/* Gives all mentions of a series in the batch the tags of its first row, which are the tags that a
+ * new series gets. */
 static void take_first_tags(struct write_batch *w)
 {
     struct index_map firsts = {0};
@@ -30,7 +33,8 @@ static void take_first_tags(struct write_batch *w)
     index_map_deinit(&firsts);
 }
 
-/* Returns whether the view has all series. */
+/* Replaces the tags of the batch's series by their stored tags. Returns whether all series exist in
+ * the view. */
 static bool take_stored_tags(const struct tsdb_view *view, struct write_batch *w)
 {
     const struct table *table = catalog_table_of_id(sql_view_catalog(view), w->table->id);
@@ -51,8 +55,8 @@ static bool take_stored_tags(const struct tsdb_view *view, struct write_batch *w
     return has_all;
 }
 
-/* A snapshot lets the transaction conflict with other writers. So it gets one only if its own earlier
- * rows may have created a series. */
+/* Taking a snapshot exposes the transaction to write conflicts. So this takes one only if the
+ * transaction's own earlier rows may have created a series. */
 void sql_take_series_tags(struct sql_transaction *t, struct sql_context *c, struct write_batch *w)
 {
     if (!sql_has_series_tags(w->table) || w->series_count == 0) {

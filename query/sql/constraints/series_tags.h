@@ -8,7 +8,8 @@
 
 /* Whether the table has a tag that belongs to a series, and is no part of its key. */
 bool sql_has_series_tags(const struct table *table);
-/* Gives the series of rows that are about to be written the tags that they will be read with. */
+/* Replaces the tags of each series in 'w', which is about to be written, by the tags that later
+ * reads will return. */
 void sql_take_series_tags(struct sql_transaction *t, struct sql_context *c, struct write_batch *w);
 
 #endif

@@ -12,7 +12,7 @@
 enum { DEFERRALS_SIZE_MAX = 1024 * 1024 };
 
 struct set_constraints {
-    struct sql_list names; /* struct sql_table_name; none: all */
+    struct sql_list names; /* struct sql_table_name; empty for SET CONSTRAINTS ALL */
     bool defers;
 };
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The thread-safe registry of what each session of a node is doing, which pg_stat_activity
+ * reads. */
 #include "sql/core/sql_activity.h"
 
 #include <pthread.h>
@@ -21,7 +23,7 @@ struct sql_activities {
     sql_activity_signaller *signaller;
     void *owner;
     struct sql_statement_stats *statements;
-    pthread_mutex_t mutex; /* guards the list; taken before that of an activity */
+    pthread_mutex_t mutex; /* guards the list; taken before the mutex of any activity */
     TAILQ_HEAD(, sql_activity) list;
 };
 
@@ -67,7 +69,8 @@ bool sql_activities_mark(struct sql_activities *all, int32_t process_id)
     pthread_mutex_lock(&all->mutex);
     TAILQ_FOREACH(activity, &all->list, entry)
     {
-        if (activity->record.process_id == process_id) { /* which never changes */
+        /* process_id never changes, so the record needs no lock. */
+        if (activity->record.process_id == process_id) {
             activity->is_marked = true;
             found = true;
         }

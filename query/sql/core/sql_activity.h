@@ -14,7 +14,8 @@ enum { SQL_ACTIVITY_QUERY_SIZE = 1024, SQL_ACTIVITY_ADDRESS_SIZE = 46 };
 struct sql_endpoint {
     char address[SQL_ACTIVITY_ADDRESS_SIZE];
     uint16_t port;
-    const char *tls_version, *tls_cipher; /* static; NULL: no TLS, or the server's end */
+    /* Static strings; NULL without TLS, and for the server's endpoint. */
+    const char *tls_version, *tls_cipher;
     int tls_bits;
 };
 
@@ -33,11 +34,12 @@ struct sql_activity_record {
     char user[SQL_LIMIT_NAME_SIZE + 1];
     char database[SQL_LIMIT_NAME_SIZE + 1];
     char application[SQL_LIMIT_NAME_SIZE + 1];
-    char query[SQL_ACTIVITY_QUERY_SIZE]; /* the start of the running or the last statement */
-    char state;                          /* 'A' active, or idle as in sql_session_status() */
-    const char *lock_wait;               /* static: the kind of lock that it waits for, or NULL */
+    /* Prefix of the text of the running or the last statement. */
+    char query[SQL_ACTIVITY_QUERY_SIZE];
+    char state;            /* 'A' active, or idle as in sql_session_status() */
+    const char *lock_wait; /* static string: the kind of lock that the session waits for, or NULL */
     int64_t session_start, transaction_start, query_start, state_change;
-    int64_t commit_start, commit_end; /* of the last transaction that has committed changes */
+    int64_t commit_start, commit_end; /* times of the last transaction that committed changes */
     struct sql_activity_transaction transaction;
 };
 
@@ -45,38 +47,42 @@ struct sql_activities;
 struct sql_activity;
 struct sql_statement_stats;
 
-/* Cancels the statement of a connection, or ends the connection. False: there is none. */
+/* Cancels a connection's statement, or with 'terminate' ends the connection. Returns false if there
+ * is no such connection. */
 typedef bool sql_activity_signaller(void *owner, int32_t process_id, bool terminate);
 
 struct sql_activities *sql_activities_open(int64_t now, sql_activity_signaller *signaller,
                                            void *owner);
-void sql_activities_close(struct sql_activities *all); /* after all its activities */
+void sql_activities_close(struct sql_activities *all); /* all activities must be closed first */
 int64_t sql_activities_start_time(const struct sql_activities *all);
 struct sql_statement_stats *sql_activities_statements(const struct sql_activities *all);
 bool sql_activities_signal(const struct sql_activities *all, int32_t process_id, bool terminate);
-/* Marks the activity of that process for sql_activity_is_marked(). False: there is none. */
+/* Asks the activity with this process id to stop (see sql_activity_is_marked()). Returns false if
+ * there is no such activity. */
 bool sql_activities_mark(struct sql_activities *all, int32_t process_id);
 /* Copies of all records, oldest session first, in the arena. */
 struct sql_list sql_activities_read(struct sql_activities *all, struct sql_arena *a);
-/* Shows each record to 'visit' under its lock, in that order. */
+/* Calls 'visit' for each record, oldest session first, while holding the record's lock. */
 void sql_activities_visit(struct sql_activities *all,
                           void (*visit)(void *context, const struct sql_activity_record *record),
                           void *context);
 
-/* --- the thread of one session. If 'all' is NULL, so is the activity, and nothing is kept. --- */
+/* --- for the session's own thread. If 'all' is NULL, the activity is NULL and nothing is recorded.
+ * --- */
 
 struct sql_activity *sql_activity_open(struct sql_activities *all,
                                        const struct sql_activity_record *first);
 void sql_activity_close(struct sql_activity *a);
-/* For work without a connection: whether it should stop. */
+/* Whether sql_activities_mark() has asked this activity to stop. For work that has no connection to
+ * signal. */
 bool sql_activity_is_marked(const struct sql_activity *a);
 void sql_activity_set_names(struct sql_activity *a, const char *user, const char *database,
                             const char *application);
-/* 'query' is UTF-8. */
+/* Records the start of a statement. 'query' is UTF-8. */
 void sql_activity_begin(struct sql_activity *a, struct bytes query, int64_t now);
 void sql_activity_set_transaction(struct sql_activity *a, const struct sql_activity_transaction *t);
 void sql_activity_set_lock_wait(struct sql_activity *a, const char *kind);
-/* A transaction that began at 'start' has committed changes. */
+/* Records that a transaction that began at 'start' has committed changes. */
 void sql_activity_commit(struct sql_activity *a, int64_t start, int64_t now);
 void sql_activity_end(struct sql_activity *a, char state, int64_t now);
 

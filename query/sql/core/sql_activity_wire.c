@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes and serves the requests with which a node lists or interrupts the sessions of another
+ * node, or reads its statement statistics. */
 #include "sql/core/sql_activity_wire.h"
 
 #include "base/utf8.h"
 #include "sql/core/sql_statement_stats.h"
 
-enum { STATEMENT_TEXT_SIZE_MAX = LIMIT_KIB }; /* so that all statements fit in a message */
+/* Texts are truncated, so that all statements fit in one message. */
+enum { STATEMENT_TEXT_SIZE_MAX = LIMIT_KIB };
 
 struct selection {
     struct sql_activity_request request;
@@ -64,7 +67,8 @@ static void select_statement(void *context, const struct sql_statement_record *r
         buf_put_varint(s->response, numbers[i]);
     }
     struct bytes text = bytes_of(r->text, strnlen(r->text, STATEMENT_TEXT_SIZE_MAX));
-    while (text.size > 0 && (text.data[text.size] & 0xc0) == 0x80) { /* inside a character */
+    /* Do not cut inside a UTF-8 character. */
+    while (text.size > 0 && (text.data[text.size] & 0xc0) == 0x80) {
         text.size--;
     }
     buf_put_str(s->response, r->user);

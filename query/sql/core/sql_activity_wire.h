@@ -26,19 +26,21 @@ enum sql_activity_action {
 
 struct sql_activity_request {
     enum sql_activity_action action;
-    int32_t process_id; /* of the connection to interrupt */
-    const char *user;   /* only this user's connections; "": those of all */
+    int32_t process_id; /* identifies the connection to interrupt */
+    const char *user;   /* select only this user's connections; "": all users */
 };
 
 void sql_activity_request_put(struct buf *out, const struct sql_activity_request *request);
-/* Carries out an encoded request, and appends the response. A malformed one selects nothing. */
+/* Carries out an encoded request, and appends the response. A malformed request selects nothing. */
 void sql_activity_respond(struct sql_activities *all, struct bytes request, struct buf *response);
-/* The next record of a response, in the arena. NULL: there is none, or in->bad is set. */
+/* Decodes the next activity record of a response into the arena. Returns NULL at the end, or with
+ * in->bad set if it is malformed. */
 struct sql_activity_record *sql_activity_record_next(struct cursor *in, struct sql_arena *a);
 
 struct sql_statement_record;
 
-/* The same for a statement. It has no id, minimum or squares, and only the first KiB of its text. */
+/* Like sql_activity_record_next(), for a record of statement statistics. The record lacks 'id',
+ * 'min_ms' and 'squares', and has only the first KiB of its text. */
 struct sql_statement_record *sql_activity_statement_next(struct cursor *in, struct sql_arena *a);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reports a failed SQL_CHECK as an internal error of the statement. */
 #include "sql/core/sql_check.h"
 
 #include "base/check.h"

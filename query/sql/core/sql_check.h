@@ -12,7 +12,8 @@
 
 #include "sql/core/sql_context.h"
 
-/* Whether the fact holds. If it does not, the caller must not go on with what relies on it. */
+/* Evaluates to whether 'fact' holds, and fails the statement if it does not. The caller must then
+ * skip any code that relies on the fact. */
 #define SQL_CHECK(context, fact)                                                                   \
     ((fact) ? true : (sql_check_failed(context, #fact, __FILE__, __LINE__), false))
 

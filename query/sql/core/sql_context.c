@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The errors, interruption checks and deferred cleanups of a statement's context. Its memory is
+ * managed in statement_memory.c. */
 #include "sql/core/sql_context.h"
 
 #include <stdio.h>
@@ -49,7 +51,8 @@ void *sql_find_deferred(const struct sql_context *c, void (*release)(void *objec
     return NULL;
 }
 
-/* Clients decode messages as UTF-8, and truncation or quoted input can break a character. */
+/* Replaces invalid UTF-8 bytes by '?'. Clients decode messages as UTF-8, and truncation or quoted
+ * input can break a character. */
 static void repair_text(char *text)
 {
     size_t size = strlen(text);
@@ -118,7 +121,7 @@ bool sql_fail_with(struct sql_context *c, const struct err *e)
         [ERR_PERMISSION] = SQLSTATE_INSUFFICIENT_PRIVILEGE,
     };
     if (e->code == ERR_CANCELLED && sql_interrupted(c)) {
-        return false; /* the session knows the reason */
+        return false; /* sql_interrupted() has set the session's more specific error */
     }
     return sql_fail(c, states[e->code] != NULL ? states[e->code] : SQLSTATE_INTERNAL_ERROR, "%s",
                     e->text);

@@ -4,9 +4,9 @@
  * Errors are sticky. The first sql_fail() is kept and later calls are ignored, so a stage may
  * continue with harmless placeholder values and test sql_failed() where it is convenient.
  *
- * Allocation never returns NULL. One that does not fit fails the statement with SQLSTATE 53200 and
- * leaves the running guard (sql_guard.h) without taking the memory. Outside a guard it succeeds.
- * Code there must test sql_continue() in every loop whose length depends on data.
+ * Allocation never returns NULL. An allocation that does not fit fails the statement with SQLSTATE
+ * 53200 and leaves the running guard (sql_guard.h) without taking the memory. Outside a guard it
+ * succeeds. Code there must test sql_continue() in every loop whose length depends on data.
  *
  * A context and its arenas belong to one thread at a time. */
 #ifndef TIDEMARK_SQL_CORE_SQL_CONTEXT_H
@@ -60,24 +60,26 @@ struct sql_error {
     uint32_t position;         /* 1 + the offset in bytes in the parsed text; 0: none */
     char message[SQL_ERROR_TEXT_SIZE];
     char hint[SQL_ERROR_TEXT_SIZE / 2];   /* may be empty */
-    char detail[SQL_ERROR_TEXT_SIZE / 2]; /* the same */
+    char detail[SQL_ERROR_TEXT_SIZE / 2]; /* may be empty */
     struct sql_violation violation;
-    bool sealed; /* a later error was ignored: so are its hint, position and cause */
+    bool sealed; /* a later error was ignored, so its hint, position and cause are ignored too */
 };
 
 /* Memory that the statements of a node share, or those of one user. Any thread. */
 struct sql_memory_pool {
     atomic_size_t used;
     atomic_size_t limit;
-    struct sql_memory_pool *parent;  /* of a user's: the node's, in which its memory counts too */
-    atomic_size_t reserve;           /* that it gets even if the parent is full */
-    struct sql_spare_blocks *spares; /* of the node's; may be NULL */
+    struct sql_memory_pool *parent; /* for a user's pool: the node's pool, which is charged too */
+    atomic_size_t reserve;          /* bytes that this pool may use even if its parent is full */
+    /* For the node's pool: cache of freed large blocks; may be NULL. */
+    struct sql_spare_blocks *spares;
 };
 
-/* Records that something grows or shrinks. Returns the pool that has no room for it, or NULL. */
+/* Changes an allocation's accounted size from 'before' to 'after'. Returns the pool whose limit it
+ * exceeds, or NULL. */
 const struct sql_memory_pool *sql_pool_resize(struct sql_memory_pool *pool, size_t before,
                                               size_t after);
-/* Fails with 53200, because that pool is full. */
+/* Fails with SQLSTATE 53200 (out of memory), because the pool 'full' is exhausted. */
 bool sql_fail_pool(struct sql_context *c, const struct sql_memory_pool *full);
 
 /* Threads that take over parts of a scan. Any thread. */
@@ -88,7 +90,8 @@ struct sql_helpers {
                 void *argument);
     void *threads;
     size_t core_count; /* calls that can run at the same time */
-    size_t rows_min;   /* of a scan, for the operators above it to be worth several threads */
+    /* Fewest rows of a scan for which the operators above it run on several threads. */
+    size_t rows_min;
 };
 
 /* A session setting, for pg_settings. */
@@ -116,32 +119,33 @@ struct sql_settings {
     struct actor actor;
     const struct sql_backend
         *backend; /* the node (session/sql_backend.h); NULL outside a session */
-    struct sql_activities *activities; /* of all sessions of the node; may be NULL */
-    int32_t process_id;                /* of the connection, as its client knows it */
-    const struct time_zone *zone;      /* NULL: UTC */
-    struct io *io;                 /* reads the time zones that a statement names; may be NULL */
-    int64_t now;                   /* start of the transaction, as a timestamp (sql_time.h) */
-    int64_t statement_start;       /* of statement_timestamp(); 0: the same as 'now' */
-    uint64_t random_seed;          /* of random(); should differ between statements */
-    bool push_down_off;            /* read while binding: scans return all rows, in no order */
-    bool rewrites_off;             /* the same: joins and subqueries run as they are written */
-    bool ties_by_value;            /* first() and last() follow that rule of struct tsdb_query */
-    size_t memory_limit;           /* 0: SQL_LIMIT_STATEMENT_MEMORY */
-    struct sql_memory_pool *pool;  /* may be NULL */
-    size_t work_memory;            /* above which an operator spills; 0: SQL_LIMIT_WORK_MEMORY */
-    struct sql_spill_space *spill; /* NULL: nothing is spilled */
+    struct sql_activities *activities; /* registry of all sessions of the node; may be NULL */
+    int32_t process_id; /* the connection's backend process id, as reported to the client */
+    const struct time_zone *zone; /* NULL: UTC */
+    struct io *io;                /* reads the time zones that a statement names; may be NULL */
+    int64_t now;                  /* start of the transaction, as a timestamp (sql_time.h) */
+    int64_t statement_start;      /* the value of statement_timestamp(); 0: use 'now' */
+    uint64_t random_seed;         /* seed of random(); should differ between statements */
+    bool push_down_off;           /* read while binding: scans return all rows, in no order */
+    bool rewrites_off;   /* read while binding: joins and subqueries run as they are written */
+    bool ties_by_value;  /* first() and last() break ties in time by value; see struct tsdb_query */
+    size_t memory_limit; /* 0: SQL_LIMIT_STATEMENT_MEMORY */
+    struct sql_memory_pool *pool; /* may be NULL */
+    size_t work_memory; /* bytes above which an operator spills to disk; 0: SQL_LIMIT_WORK_MEMORY */
+    struct sql_spill_space *spill;     /* NULL: nothing is spilled */
     atomic_uint_least64_t *spill_held; /* bytes of the session's spill files; may be NULL */
     const struct sql_helpers *helpers; /* may be NULL */
     enum sql_date_order date_order;
     enum sql_interval_style interval_style;
-    /* What the place of pg_temp in search_path means. Zeros: the path does not list it. */
+    /* The effects of pg_temp's position in search_path. All false if the path does not list
+     * pg_temp. */
     struct sql_temporary_place {
         bool follows_public;
         bool follows_system;
         bool takes_new_tables;
     } temporary_place;
 
-    void *session; /* for the callbacks, each of which may be NULL */
+    void *session; /* argument for the callbacks below, each of which may be NULL */
     /* Called at least once a batch. Returns the message of error 57014 to stop, else NULL. */
     const char *(*interrupted)(void *session);
     /* The value of a session setting; NULL: there is none of that name. */
@@ -161,10 +165,11 @@ struct sql_skipped_time {
 enum { SQL_SKIPPED_TIMES_MAX = 4 };
 
 struct sql_skipped_times {
-    size_t count; /* of all that were noted */
+    size_t count; /* total number of skipped local times seen */
     struct sql_skipped_time recent[SQL_SKIPPED_TIMES_MAX];
     bool is_stored;
-    struct sql_skipped_time stored; /* the first */
+    /* The first skipped time that was stored in a table, if 'is_stored' is set. */
+    struct sql_skipped_time stored;
 };
 
 struct sql_block;
@@ -174,20 +179,23 @@ struct sql_with_rows;
 struct sql_context {
     const struct sql_settings *settings; /* borrowed */
     const struct catalog *catalog;       /* borrowed; may be NULL for parsing */
-    const struct tsdb_view *view;        /* of the cursor, for sizes of tables; may be NULL */
+    const struct tsdb_view *view; /* the cursor's read view, used for table sizes; may be NULL */
     struct sql_error error;
     size_t memory_used;
     size_t memory_peak;
-    uint64_t random_count;      /* random numbers drawn */
-    int64_t uuid_tick;          /* the time in the last result of uuidv7() */
-    bool all_digits;            /* sql_format() prints times with nanoseconds, not microseconds */
-    unsigned target_rights;     /* of the statement's kind (sql/access/rights_table.h) */
-    uint32_t own_scan_position; /* see sql_allow_own_scan() */
-    const struct sql_with_rows *with_rows; /* binder/sql_outer_with.h; may be NULL */
+    uint64_t random_count; /* random numbers drawn */
+    int64_t uuid_tick;     /* the time in the last result of uuidv7() */
+    bool all_digits;       /* sql_format() prints times with nanoseconds, not microseconds */
+    /* Rights that this kind of statement needs on its target (sql/access/rights_table.h). */
+    unsigned target_rights;
+    /* Text position of the table whose scan needs no SELECT right; see sql_allow_own_scan(). */
+    uint32_t own_scan_position;
+    /* Materialized rows of WITH items (binder/sql_outer_with.h); may be NULL. */
+    const struct sql_with_rows *with_rows;
     struct sql_skipped_times skipped;
     struct sql_cleanup *cleanups;
-    struct sql_block *blocks;   /* all memory of its arenas and of sql_resize() */
-    bool abandoned;             /* a guard was left, so some blocks may have lost their owners */
+    struct sql_block *blocks;   /* all memory of the context's arenas and of sql_resize() */
+    bool abandoned;             /* a guard was left by longjmp, so some blocks may have no owner */
     bool survives_failed_check; /* set by tests that break an SQL_CHECK on purpose */
 };
 
@@ -222,25 +230,29 @@ static inline bool sql_failed(const struct sql_context *c)
 
 /* False after an error, and when the session interrupts the statement. */
 bool sql_continue(struct sql_context *c);
-/* Whether the session interrupts the statement, which then fails. Also after another error. */
+/* Whether the session has interrupted the statement, which then fails. Unlike sql_continue(), it
+ * asks the session even after another error. */
 bool sql_interrupted(struct sql_context *c);
 
 /* --- memory --- */
 
 /* Fails with 54000 if one value of that size is too large. */
 bool sql_check_size(struct sql_context *c, uint64_t size);
-/* What the statement could still take, within its own limit and that of the node. */
+/* Returns the bytes that the statement may still allocate, within its own limit and the node's. */
 size_t sql_memory_left(const struct sql_context *c);
 /* Counts memory that the caller is about to take. If it does not fit, nothing is counted and the
  * statement fails. sql_account() gives it back. */
 bool sql_take_memory(struct sql_context *c, size_t size);
-/* Records that something which held 'before' bytes now holds 'after' bytes. Never leaves a guard. */
+/* Changes an accounted size from 'before' to 'after' bytes. Never jumps out of a guard
+ * (sql_guard.h). */
 void sql_account(struct sql_context *c, size_t before, size_t after);
 /* Allocates or resizes an accounted block, to be given to sql_free(). */
 void *sql_resize(struct sql_context *c, void *block, size_t size);
-/* The same, but outside a guard it returns NULL if the size does not fit, and the block stays. */
+/* Like sql_resize(), but outside a guard it returns NULL if the size does not fit, and leaves the
+ * block unchanged. */
 void *sql_try_resize(struct sql_context *c, void *block, size_t size);
-void sql_clear(void *data, size_t size); /* sets it to zeros, and charges that piece by piece */
+/* Zeroes memory in pieces, calling sql_charge() for each so that it can be interrupted. */
+void sql_clear(void *data, size_t size);
 void sql_free(struct sql_context *c, void *block); /* NULL is fine */
 void sql_free_blocks(struct sql_context *c);       /* for sql_context_deinit() */
 
@@ -250,16 +262,16 @@ struct sql_arena {
     struct sql_block *newest;
     size_t room;       /* bytes left at the end of the newest block */
     size_t size;       /* bytes held, all blocks */
-    size_t block_size; /* of the next block */
+    size_t block_size; /* size of the next block to allocate */
 };
 
 void sql_arena_deinit(struct sql_arena *a);
 void sql_arena_reset(struct sql_arena *a);
-/* Takes over the pieces of an arena of any context, and leaves it empty. */
+/* Moves all blocks of 'other', which may belong to any context, into 'a'. Leaves 'other' empty. */
 void sql_arena_adopt(struct sql_arena *a, struct sql_arena *other);
-void *sql_take(struct sql_arena *a, size_t size);                   /* not cleared */
-void *sql_new(struct sql_arena *a, size_t count, size_t item_size); /* cleared */
-char *sql_string(struct sql_arena *a, struct bytes text);           /* a terminated copy */
+void *sql_take(struct sql_arena *a, size_t size); /* allocates uninitialized memory */
+void *sql_new(struct sql_arena *a, size_t count, size_t item_size); /* allocates a zeroed array */
+char *sql_string(struct sql_arena *a, struct bytes text); /* returns a NUL-terminated copy */
 
 /* A growing list of pointers in an arena. Starts as {0}. */
 struct sql_list {

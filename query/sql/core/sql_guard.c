@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements guards with setjmp() and longjmp(), and tracks the buffers and cleanups to release
+ * when a guard aborts. */
 #include "sql/core/sql_guard.h"
 
 #include <setjmp.h>
@@ -7,13 +9,14 @@
 #include "base/check.h"
 #include "base/mem.h"
 
-/* A smaller buffer is not counted, which saves short texts an update of the shared pool. */
+/* Buffers below this size are not accounted, so that short texts need no update of the shared
+ * memory pool. */
 enum { COUNTED_SIZE_MIN = 64 * 1024 };
 
 struct watched {
     struct buf *buf;
     size_t counted; /* bytes in the statement's account */
-    bool is_own;    /* it had no memory before the guard */
+    bool is_own;    /* the buffer was first allocated under the guard, so an abort frees it */
 };
 
 struct guard {
@@ -71,7 +74,8 @@ static void count_end(struct buf *b)
     }
 }
 
-/* A paused guard records the interruption for the loops that test sql_failed(). */
+/* Aborts the guard if the session is interrupted. If the guard is paused, only the error is set,
+ * for loops that test sql_failed(). */
 static void check_interruption(void)
 {
     if (sql_interrupted(current->context)) {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A thread-safe cache of freed large memory blocks, limited by total size and by age. */
 #include "sql/core/sql_spare_blocks.h"
 
 #include <pthread.h>
@@ -9,13 +10,14 @@
 #include "base/limits.h"
 #include "base/mem.h"
 
-enum { EXPIRY_STEP_SIZE = 8 * LIMIT_MIB }; /* the event loop frees about so much at a time */
+/* Approximate bytes that one expiry call frees on the event loop. */
+enum { EXPIRY_STEP_SIZE = 8 * LIMIT_MIB };
 
-/* The start of a block while it is kept. */
+/* The header that overlays the start of a block while it is cached. */
 struct spare {
     TAILQ_ENTRY(spare) entry;
     size_t size;
-    uint64_t since_ms; /* 0: not set yet */
+    uint64_t since_ms; /* when an expiry call first saw the block; 0: not yet */
 };
 
 struct sql_spare_blocks {

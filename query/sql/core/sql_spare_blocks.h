@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps the large blocks that statements have freed, for those that follow.
+/* Caches the large memory blocks that statements have freed, for reuse by later statements.
  *
  * The C library returns such a block to the system, which must then map and clear each page of the
  * next one. That can take longer than the statement's own work, and a thread cannot yield its core
@@ -18,14 +18,15 @@ struct sql_spare_blocks;
 struct sql_spare_blocks *sql_spare_blocks_open(void);
 void sql_spare_blocks_close(struct sql_spare_blocks *s);
 
-/* Takes a block from base/mem.h, of at least 64 bytes. */
+/* Adds a block to the cache, which takes ownership. It must come from base/mem.h and have at least
+ * 64 bytes. */
 void sql_spare_blocks_put(struct sql_spare_blocks *s, void *block, size_t size);
 /* The newest block of that size, which the caller owns, or NULL. */
 void *sql_spare_blocks_take(struct sql_spare_blocks *s, size_t size);
-/* Frees the oldest blocks until at most so many bytes are left. */
+/* Frees the oldest blocks until at most 'size_max' bytes are left. */
 void sql_spare_blocks_trim(struct sql_spare_blocks *s, size_t size_max);
-/* Frees some of the blocks that have reached that age, which counts from the first call that sees
- * them. Call it several times a second. False: no block is left. */
+/* Frees some of the blocks that are at least 'age_ms' old. A block's age counts from the first call
+ * that sees it, so call this several times a second. Returns false if the cache is empty. */
 bool sql_spare_blocks_expire(struct sql_spare_blocks *s, uint64_t now_ms, uint64_t age_ms);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Creates the temporary files to which statements spill, and enforces the limits on their disk
+ * space. */
 #include "sql/core/sql_spill_space.h"
 
 #include <inttypes.h>

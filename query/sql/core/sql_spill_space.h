@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The disk space that all statements of a node share for rows that do not fit in memory.
  *
- * A file loses its name before anything is written to it. So the system frees its space when it is
- * closed or the process ends, and no backup or check of the data directory sees it. A crash between
- * the two steps can leave a name, which sql_spill_space_clean() removes.
+ * A spill file is unlinked before anything is written to it. So the system frees its space when it
+ * is closed or the process ends, and no backup or check of the data directory sees it. A crash
+ * between the two steps can leave a name, which sql_spill_space_clean() removes.
  *
  * The files together stay within 'size_max', and leave 'reserve' bytes of their file system free.
  * Any thread. */
@@ -17,22 +17,23 @@ struct sql_spill_space {
     struct io *io;
     char dir[IO_PATH_MAX]; /* created with the first file */
     uint64_t size_max;
-    atomic_uint_least64_t reserve;    /* what the logs and the next checkpoint need */
+    atomic_uint_least64_t reserve;    /* bytes to leave free for the logs and the next checkpoint */
     atomic_uint_least64_t used;       /* bytes of all files now */
-    atomic_uint_least64_t written;    /* bytes since the start */
-    atomic_uint_least64_t file_count; /* since the start */
+    atomic_uint_least64_t written;    /* bytes written since the node started */
+    atomic_uint_least64_t file_count; /* files created since the node started */
     atomic_uint_least64_t refused;    /* statements that found no space, since the start */
 };
 
-/* Call it before the first statement, while no other process uses the directory. */
+/* Removes spill files left by a crash. Call it before the first statement, while no other process
+ * uses the directory. */
 void sql_spill_space_clean(struct sql_spill_space *space);
 
-/* These use the space of the statement's settings, and report a failure as its error. */
+/* The functions below use c->settings->spill, and report a failure as the statement's error. */
 
-/* An empty file without a name, for the caller to close. NULL after a failure. */
+/* Creates an empty, unlinked file, which the caller closes. Returns NULL after a failure. */
 struct file *sql_spill_space_create(struct sql_context *c);
-/* Counts bytes by which a file is about to grow. It fails with 53400 at the limit, and with 53100
- * at the reserve. */
+/* Accounts for 'size' bytes by which a spill file is about to grow. Fails with SQLSTATE 53400 if
+ * that exceeds 'size_max', and with 53100 if it cuts into 'reserve'. */
 bool sql_spill_space_take(struct sql_context *c, uint64_t size);
 void sql_spill_space_release(struct sql_context *c, uint64_t size);
 /* Fails the statement because an operation on a file has failed. Returns false. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The fixed-size, thread-safe table of execution statistics behind pg_stat_statements. */
 #include "sql/core/sql_statement_stats.h"
 
 #include <pthread.h>
@@ -8,16 +9,17 @@
 #include "base/mem.h"
 
 struct slot {
-    struct sql_statement_record record; /* its texts point into 'texts' */
+    struct sql_statement_record record; /* the record's strings point into 'texts' */
     char *texts;
-    uint64_t used; /* the value of 'clock' at its last run */
+    uint64_t used; /* the value of 'clock' at the statement's last run, for LRU eviction */
 };
 
 struct sql_statement_stats {
     pthread_mutex_t mutex; /* guards the rest */
     uint64_t clock;
     size_t count;
-    uint64_t ids[SQL_STATEMENT_RECORDS_MAX]; /* apart from the slots, for a quick search */
+    /* The id of each slot, stored separately for a fast search. */
+    uint64_t ids[SQL_STATEMENT_RECORDS_MAX];
     struct slot slots[SQL_STATEMENT_RECORDS_MAX];
 };
 

@@ -8,10 +8,10 @@
 
 #include "sql/core/sql_context.h"
 
-/* A new record replaces the one that was used least recently. */
+/* At this limit, a new record replaces the least recently used record. */
 enum { SQL_STATEMENT_RECORDS_MAX = 1000 };
 
-/* One run that has succeeded. */
+/* One successful execution of a statement. */
 struct sql_statement_run {
     const char *user;
     const char *database;
@@ -21,7 +21,7 @@ struct sql_statement_run {
 };
 
 struct sql_statement_record {
-    uint64_t id; /* of the user, the database and the text together */
+    uint64_t id; /* hash of the user, the database and the text */
     const char *user;
     const char *database;
     const char *text;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats and copies strings into an arena, and manages lists of names. */
 #include "sql/core/sql_strings.h"
 
 #include <stdarg.h>

@@ -7,19 +7,20 @@
 #include "sql/core/sql_spare_blocks.h"
 
 enum { ALIGNMENT = 8, ARENA_BLOCK_SIZE_FIRST = 4 * 1024, MIDDLING_SIZE_MAX = 24 * LIMIT_MIB };
-enum { ROUNDED_ARENA_SIZE_MAX = 32 * LIMIT_MIB }; /* bounds the waste of many large values */
+/* Limits the memory wasted by rounding up blocks when an arena holds many large values. */
+enum { ROUNDED_ARENA_SIZE_MAX = 32 * LIMIT_MIB };
 
 /* Precedes the data of every allocation. */
 struct sql_block {
-    struct sql_block *previous; /* in the list of the context */
+    struct sql_block *previous; /* in the context's list of all blocks */
     struct sql_block *next;
-    struct sql_block *older; /* of the same arena */
-    size_t size;             /* with this header */
+    struct sql_block *older; /* the previous block of the same arena */
+    size_t size;             /* bytes, including this header */
 };
 
 _Static_assert(sizeof(struct sql_block) % sizeof(max_align_t) == 0, "the data is aligned");
 
-/* --- the account --- */
+/* --- memory accounting --- */
 
 static void add_used(struct sql_context *c, size_t size)
 {
@@ -39,7 +40,8 @@ static bool take_from_pool(struct sql_memory_pool *pool, size_t size)
     return true;
 }
 
-/* 'change' wraps around for memory that is given back. */
+/* Adds 'change' to a pool and its ancestors. To release memory, pass the negated size, which wraps
+ * around. */
 static void add_to_pools(struct sql_memory_pool *pool, size_t change)
 {
     for (; pool != NULL; pool = pool->parent) {
@@ -52,7 +54,8 @@ static const struct sql_memory_pool *root_of(const struct sql_memory_pool *pool)
     return pool->parent != NULL ? pool->parent : pool;
 }
 
-/* Spare blocks take only what the statements leave of the first half of their memory. */
+/* Shrinks the cache of freed blocks, so that it and the statements together use at most half of the
+ * node's limit. */
 static void trim_spares(const struct sql_memory_pool *pool)
 {
     const struct sql_memory_pool *root = root_of(pool);
@@ -165,7 +168,7 @@ static void take_or_leave(struct sql_context *c, size_t size)
 
 /* --- blocks --- */
 
-/* NULL: blocks of that size are not kept. */
+/* Returns the node's cache of freed blocks, or NULL if blocks of this size are not cached. */
 static struct sql_spare_blocks *spares_of(const struct sql_context *c, size_t size)
 {
     bool is_kept = size % MEM_LARGE_SIZE == 0 && c->settings->pool != NULL;
@@ -223,8 +226,9 @@ void sql_free_blocks(struct sql_context *c)
     }
 }
 
-/* A block that grows in place keeps its small pages. It is therefore copied to large pages, while
- * memory is plentiful. Rounding up wastes the largest share of a middling block. */
+/* Whether a growing block should be copied to huge pages. Growing in place would keep its small
+ * pages. Rounding up to huge pages wastes memory, relatively most for medium sizes, so this
+ * requires plenty of free memory. */
 static bool takes_large_pages(const struct sql_context *c, size_t size)
 {
     return size > MEM_LARGE_SIZE / 2 &&
@@ -249,7 +253,8 @@ static struct sql_block *copy_to_large_pages(const struct sql_context *c, struct
         return copy;
     }
     size_t end = b->size < size ? b->size : size;
-    bool was_paused = sql_guard_pause(); /* the context has neither block */
+    /* An abort would leak both blocks, because neither is linked to the context. */
+    bool was_paused = sql_guard_pause();
     for (size_t at = 0; at < end; at += WORK_METER_PERIOD) {
         sql_charge(piece_size(at, end));
         memcpy((uint8_t *)copy + at, (uint8_t *)b + at, piece_size(at, end));
@@ -353,7 +358,8 @@ void sql_arena_adopt(struct sql_arena *a, struct sql_arena *other)
         other->newest = b->older;
         unlink_block(other->context, b);
         link_block(a->context, b, b->size);
-        /* The room of an arena is in its newest block. */
+        /* Insert behind the newest block, which must stay first because it has the arena's free
+         * space. */
         struct sql_block **place = a->newest != NULL ? &a->newest->older : &a->newest;
         b->older = *place;
         *place = b;

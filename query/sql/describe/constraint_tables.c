@@ -74,7 +74,8 @@ static void fill_constraint(struct sql_row *r)
 
 /* --- indexes --- */
 
-/* Sets zeros, for the caller to fill. */
+/* Sets the column to a zero-filled vector of 'count' items, and returns the items for the caller to
+ * fill. */
 static union sql_value *set_vector(struct sql_row *r, const char *column, enum sql_type element,
                                    size_t count)
 {

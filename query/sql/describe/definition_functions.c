@@ -11,7 +11,7 @@ static bool return_string(struct sql_call *call, const char *text)
     return text != NULL ? sql_return_text(call, bytes_str(text)) : sql_return_null(call);
 }
 
-/* The argument 'pretty' is the last of the longer forms. */
+/* Returns the print style for a call. Overloads that have a 'pretty' argument take it last. */
 static struct sql_print_style style_of(const struct sql_call *call)
 {
     size_t last = call->count - 1;
@@ -107,7 +107,8 @@ static bool index_definition(struct sql_call *call)
     return sql_return_buf(call, &text);
 }
 
-/* Only a B-tree has an order. The other properties are of scans, which use no index here. */
+/* Implements pg_index_column_has_property(). Only a B-tree has the ordering properties. The other
+ * properties concern index scans, which do not exist here. */
 static bool index_column_property(struct sql_call *call)
 {
     struct sql_class k;
@@ -169,8 +170,9 @@ static bool is_text_of(const struct table *t, const char *text)
     return found;
 }
 
-/* Only a table's own texts are bound, because that looks at no rights. The others, such as those of
- * pg_index, are in normal form already. */
+/* Implements pg_get_expr(). Only a table's own stored expressions are bound and normalized, because
+ * that binding checks no rights. Other texts, such as those of pg_index, are already in normal
+ * form. */
 static bool expression_text(struct sql_call *call)
 {
     struct sql_class k;

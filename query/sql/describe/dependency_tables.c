@@ -12,7 +12,7 @@ struct object {
     int64_t column;
 };
 
-/* deptype. */
+/* Values of pg_depend.deptype. */
 enum { NORMAL = 'n', AUTOMATIC = 'a', INTERNAL = 'i' };
 
 static void add(struct sql_row *r, struct object dependent, struct object referenced, char type)
@@ -43,7 +43,7 @@ static struct object rule_of(const struct table *view)
                            (uint32_t)(SQL_OID_FIRST_CONSTRAINT + table_relation_id(view)), 0};
 }
 
-/* NULL: the user may not see it. */
+/* Returns the relation, or NULL if it does not exist or the user may not see it. */
 static const struct table *find(const struct sql_row *r, uint64_t relation_id)
 {
     const struct table *t = catalog_relation(r->context->catalog, relation_id);
@@ -76,7 +76,7 @@ static bool lists_a_field(const struct declarations *d, uint64_t relation_id)
     return false;
 }
 
-/* Of a view or a sequence. */
+/* Adds the pg_depend row for one declared dependency of a view or a sequence. */
 static void add_declared(struct sql_row *r, const struct table *t, const struct dependency *d)
 {
     const struct table *other = find(r, d->relation_id);
@@ -106,7 +106,8 @@ static void add_fields(struct sql_row *r, struct object self, const struct sql_c
     }
 }
 
-/* pg_dump adds a primary key after the rows, and must hold back the views that need it. */
+/* Adds the dependencies of views whose GROUP BY relies on this primary key. pg_dump creates the key
+ * after the rows, and must postpone those views until then. */
 static void add_grouping_views(struct sql_row *r, struct object self,
                                const struct sql_constraint *k)
 {

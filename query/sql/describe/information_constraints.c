@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The views of information_schema on constraints. As in PostgreSQL, NOT NULL counts as a check. That
- * does not apply to replacing tables, whose only row here is their key unless they declare more. */
+/* The views of information_schema on constraints. As in PostgreSQL, NOT NULL counts as a check.
+ * Replacing tables are the exception: they show only their implicit key and the constraints that
+ * they declare. */
 #include <stdio.h>
 
 #include "sql/catalog/sql_temporary_names.h"
@@ -25,7 +26,7 @@ static void set_table(struct sql_row *r, const struct table *t)
     sql_row_text(r, "table_name", t->name);
 }
 
-/* Leaves out what is only an index. */
+/* Steps to the next constraint, skipping indexes that are not constraints. */
 static bool next_constraint(struct sql_row *r, size_t *position, struct sql_constraint *k)
 {
     while (sql_class_next_constraint(r->context, position, k)) {
@@ -36,7 +37,8 @@ static bool next_constraint(struct sql_row *r, size_t *position, struct sql_cons
     return false;
 }
 
-/* The key whose columns a constraint uses. False: the user may not see its table. */
+/* Sets *used to the key that a foreign key references, or else to 'k' itself. Returns false if the
+ * user may not see its table. */
 static bool find_used(const struct sql_row *r, const struct sql_constraint *k,
                       struct sql_constraint *used)
 {

@@ -13,7 +13,6 @@
 
 enum { BLOCK_SIZE = 8192 }; /* the unit of relpages */
 
-/* An empty list is null. */
 static void fill_database(struct sql_row *r)
 {
     const char *name = NULL;
@@ -44,7 +43,8 @@ static void fill_database_settings(struct sql_row *r)
     sql_role_add_settings(r);
 }
 
-/* Like the statistics of PostgreSQL, these figures lag: they are those of the last checkpoint. */
+/* Sets relpages and reltuples. Like PostgreSQL's statistics they lag: they are those of the last
+ * checkpoint. */
 static void set_storage(struct sql_row *r, const struct table *t)
 {
     struct sql_table_size stored = sql_table_size_on_disk(r->context, t);
@@ -84,7 +84,8 @@ static struct sql_list list_foreign_keys(struct sql_row *r)
     return keys;
 }
 
-/* PostgreSQL enforces foreign keys by triggers, so clients look for them only where it has some. */
+/* The value of relhastriggers: whether the table takes part in a foreign key. PostgreSQL enforces
+ * foreign keys by triggers, so clients look for them only if this is set. */
 static bool has_triggers(const struct table *t, struct sql_list foreign_keys)
 {
     sql_charge(foreign_keys.count);
@@ -174,7 +175,8 @@ static void fill_attribute(struct sql_row *r)
     sql_bucket_tables_fill_attribute(r);
 }
 
-/* The stored text of a default stands for its tree. pg_get_expr() prints it. */
+/* Fills pg_attrdef. adbin holds the default's stored text instead of a node tree, and pg_get_expr()
+ * prints it. */
 static void fill_defaults(struct sql_row *r)
 {
     struct sql_class k;

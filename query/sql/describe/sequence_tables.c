@@ -64,7 +64,8 @@ static void fill_sequences(struct sql_row *r)
     }
 }
 
-/* The standard describes the sequence of an identity column with that column. */
+/* Fills information_schema.sequences. Identity sequences are left out, because the standard
+ * describes them with their columns. */
 static void fill_information(struct sql_row *r)
 {
     struct sql_class k;

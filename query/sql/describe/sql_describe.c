@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Describes the columns, options and constraints of relations in PostgreSQL's form, for the system
+ * catalog and SHOW CREATE. */
 #include "sql/describe/sql_describe.h"
 
 #include "base/text/duration.h"
@@ -161,7 +163,8 @@ const char *sql_describe_offset(struct sql_arena *a, const struct rollup_offset 
     struct sql_settings settings = *a->context->settings;
     struct sql_context c;
     struct buf text = {0};
-    settings.interval_style = SQL_INTERVAL_POSTGRES; /* every style reads this form alike */
+    /* This form parses the same under every IntervalStyle. */
+    settings.interval_style = SQL_INTERVAL_POSTGRES;
     sql_context_init(&c, &settings, a->context->catalog);
     sql_interval_print(&c, &(struct sql_interval){offset->months, offset->days, offset->micros, 0},
                        &text);
@@ -281,6 +284,7 @@ void sql_describe_constraint(struct sql_arena *a, const struct sql_constraint *k
     if (d->kind == CONSTRAINT_FOREIGN_KEY) {
         print_reference(a->context, k, style, out);
     }
-    /* After a loss of data a key may be in doubt too, but PostgreSQL has no syntax for that. */
+    /* After data loss a unique key can be unvalidated too, but PostgreSQL has no NOT VALID syntax
+     * for it. */
     buf_printf(out, "%s", d->is_unvalidated && !constraint_is_unique(d) ? " NOT VALID" : "");
 }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decides whether a large UPDATE, DELETE or INSERT ... SELECT may commit in batches, measures and
+ * commits each batch, and reports the committed rows after an error. */
 #include "sql/dml/change_batches.h"
 
 #include <inttypes.h>
@@ -73,8 +75,8 @@ static void release_view(struct sql_batches *b)
     b->table = NULL;
 }
 
-/* A commit makes the statement final. So the locks and keys come first: if they fail in the first
- * batch, the statement can still run again. */
+/* Commits the current batch. After a commit the statement cannot be rerun, so locks and key checks
+ * come first. If they fail in the first batch, a rerun is still possible. */
 static bool commit(struct sql_batches *b, uint64_t row_total)
 {
     struct sql_execution *x = b->execution;
@@ -105,7 +107,8 @@ bool sql_batches_commit(struct sql_batches *b, uint64_t row_total)
                                      "the table of the statement was altered");
 }
 
-/* Clients repeat a statement after a conflict or a deadlock, which would change rows twice. */
+/* Adds the number of committed rows to the error message. Also replaces the SQLSTATE of a conflict
+ * or deadlock, because clients would retry the statement and change rows twice. */
 static void report_committed(struct sql_error *error, uint64_t row_count)
 {
     char text[SQL_ERROR_TEXT_SIZE / 4];

@@ -15,9 +15,9 @@
 struct sql_batches {
     struct sql_execution *execution;
     bool is_on;
-    const char *obstacle; /* why it is off, although the session asks for batches; may be NULL */
+    const char *obstacle; /* why batching is off although the session asks for it; may be NULL */
     uint64_t rows_max;
-    uint64_t row_count; /* that the query has given to the current batch */
+    uint64_t row_count; /* rows in the current batch */
     bool has_committed;
     uint64_t rows_committed;
     /* The snapshot of the current batch, and the changed table in it. NULL in the first batch. */
@@ -26,14 +26,18 @@ struct sql_batches {
     const struct table *planned; /* the table as the statement's plan has it */
 };
 
-/* Before the statement's first step. 'query' yields its rows. */
+/* Starts batching. Call it before the statement's first step. 'query' yields the statement's
+ * rows. */
 struct sql_batches sql_batches_begin(struct sql_execution *x, const struct table *table,
                                      const struct sql_query *query);
-/* Keeps the statement in one transaction. 'obstacle' completes "it has no batches, because". */
+/* Keeps the statement in one transaction. 'obstacle' is the reason, worded to follow "because" in a
+ * message. */
 void sql_batches_forbid(struct sql_batches *b, const char *obstacle);
-/* Counts a row. True: the caller should now find the size of the batch, and ask the next function. */
+/* Counts a row. Returns true if the caller should now measure the batch and call
+ * sql_batches_is_full(). */
 bool sql_batches_count_row(struct sql_batches *b);
-/* 'held_size': the bytes of the changes that are not steps yet. */
+/* Whether the batch should be committed. 'held_size' is the bytes of buffered changes that are not
+ * steps yet. */
 bool sql_batches_is_full(const struct sql_batches *b, uint64_t held_size);
 /* Commits the steps, and begins the next batch. Nothing may read b->view any more. 'row_total' is
  * the number of rows that the statement has changed so far. */

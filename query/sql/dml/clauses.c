@@ -23,7 +23,7 @@ static struct sql_node *parse_value(struct sql_parser *p)
                                     : sql_parse_expression(p);
 }
 
-/* (a, b) = (x, y) */
+/* Parses a multi-column assignment: (a, b) = (x, y). */
 static void parse_several(struct sql_parser *p, struct sql_assignments *out)
 {
     sql_list_extend(p->arena, &out->names, sql_parse_names(p));
@@ -152,7 +152,8 @@ struct sql_from *sql_make_join(struct sql_arena *a, struct sql_from *left, struc
     return join;
 }
 
-/* A select list may have such functions, but a condition may not. */
+/* The values are bound inside a WHERE clause. Unlike a select list, that rejects functions that
+ * change the number of rows. */
 void sql_check_single_values(struct sql_binding *b, struct sql_from *from, struct sql_list values,
                              const char *clause)
 {

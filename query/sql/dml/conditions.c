@@ -22,7 +22,8 @@ static struct sql_from *make_source(struct sql_arena *a, const struct sql_change
                              : NULL;
 }
 
-/* A volatile expression may differ from row to row, like a column. */
+/* Whether 'value' reads only the 'visible' columns. A volatile expression does not qualify, because
+ * it may differ from row to row. */
 static bool reads_only(const struct sql_changed_table *t, struct sql_node *value,
                        enum visible visible)
 {
@@ -62,7 +63,7 @@ static bool is_comparison(const struct sql_node *node)
     return found && node->args.count == 2;
 }
 
-/* Of a condition that reads the time alone: whether it holds in one unbroken range of times. */
+/* Whether a condition that reads only the time column selects one contiguous time range. */
 static bool is_range(const struct sql_changed_table *t, const struct sql_node *node)
 {
     if (!is_comparison(node) && node->kind != SQL_NODE_BETWEEN) {
@@ -112,7 +113,8 @@ static struct sql_node *make_bound(struct sql_arena *a, const char *comparison,
     return sql_make_node(a, SQL_NODE_OPERATOR, comparison, time, value);
 }
 
-/* Of a condition that reads the time alone. Returns whether it is only an upper bound. */
+/* Adds a condition that reads only the time column to out->starts, out->ends or both. Returns
+ * whether it is only an upper bound. */
 static bool sort_time_condition(const struct sql_changed_table *t, struct sql_node *node,
                                 struct sql_condition_parts *out)
 {
@@ -125,7 +127,8 @@ static bool sort_time_condition(const struct sql_changed_table *t, struct sql_no
         return false;
     }
     if (is_between || node->text[0] == '=') {
-        out->is_of_time &= is_between; /* a single time is a correction, even the oldest one */
+        /* Deleting one exact time, even the oldest, is a correction and not a purge of old rows. */
+        out->is_of_time &= is_between;
         struct sql_node *time = node->args.items[is_left ? 0 : 1];
         struct sql_node *low = node->args.items[is_left ? 1 : 0];
         sql_list_add(a, &out->starts, make_bound(a, ">=", time, low));

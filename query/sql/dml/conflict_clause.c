@@ -10,17 +10,19 @@
 #include "sql/dml/row_changes.h"
 
 struct sql_conflict_clause {
-    uint32_t position;          /* of the target */
-    struct sql_list columns;    /* strings */
-    struct sql_node *condition; /* on the columns, which admits partial indexes; may be NULL */
+    uint32_t position;       /* text position of the conflict target */
+    struct sql_list columns; /* names of the conflict target's columns */
+    /* WHERE of the conflict target, which lets partial indexes match; may be NULL. */
+    struct sql_node *condition;
     const char *constraint;
     bool updates;
     struct sql_assignments assignments;
     struct sql_node *where;
-    size_t parameter_count; /* the highest number of a parameter in it */
+    size_t parameter_count; /* highest parameter number that the clause uses */
 };
 
-/* Of the tokens from 'start' up to the offset 'end'. */
+/* Returns the highest parameter number among the tokens from 'start' up to the text offset
+ * 'end'. */
 static size_t highest_parameter(struct sql_parser start, uint32_t end)
 {
     size_t highest = 0;
@@ -63,7 +65,7 @@ const struct sql_conflict_clause *sql_parse_conflict(struct sql_parser *p)
     return k;
 }
 
-/* --- the target --- */
+/* --- the conflict target --- */
 
 static bool names_key(struct sql_binding *b, const struct sql_conflict_clause *k,
                       struct sql_table_name name)
@@ -178,7 +180,8 @@ static bool find_arbiters(struct sql_binding *b, const struct sql_conflict_claus
                              t->name);
 }
 
-/* The condition never runs. Binding finds its errors, and the types of its parameters. */
+/* Binds the WHERE of the conflict target, which is never evaluated, to find its errors and the
+ * types of its parameters. */
 static bool check_condition(struct sql_binding *b, struct sql_node *condition,
                             const struct table *t, const char *alias)
 {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Runs INSERT with ON CONFLICT.
  *
- * The proposed rows arrive as encoded write requests, so their keys and times are exactly those that
- * would be stored. Each request is sorted by series and time, and looked up in the view in one pass.
- * The other kinds are looked up by their unique keys instead, in the order of the rows.
- * New rows go to a second writer and updated rows to a row editor, with all their columns. */
+ * The proposed rows arrive as encoded write requests, so their keys and times are exactly those
+ * that would be stored. Each request is sorted by series and time, and looked up in the view in one
+ * pass. In tables other than replacing tables, the rows are instead looked up by their unique keys,
+ * in statement order. New rows go to a second writer and updated rows to a row editor, with all
+ * their columns. */
 #include "base/hash.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
@@ -30,8 +31,8 @@ struct tag_setter {
 /* A unique key that decides whether a proposed row is a conflict. */
 struct arbiter {
     struct key_fields fields;
-    struct sql_index_filter *filter; /* NULL: it is not partial */
-    struct buf results;              /* of the filter, for the proposed rows */
+    struct sql_index_filter *filter; /* predicate of a partial index; otherwise NULL */
+    struct buf results;              /* the filter's result for each proposed row */
 };
 
 struct sql_upsert {
@@ -41,21 +42,24 @@ struct sql_upsert {
     struct sql_row_writer *writer;
     struct sql_row_editor *editor;
     struct sql_tag_encoder tags;
-    struct tsdb_view *view; /* the statement's, with the changes of its earlier parts */
+    /* The statement's read view, including the changes of its earlier WITH items. */
+    struct tsdb_view *view;
     struct row_lookup *lookup;
     struct arbiter *arbiters;
     struct key_lookup **key_lookups;
-    struct tsdb_view *present; /* NULL: the statement's view is recent */
+    /* A newer view for confirm_skip(); NULL if the statement's view is recent enough. */
+    struct tsdb_view *present;
     struct key_lookup **present_lookups;
     struct buf key;
     struct write_batch batch;
-    struct index_map seen;      /* of struct row_key: the rows of the statement so far */
-    struct index_map setters;   /* of struct tag_setter */
-    struct sql_arena keys_seen; /* of the items of both */
+    struct index_map seen;      /* struct row_key: the keys of the statement's rows so far */
+    struct index_map setters;   /* maps a series key to its struct tag_setter */
+    struct sql_arena keys_seen; /* holds the items of 'seen' and 'setters' */
     size_t maps_accounted;
-    uint64_t row_first;           /* the number of the batch's first row in the statement */
-    struct sql_arena scratch;     /* for one row */
-    struct sql_datum *parameters; /* of the plan's query; the next two point into it */
+    uint64_t row_first;       /* the number of the batch's first row in the statement */
+    struct sql_arena scratch; /* for one row */
+    /* Parameters of plan->query; 'stored' and 'proposed' point into this array. */
+    struct sql_datum *parameters;
     struct sql_full_row stored;
     struct sql_full_row proposed;
     struct sql_full_row updated; /* an assigned value has the type of its expression */
@@ -137,7 +141,8 @@ static bool is_same_series(const void *item, const void *key)
     return bytes_equal(((const struct tag_setter *)item)->series, *(const struct bytes *)key);
 }
 
-/* The last row of the statement decides a series' tags, but the rows are taken in sorted order. */
+/* Whether 'row' may set the tags of its series, because no later row of the statement has set them.
+ * The statement's last row must win, although the rows are processed in sorted order. */
 static bool take_tags(struct sql_upsert *u, struct bytes series, uint64_t row)
 {
     uint64_t hash = hash64(series);
@@ -151,7 +156,8 @@ static bool take_tags(struct sql_upsert *u, struct bytes series, uint64_t row)
     return setter->row == row;
 }
 
-/* After one change of tags, even the value in the view may be a change. */
+/* Applies the tag assignments of DO UPDATE. Once the statement has changed any tag, the view's
+ * values may be stale, so even an assignment of the same value is logged. */
 static bool update_tags(struct sql_upsert *u, struct row_key key, uint64_t row)
 {
     const struct sql_targets *assigned = &u->plan->assigned;
@@ -174,7 +180,8 @@ static bool update_tags(struct sql_upsert *u, struct row_key key, uint64_t row)
     return ok;
 }
 
-/* Whether the dedup rule would let the stored row show through the updated one. */
+/* Whether a plain write of the updated row would keep stored values, because of the dedup rule
+ * 'discard' or 'merge'. */
 static bool shows_through(const struct sql_upsert *u)
 {
     bool changes = false;
@@ -213,7 +220,7 @@ static bool is_same_key(const void *item, const void *key)
     return a->time == b->time && bytes_equal(a->series, b->series);
 }
 
-/* Whether the statement has had the key. With 'adds' it has from now on. */
+/* Whether an earlier row of the statement had this key. If not, 'adds' records the key as seen. */
 static bool is_seen(struct sql_upsert *u, struct row_key key, uint64_t hash, bool adds)
 {
     if (index_map_find(&u->seen, hash, is_same_key, &key) != NULL) {
@@ -240,7 +247,7 @@ static void refuse_repeat(struct sql_context *c)
     sql_hint(c, "Two of the proposed rows have the same key. Remove one.");
 }
 
-/* Lists the rows whose keys the statement has not had yet. Returns their number. */
+/* Lists the batch's rows whose keys no earlier row of the statement had. Returns their number. */
 static size_t list_rows(struct sql_upsert *u, struct sql_sorted_row *out)
 {
     struct sql_execution *x = u->execution;
@@ -284,10 +291,10 @@ static bool take_row(struct sql_upsert *u, const struct sql_sorted_row *row)
                               : sql_write_full_row(u->writer, &u->plan->all, u->proposed);
 }
 
-/* --- by unique keys --- */
+/* --- lookup by unique keys --- */
 
-/* Sets u->key to that of an arbiter. In 'seen', its number stands for the time. False: the row has
- * no such key. */
+/* Sets u->key to the row's key for one arbiter index. In u->seen, the arbiter's number takes the
+ * place of the time. Returns false if the index does not cover the row. */
 static bool read_key(struct sql_upsert *u, size_t row, size_t arbiter)
 {
     buf_reset(&u->key);
@@ -306,14 +313,17 @@ static void remember_keys(struct sql_upsert *u, size_t row)
     }
 }
 
-/* RETURNING gives the rows in the order in which they were proposed. */
+/* Writes one inserted or updated row. With RETURNING it flushes at once, so that rows are returned
+ * in the order in which they were proposed. */
 static bool write_in_order(struct sql_upsert *u, bool updates)
 {
     bool ok = true;
     if (updates) {
         ok = sql_row_editor_put(u->editor, &u->stored, &u->updated);
     } else if (table_traits(u->table)->keeps_equal_times && u->plan->query != NULL) {
-        ok = sql_row_editor_put(u->editor, NULL, &u->proposed); /* an update might hide it */
+        /* Via the editor, because an update at the same series and time would hide a direct
+         * write. */
+        ok = sql_row_editor_put(u->editor, NULL, &u->proposed);
     } else {
         ok = sql_write_full_row(u->writer, &u->plan->all, u->proposed);
     }
@@ -321,8 +331,9 @@ static bool write_in_order(struct sql_upsert *u, bool updates)
                   (sql_row_editor_flush(u->editor) && sql_row_writer_finish(u->writer)));
 }
 
-/* A row that is left out makes no step, so no later check finds that an old snapshot has misled the
- * statement. The row with u->key must still exist, and be the same if its values have counted. */
+/* Checks in a newer view that skipping a proposed row is still right. A skipped row adds no step,
+ * so the commit would not notice a stale snapshot. The row with u->key must still exist, and be
+ * unchanged if its values mattered. */
 static bool confirm_skip(struct sql_upsert *u, size_t arbiter, const struct found_row *found)
 {
     struct sql_transaction *t = u->execution->transaction;
@@ -459,7 +470,7 @@ static void open_present(struct sql_upsert *u)
     }
 }
 
-/* --- life --- */
+/* --- opening, batching and closing --- */
 
 static bool take_request(void *upsert, struct bytes request)
 {

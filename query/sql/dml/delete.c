@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* DELETE.
+/* Parses, binds and runs DELETE.
  *
  * In general the selected rows are removed one by one, and the log gets their old values. If the
  * conditions select a set of series in one range of times, a first query counts the rows of each
@@ -18,12 +18,12 @@
 #include "tsdb/catalog/series.h"
 #include "tsdb/catalog/time_unit.h"
 
-/* A delete of all series of a larger table does not list them. */
+/* If a table has more series than this, a delete of all its series does not list their keys. */
 enum { LISTED_SERIES_MAX = 128 * 1024 };
 
 struct deletion_tree {
     struct sql_from *from;
-    struct sql_from *others; /* may be NULL */
+    struct sql_from *others; /* the tables of USING; may be NULL */
     struct sql_node *where;
     struct sql_list returning;
 };
@@ -33,14 +33,19 @@ enum { COUNT_COLUMN, FIRST_COLUMN, LAST_COLUMN, KEY_COLUMNS };
 struct delete_plan {
     const struct table *table;
     const struct sql_edit_plan *rows;
-    const struct sql_query *returning;        /* may be NULL */
-    const struct sql_query *by_series;        /* the columns above; NULL: the rows are no range */
-    const struct sql_query *in_total;         /* the same without keys; NULL: not of all series */
-    const struct sql_purge *purge;            /* NULL: no view keeps the buckets of the rows */
-    const struct sql_bucket_remains *remains; /* NULL: the table has no views */
-    const struct sql_bucket_delete *buckets;  /* in place of all that, for a materialized view */
-    size_t parameter_count;                   /* of the statement */
-    bool reads_clock;                         /* as one more parameter */
+    const struct sql_query *returning; /* may be NULL */
+    /* Row count, first time, last time and key of each series; NULL if the conditions select no
+     * time range. */
+    const struct sql_query *by_series;
+    /* Like 'by_series', over all series together; NULL if the delete selects only some series. */
+    const struct sql_query *in_total;
+    /* NULL unless a materialized view keeps the buckets of the deleted rows. */
+    const struct sql_purge *purge;
+    const struct sql_bucket_remains *remains; /* NULL: the table has no materialized views */
+    /* Used instead of the fields above if the target is a materialized view. */
+    const struct sql_bucket_delete *buckets;
+    size_t parameter_count; /* number of the statement's own parameters */
+    bool reads_clock;       /* the current time is passed as one extra parameter */
 };
 
 static void *parse_delete(struct sql_parser *p)
@@ -107,7 +112,8 @@ static void bind_for_views(const struct sql_changed_table *t, struct sql_node *w
     }
 }
 
-/* Returns the condition that the statement runs with. */
+/* Replaces clock_timestamp() in 'where' by an extra parameter, if a materialized view of the table
+ * has a start offset. Returns the condition to use. */
 static struct sql_node *bind_clock(const struct sql_changed_table *t, struct sql_node *where,
                                    struct delete_plan *plan)
 {
@@ -165,12 +171,13 @@ static void bind_delete(struct sql_binding *b)
     b->parameter_count = plan->parameter_count;
 }
 
-/* The range that was found. */
+/* The series and the time range that a DELETE selects. */
 struct selection {
     struct series_change change;
     struct buf keys;
     struct buf lasts;
-    bool has_inexact_time; /* SQL shows several stored times as one */
+    /* A bound is so far from 1970 that several stored times map to one SQL timestamp. */
+    bool has_inexact_time;
 };
 
 static void add_series(const struct table *t, struct selection *s, const struct sql_vector *columns,
@@ -216,7 +223,8 @@ static void find_range(struct sql_execution *x, const struct sql_query *query, s
 static void delete_rows(struct sql_execution *x, const struct delete_plan *plan)
 {
     sql_return_rows(x, plan->returning);
-    /* A range would also hide the rows that an earlier part of the statement has written. */
+    /* Delete row by row if an earlier WITH item has changed the table, because a range tombstone
+     * would also hide the rows that it wrote. */
     if (plan->by_series == NULL || sql_transaction_revisits(x->transaction, plan->table)) {
         x->row_count = sql_run_edit(x, plan->rows);
         return;

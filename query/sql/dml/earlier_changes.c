@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Records the rows and series that each part of a WITH statement writes, and indexes them so that
+ * later parts can skip them. */
 #include "sql/dml/earlier_changes.h"
 
 #include "base/hash.h"
 #include "sql/dml/row_changes.h"
 
-/* --- noting --- */
+/* --- recording changes --- */
 
 struct noted_change {
     uint64_t table_id;
     bool is_series;
-    struct bytes bytes; /* its key, or a request */
+    /* The series key if 'is_series' is set, otherwise an encoded write request. */
+    struct bytes bytes;
 };
 
 static void note(struct sql_transaction *t, struct noted_change change)
@@ -50,7 +53,8 @@ void sql_put_row_value(struct buf *out, bool null, enum value_type type, uint64_
     }
 }
 
-/* A request has its columns in any order, but mostly in that of the table. */
+/* Finds the batch's column for table column 'place'. The search starts at that position, because
+ * requests usually follow the table's column order. */
 static const struct write_column *find_column(const struct write_batch *w, size_t place)
 {
     for (size_t i = 0; i < w->column_count; i++) {
@@ -81,7 +85,8 @@ struct sql_earlier_changes {
     struct sql_arena arena;
     struct index_map counts; /* struct counted */
     size_t counts_accounted;
-    struct buf key; /* a series, and for a row also its time and values */
+    /* Current lookup key: a series key, followed for a row by its time and values. */
+    struct buf key;
 };
 
 struct counted {

@@ -20,7 +20,8 @@ static struct bytes stored_values(struct buf *out, const struct rows *rows, size
     return buf_bytes(out);
 }
 
-/* The changes of rows with these values that have not found their row yet. */
+/* The pending changes whose old row has these values and that are not yet matched to a stored
+ * row. */
 struct wanted {
     struct bytes values;
     struct change *first;
@@ -31,7 +32,8 @@ static bool has_values(const void *wanted, const void *values)
     return bytes_equal(((const struct wanted *)wanted)->values, *(const struct bytes *)values);
 }
 
-/* Sets the change of each found row that has one. Returns their number. */
+/* Matches changes to the stored rows of one series and time by comparing values. Stores each found
+ * row's change in 'matches', and returns the number of matches. */
 static size_t match_rows(struct sql_row_editor *r, const struct sql_sorted_row *rows, size_t count,
                          const struct found_row *found, const struct change **matches)
 {
@@ -120,9 +122,10 @@ static bool is_as_selected(struct sql_row_editor *r, struct bytes key,
     return is_same;
 }
 
-/* The changes were computed from an older view, so they hold only for rows that are still the same.
- * Matching by values also keeps what earlier batches have moved to this series and time. A missing
- * row may have moved, unless it has a row id: then it was deleted, and needs no change. */
+/* Handles changes that were computed from an older view, and so are valid only for rows that are
+ * still the same. Matching by value also spares rows that earlier batches moved to this series and
+ * time. A missing row is a conflict, because it may have moved. A missing row with a row id was
+ * deleted, and is skipped. */
 static void take_stale(struct sql_row_editor *r, const struct sql_sorted_row *rows, size_t count,
                        const struct found_row *found)
 {
@@ -153,8 +156,8 @@ static bool find_row(struct sql_row_editor *r, struct row_lookup *lookup, struct
     return false;
 }
 
-/* Whether an earlier part of the statement has removed or written the row. match_rows() decides that
- * among rows of equal times. */
+/* Whether an earlier WITH item of the statement has removed or written the row. In tables with
+ * several rows per series and time, match_rows() decides that instead. */
 static bool was_changed(struct sql_row_editor *r, struct bytes series,
                         const struct sql_sorted_row *row, const struct found_row *now)
 {
@@ -163,7 +166,7 @@ static bool was_changed(struct sql_row_editor *r, struct bytes series,
             (!r->collects && sql_earlier_changes_have_row(r->earlier, series, row->time)));
 }
 
-/* The changes of one series and time. */
+/* Looks up and processes the changes that share one series and time. */
 static void take_time(struct sql_row_editor *r, const struct sql_sorted_row *rows, size_t count)
 {
     struct sql_context *c = r->execution->context;
@@ -193,7 +196,8 @@ static void take_time(struct sql_row_editor *r, const struct sql_sorted_row *row
     }
 }
 
-/* A series is numbered by its first change, so rows that come sorted keep their order. */
+/* Sorts the changes by series and time. Series are numbered in order of first appearance, so input
+ * that is already sorted keeps its order. */
 static struct sql_sorted_row *sort_changes(struct sql_row_editor *r)
 {
     struct numbered {
@@ -269,7 +273,8 @@ static void remove_rows_of(struct sql_row_editor *r, struct row_lookup *lookup,
     sql_arena_reset(&r->scratch);
 }
 
-/* Under these rules a write would not replace the row that has its key, so that row goes first. */
+/* Removes the stored rows whose keys the moved rows take. Under the dedup rules 'discard' and
+ * 'merge', a write alone would not replace them. */
 void sql_editor_remove_replaced(struct sql_row_editor *r)
 {
     struct sql_execution *x = r->execution;

@@ -15,8 +15,9 @@ static struct sql_node *make_own_name(const struct sql_changed_table *t, struct 
     return name;
 }
 
-/* A row that joins several others changes once, by any of them. Where no key tells equal rows
- * apart, the editor drops the surplus. */
+/* Joins the target with the tables of FROM or USING. A row with several join partners changes once,
+ * using any one of them. If the table has no unique row key for DISTINCT ON, the row editor drops
+ * the repeats. */
 static void join_others(const struct sql_changed_table *t, struct sql_select *select,
                         struct sql_edit *edit)
 {
@@ -61,7 +62,8 @@ const struct sql_edit_plan *sql_bind_edit(const struct sql_changed_table *t, str
     return plan;
 }
 
-/* Of the query's columns from 'first' on. */
+/* Copies one result row into 'out'. The values of 'fields' are in the query's columns from 'first'
+ * on. */
 static void read_fields(const struct sql_query *query, struct sql_batch batch, size_t row,
                         size_t first, const struct sql_targets *fields, struct sql_full_row out)
 {
@@ -105,7 +107,8 @@ static bool commit_if_full(struct sql_batches *b, struct sql_row_editor *r)
     return true;
 }
 
-/* For the columns of the query from 'first' on. */
+/* Sets up the buffer for the joined tables' values, which are in the query's columns from 'first'
+ * on. */
 static void init_joined(struct sql_execution *x, const struct sql_query *query, size_t first,
                         struct sql_rows *joined)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What DELETE, UPDATE and ON CONFLICT share.
+/* Declarations shared by DELETE, UPDATE and ON CONFLICT.
  *
  * Each of them reads the rows that it concerns from the transaction's view, and so knows their
  * number. It then adds steps that name the series by key, and single rows by key and time. */
@@ -14,15 +14,16 @@
 /* --- clauses.c: syntax --- */
 
 struct sql_assignments {
-    struct sql_list names;  /* strings */
+    struct sql_list names;  /* names of the assigned columns */
     struct sql_list values; /* struct sql_node */
     uint32_t position;
 };
 
-/* [ONLY] table [[AS] alias] */
+/* Parses [ONLY] table [[AS] alias]. */
 struct sql_from *sql_parse_changed_table(struct sql_parser *p);
-struct sql_assignments sql_parse_assignments(struct sql_parser *p); /* SET ... */
-/* Their values for those targets, with the expression of each DEFAULT. 428C9. */
+struct sql_assignments sql_parse_assignments(struct sql_parser *p); /* parses the SET clause */
+/* Returns 'values' with each DEFAULT replaced by the default expression of its target. Fails with
+ * SQLSTATE 428C9 if a GENERATED ALWAYS column is assigned. */
 struct sql_list sql_assigned_values(struct sql_arena *a, const struct sql_targets *targets,
                                     struct sql_list values);
 /* The optional WHERE clause; NULL: there is none. */
@@ -35,10 +36,11 @@ struct sql_node *sql_make_name(struct sql_arena *a, const char *name);
 struct sql_node *sql_make_count(struct sql_arena *a); /* count(*) */
 /* The conjunction of the nodes; NULL if there are none. */
 struct sql_node *sql_make_and(struct sql_arena *a, struct sql_list nodes);
-/* The rows that a cursor is given. 'table' and 'alias' may be NULL. */
+/* Builds a FROM item for the rows passed to sql_cursor_supply(). 'table' and 'alias' may be
+ * NULL. */
 struct sql_from *sql_make_supplied(struct sql_arena *a, const struct table *table,
                                    const char *alias);
-/* left, right; NULL if 'right' is. */
+/* Builds the cross join "left, right". Returns NULL if 'right' is NULL. */
 struct sql_from *sql_make_join(struct sql_arena *a, struct sql_from *left, struct sql_from *right);
 /* Fails if a value has a function that changes the number of rows. 'clause' is for the message. */
 void sql_check_single_values(struct sql_binding *b, struct sql_from *from, struct sql_list values,
@@ -53,32 +55,38 @@ struct sql_changed_table {
     struct sql_binding *binding;
     const struct table *table;
     struct sql_from *from;
-    struct sql_from *others; /* of UPDATE ... FROM and DELETE ... USING; may be NULL */
+    struct sql_from *others; /* the tables of UPDATE ... FROM or DELETE ... USING; may be NULL */
     bool has_returning;
 };
 
 /* What the conditions of a WHERE clause read, split at AND. */
 struct sql_conditions {
-    bool reads_tags; /* one reads only tags, or no column */
-    bool has_others; /* one neither does that, nor compares the time with a value */
+    bool reads_tags; /* some condition reads only tags, or no column */
+    /* Some condition is neither a tag condition nor a comparison of the time with a value. */
+    bool has_others;
 };
 
-/* The same conditions as nodes, by what they select. */
+/* The conditions of a WHERE clause, split at AND and grouped by what they select. */
 struct sql_condition_parts {
-    struct sql_list of_tags; /* read only tags, or no column */
+    struct sql_list of_tags; /* conditions that read only tags, or no column */
     struct sql_list starts;  /* lower bounds of the time */
-    struct sql_list ends;    /* its upper bounds, and whatever else reads only the time */
-    bool has_others;         /* some are in no list */
-    bool is_of_time;         /* they read only the time, and 'ends' is not empty */
-    bool is_prefix;          /* besides, their form shows that they select all rows before a time */
+    /* Upper bounds of the time, and any other condition that reads only the time. */
+    struct sql_list ends;
+    bool has_others; /* some conditions fit none of the lists */
+    bool is_of_time; /* all conditions read only the time, and 'ends' is not empty */
+    /* is_of_time holds, and the conditions' form shows that they select all rows before some
+     * time. */
+    bool is_prefix;
 };
 
-/* For all three, the statement must have been bound once, so that all parameters have types. */
+/* For the next three functions, the statement must already have been bound once, so that all
+ * parameters have types. */
 struct sql_conditions sql_split_conditions(const struct sql_changed_table *t,
                                            struct sql_node *where);
 struct sql_condition_parts sql_sort_conditions(const struct sql_changed_table *t,
                                                struct sql_node *where);
-/* It may also read the other tables. */
+/* Whether 'value' reads only tags of the target table. It may also read the tables of FROM or
+ * USING. */
 bool sql_depends_only_on_tags(const struct sql_changed_table *t, struct sql_node *value);
 
 /* --- stored_values.c: between SQL values and their stored form --- */
@@ -95,11 +103,12 @@ bool sql_write_full_row(struct sql_row_writer *w, const struct sql_targets *all,
 /* Gives all rows of the query to the writer. */
 void sql_write_query(struct sql_execution *x, const struct sql_query *query,
                      struct sql_row_writer *w);
-/* The same, with a call after each row unless 'after_row' is NULL. False ends the query. */
+/* Like sql_write_query(), and calls 'after_row', if not NULL, after each row. The query stops when
+ * the callback returns false. */
 void sql_write_query_rows(struct sql_execution *x, const struct sql_query *query,
                           struct sql_row_writer *w, bool (*after_row)(void *self), void *self);
 
-/* Converts the tags of result rows. */
+/* Converts tag values of result rows to their stored form. */
 struct sql_tag_encoder {
     struct sql_context *context;
     struct sql_targets targets; /* all tags */
@@ -118,7 +127,7 @@ struct bytes sql_tag_encoder_key(struct sql_tag_encoder *t, const struct sql_vec
 bool sql_tag_encoder_put(struct sql_tag_encoder *t, size_t place, enum sql_type type,
                          struct sql_datum datum, struct buf *body);
 
-/* Adds a step that gives a series those of its tags that are assigned and belong to it. */
+/* Adds a step that sets the series' assigned non-key tags to the values in series->tags. */
 void sql_set_series_tags(struct sql_execution *x, const struct sql_targets *assigned,
                          const struct write_series *series);
 
@@ -132,7 +141,8 @@ int64_t sql_last_stored_time(const struct table *t, int64_t time);
 struct sql_stored_value sql_written_value(const struct write_column *c, size_t row);
 struct found_row;
 
-/* One datum for each field in storage order. Those of the columns that the row lacks stay. */
+/* Decodes a stored row into one datum for each field, in storage order. The datums of columns that
+ * 'found' lacks are left unchanged. */
 void sql_read_found(struct sql_arena *a, const struct table *t, const struct found_row *found,
                     struct sql_datum *out);
 /* Some rows of a batch, with a vector for each field in storage order. It borrows from the batch. */
@@ -143,7 +153,7 @@ struct sql_batch sql_read_written(struct sql_arena *a, const struct write_batch 
 
 struct found_row;
 
-/* Whether their times and columns have the same bits. */
+/* Whether two stored rows have bitwise equal times and column values. */
 bool sql_found_rows_are_equal(const struct found_row *a, const struct found_row *b);
 
 /* A row of a write batch. */
@@ -151,7 +161,7 @@ struct sql_sorted_row {
     uint32_t series;
     uint32_t row;
     int64_t time;
-    int64_t last_time; /* of its series */
+    int64_t last_time; /* highest time among the rows of the same series */
 };
 
 /* Sorts by series and time, for lookups, and sets 'last_time'. */
@@ -164,34 +174,37 @@ struct sql_conflict_clause;
 struct sql_conflict_plan {
     struct sql_targets all;      /* every column and tag, also the hidden ones */
     struct sql_list arbiters;    /* struct constraint: the unique keys; none in a replacing table */
-    struct sql_targets assigned; /* by DO UPDATE */
-    uint32_t position;           /* of the assignments */
-    /* NULL: DO NOTHING. Yields the assigned values, or no row if the WHERE clause rejects it. Its
-     * parameters are the statement's, then the stored row and the proposed row in storage order. */
+    struct sql_targets assigned; /* the columns that DO UPDATE sets */
+    uint32_t position;           /* text position of the assignments */
+    /* The query of DO UPDATE, or NULL for DO NOTHING. It yields the assigned values, or no row if
+     * the WHERE clause is not met. Its parameters are the statement's, then the stored row and the
+     * proposed row in storage order. */
     const struct sql_query *query;
-    size_t parameter_count; /* of the statement */
+    size_t parameter_count; /* number of the statement's own parameters */
 };
 
 const struct sql_conflict_clause *
-sql_parse_conflict(struct sql_parser *p); /* NULL: there is none */
-/* After the rows of the INSERT were bound. 'alias' may be NULL. */
+sql_parse_conflict(struct sql_parser *p); /* NULL: no ON CONFLICT clause follows */
+/* Binds ON CONFLICT. Call it after binding the rows of the INSERT. 'alias' may be NULL. */
 const struct sql_conflict_plan *sql_bind_conflict(struct sql_binding *b,
                                                   const struct sql_conflict_clause *clause,
                                                   struct sql_table_name table, const char *alias);
 
-/* --- conflict_rows.c: running it --- */
+/* --- conflict_rows.c: running ON CONFLICT --- */
 
 struct sql_upsert;
 
-/* Takes over the rows that 'proposed' encodes. */
+/* Starts an upsert, which intercepts the rows that the writer 'proposed' encodes. */
 struct sql_upsert *sql_upsert_open(struct sql_execution *x, const struct sql_conflict_plan *plan,
                                    struct sql_row_writer *proposed);
-/* For batches/change_batches.h, as the functions of row_editor.h with these names. */
+/* These support batched commits (batches/change_batches.h), and work like their counterparts in
+ * row_editor.h. */
 uint64_t sql_upsert_measure(struct sql_upsert *u);
 uint64_t sql_upsert_end_batch(struct sql_upsert *u);
 void sql_upsert_begin_batch(struct sql_upsert *u, const struct tsdb_view *view,
                             const struct table *table);
-/* After 'proposed' has finished. Returns the number of rows that were inserted or updated. */
+/* Ends the upsert, once the writer of the proposed rows has finished. Returns the number of rows
+ * inserted or updated. */
 uint64_t sql_upsert_close(struct sql_upsert *u);
 
 #endif

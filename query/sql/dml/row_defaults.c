@@ -15,19 +15,22 @@
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/declared_default.h"
 
-enum { ROW_IDS_AT_ONCE_MAX = 64 * ROW_IDS_PER_SERIES, VOLATILE_VALUE_SIZE = 48 /* about */ };
+enum {
+    ROW_IDS_AT_ONCE_MAX = 64 * ROW_IDS_PER_SERIES,
+    VOLATILE_VALUE_SIZE = 48 /* estimated bytes of one volatile default value */
+};
 
 struct row_default {
-    const struct sql_query *query; /* NULL: it is a hidden field */
+    const struct sql_query *query; /* NULL for a hidden field, such as the row id */
     bool is_known;
-    bool is_joint; /* w->joint computes it */
+    bool is_joint; /* computed together with other defaults, by sql_row_writer.joint */
     struct sql_datum value;
 };
 
 struct joint_defaults {
     const struct sql_query *query;
-    size_t *targets; /* of its columns */
-    bool has_tag;    /* a row cannot end without it */
+    size_t *targets; /* the writer's target index for each column of the query */
+    bool has_tag;    /* one of the defaults is for a tag, so they are needed before each row ends */
 };
 
 struct sql_node *sql_parse_stored_expression(struct sql_arena *a, const char *text)
@@ -50,7 +53,8 @@ static void replace_relations(struct sql_node *n, const char *oid)
     }
 }
 
-/* The sequence goes by its OID, which needs neither its database nor a right to see it. */
+/* A sequence in the default is referenced by OID, so that neither its database name nor a right to
+ * see it is needed. */
 struct sql_node *sql_default_of(struct sql_arena *a, const struct table *t,
                                 struct stored_index index)
 {
@@ -85,18 +89,21 @@ const struct sql_query *sql_bind_stored(struct sql_arena *a, struct sql_list val
     struct sql_statement *statement = sql_new(a, 1, sizeof *statement);
     statement->select = sql_select_of(a, values);
     statement->select->from = sql_make_supplied(a, table, NULL);
-    statement->select->from->table.name = NULL; /* marks the expressions as stored ones */
+    /* Tells the binder that the expressions come from the catalog. */
+    statement->select->from->table.name = NULL;
     const struct sql_bind_options options = {.targets = targets,
                                              .target_count = targets != NULL ? values.count : 0};
     const struct sql_query *bound =
         sql_failed(a->context) ? NULL : sql_bind(a, statement, &options);
     if (bound == NULL) {
-        a->context->error.position = 0; /* it counts in another text */
+        /* The position refers to the stored expression, not to the statement. */
+        a->context->error.position = 0;
         return NULL;
     }
     struct sql_query *query = sql_take(a, sizeof *query);
     *query = *bound;
-    query->reads_tables = false; /* a name of a relation needs only the context's catalog */
+    /* No read view is needed: relation names resolve in the context's catalog. */
+    query->reads_tables = false;
     return query;
 }
 
@@ -135,7 +142,8 @@ struct sql_targets sql_with_ordered_defaults(struct sql_arena *a, const struct s
 size_t *sql_declared_order(struct sql_arena *a, const struct sql_targets *targets)
 {
     const struct table *t = targets->table;
-    size_t *places = sql_new(a, table_field_count(t), sizeof *places); /* from 1, by storage */
+    /* 1-based target position, by storage index. */
+    size_t *places = sql_new(a, table_field_count(t), sizeof *places);
     size_t *order = sql_new(a, targets->count, sizeof *order);
     for (size_t i = 0; i < targets->count; i++) {
         places[targets->indexes[i].in_storage] = i + 1;
@@ -148,7 +156,7 @@ size_t *sql_declared_order(struct sql_arena *a, const struct sql_targets *target
             *place = 0;
         }
     }
-    for (size_t i = 0; i < table_field_count(t); i++) { /* the hidden ones */
+    for (size_t i = 0; i < table_field_count(t); i++) { /* hidden fields come last */
         if (places[i] > 0) {
             order[count++] = places[i] - 1;
         }
@@ -156,7 +164,7 @@ size_t *sql_declared_order(struct sql_arena *a, const struct sql_targets *target
     return order;
 }
 
-/* --- in a writer --- */
+/* --- filling in defaults for a row writer --- */
 
 struct sql_targets sql_row_defaults_extend(struct sql_arena *a, const struct sql_targets *given)
 {
@@ -227,7 +235,8 @@ static bool put_datum(struct sql_row_writer *w, size_t target, struct sql_datum 
                                            datum.value);
 }
 
-/* Puts the next 'count' values of a default, and keeps the last if it does not vary. */
+/* Evaluates a default 'count' times and appends the values. Caches the value if the default is not
+ * volatile. */
 static bool compute(struct sql_row_writer *w, size_t target, size_t count)
 {
     struct row_default *d = &w->defaults[target];
@@ -271,10 +280,12 @@ static bool compute_joint(struct sql_row_writer *w, size_t count)
     return !sql_failed(w->context);
 }
 
-/* A long statement takes more ids at once. */
+/* Appends a hidden field: the row id, or the tag derived from it. A long statement reserves row ids
+ * in larger batches. */
 static bool put_hidden(struct sql_row_writer *w, size_t target)
 {
-    if (w->fields[target].column == NULL) { /* the tag comes after the column */
+    /* The hidden tag, which is filled after the row id column. */
+    if (w->fields[target].column == NULL) {
         return sql_row_writer_put_word(w, target,
                                        (uint64_t)(w->row_id_next - 1) / ROW_IDS_PER_SERIES);
     }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes the single-row changes of UPDATE, DELETE and ON CONFLICT, and turns them into transaction
+ * steps. row_editor.h explains their order. */
 #include "sql/dml/row_editor.h"
 
 #include <stdlib.h>
@@ -14,7 +16,8 @@
 #include "tsdb/settings/settings.h"
 #include "tsdb/transaction/request_builder.h"
 
-enum { STEP_SIZE = LIMIT_MESSAGE_SIZE_MAX / 4 }; /* a request ends after the row that reaches it */
+/* A request ends after the row that brings it to this many bytes. */
+enum { STEP_SIZE = LIMIT_MESSAGE_SIZE_MAX / 4 };
 enum { WEIGHED_SIZE_MIN = TRANSACTION_SIZE_MAX / 5 };
 
 static int compare_rows(const void *a, const void *b)
@@ -62,7 +65,8 @@ bool sql_belongs_to_series(const struct table *t, struct stored_index index)
     return field.is_tag && !field.is_key && !table_traits(t)->tags_are_columns;
 }
 
-/* Collected rows have all their values, so the rules can see them in the order of the statement. */
+/* Whether the row rules (row_rules.h) run before the stored rows are looked up. Collected rows
+ * already have all their values, so the rules can process them in statement order. */
 static bool applies_rules_early(const struct sql_row_editor *r)
 {
     return r->collects && !r->may_skip;
@@ -84,7 +88,8 @@ static void encode(struct sql_row_editor *r, struct request_builder **rows, stru
     }
 }
 
-/* Only the change stream cannot do without old values. */
+/* Whether a delete may omit old column values from its steps. Only RETURNING and the change stream
+ * need them. */
 static bool may_save_room(const struct sql_row_editor *r)
 {
     const struct sql_execution *x = r->execution;
@@ -137,7 +142,8 @@ void sql_editor_end_requests(struct sql_row_editor *r, struct requests *q)
     buf_deinit(&new);
 }
 
-/* A removal would hide the updated rows of its series and time, so it comes first. */
+/* Turns the buffered removals and updates into steps. Removals come first, because they would
+ * otherwise hide updated rows of the same series and time. */
 void sql_editor_end_steps(struct sql_row_editor *r)
 {
     sql_editor_end_requests(r, &r->removed);
@@ -154,7 +160,8 @@ static void add_writes(struct sql_row_editor *r, struct sql_list requests)
     }
 }
 
-/* The right to delete or update the rows admits the copies. */
+/* Rewrites the unchanged rows that share a series and time with a changed row. The right to delete
+ * or update the table also authorizes these copies. */
 static void add_copies(struct sql_row_editor *r)
 {
     struct sql_statement_run *run = r->execution->transaction->statement;
@@ -190,7 +197,8 @@ void sql_editor_end_if_full(struct sql_row_editor *r, struct requests *q)
 
 /* --- rows --- */
 
-/* Adds the series and time of a given row. 'tags' NULL: with its own. */
+/* Starts a row in *rows with the series and time of row 'row' of 'w'. 'tags', unless NULL, replaces
+ * the series' tags. */
 void sql_editor_begin_row(struct sql_row_editor *r, struct request_builder **rows,
                           const struct write_batch *w, size_t row, const struct bytes *tags)
 {
@@ -205,7 +213,8 @@ void sql_editor_begin_row(struct sql_row_editor *r, struct request_builder **row
     request_builder_put_written(*rows, &w->columns[0], row);
 }
 
-/* The other columns, from the found row. Those of 'after' replace the assigned ones. */
+/* Appends all columns but the time. Assigned columns come from 'after', and the others from the
+ * stored row. */
 void sql_editor_put_columns(struct sql_row_editor *r, struct request_builder *rows,
                             const struct found_row *found, const struct write_batch *after,
                             size_t row)
@@ -227,7 +236,8 @@ bool sql_editor_has_series(const void *series, const void *key)
     return bytes_equal(((const struct write_series *)series)->key, *(const struct bytes *)key);
 }
 
-/* The stored tags of a series, with those of the given ones that are assigned. */
+/* Returns the 'stored' tags of a series, with the assigned tags replaced by their values in
+ * 'given'. */
 static struct bytes merge_tags(struct sql_row_editor *r, struct bytes stored, struct bytes given)
 {
     struct buf merged = {0};
@@ -243,7 +253,8 @@ static struct bytes merge_tags(struct sql_row_editor *r, struct bytes stored, st
     return kept;
 }
 
-/* The first row that stays in a series or moves into it sets the assigned tags. Returns all tags. */
+/* Returns all tags of a series after the update. The first row that stays in the series or moves
+ * into it sets the assigned tags. */
 static const struct bytes *set_tags(struct sql_row_editor *r, const struct write_series *given)
 {
     struct sql_execution *x = r->execution;
@@ -265,8 +276,9 @@ static const struct bytes *set_tags(struct sql_row_editor *r, const struct write
     return &s->tags;
 }
 
-/* A second update step would hide the new rows that the first has for the same series and time. So
- * the rows that do not fit in one step are removed and written. */
+/* Buffers the change of one stored row. A second update step would hide the new rows that the first
+ * has for the same series and time. So rows that do not fit in one step become a removal and a
+ * write. */
 void sql_editor_add_change(struct sql_row_editor *r, const struct change *k,
                            const struct found_row *found)
 {
@@ -280,7 +292,8 @@ void sql_editor_add_change(struct sql_row_editor *r, const struct change *k,
     if (keeps_series ? r->sets_tags : k->after != NULL && sql_has_series_tags(r->table)) {
         tags = set_tags(r, write_batch_series(k->after, k->row));
     }
-    if (stays && !r->changes_rows) { /* it makes no step of rows */
+    /* Only series tags change, so no row step records this series. */
+    if (stays && !r->changes_rows) {
         sql_part_note_series(r->execution->transaction, r->table,
                              write_batch_series(k->before, k->row)->key);
     }
@@ -318,7 +331,8 @@ static bool take_request(void *side, struct bytes request)
     return !sql_failed(s->arena->context);
 }
 
-/* NULL: the side has no rows, or there is an error. */
+/* Parses the finished request of the old or the new rows. Returns NULL if it has no rows, or on
+ * error. */
 static const struct write_batch *read_side(struct sql_row_editor *r, struct side *s)
 {
     struct sql_context *c = r->execution->context;
@@ -337,8 +351,9 @@ static const struct write_batch *read_side(struct sql_row_editor *r, struct side
     return memcpy(sql_take(&r->scratch, sizeof r->reader), &r->reader, sizeof r->reader);
 }
 
-/* Collected changes become steps only at the end, which is too late to learn that they do not fit.
- * Steps are compressed, so those of a large statement are compressed once more for their size. */
+/* Fails early if the collected changes will exceed the transaction's size limit, because they
+ * become steps only at the end. Steps are compressed, so a large statement's changes are compressed
+ * here too, just to measure them. */
 static void weigh_collected(struct sql_row_editor *r)
 {
     r->changes_size += r->before.request.size + r->after.request.size;
@@ -354,7 +369,7 @@ static void weigh_collected(struct sql_row_editor *r)
                                     r->weighed_size);
 }
 
-/* Ends the requests of both sides at the same row. */
+/* Finishes the requests of the old and the new rows at the same row, so that their rows pair up. */
 static bool end_sides(struct sql_row_editor *r)
 {
     struct sql_execution *x = r->execution;
@@ -392,7 +407,7 @@ bool sql_row_editor_put(struct sql_row_editor *r, const struct sql_full_row *bef
                         const struct sql_full_row *after)
 {
     if (after != NULL && !r->collects && !r->may_move) {
-        before = NULL; /* the new row has the same key */
+        before = NULL; /* the old row is not needed, because the new row has the same key */
     }
     if ((r->before.has_rows != (before != NULL) || r->after.has_rows != (after != NULL)) &&
         !end_sides(r)) {
@@ -461,7 +476,7 @@ void sql_row_editor_begin_batch(struct sql_row_editor *r, const struct tsdb_view
     }
 }
 
-/* --- life --- */
+/* --- opening and closing --- */
 
 static bool assigns_tag(const struct sql_edit *edit)
 {
@@ -472,9 +487,9 @@ static bool assigns_tag(const struct sql_edit *edit)
     return found;
 }
 
-/* A valid write request cannot do without the key and the columns that must not be null. A row
- * keeps the tags that are not assigned, also in another series.
- * 'also' is by stored index, and may be NULL. */
+/* Lists the fields to encode. A valid write request needs the key and the NOT NULL columns. If any
+ * tag is assigned, all tags are needed, because a row keeps its other tags even in another series.
+ * 'also' flags further fields by stored index, and may be NULL. */
 static struct sql_targets list_fields(struct sql_arena *a, const struct sql_edit *edit,
                                       const bool *also)
 {

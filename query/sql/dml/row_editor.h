@@ -16,8 +16,9 @@
  * values, and its changes are collected until the close. Those of other tables become steps as they
  * come.
  *
- * If an earlier part of the statement has changed the table, the editor looks the rows up in a view
- * with those changes. It skips a row that is gone there, or that such a part has written.
+ * If an earlier part of the statement (a WITH item) has changed the table, the editor looks the
+ * rows up in a view with those changes. It skips a row that is gone there, or that such a part has
+ * written.
  *
  * Functions that return false have set the context's error. */
 #ifndef TIDEMARK_SQL_CHANGES_ROW_EDITOR_H
@@ -26,9 +27,10 @@
 #include "sql/dml/row_changes.h"
 
 struct sql_edit {
-    struct sql_targets assigned; /* none: the rows are removed */
+    struct sql_targets assigned; /* empty: the rows are deleted */
     bool has_repeats; /* a row of a table that keeps equal times may be given more than once */
-    /* The caller has seen the changes of earlier parts, and sets the tags of series itself. */
+    /* Set for ON CONFLICT. The caller has already seen the changes of earlier WITH items, and sets
+     * series tags itself. */
     bool is_upsert;
 };
 
@@ -41,18 +43,21 @@ struct sql_targets sql_edit_selected_fields(struct sql_arena *a, const struct sq
 struct sql_row_editor;
 
 struct sql_row_editor *sql_row_editor_open(struct sql_execution *x, struct sql_edit edit);
-/* Changes a row of the execution's view. 'after' NULL: removes it. 'before' NULL: inserts a row
- * into a table that keeps equal times. */
+/* Changes a row of the execution's view from 'before' to 'after'. If 'after' is NULL, deletes the
+ * row. If 'before' is NULL, inserts a row, which is allowed only in a table that keeps rows with
+ * equal times. */
 bool sql_row_editor_put(struct sql_row_editor *r, const struct sql_full_row *before,
                         const struct sql_full_row *after);
-/* Applies row_rules.h to the rows so far. */
+/* Applies constraints and RETURNING (row_rules.h) to the rows given so far. */
 bool sql_row_editor_flush(struct sql_row_editor *r);
-/* The bytes of the changes that are not steps yet. */
+/* Returns the bytes of buffered changes that have not yet become transaction steps. */
 uint64_t sql_row_editor_measure(struct sql_row_editor *r);
-/* Makes steps of all changes so far, and returns their number. Only the next two may follow. */
+/* Turns all buffered changes into steps, and returns the number of changes. Only
+ * sql_row_editor_begin_batch() or sql_row_editor_close() may follow. */
 uint64_t sql_row_editor_end_batch(struct sql_row_editor *r);
-/* Goes on in a later transaction, which has this view and table. With 'is_stale' the given rows are
- * still those of the execution's view, and one that has changed since then is a conflict. */
+/* Continues in a later transaction, which has this view and table. 'is_stale' means that the given
+ * rows still come from the execution's older view. A row that has changed since then is a
+ * conflict. */
 void sql_row_editor_begin_batch(struct sql_row_editor *r, const struct tsdb_view *view,
                                 const struct table *table, bool is_stale);
 uint64_t sql_row_editor_close(struct sql_row_editor *r); /* returns the number of rows */
@@ -66,7 +71,8 @@ struct sql_edit_plan {
         *query; /* the assigned, selected and joined values; NULL after an error */
 };
 
-/* 'assignments' NULL: the rows are removed. 'where' may be NULL. */
+/* Binds the query that selects the rows to change. 'assignments' is NULL for a delete. 'where' may
+ * be NULL. */
 const struct sql_edit_plan *sql_bind_edit(const struct sql_changed_table *t, struct sql_node *where,
                                           const struct sql_assignments *assignments);
 uint64_t sql_run_edit(struct sql_execution *x, const struct sql_edit_plan *plan);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The row editor (row_editor.h), as its two sources share it. */
+/* The private state of the row editor (row_editor.h), shared by row_editor.c and edit_lookups.c. */
 #ifndef TIDEMARK_SQL_CHANGES_ROW_EDITOR_STATE_H
 #define TIDEMARK_SQL_CHANGES_ROW_EDITOR_STATE_H
 
@@ -14,23 +14,23 @@ struct side {
     struct sql_arena *arena;
     struct sql_targets targets;
     struct sql_row_writer *writer;
-    bool has_rows;        /* the current changes have this side */
-    struct bytes request; /* that the writer has finished; empty: none */
+    bool has_rows;        /* the current changes have rows on this side (old or new) */
+    struct bytes request; /* the request that the writer has finished; empty if none */
 };
 
 struct change {
     const struct write_batch *before;
     const struct write_batch *after; /* NULL: the row is removed */
     uint32_t row;
-    uint32_t number;     /* among all that were given */
+    uint32_t number;     /* sequence number among all changes given to the editor */
     struct change *twin; /* the next change of a row with the same values */
 };
 
-/* The requests of the next steps. NULL: no row so far. */
+/* Builders for the old and new rows of the next steps. Each is NULL until it gets a row. */
 struct requests {
     struct request_builder *old;
     struct request_builder *new;
-    struct buf numbers; /* uint32_t: of the change of each old row, for joined columns */
+    struct buf numbers; /* uint32_t change number of each old row, to find its joined columns */
 };
 
 struct sql_row_editor {
@@ -39,12 +39,12 @@ struct sql_row_editor {
     const struct table *table;
     bool collects;
     bool may_move;
-    bool may_skip;     /* a given row may not change, so the rules must wait for its lookup */
-    bool sets_tags;    /* that belong to a series */
-    bool changes_rows; /* it does more than that */
+    bool may_skip;     /* a given row may be skipped, so row rules must wait for its lookup */
+    bool sets_tags;    /* the statement assigns non-key tags, which belong to a whole series */
+    bool changes_rows; /* the statement changes rows, and not only series tags */
     bool keys_only;    /* the rest of a very large removal leaves out the values that can be null */
-    bool *assigned;    /* by stored index */
-    bool *is_needed;   /* the same: it must not be null, or is part of a constraint */
+    bool *assigned;    /* for each stored index: the statement assigns the field */
+    bool *is_needed;   /* for each stored index: the field is NOT NULL or part of a constraint */
     struct side before;
     struct side after;
     uint64_t count;
@@ -52,25 +52,30 @@ struct sql_row_editor {
 
     /* The changes that are encoded, and not looked up yet. */
     struct sql_arena scratch;
-    struct write_batch reader; /* its arena holds all their batches */
+    struct write_batch reader; /* its arena holds the parsed batches of all pending changes */
     size_t reader_accounted;
     struct sql_list changes;
-    size_t changes_size; /* of their requests */
-    size_t weighed_size; /* of the steps of some of them */
+    size_t changes_size; /* bytes of the pending changes' requests */
+    size_t weighed_size; /* compressed bytes of the changes that weigh_collected() has measured */
 
-    struct tsdb_view *revisited; /* with the changes of earlier parts; NULL: there are none */
+    /* View that includes the changes of earlier WITH items; NULL if there are none. */
+    struct tsdb_view *revisited;
     struct row_lookup *lookup;
-    struct row_lookup *origin; /* in the execution's view, if 'lookup' reads a newer one */
-    struct sql_earlier_changes *earlier; /* NULL: it skips no row for them */
-    struct index_map new_tags;           /* of struct write_series, in the execution's arena */
+    /* Lookup in the execution's view; set only if 'lookup' reads a newer view. */
+    struct row_lookup *origin;
+    /* Rows changed by earlier WITH items, which are skipped; may be NULL. */
+    struct sql_earlier_changes *earlier;
+    /* Maps a series key to its updated struct write_series, in the execution's arena. */
+    struct index_map new_tags;
     struct requests updated;
-    struct requests removed;  /* with the new rows of those that move */
-    struct requests replaced; /* by those */
+    /* Removed rows; 'new' has the new versions of rows whose key changes. */
+    struct requests removed;
+    struct requests replaced; /* stored rows that moved rows overwrite */
     struct requests inserted;
     struct requests copied;
     struct sql_list writes; /* struct bytes: requests that wait for the close */
     struct sql_list copies;
-    struct sql_arena waiting; /* of these two */
+    struct sql_arena waiting; /* memory of 'writes' and 'copies' */
     size_t waiting_size;
 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rows that a query locks with FOR UPDATE and its kin (sql/planner/row_locking.h).
+/* Takes the row locks of FOR UPDATE and the other locking clauses (sql/planner/row_locking.h).
  *
  * In a table that is stored by time, the rows of one series and time share a lock. */
 #include "base/check.h"
@@ -21,15 +21,17 @@ struct lock_list {
 
 struct selected_row {
     uint64_t table_id;
-    struct bytes series; /* its key; empty with a row id */
-    int64_t first;       /* the stored times that SQL shows as the row's, or its row id */
+    struct bytes series; /* the series key; empty in a table with row ids */
+    /* [first, last]: the stored times that map to the row's SQL time, or its row id. */
+    int64_t first;
     int64_t last;
 };
 
 struct sql_row_locks {
     struct sql_list selected; /* struct selected_row, in the execution's arena */
     struct lock_list tried[LOCK_SKIP + 1];
-    struct index_map skipped; /* of struct lock, in the execution's arena */
+    /* Struct lock of each row that SKIP LOCKED skips, in the execution's arena. */
+    struct index_map skipped;
 };
 
 static void add_lock(struct lock_list *l, struct lock lock)
@@ -96,7 +98,8 @@ static struct selected_row read_row(struct sql_call *call, const struct table *t
                                  sql_last_stored_time(table, time)};
 }
 
-/* NULL after an error. */
+/* Decodes the arguments of a row-locking call into table, row and lock. Returns the transaction, or
+ * NULL after an error. */
 static struct sql_transaction *read_call(struct sql_call *call, const struct table **table,
                                          struct selected_row *row, struct lock *lock)
 {
@@ -166,7 +169,7 @@ const struct sql_function sql_row_is_not_skipped = {"is_not_skipped",
                                                     .call = is_not_skipped,
                                                     .flags = SQL_VOLATILE};
 
-/* --- when it has run --- */
+/* --- after the query has run --- */
 
 static bool try_locks(struct sql_transaction *t, struct sql_context *c, enum lock_policy policy,
                       uint64_t *index)
@@ -212,7 +215,8 @@ static void put_series_of_id(const struct table *table, int64_t row_id, struct b
     buf_deinit(&key);
 }
 
-/* A row has changed if deleting it would conflict. */
+/* Appends a made-up delete step for the row. The row has changed exactly if that step would
+ * conflict. */
 static void put_delete(const struct table *table, const struct selected_row *row, struct buf *steps)
 {
     struct buf body = {0};

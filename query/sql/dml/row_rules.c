@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Processes the changed rows of a statement: tests CHECK constraints, records key checks and row
+ * locks, and evaluates RETURNING. */
 #include "sql/dml/row_rules.h"
 
 #include <stdlib.h>
@@ -18,7 +20,8 @@
 struct sql_row_rules {
     uint64_t table_id;
     uint32_t version;
-    const struct sql_query *query; /* a column for each; NULL: there are none */
+    /* One result column for each constraint; NULL if there are none. */
+    const struct sql_query *query;
     struct sql_list constraints;
 };
 
@@ -26,7 +29,8 @@ struct sql_row_rules {
 
 typedef void result_taker(void *self, struct sql_batch result);
 
-/* 'rows' are those from number 'from' on of the rows that the rules have got. */
+/* Appends the joined tables' columns to 'rows', which start at number 'from' among the rows given
+ * to the rules. */
 static void add_joined(struct sql_arena *a, const struct sql_statement_run *s, size_t from,
                        size_t width, struct sql_batch *rows)
 {
@@ -72,7 +76,8 @@ static int compare_names(const void *a, const void *b)
                   (*(const struct constraint *const *)b)->name);
 }
 
-/* PostgreSQL tests them in the order of their names. */
+/* Returns the table's bound CHECK constraints, cached in the statement. They are sorted by name,
+ * the order in which PostgreSQL tests them. */
 static const struct sql_row_rules *rules_of(struct sql_statement_run *s, const struct table *table)
 {
     struct sql_arena *a = s->execution->arena;
@@ -106,7 +111,7 @@ struct checking {
     struct sql_context *context;
     const struct table *table;
     const struct sql_row_rules *rules;
-    struct sql_violations *violations; /* NULL: the first fails the statement */
+    struct sql_violations *violations; /* NULL: the first violation fails the statement */
     size_t row_next;
 };
 
@@ -221,17 +226,18 @@ static void take_returned(void *statement, struct sql_batch result)
 
 /* --- keys --- */
 
-/* The keys that one row has before and after the change. Empty: it has none, or one with a null. */
+/* The key of one row before and after a change. A key is empty if that version of the row does not
+ * exist or the key contains a null. */
 struct key_pair {
     struct sql_transaction *transaction;
     struct sql_context *context;
-    const struct write_batch *old; /* either may be NULL */
+    const struct write_batch *old; /* 'old' or 'new' may be NULL */
     const struct write_batch *new;
     const struct table *table;
     size_t row_count;
     bool locks;
-    struct sql_violations *violations; /* NULL: the statement takes the keys */
-    size_t row;                        /* that the keys are of */
+    struct sql_violations *violations; /* NULL: key checks are recorded for the statement */
+    size_t row;                        /* the row that old_key and new_key belong to */
     struct key_fields fields;
     struct buf old_key;
     struct buf new_key;
@@ -249,7 +255,7 @@ static size_t read_key(const struct key_pair *p, const struct write_batch *w, si
     return null_count;
 }
 
-/* Whether the key differs. */
+/* Reads the old and the new key of a row, and returns whether they differ. */
 static bool read_keys(struct key_pair *p, size_t row)
 {
     p->row = row;
@@ -344,7 +350,8 @@ static void note_child(struct key_pair *p, const struct constraint *k)
     mem_free(seen);
 }
 
-/* A key has one zero, but a cascade must pass on the sign too. 'word' is that field of the key. */
+/* Restores the exact value of a floating-point key field in 'word'. Keys treat -0 as 0, but a
+ * cascading update must pass on the sign. */
 static void restore_real(const struct write_batch *w, size_t row, struct stored_index index,
                          uint8_t *word)
 {
@@ -373,7 +380,8 @@ static void put_with_nulls(const struct key_pair *p, size_t row, struct buf *out
     }
 }
 
-/* The key has its lock as a unique key. */
+/* Records the foreign key checks for referenced keys that are updated or deleted. Takes no lock,
+ * because each key is already locked as a unique key. */
 static void note_parent(struct key_pair *p, const struct referrer *r)
 {
     const struct constraint *k = r->key;
@@ -423,7 +431,7 @@ static void note_keys(struct key_pair *p)
     buf_deinit(&p->new_key);
 }
 
-/* --- a step --- */
+/* --- applying the rules to one step --- */
 
 static void want_rows(struct sql_transaction *t, const struct write_batch *old)
 {
@@ -436,7 +444,7 @@ static void want_rows(struct sql_transaction *t, const struct write_batch *old)
     t->statement->changes_rows = true;
 }
 
-/* NULL: there are none, or an error. */
+/* Parses 'request' into 'w' and returns 'w'. Returns NULL if the request is empty, or on error. */
 static const struct write_batch *read_rows(struct sql_context *c, struct bytes request,
                                            struct write_batch *w)
 {
@@ -448,7 +456,7 @@ static const struct write_batch *read_rows(struct sql_context *c, struct bytes r
                                                                                           : NULL;
 }
 
-/* 'new' is p->new, or an empty batch. */
+/* Applies all rules to the rows of 'p'. 'new' is the writable form of p->new, or an empty batch. */
 static void apply(struct key_pair *p, struct write_batch *new)
 {
     struct sql_transaction *t = p->transaction;
@@ -466,7 +474,8 @@ static void apply(struct key_pair *p, struct write_batch *new)
         s->changed = p->table;
     }
     note_keys(p);
-    /* The row editor knows the tags of the rows that UPDATE changes. */
+    /* RETURNING needs the series' stored tags for inserted rows. For UPDATE, the row editor has
+     * already supplied them. */
     if (s->returning != NULL && p->new != NULL && (p->old == NULL || s->upsert != NULL)) {
         sql_take_series_tags(t, p->context, new);
     }

@@ -11,37 +11,42 @@
 #include "sql/session/sql_statement_kind.h"
 #include "tsdb/store/write_batch.h"
 
-/* For rows that are about to become a step of the running statement. Both are WriteRequests. An
- * insert has no old rows, and a removal no new ones. */
+/* Applies the rules to rows that are about to become a step of the running statement. 'old_rows'
+ * and 'new_rows' are encoded WriteRequests. An insert has no old rows, and a delete has no new
+ * rows. */
 bool sql_row_rules_apply(struct sql_transaction *t, struct sql_context *c,
                          const struct table *table, struct bytes old_rows, struct bytes new_rows);
-/* Only the CHECK constraints. */
+/* Checks only the CHECK constraints of the rows. */
 bool sql_row_rules_check(struct sql_transaction *t, struct sql_context *c,
                          const struct write_batch *rows);
 
 struct sql_key_check;
 
-/* Takes what the rules find in each row, in place of the statement. */
+/* Callbacks that receive each row's violations and key checks, which would otherwise go to the
+ * statement. */
 struct sql_violations {
-    /* The context has the row's error, which the function clears. */
+    /* Called with the row's error in the context. The callback must clear that error. */
     void (*take_error)(struct sql_violations *v, size_t row);
-    /* A key that would have to be checked. It is borrowed. */
+    /* Called for each key of the row that needs a check. 'check' is borrowed. */
     void (*take_key)(struct sql_violations *v, size_t row, const struct sql_key_check *check);
 };
 
-/* Applies the rules to new rows that do not become a step. It notes no key and wants no lock. */
+/* Applies the rules to new rows as a dry run, and reports the results to 'v'. Records no key check
+ * and requests no lock. */
 bool sql_row_rules_sift(struct sql_transaction *t, struct sql_context *c, struct bytes new_rows,
                         struct sql_violations *v);
 
 /* --- RETURNING --- */
 
-struct sql_list sql_parse_returning(struct sql_parser *p); /* struct sql_target; none: no clause */
-/* Gives the statement its result. 'alias' and the 'join' of the table with others may be NULL.
- * NULL also if there are no targets. */
+/* Returns a list of struct sql_target, empty if there is no clause. */
+struct sql_list sql_parse_returning(struct sql_parser *p);
+/* Binds RETURNING as the statement's result. 'alias' and 'join', the table's join with other
+ * tables, may be NULL. Returns NULL on error, or if 'targets' is empty. */
 const struct sql_query *sql_bind_returning(struct sql_binding *b, struct sql_list targets,
                                            const struct table *table, const char *alias,
                                            struct sql_from *join);
-/* The rows that the running statement changes from now on yield its result. NULL is fine. */
+/* From now on, evaluates 'returning' for each row that the running statement changes. 'returning'
+ * may be NULL. */
 void sql_return_rows(struct sql_execution *x, const struct sql_query *returning);
 bool sql_returns_rows(const struct sql_execution *x);
 /* Whether RETURNING must be computed for each row of a query before the query computes the next. */
@@ -51,7 +56,7 @@ bool sql_returns_by_row(const struct sql_execution *x, const struct sql_query *r
 
 struct sql_targets;
 
-/* A stored expression. */
+/* Parses the text of an expression from the catalog, such as a default or a CHECK. */
 struct sql_node *sql_parse_stored_expression(struct sql_arena *a, const char *text);
 /* The expression for the keyword DEFAULT. */
 struct sql_node *sql_default_of(struct sql_arena *a, const struct table *t,
@@ -66,7 +71,7 @@ const struct sql_query *sql_bind_stored(struct sql_arena *a, struct sql_list val
 /* The given targets, and then the other columns whose defaults depend on the order of the calls
  * (struct sql_query), in declared order. */
 struct sql_targets sql_with_ordered_defaults(struct sql_arena *a, const struct sql_targets *given);
-/* The places of the targets in the list, sorted by the declared order of their columns. */
+/* Returns the targets' positions in the list, sorted by the declared order of their columns. */
 size_t *sql_declared_order(struct sql_arena *a, const struct sql_targets *targets);
 
 #endif

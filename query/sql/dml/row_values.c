@@ -28,7 +28,7 @@ static bool put_tag(struct sql_row_writer *w, struct bytes text)
     return true;
 }
 
-/* Tags travel in their text form. */
+/* Appends an integer or boolean tag. Write requests carry tags as text. */
 static bool put_tag_word(struct sql_row_writer *w, const struct row_field *f, uint64_t word)
 {
     uint8_t text[DIGITS_SIZE];
@@ -115,7 +115,8 @@ static bool put_time(struct sql_row_writer *w, struct row_field *f, int64_t code
         sql_skipped_times_compare(w->context, code);
     }
     if (code >= 0 && code < SQL_TIME_EXACT) {
-        /* Constant divisors become multiplications. */
+        /* The divisors are spelled out so that the compiler turns the divisions into
+         * multiplications. */
         int64_t units = w->time_unit == 1000 ? (code + 500) / 1000 : (code + 500000) / 1000000;
         return put_word(w, f, (uint64_t)(w->time_unit == 1 ? code : units));
     }
@@ -151,14 +152,15 @@ static bool put_unsigned(struct sql_row_writer *w, struct row_field *f, const st
                : put_word(w, f, word);
 }
 
-/* No text has more characters than bytes. */
+/* Fast test that a text fits varchar(n): its byte count is an upper bound on its character
+ * count. */
 static bool surely_fits(const struct row_field *f, struct bytes text)
 {
     return f->form.type == SQL_VARCHAR &&
            (f->form.modifier < 0 || text.size + SQL_MODIFIER_BIAS <= (size_t)f->form.modifier);
 }
 
-/* A time that needs no rounding. */
+/* Whether the value is a timestamp that can be stored without rounding. */
 static bool is_plain_time(const struct sql_row_writer *w, const struct row_field *f,
                           union sql_value value)
 {
@@ -298,7 +300,7 @@ static bool read_integer(struct bytes text, int64_t *out)
     return true;
 }
 
-/* Two digits; 100 or more if they are none. */
+/* Parses two decimal digits. Returns 100 if either byte is not a digit. */
 static unsigned read_pair(const uint8_t *at)
 {
     unsigned high = at[0] - (unsigned)'0';
@@ -315,7 +317,8 @@ static bool read_date(struct sql_row_writer *w, const uint8_t *at)
     unsigned year = read_pair(at + 2);
     unsigned month = read_pair(at + 5);
     unsigned day = read_pair(at + 8);
-    /* The centuries in which the code of a timestamp is its nanoseconds. */
+    /* Accept only the years 1700 to 2199, in which a timestamp is represented directly as
+     * nanoseconds. */
     if (century < 17 || century > 21 || year > 99 || at[4] != '-' || at[7] != '-' || month < 1 ||
         month > 12 || day < 1 || (int)day > sql_days_in_month((century * 100) + year, (int)month)) {
         return false;
@@ -325,7 +328,7 @@ static bool read_date(struct sql_row_writer *w, const uint8_t *at)
     return true;
 }
 
-/* Z, +HH or +HH:MM. */
+/* Parses a UTC offset (Z, +HH or +HH:MM) and converts *seconds to UTC. */
 static bool read_offset(const uint8_t *at, size_t size, int64_t *seconds)
 {
     if (size == 1 && at[0] == 'Z') {
@@ -340,7 +343,8 @@ static bool read_offset(const uint8_t *at, size_t size, int64_t *seconds)
     return hours <= 15 && minutes <= 59;
 }
 
-/* 2024-01-02 03:04:05[.fraction][offset], also with a T. Without a zone, the offset is ignored. */
+/* Parses 2024-01-02 03:04:05[.fraction][offset], also with a T before the time. The offset is
+ * ignored unless 'has_zone' is set. */
 static bool read_time(struct sql_row_writer *w, struct bytes text, bool has_zone, int64_t *out)
 {
     const uint8_t *at = text.data;

@@ -14,8 +14,8 @@ struct row_field {
     uint32_t size_max;
     bool not_null;
     bool takes_infinity;
-    struct sql_stored_type form; /* for a declared type */
-    struct built_column *column; /* NULL: it is a tag */
+    struct sql_stored_type form; /* how a value of a declared SQL type is stored */
+    struct built_column *column; /* NULL for a tag */
 };
 
 enum { ROW_DATE_SIZE = 10 };
@@ -23,12 +23,12 @@ enum { ROW_DATE_SIZE = 10 };
 struct sql_row_writer {
     struct sql_context *context;
     struct sql_transaction *transaction;
-    sql_request_taker *taker; /* NULL: the transaction takes the requests */
+    sql_request_taker *taker; /* receives the finished requests; NULL: they go to the transaction */
     void *taker_self;
     size_t request_rows_max; /* 0: only the size ends a request */
     const struct sql_targets *targets;
     const struct table *table;
-    const char *missing; /* a column that must not be null and is no target, or NULL */
+    const char *missing; /* a NOT NULL column that is not among the targets, or NULL */
     int64_t time_unit;   /* in nanoseconds */
     uint64_t row_total;
     uint64_t size_total;
@@ -38,13 +38,15 @@ struct sql_row_writer {
     uint8_t date[ROW_DATE_SIZE]; /* the date that was parsed last, and its seconds since 1970 */
     int64_t date_s;
 
-    /* For a table that declares more than its columns. */
+    /* State for tables with defaults or hidden fields. */
     struct sql_arena arena;
-    struct sql_targets extended; /* the given targets, and then the fields that it fills in */
+    /* The given targets, followed by the fields that the writer fills in. */
+    struct sql_targets extended;
     size_t given_count;
     struct row_default *defaults; /* for each target */
-    struct joint_defaults *joint; /* may be NULL */
-    size_t pending_row_size;      /* of the volatile defaults of a row, about */
+    /* Defaults that are computed together in one query; may be NULL. */
+    struct joint_defaults *joint;
+    size_t pending_row_size; /* estimated bytes of one row's volatile defaults */
     int64_t row_id_next;
     uint64_t row_id_count;
 
@@ -58,7 +60,7 @@ bool sql_row_writer_fail_null(struct sql_row_writer *w, const char *column);
 
 struct sql_targets sql_row_defaults_extend(struct sql_arena *a, const struct sql_targets *given);
 void sql_row_defaults_bind(struct sql_row_writer *w);
-bool sql_row_defaults_put(struct sql_row_writer *w);         /* at the end of a row */
-bool sql_row_defaults_put_pending(struct sql_row_writer *w); /* at the end of a request */
+bool sql_row_defaults_put(struct sql_row_writer *w);         /* call at the end of each row */
+bool sql_row_defaults_put_pending(struct sql_row_writer *w); /* call at the end of each request */
 
 #endif

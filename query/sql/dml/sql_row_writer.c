@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Resolves the target columns of a write, and groups the written rows into requests of limited
+ * size. */
 #include "sql/dml/sql_row_writer.h"
 
 #include "base/check.h"
@@ -14,7 +16,8 @@
 #include "tsdb/store/memtable.h"
 
 enum {
-    /* A request ends after the row that reaches it. Its copies then stay below MEM_LARGE_SIZE. */
+    /* A request ends after the row that brings it to this size. Copies of the request then stay
+     * below MEM_LARGE_SIZE. */
     REQUEST_SIZE = 768 * LIMIT_KIB,
     MEMORY_CHECK_ROWS = 16,
 };
@@ -131,7 +134,8 @@ static void add_field(struct sql_row_writer *w, size_t target)
     }
 }
 
-/* The records of a materialized view are collected as the values of one column. */
+/* Sets up the writer to load exported buckets into a materialized view. The records are collected
+ * as the values of one bytea column. */
 static void add_bucket_field(struct sql_row_writer *w)
 {
     const char *name = w->targets->columns[0].name;
@@ -190,7 +194,8 @@ struct sql_row_writer *sql_row_writer_open(struct sql_context *c, struct sql_tra
         return w;
     }
     w->missing = find_missing(targets);
-    for (size_t i = 0; i < targets->count; i++) { /* a request begins with the time */
+    /* The time must be the first column of a request. */
+    for (size_t i = 0; i < targets->count; i++) {
         if (targets->indexes[i].in_storage == 0) {
             add_field(w, i);
         }
@@ -268,7 +273,8 @@ bool sql_row_writer_finish(struct sql_row_writer *w)
     } else {
         write_builder_encode(&w->request, &request);
     }
-    /* COPY sizes its batches by this, and sparse rows take far more memory than their request. */
+    /* COPY sizes its batches by size_total. Sparse rows take far more memory than their encoding,
+     * so count at least a sixteenth of that memory. */
     uint64_t share = memory_size(w) / 16;
     w->size_total += request.size > share ? request.size : share;
     write_builder_reset(&w->request);
@@ -287,7 +293,8 @@ bool sql_row_writer_finish(struct sql_row_writer *w)
            sql_continue(w->context);
 }
 
-/* Each row and series takes memory for all columns of the table, however few are given. */
+/* Whether the request must end. Memory is checked too, because each row and series takes memory for
+ * all columns of the table, however few are given. */
 static bool is_full(const struct sql_row_writer *w)
 {
     return write_builder_size(&w->request) + (w->request.row_count * w->pending_row_size) >=

@@ -28,7 +28,7 @@ struct sql_targets {
  * order. */
 bool sql_targets_bind(struct sql_arena *a, struct sql_table_name name, struct sql_list names,
                       struct sql_targets *out);
-/* Any fields of a table, also hidden ones. Borrows 'indexes'. */
+/* Builds targets from any fields of a table, including hidden ones. Borrows 'indexes'. */
 struct sql_targets sql_targets_of(struct sql_arena *a, const struct table *t,
                                   const struct stored_index *indexes, size_t count);
 /* Fails with 42804 unless a value of that type can be assigned to the target. */
@@ -37,40 +37,44 @@ bool sql_targets_accept(struct sql_context *c, const struct sql_targets *targets
 
 struct sql_row_writer;
 
-/* Borrows all arguments until the close. With a transaction, the fields that are no targets get
+/* Borrows all arguments until the close. With a transaction, the fields that are not targets get
  * their defaults, and the rows of an ordinary table their ids. */
 struct sql_row_writer *sql_row_writer_open(struct sql_context *c, struct sql_transaction *t,
                                            const struct sql_targets *targets);
 void sql_row_writer_close(struct sql_row_writer *w);
 
-/* Borrows the request. False: it has failed the statement. */
+/* Receives a finished write request, which is borrowed. Returns false if it has failed the
+ * statement. */
 typedef bool sql_request_taker(void *self, struct bytes request);
 /* Hands the requests to 'taker' in place of the transaction. */
 void sql_row_writer_divert(struct sql_row_writer *w, sql_request_taker *taker, void *self);
-/* Ends each request after that many rows at the latest. 0: only its size ends it. */
+/* Limits each request to 'rows_max' rows. With 0, only the size limit applies. */
 void sql_row_writer_limit_requests(struct sql_row_writer *w, size_t rows_max);
 
 bool sql_row_writer_put_null(struct sql_row_writer *w, size_t target);
 bool sql_row_writer_put(struct sql_row_writer *w, size_t target, enum sql_type type,
                         union sql_value value);
-/* The text form of a value of the target's type. 'text' is UTF-8 without zero bytes. */
+/* Appends a value given in the text form of the target's type. 'text' is UTF-8 without zero
+ * bytes. */
 bool sql_row_writer_put_text(struct sql_row_writer *w, size_t target, struct bytes text);
-/* A stored word, as a scan gives it. The target is no string, no bytes and no floating-point tag. */
+/* Appends a value in its stored 64-bit form, as a scan returns it. The target must not be a string,
+ * bytes or a floating-point tag. */
 bool sql_row_writer_put_word(struct sql_row_writer *w, size_t target, uint64_t word);
 /* Takes back the current row. A caller that clears the error of a
  * failed put can then continue with the next row. */
 void sql_row_writer_drop_row(struct sql_row_writer *w);
 bool sql_row_writer_end_row(struct sql_row_writer *w);
-/* Hands over the remaining rows. */
+/* Flushes the remaining rows as a request. */
 bool sql_row_writer_finish(struct sql_row_writer *w);
 
-/* For a writer that makes no rows: the text form that a value of a tag would have in a request.
- * It is valid until the next call. */
+/* Converts a tag value to the text that a write request would carry. The result is valid until the
+ * next call. Only for a writer that is not used to write rows. */
 bool sql_row_writer_tag_text(struct sql_row_writer *w, size_t target, enum sql_type type,
                              union sql_value value, struct bytes *out);
 
-/* For a writer that makes no rows, whose targets are the key and have all been put. Replaces 'series'
- * by bytes that are equal for rows of one series, and returns the stored time. */
+/* Returns the stored time of the current row, and fills 'series' with bytes that identify its
+ * series. Only for a writer that is not used to write rows, and whose targets are the key fields
+ * and all have a value. */
 uint64_t sql_row_writer_read_key(const struct sql_row_writer *w, struct buf *series);
 
 /* Memory for values that are needed until the end of the current row. */
@@ -78,7 +82,7 @@ struct sql_arena *sql_row_writer_scratch(struct sql_row_writer *w);
 /* The stored form of the time that was just put. */
 int64_t sql_row_writer_last_time(const struct sql_row_writer *w);
 uint64_t sql_row_writer_row_count(const struct sql_row_writer *w);
-/* The bytes of the requests that were handed over. It changes only between rows. */
+/* Returns the bytes of the requests flushed so far. The value changes only between rows. */
 uint64_t sql_row_writer_size(const struct sql_row_writer *w);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Converts the tags and times of result rows back to the form in which the state has them. */
+/* Converts tags, times and rows between SQL values and their stored form. */
 #include "sql/dml/row_changes.h"
 #include "sql/dml/row_writer_state.h"
 #include "sql/executor/scan/scans.h"

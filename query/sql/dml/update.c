@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* UPDATE.
+/* Parses, binds and runs UPDATE.
  *
  * The row editor changes the columns and the keys. Any other tag belongs to a series, so the
  * conditions and the new values of such tags may read only tags. The editor can set them too, but
- * there is a short way. One query finds the series, their numbers of rows and their new values.
+ * there is a fast path. One query finds the series, their numbers of rows and their new values.
  * Neighbouring series with equal new values share one step. */
 #include "sql/access/sql_rights.h"
 #include "sql/dml/earlier_changes.h"
@@ -12,15 +12,16 @@
 struct update {
     struct sql_from *from;
     struct sql_assignments assignments;
-    struct sql_from *others; /* may be NULL */
+    struct sql_from *others; /* the tables of FROM; may be NULL */
     struct sql_node *where;
     struct sql_list returning;
 };
 
 struct update_plan {
-    const struct sql_edit_plan *rows; /* NULL: it only assigns tags in the short way */
-    struct sql_targets targets;       /* the tags */
-    /* Their new values, the number of rows, the primary tags. NULL: there is no short way. */
+    const struct sql_edit_plan *rows; /* NULL: the statement only assigns tags, by the fast path */
+    struct sql_targets targets;       /* the assigned tags */
+    /* The fast path for tags. For each series it yields the new tag values, the row count and the
+     * primary tags. NULL if the fast path does not apply. */
     const struct sql_query *query;
     const struct sql_query *returning; /* may be NULL */
 };
@@ -69,7 +70,8 @@ static void bind_tags(const struct sql_changed_table *t, struct sql_node *where,
     struct sql_binding *b = t->binding;
     struct sql_arena *a = b->arena;
     struct sql_targets *targets = &plan->targets;
-    /* Without groups first, so that a mistake gets its usual error. */
+    /* Bind the values without GROUP BY first, so that an invalid expression gets its usual error
+     * message. */
     struct sql_select *select = sql_select_of(a, tags->values);
     select->from = t->from;
     select->where = where;
@@ -107,7 +109,8 @@ static const struct sql_edit_plan *bind_columns(const struct sql_changed_table *
     return sql_bind_edit(t, where, &sorted);
 }
 
-/* The short way of bind_tags() neither finds single rows nor moves them. */
+/* Whether a tag update needs the row editor. The fast path of bind_tags() neither finds single rows
+ * nor moves them. */
 static bool needs_rows(const struct sql_changed_table *t, const struct sql_targets *assigned)
 {
     bool needs = t->has_returning || t->others != NULL;
@@ -158,13 +161,13 @@ static void bind_update(struct sql_binding *b)
                                          sql_make_join(a, u->from, u->others));
 }
 
-/* The step that is being put together. */
+/* The tag change step under construction. */
 struct tag_step {
     struct sql_tag_encoder tags;
     struct buf values;
     struct buf keys;
     struct buf next_values;
-    struct sql_earlier_changes *earlier; /* may be NULL */
+    struct sql_earlier_changes *earlier; /* changes made by earlier WITH items; may be NULL */
 };
 
 static void end_step(struct sql_execution *x, struct tag_step *s)

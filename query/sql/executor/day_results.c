@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Remembers the results of a function of one column of dates. A large table has few different days,
- * and the calendar is slow. */
+/* Caches the results of an expression over one date column, by day. A large table has few distinct
+ * days, and calendar arithmetic is slow. */
 #include "sql/executor/repeats.h"
 #include "sql/types/sql_numeric.h"
 
 enum {
     DAY_SLOTS = 4096,
-    ROWS_MIN = 256, /* of the first batch that uses them */
+    ROWS_MIN = 256, /* smallest batch for which the cache is created */
     EXPRESSION_SIZE_MAX = 16,
-    MEMORY_PART = 256, /* of what the statement has left */
+    MEMORY_PART = 256, /* the cache may take 1/256 of the statement's remaining memory */
 };
 
-/* A free slot has a day that belongs in another one. */
+/* One slot of the direct-mapped cache. An empty slot holds a day that maps to a different slot. */
 struct sql_day_result {
     int64_t day;
     union sql_value result;
@@ -31,7 +31,7 @@ static bool find_date(const struct sql_expr *e, const struct sql_expr **column)
     return fits;
 }
 
-/* NULL: they are not worth their memory. */
+/* Returns the expression's cache, creating it if it is worth the memory. Otherwise returns NULL. */
 static struct sql_day_result *slots_of(struct sql_run *run, const struct sql_expr *e, size_t count)
 {
     struct sql_expr_state *state = &run->states[e->id];

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Evaluates expressions over batches. AND, OR, CASE and COALESCE evaluate an argument only for the
- * rows that the earlier ones leave open, so that a guarded division does not fail. Arguments that
- * are cheap and cannot fail are evaluated for all rows, which needs no branches. */
+ * rows that the earlier arguments leave undecided, so that a guarded division does not fail.
+ * Arguments that are cheap and cannot fail are evaluated for all rows, which needs no branches. */
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 #include "sql/executor/repeats.h"
 #include "sql/planner/effects.h"
 #include "sql/types/sql_loops.h"
 
-enum { EAGER_SIZE_MAX = 32 }; /* nodes of an expression */
+enum { EAGER_SIZE_MAX = 32 }; /* largest expression, in nodes, that is evaluated for all rows */
 
 /* A vector under construction. */
 struct output {
@@ -81,7 +81,8 @@ bool sql_invocation_load(struct sql_invocation *v, const struct sql_vector *args
     return !any_null || (v->call.function->flags & SQL_CALLED_ON_NULL) != 0;
 }
 
-/* Such functions may call the node, which cannot be left in the middle. */
+/* Calls a function with the guard paused, because it may call into the node, whose code must not be
+ * left by longjmp. */
 static bool call_paused(struct sql_call *call)
 {
     bool was_paused = sql_guard_pause();
@@ -131,7 +132,8 @@ static struct sql_vector call_kernel(struct sql_operator *op, struct sql_invocat
         v->call.function->kernel(&v->call, columns, count, results);
         return (struct sql_vector){results, NULL};
     }
-    /* The kernel gets the rows without nulls, and its results are spread out again. */
+    /* Pack the rows without nulls for the vectorized kernel, and scatter its results back
+     * afterwards. */
     uint32_t *present = sql_take(&op->scratch, count * sizeof *present);
     size_t kept = 0;
     for (size_t row = 0; row < count; row++) {
@@ -291,7 +293,8 @@ static struct sql_vector eval_logic_eagerly(struct sql_operator *op, const struc
     return (struct sql_vector){values, nulls};
 }
 
-/* For a CASE without an operand. Each branch overwrites the later ones. */
+/* Evaluates a CASE without an operand for all rows. The branches are applied from last to first, so
+ * that the first match wins. */
 static struct sql_vector eval_case_eagerly(struct sql_operator *op, const struct sql_expr *e,
                                            struct sql_selection s)
 {
@@ -313,9 +316,10 @@ static struct sql_vector eval_case_eagerly(struct sql_operator *op, const struct
     return (struct sql_vector){values, nulls};
 }
 
-/* --- evaluating an argument for the open rows --- */
+/* --- evaluating an argument only for undecided rows --- */
 
-/* Rows whose result is still open: their numbers in the batch and their places in the output. */
+/* Rows whose result is still undecided: their numbers in the batch and their positions in the
+ * output. */
 struct open_rows {
     uint32_t *rows;
     uint32_t *places;
@@ -339,8 +343,8 @@ static void move_row(struct open_rows *to, const struct open_rows *from, size_t 
     to->places[to->count++] = from->places[index];
 }
 
-/* Its first block holds a few vectors. Growing from the usual size would cost several allocations
- * in each batch, for which threads contend. */
+/* Returns a temporary arena whose first block holds a few vectors. Growing from the usual size
+ * would cost several allocations per batch, for which threads contend. */
 static struct sql_arena nested_arena(const struct sql_operator *op, size_t row_count)
 {
     enum { ROW_SIZE = 48, EXTRA_SIZE = 512 };
@@ -399,7 +403,8 @@ static void eval_into(struct sql_operator *op, const struct sql_expr *e, struct 
     }
 }
 
-/* Whether the operand of a CASE, which has all its rows, equals the values of the open rows. */
+/* For each undecided row, tests whether the CASE operand equals the WHEN value. 'operand' covers
+ * all rows, and 'values' only the undecided rows. */
 static struct sql_vector match_operand(struct sql_operator *op, enum sql_type type,
                                        struct sql_vector operand, struct sql_vector values,
                                        struct open_rows open)
@@ -533,7 +538,8 @@ struct sql_vector sql_eval(struct sql_operator *op, const struct sql_expr *e,
                : sql_eval_each_row(op, e, s);
 }
 
-/* The pairs of an outer join come in batches, even if its inputs are paced. */
+/* Tests all conditions on one row before the next, so that side effects occur in PostgreSQL's
+ * order. The pairs of an outer join come in batches even if its inputs deliver single rows. */
 static struct sql_selection select_row_by_row(struct sql_operator *op, struct sql_list conditions,
                                               size_t count)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The executor pulls batches of rows through a tree of operators, one for each plan node. This
- * header joins its files.
+ * header is shared by its source files.
  *
- * A batch is not passed as a value. An operator stores one vector for each of its output columns
- * in run->columns, at the id of the column, and returns the number of rows. The vectors stay valid
- * until the operator is pulled again. A reader may overwrite the entries, for example with the
- * rows that pass a filter, so an operator that needs its input twice keeps copies of the entries.
+ * A batch is not passed as a value. An operator stores one vector for each of its output columns in
+ * run->columns, at the id of the column, and returns the number of rows. The vectors stay valid
+ * until the operator is pulled again. A reader may overwrite the entries, for example with the rows
+ * that pass a filter, so an operator that needs its input twice keeps copies of the entries.
  *
  * The batches of a paced node (planner/effects.h) reach its reader in pieces. pacing.c cuts them.
  *
@@ -24,27 +24,29 @@ struct sql_expr_state {
     struct sql_site site;
     bool known; /* the expression is constant, and 'constant' is its value */
     struct sql_datum constant;
-    struct sql_day_result *days; /* see day_results.c; may be NULL */
+    struct sql_day_result *days; /* cached results by date (day_results.c); may be NULL */
 };
 
 /* What EXPLAIN ANALYZE reports of a plan node. */
 struct sql_counts {
     uint64_t rows;
     uint64_t loops;
-    uint64_t series;          /* that a scan has listed */
-    uint64_t candidates;      /* rows that its indexes have named */
-    const struct table *view; /* the materialized view that it has used; may be NULL */
+    uint64_t series;          /* series that a scan has listed */
+    uint64_t candidates;      /* rows that the scan's indexes have selected */
+    const struct table *view; /* the materialized view that the scan has used; may be NULL */
     uint64_t stored_buckets;
     uint64_t computed_buckets;
     uint64_t spilled;    /* bytes written to disk */
-    uint64_t elapsed_us; /* with that of its inputs */
+    uint64_t elapsed_us; /* includes the time of the node's inputs */
 };
 
 /* What an operator tells the scans below it. */
 struct sql_notice {
-    const struct sql_rows *keys; /* of a join: those of its key source, each once; NULL: unknown */
-    const struct sql_key_set *sets; /* of a hash join, by key: see filtered_keys; may be NULL */
-    bool has_enough;                /* of a scan with a key order: the sort has the rows it needs */
+    /* For a join: the distinct keys of its key_source input; NULL: unknown. */
+    const struct sql_rows *keys;
+    /* For a hash join: the build side's values of each key in plan->filtered_keys; may be NULL. */
+    const struct sql_key_set *sets;
+    bool has_enough; /* for a scan in key order: the sort above has all the rows that it needs */
 };
 
 /* What a vector holds, according to the code that stored it. */
@@ -59,23 +61,24 @@ struct sql_run {
     const struct sql_program *program;
     struct tsdb_view *view;
     const struct sql_datum *parameters;
-    const struct sql_vector *supplied; /* see sql_cursor_supply() */
+    const struct sql_vector *supplied; /* the rows passed to sql_cursor_supply() */
     size_t supplied_count;
     struct io *clock; /* not NULL: the operators are timed */
     struct sql_arena arena;
-    struct sql_vector *columns;      /* by column id */
-    struct sql_vector_shape *shapes; /* the same */
-    struct sql_datum *slots;         /* by outer slot */
-    struct sql_expr_state *states;   /* by site */
+    struct sql_vector *columns;      /* the current vectors, by column id */
+    struct sql_vector_shape *shapes; /* type and length of each vector, by column id */
+    struct sql_datum *slots;         /* values of outer references, by slot */
+    struct sql_expr_state *states;   /* by expression id */
     struct sql_counts *counts;       /* by plan id */
-    struct sql_notice *notices;      /* the same */
-    struct sql_store **stores;       /* by the index of a query of WITH */
-    const struct sql_rows **working; /* the same: the previous repetition of a recursive one */
+    struct sql_notice *notices;      /* by plan id */
+    struct sql_store **stores;       /* rows of each WITH query, by its index */
+    /* Previous iteration of each recursive WITH query, by its index. */
+    const struct sql_rows **working;
 };
 
-/* What is left of the batch of a paced operator. */
+/* The rest of a batch that an operator hands to its reader in pieces (pacing.c). */
 struct sql_held_rows {
-    struct sql_vector *vectors; /* for the columns of the plan */
+    struct sql_vector *vectors; /* one for each output column of the plan node */
     size_t first;
     size_t count;
 };
@@ -90,9 +93,10 @@ struct sql_operator {
     struct sql_arena scratch;   /* reset before each batch */
     bool started;               /* next() was called before */
     bool ended;
-    /* Rows that the reader is sure to take from now on, if they exist. SIZE_MAX: all; 0: as 1. */
+    /* Rows that the reader is certain to consume from now on, if they exist. SIZE_MAX means all,
+     * and 0 counts as 1. */
     size_t wanted;
-    size_t rows_ahead; /* that are sure to follow its batch */
+    size_t rows_ahead; /* rows that are certain to follow the current batch */
     struct sql_held_rows held;
 };
 
@@ -134,21 +138,23 @@ void sql_run_init(struct sql_run *run, struct sql_context *c, const struct sql_p
                   struct tsdb_view *view, const struct sql_datum *parameters);
 struct sql_operator *sql_operator_open(struct sql_run *run, const struct sql_plan *plan);
 void sql_operator_close(struct sql_operator *op); /* NULL is fine */
-/* The rows of the next batch; 0 at the end and after an error. */
+/* These fetch the next batch and return its row count, which is 0 at the end and after an error. */
 size_t sql_pull(struct sql_operator *op);
 size_t sql_pull_left(struct sql_operator *op);
 size_t sql_pull_right(struct sql_operator *op);
-size_t sql_pull_left_for(struct sql_operator *op, size_t wanted); /* see op->wanted */
+/* Like sql_pull_left(), and sets the input's 'wanted'. */
+size_t sql_pull_left_for(struct sql_operator *op, size_t wanted);
 
 static inline size_t sql_batch_size(size_t rows_left)
 {
     return rows_left < SQL_LIMIT_BATCH_ROWS ? rows_left : SQL_LIMIT_BATCH_ROWS;
 }
 
-/* The current vectors or the types of a list of columns or expressions, in the scratch arena. */
+/* For a list of columns or expressions, sql_eval_all() returns their current vectors in the scratch
+ * arena, and sql_types_of() returns their types. */
 struct sql_vector *sql_eval_all(struct sql_operator *op, struct sql_list list, size_t count);
 enum sql_type *sql_types_of(struct sql_arena *a, struct sql_list list);
-/* Rows with one column for each expression of the list. */
+/* Initializes 'rows' with one column for each expression of the list. */
 void sql_rows_init_for(struct sql_operator *op, struct sql_rows *rows, struct sql_list list);
 /* Removes the rows and keeps their capacity. */
 void sql_clear_rows(struct sql_rows *rows);
@@ -159,12 +165,13 @@ size_t sql_rows_needed(struct sql_operator *op, size_t *offset);
 
 /* --- pacing.c --- */
 
-/* The rows that an operator is sure to take from an input. */
+/* Returns how many rows the operator is certain to consume from an input. */
 size_t sql_wanted_of_input(const struct sql_operator *op);
-/* Keeps the operator's new batch, and outputs the next piece of what it keeps. */
+/* sql_hold_rows() keeps the operator's new batch, and sql_release_rows() outputs its next piece. */
 void sql_hold_rows(struct sql_operator *op, size_t count);
 size_t sql_release_rows(struct sql_operator *op);
-/* Sets 'calls_ahead' in the sites of a projection that has pulled 'count' rows. */
+/* Tells the calls with side effects in a projection how many more calls are certain
+ * ('calls_ahead'), after it has pulled 'count' rows. */
 void sql_announce_calls(struct sql_operator *op, size_t count);
 
 /* --- evaluate.c, quantified.c, subquery.c. Results are in op->scratch; after an error they are null. --- */
@@ -180,13 +187,14 @@ static inline struct sql_selection sql_all_rows(size_t count)
     return (struct sql_selection){NULL, count};
 }
 
-/* One value for each selected row. */
+/* Evaluates 'e', giving one value for each selected row. */
 struct sql_vector sql_eval(struct sql_operator *op, const struct sql_expr *e,
                            struct sql_selection s);
-/* The same for an expression with arguments and at least one row, without a search for repeats. */
+/* Like sql_eval(), but does not search for repeated inputs. 'e' must have arguments, and 's' at
+ * least one row. */
 struct sql_vector sql_eval_each_row(struct sql_operator *op, const struct sql_expr *e,
                                     struct sql_selection s);
-/* Of an expression without columns. */
+/* Evaluates an expression that reads no columns. */
 struct sql_datum sql_eval_single(struct sql_operator *op, const struct sql_expr *e);
 /* The rows for which all conditions are true. 'rows' is NULL only if there is no condition. */
 struct sql_selection sql_eval_conditions(struct sql_operator *op, struct sql_list conditions,
@@ -201,14 +209,17 @@ struct sql_invocation {
     struct sql_call call;
     union sql_value *args;
     uint8_t *nulls;
-    bool has_long_args; /* texts or arrays, whose lengths say how long a call takes */
+    /* Some arguments are texts or arrays, whose lengths determine the cost of a call. */
+    bool has_long_args;
 };
 
 void sql_invocation_init(struct sql_invocation *v, struct sql_operator *op,
                          const struct sql_expr *e, struct sql_arena *arena);
-/* False: an argument is null, and the function is not to be called. */
+/* Loads the arguments of one row. Returns false if one is null and the function must therefore not
+ * be called. */
 bool sql_invocation_load(struct sql_invocation *v, const struct sql_vector *args, size_t row);
-/* Charges a call with the current arguments as work (sql_guard.h). Loading them does that. */
+/* Charges the cost of a call with the current arguments (sql_guard.h). sql_invocation_load()
+ * already does this. */
 void sql_invocation_charge(const struct sql_invocation *v);
 /* Calls function->call(), with the guard paused if the function needs that. */
 bool sql_call_function(struct sql_call *call);
@@ -232,7 +243,8 @@ void sql_emit_selected(struct sql_operator *op, struct sql_list columns,
 /* Stores column 'index' of 'rows' from the row 'first' on, without a copy. */
 void sql_emit_stored(struct sql_operator *op, const struct sql_expr *column,
                      const struct sql_rows *rows, size_t index, size_t first);
-/* Stores a copy of some rows of that column. They may be in any order, and may be SQL_NO_ROW. */
+/* Outputs a copy of the selected rows of column 'index' of 'rows'. The row numbers may be in any
+ * order, and may be SQL_NO_ROW. */
 void sql_emit_gathered(struct sql_operator *op, const struct sql_expr *column,
                        const struct sql_rows *rows, size_t index, struct sql_selection s);
 /* Removes the first rows from the current vectors of the columns. */
@@ -244,27 +256,30 @@ bool sql_batch_check(const struct sql_operator *op, size_t count);
 
 /* --- key_table.c: numbers the distinct rows, from 0. Nulls equal each other. --- */
 
-/* See key_array.h. */
+/* A directly indexed table for dense integer keys; see key_array.h. */
 struct sql_key_array {
-    uint32_t *numbers; /* 1 + the number of the key origin + i; 0: none. NULL: there is no array */
+    /* numbers[i] is 1 + the number of key origin + i, or 0 if absent; NULL: no array. */
+    uint32_t *numbers;
     size_t size;
     uint64_t origin;
-    uint32_t null_number; /* the same */
+    uint32_t null_number; /* 1 + the number of the null key, or 0 if absent */
     bool has_bounds;
-    int64_t least, greatest; /* of all keys, also while there is no array */
+    int64_t least, greatest; /* bounds of all keys, tracked even while there is no array */
 };
 
-/* It has an array or entries. */
+/* Assigns consecutive numbers to distinct keys, using either 'array' or the hash table
+ * 'entries'. */
 struct sql_key_table {
     struct sql_rows keys;
     struct sql_key_array array;
-    uint64_t *entries; /* the upper half of the hash, and 1 + the number; 0: free */
+    uint64_t *entries; /* each has the upper half of a key's hash and 1 + its number; 0: free */
     size_t capacity;
 };
 
 void sql_key_table_deinit(struct sql_key_table *t); /* the caller initializes 'keys' */
 void sql_key_table_clear(struct sql_key_table *t);
-/* Sets numbers[i] for each row. A new key is added, or without 'add' gives SQL_NO_ROW. */
+/* Sets numbers[i] to the number of row i's key. An unknown key is added if 'add' is set, and gives
+ * SQL_NO_ROW otherwise. */
 void sql_key_table_find(struct sql_key_table *t, const struct sql_vector *keys, size_t count,
                         bool add, uint32_t *numbers);
 
@@ -276,7 +291,7 @@ struct sql_selection sql_select_new_rows(struct sql_operator *op, struct sql_key
 
 /* --- ordering.c --- */
 
-/* The order of the key columns of some rows. */
+/* A sort order over stored rows, given by their key columns. */
 struct sql_ordering {
     const struct sql_rows *rows;
     size_t first;         /* the column of the first key */
@@ -292,9 +307,10 @@ void sql_add_key_values(struct sql_arena *a, struct sql_list *list, struct sql_l
 
 /* --- time_grain.c, key_runs.c --- */
 
-/* From the time 'since' on, some buckets change only at origin + n * width, in nanoseconds. */
+/* A time grid on which all boundaries of some bucket expressions lie. From the time 'since' on,
+ * they change only at origin + n * width, in nanoseconds. */
 struct sql_grain {
-    int64_t width;  /* 1: nothing is known */
+    int64_t width;  /* 1: no grid is known */
     int64_t origin; /* from 0 to width - 1 */
     int64_t since;
 };
@@ -308,9 +324,9 @@ struct sql_run_finder {
     struct sql_operator *op;
     struct sql_list inputs; /* the columns that the keys read */
     struct sql_list buckets;
-    const struct sql_expr *time; /* the column of the buckets, or NULL */
+    const struct sql_expr *time; /* the time column that the bucket expressions read, or NULL */
     struct sql_grain grain;
-    bool every_row; /* a key is volatile */
+    bool every_row; /* a key is volatile, so each row is a run of its own */
 };
 
 /* Run i has the rows from starts[i] up to before starts[i + 1]. */
@@ -319,16 +335,19 @@ struct sql_runs {
     size_t count;
 };
 
-/* 'buckets' as in struct sql_plan. */
+/* Prepares to find runs of rows with equal 'keys'. 'buckets' are the time bucket expressions, as in
+ * struct sql_plan. */
 void sql_run_finder_init(struct sql_run_finder *f, struct sql_operator *op, struct sql_list keys,
                          struct sql_list buckets);
-/* Of the current batch, which has rows. Two runs may have equal keys. */
+/* Divides the current batch, which must not be empty, into runs of equal keys. Different runs may
+ * have the same key. */
 struct sql_runs sql_find_runs(struct sql_run_finder *f, size_t count);
 
 /* --- join/key_sets.c --- */
 
 struct word_set;
-/* The integers that pass a filter, and their share of their range. NULL: they are not known. */
+/* Returns the exact set of integer keys that pass a join's key filter, or NULL if it is not known.
+ * *share gets the fraction of their range that they cover. */
 const struct word_set *sql_key_filter_words(const struct sql_run *run,
                                             const struct sql_key_filter *filter, double *share);
 
@@ -338,7 +357,7 @@ size_t sql_count_matches(const struct sql_program *p, const struct sql_sample_te
 
 /* --- explain.c, explain_expression.c --- */
 
-/* With ANALYZE, call it after the run, which took 'elapsed_us'. */
+/* Produces the lines of EXPLAIN. With ANALYZE, call it after the run, which took 'elapsed_us'. */
 void sql_explain(struct sql_run *run, uint64_t elapsed_us, struct sql_rows *lines);
 void sql_print_expression(const struct sql_run *run, const struct sql_expr *e, struct buf *out);
 

@@ -12,18 +12,18 @@ struct printer {
     struct sql_run *run;
     struct sql_rows *lines;
     struct buf line;
-    const char *label; /* of the detail that the line holds, or NULL */
+    const char *label; /* label of the detail in 'line', or NULL */
     bool is_json;
     struct buf json;
-    size_t input_count;         /* of the current node, printed so far */
-    int indent;                 /* of the details of the current node */
-    struct sql_list subqueries; /* those that were printed */
+    size_t input_count;         /* inputs of the current node printed so far */
+    int indent;                 /* indentation of the current node's details */
+    struct sql_list subqueries; /* subqueries already printed */
 };
 
 static void print_plan(struct printer *p, const struct sql_plan *plan, int indent,
                        const char *relationship);
 
-/* Begins a member of the current node that is not its first. */
+/* Writes a comma and the next JSON key of the current node. */
 static struct buf *put_key(struct printer *p, const char *key)
 {
     buf_printf(&p->json, ",\n%*s\"%s\": ", p->indent, "", key);
@@ -75,7 +75,8 @@ static void print_value(struct printer *p, const char *label, void *e)
     print_list(p, label, (struct sql_list){&e, e != NULL ? 1 : 0, 1}, "");
 }
 
-/* The expression behind a column of 'input' that has no name. Else the value itself. */
+/* If 'value' is an unnamed column of the projection 'input', returns the expression that computes
+ * it. Otherwise returns 'value'. */
 static const struct sql_expr *spell_out(const struct printer *p, const struct sql_plan *input,
                                         const struct sql_expr *value)
 {
@@ -106,7 +107,7 @@ static void print_order(struct printer *p, const char *label, const struct sql_p
     end_items(p);
 }
 
-/* The pushed conditions on the columns from 'first' up to before 'end'. */
+/* Prints the conditions pushed into the scan for the columns in [first, end). */
 static void print_pushed(struct printer *p, const struct sql_scan *scan, const char *label,
                          size_t first, size_t end)
 {
@@ -184,7 +185,8 @@ static void print_keys(struct printer *p, const struct sql_scan *scan)
     }
 }
 
-/* A query on the table chooses its view only when it runs. */
+/* Prints which materialized view a scan reads. A query on the source table chooses that view only
+ * when it runs. */
 static void print_view(struct printer *p, const struct sql_plan *plan)
 {
     struct sql_counts counts = p->run->counts[plan->id];
@@ -350,7 +352,7 @@ static const char *relation_of(const struct sql_plan *plan)
     return plan->kind == SQL_PLAN_VIRTUAL ? plan->virtual->name : NULL;
 }
 
-/* The same for a query of WITH. */
+/* The name of the WITH query that a node refers to, or NULL. */
 static const char *query_of(const struct sql_plan *plan)
 {
     if (plan->with != NULL) {
@@ -390,7 +392,8 @@ static void print_counts(struct printer *p, const struct sql_plan *plan)
     buf_printf(&p->line, " loops=%" PRIu64 ")", counts.loops);
 }
 
-/* Like the counts, these are sums over all loops. */
+/* Prints the estimated rows and the elapsed time. Like the row counts, they are sums over all
+ * loops. */
 static void print_measures(struct printer *p, const struct sql_plan *plan)
 {
     struct sql_counts counts = p->run->counts[plan->id];
@@ -432,7 +435,7 @@ static void put_string(struct printer *p, const char *key, const char *text)
     }
 }
 
-/* As in PostgreSQL, rows and times are those of one loop. */
+/* Writes the actual counts as JSON. As in PostgreSQL, rows and times are averages per loop. */
 static void put_counts(struct printer *p, const struct sql_plan *plan)
 {
     struct sql_counts counts = p->run->counts[plan->id];
@@ -467,7 +470,7 @@ static void put_title(struct printer *p, const struct sql_plan *plan, const char
     }
 }
 
-/* 'number' is that of a subquery, or 0. */
+/* Prints a child plan. 'number' is its subquery number, or 0 for a regular input. */
 static void print_input(struct printer *p, const struct sql_plan *input, const char *relationship,
                         uint32_t number)
 {
@@ -515,7 +518,7 @@ static bool only_renames(const struct sql_plan *plan)
     return renames;
 }
 
-/* In JSON the object of the node stays open. */
+/* Prints a node and its inputs. In JSON, the caller closes the node's object. */
 static void print_plan(struct printer *p, const struct sql_plan *plan, int indent,
                        const char *relationship)
 {
@@ -537,7 +540,7 @@ static void print_plan(struct printer *p, const struct sql_plan *plan, int inden
     } else {
         print_details(p, plan);
     }
-    struct sql_plan copy = *plan; /* the visitor takes no constant */
+    struct sql_plan copy = *plan; /* sql_plan_visit() does not accept a const plan */
     sql_plan_visit(&copy, print_subqueries, p);
     if (plan->kind == SQL_PLAN_WITH) {
         print_input(p, plan->shared->plan, "InitPlan", 0);

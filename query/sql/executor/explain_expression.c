@@ -6,7 +6,7 @@
 #include "sql/executor/executor.h"
 #include "sql/types/sql_text.h"
 
-enum { LINE_SIZE_MAX = 4096 }; /* what would follow is left out */
+enum { LINE_SIZE_MAX = 4096 }; /* output beyond this many bytes is omitted */
 
 static void print_list(const struct sql_run *run, struct sql_list args, const char *separator,
                        struct buf *out)
@@ -44,7 +44,7 @@ static void print_operator(const struct sql_run *run, const struct sql_expr *e, 
     buf_printf(out, ")");
 }
 
-/* The arguments between two texts. */
+/* Prints texts[0], the arguments separated by texts[1], and texts[2]. */
 static void print_between(const struct sql_run *run, const struct sql_expr *e,
                           const char *const texts[3], struct buf *out)
 {

@@ -16,11 +16,12 @@ struct gap_fill {
     struct sql_rows rows;
     struct sql_ordering groups;
     struct sql_invocation bucket;
-    struct sql_bucket times; /* unless the buckets are integers */
+    struct sql_bucket times; /* the time bucket definition; unused for integer buckets */
     struct sql_datum start;  /* the first bucket */
     struct sql_datum finish;
-    size_t position;       /* the next input row */
-    uint32_t group;        /* the first row of the current group; SQL_NO_ROW: it has none */
+    size_t position; /* the next input row */
+    /* First input row of the current group; SQL_NO_ROW: the group has no input rows. */
+    uint32_t group;
     struct sql_datum next; /* the next bucket that the group needs; null: none is known */
     bool is_in_tail;       /* a row has been added after the last input row of the group */
 };
@@ -132,7 +133,7 @@ static bool next_row(struct gap_fill *g, struct output_row *out)
     }
 }
 
-/* Of the row that next_row() has just returned. */
+/* Returns the role bits (gap_role.h) of the row that next_row() has just returned. */
 static int64_t role_of(struct gap_fill *g, const struct output_row *out)
 {
     uint32_t next = (uint32_t)g->position;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Numbers dense integer keys by direct array lookup, and decides when the keys are dense enough for
+ * that. */
 #include "sql/executor/key_array.h"
 
 #include "sql/core/sql_guard.h"
@@ -6,21 +8,22 @@
 #include "tsdb/codec/column_loops.h"
 
 enum {
-    /* Places for each key. With these, an array is about as large as a hash table. The gap between
-     * them keeps a table from changing its form again and again. */
+    /* Most array slots per key, for creating an array and for keeping it. At these limits an array
+     * is about as large as a hash table. The gap between them prevents switching back and forth. */
     FIRST_SPREAD_MAX = 5,
     SPREAD_MAX = 8,
-    /* An array that stays in the cache may be emptier, if memory is plentiful. */
+    /* An array that fits in the CPU cache may be sparser, if memory is plentiful. */
     SMALL_SPREAD_MAX = 64,
     SMALL_SPAN_MAX = 256 * 1024,
     SMALL_MEMORY_PART = 64,
-    /* The same for a large one, whose keys come in any order. */
+    /* A large array may also be sparser if memory is plentiful and its keys arrive unordered. */
     LARGE_FIRST_SPREAD_MAX = 12,
     LARGE_SPREAD_MAX = 20,
     LARGE_MEMORY_PART = 6,
 };
 
-/* Returns the span of these keys alone. */
+/* Widens the array's key bounds to include this batch. Returns the span (greatest minus least) of
+ * the batch's own keys. */
 static uint64_t note_bounds(struct sql_key_array *a, struct sql_vector keys, size_t count)
 {
     struct whole_bounds b = {INT64_MAX, INT64_MIN};
@@ -79,7 +82,8 @@ static void drop(struct sql_key_table *t)
     t->array.size = 0;
 }
 
-/* Keys mostly ascend, and the array then only grows at its end. */
+/* Resizes the array to cover all keys. Keys mostly ascend, so it usually just grows at its end and
+ * keeps its contents. */
 static void rebuild(struct sql_key_table *t, size_t span)
 {
     struct sql_key_array *a = &t->array;
@@ -121,7 +125,7 @@ bool sql_key_array_prepare(struct sql_key_table *t, struct sql_vector keys, size
     return true;
 }
 
-/* A guess from two keys that are in the array. */
+/* Guesses from the batch's first and last key whether its keys are scattered across the array. */
 static bool is_scattered_batch(struct sql_vector keys, size_t count)
 {
     return count > 0 && keys.nulls == NULL &&
@@ -140,7 +144,7 @@ static void add_keys(struct sql_key_table *t, struct sql_vector keys, size_t cou
     for (size_t i = 0; i < prefetched; i++) {
         __builtin_prefetch(&a->numbers[place_of(a, keys.values[i].integer)]);
     }
-    /* Without a branch, because new keys are hard to predict. */
+    /* This loop is branch-free, because whether a key is new is hard to predict. */
     for (size_t i = 0; i < count; i++) {
         uint32_t *at = sql_is_null(keys, i) ? &a->null_number
                                             : &a->numbers[place_of(a, keys.values[i].integer)];

@@ -7,8 +7,9 @@
 
 #include "sql/executor/executor.h"
 
-/* Before up to a batch of keys is added. True: the array now has all keys of the table, and a place
- * for each of these. False: there is no array any more. */
+/* Chooses and sizes the array before at most one batch of keys is added. Returns true if the array
+ * now has all keys of the table and a slot for each new key. Returns false if the table has no
+ * array and must use hashing. */
 bool sql_key_array_prepare(struct sql_key_table *t, struct sql_vector keys, size_t count);
 /* As sql_key_table_find(), for up to a batch of keys and a table that has an array. */
 void sql_key_array_find(struct sql_key_table *t, struct sql_vector keys, size_t count, bool add,

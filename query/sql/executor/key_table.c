@@ -14,7 +14,7 @@ enum {
     SPARSE_CAPACITY_MAX = 64 * 1024, /* a smaller table is kept emptier, for fewer collisions */
     CACHED_CAPACITY_MAX = 64 * 1024, /* entries of a larger table are prefetched */
     PREFETCH_DISTANCE = 24,
-    RUN_LENGTH_MIN = 16, /* on average, for runs to be worth finding */
+    RUN_LENGTH_MIN = 16, /* average length from which runs of equal keys are worth finding */
 };
 
 #define COLLIDED (SQL_NO_ROW - 1)
@@ -24,12 +24,13 @@ __extension__ typedef unsigned __int128 unsigned_wide;
 struct lookup {
     struct sql_key_table *table;
     const struct sql_vector *keys;
-    bool is_dense; /* the rows are adjacent */
-    size_t count;  /* of the next three arrays */
+    bool is_dense; /* 'rows' holds consecutive row numbers */
+    size_t count;  /* entries used in 'rows', 'hashes' and 'numbers' */
     uint32_t rows[SQL_LIMIT_BATCH_ROWS];
     uint64_t hashes[SQL_LIMIT_BATCH_ROWS];
     uint32_t numbers[SQL_LIMIT_BATCH_ROWS];
-    uint32_t added[SQL_LIMIT_BATCH_ROWS]; /* rows that have entries, but are not stored yet */
+    /* Rows that have hash entries, but whose keys are not stored yet. */
+    uint32_t added[SQL_LIMIT_BATCH_ROWS];
     size_t added_count;
 };
 
@@ -84,7 +85,8 @@ static void grow(struct sql_key_table *t)
     t->capacity = capacity;
 }
 
-/* Rows of one series and bucket are adjacent. Of long runs, only the first row is looked up. */
+/* Selects the rows to look up. Rows of one series and bucket are adjacent, so if equal keys form
+ * long runs, only the first row of each run is selected. */
 static void select_rows(struct lookup *l, size_t first, size_t count)
 {
     uint8_t starts[SQL_LIMIT_BATCH_ROWS + 1];
@@ -121,7 +123,7 @@ static uint64_t mix(uint64_t hash, uint64_t word)
     return (uint64_t)product ^ (uint64_t)(product >> 64);
 }
 
-/* Both zeros give one word, and so do all NaNs. */
+/* Returns the bits of a float for hashing. +0 and -0 give the same word, and so do all NaNs. */
 static uint64_t word_of_real(union sql_value value)
 {
     uint64_t size = (uint64_t)value.integer & INT64_MAX;
@@ -129,7 +131,8 @@ static uint64_t word_of_real(union sql_value value)
     return __builtin_expect(is_special, 0) ? size != 0 : (uint64_t)value.integer;
 }
 
-/* Texts that a join has stored are scattered. Those that repeat mostly share their address. */
+/* Hashes a text column. Prefetches, because texts that a join has stored are scattered in memory.
+ * Caches hashes by address, because repeated texts mostly share one. */
 static void hash_texts(struct lookup *l, enum sql_type type, const union sql_value *values)
 {
     enum { SLOT_BITS = 7 };
@@ -193,7 +196,8 @@ static void hash_rows(struct lookup *l)
     }
 }
 
-/* The number of a free entry is SQL_NO_ROW. The first collision costs no branch. */
+/* Finds for each row the first entry with a matching hash. A free entry yields SQL_NO_ROW. The
+ * first collision is skipped without a branch. */
 static void find_candidates(struct lookup *l)
 {
     const uint64_t *entries = l->table->entries;
@@ -247,7 +251,7 @@ static void compare_column(struct lookup *l, size_t k)
             l->numbers[i] = COLLIDED;
         }
     }
-    /* The last pair of objects that were equal. */
+    /* The last two pointers whose values compared equal, to avoid repeating that comparison. */
     union sql_value pair[2] = {{0}, {0}};
     for (size_t i = 0; !by_bits && i < count; i++) {
         if (l->numbers[i] >= COLLIDED) {
@@ -327,7 +331,7 @@ static void find_batch(struct lookup *l, bool add)
     sql_rows_append(stored, l->keys, l->added, l->added_count);
 }
 
-/* --- shortcuts for adjacent rows of numbers without nulls --- */
+/* --- fast paths for consecutive rows with numeric, non-null keys --- */
 
 static bool has_plain_words(const struct lookup *l)
 {
@@ -340,7 +344,8 @@ static bool has_plain_words(const struct lookup *l)
     return plain;
 }
 
-/* Looks at two entries for each row. Only the rows that this leaves open stay in the lookup. */
+/* Probes two adjacent hash entries for each row. Only the rows that remain unresolved stay in the
+ * lookup. */
 __attribute__((always_inline)) static inline void find_nearby(struct lookup *l, size_t width,
                                                               bool add, uint32_t *restrict numbers)
 {
@@ -374,7 +379,8 @@ __attribute__((always_inline)) static inline void find_nearby(struct lookup *l, 
     l->is_dense = false;
 }
 
-/* Series often have the same times, so their rows repeat the stored keys in order. */
+/* Fast path for a batch that repeats a sequence of stored keys in order, as happens when series
+ * have the same timestamps. Returns whether it applied. */
 static bool find_sequence(struct lookup *l, uint32_t *numbers)
 {
     const struct sql_rows *stored = &l->table->keys;
@@ -466,9 +472,9 @@ static void find_hashed(struct lookup *l, size_t first, size_t count, bool add, 
     }
 }
 
-/* --- the two forms --- */
+/* --- choosing between array and hash table --- */
 
-/* For a table without entries. Its keys, if any, were in an array. */
+/* Creates the hash entries of a table that has none, and inserts any keys from its former array. */
 static void make_entries(struct sql_key_table *t)
 {
     size_t capacity = 16;

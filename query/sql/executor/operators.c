@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The life of operators, and the helpers that they share. */
+/* Opens, pulls and closes operators, and provides the helpers that they share. */
 #include "base/mem.h"
 #include "io/io.h"
 #include "sql/executor/executor.h"

@@ -6,7 +6,8 @@
  * counts may be prepared early, as nextval() does to draw many values at once. */
 #include "sql/executor/executor.h"
 
-#define ALL_ROWS_MIN (SIZE_MAX / 4) /* a reader of all rows may count down from a huge number */
+/* A count this high means "all rows", because a reader may count down from SIZE_MAX. */
+#define ALL_ROWS_MIN (SIZE_MAX / 4)
 
 size_t sql_wanted_of_input(const struct sql_operator *op)
 {
@@ -48,7 +49,8 @@ size_t sql_release_rows(struct sql_operator *op)
     return count;
 }
 
-/* Other kinds of expressions evaluate some arguments only for some rows. */
+/* Sets 'calls_ahead' for the calls with side effects in 'e'. Descends only through calls and
+ * comparisons, because other expressions may skip an argument for some rows. */
 static void announce(struct sql_run *run, const struct sql_expr *e, size_t count)
 {
     if ((e->traits & SQL_HAS_EFFECT) == 0 ||

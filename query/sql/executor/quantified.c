@@ -77,7 +77,7 @@ static bool is_membership(const struct sql_expr *e)
     return e->comparison == (e->kind == SQL_EXPR_ANY ? SQL_EQUAL : SQL_LESS | SQL_GREATER);
 }
 
-/* The slot of an equal item, or else a free one. */
+/* Returns the slot of the item that equals 'value', or else the free slot where it belongs. */
 static uint32_t *find_slot(const struct hashed_items *h, const struct sql_array *array,
                            union sql_value value)
 {
@@ -90,7 +90,8 @@ static uint32_t *find_slot(const struct hashed_items *h, const struct sql_array 
     return &h->slots[at];
 }
 
-/* Returns NULL if a search cannot decide the expression. */
+/* Returns the cached hash table of a constant array's items, or NULL if a hash lookup cannot decide
+ * the expression. */
 static const struct hashed_items *hash_items(struct sql_operator *op, const struct sql_expr *e,
                                              const struct sql_array *array)
 {
@@ -161,7 +162,7 @@ static bool is_short_list(const struct sql_expr *e, struct sql_datum list)
             (storage == SQL_AS_TEXT && sql_orders_as_bytes(a->element)));
 }
 
-/* Equal texts have equal marks, and most others do not. */
+/* A cheap fingerprint of a text, from its length and its first and last byte. */
 static int64_t mark_of(struct bytes text)
 {
     return text.size == 0 ? 0

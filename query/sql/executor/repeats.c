@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Groups the rows of a batch that are bitwise equal, one column at a time, so that an expression is
+ * evaluated only once for each group. */
 #include "sql/executor/repeats.h"
 
 enum {
@@ -9,19 +11,21 @@ enum {
     EXPRESSION_SIZE_MAX = 64,
 };
 
-/* A value together with the place that its row has by the earlier columns. */
+/* A hash key: a row's value in the current column, and its group according to the earlier
+ * columns. */
 struct pair {
     int64_t word;
-    uint32_t earlier; /* twice the place, plus 1 for a null */
+    uint32_t earlier; /* twice the group number, plus 1 if the value is null */
 };
 
 struct search {
-    uint16_t slots[SLOT_COUNT]; /* 1 + a place; 0: free */
+    uint16_t slots[SLOT_COUNT]; /* 1 + an index into 'pairs'; 0: free */
     struct pair pairs[SQL_REPEATS_FIRSTS_MAX];
     size_t count_max;
 };
 
-/* Divides the rows of each place by one more column. */
+/* Splits the groups of equal rows by one more column. Returns false if there are too many
+ * groups. */
 static bool refine(struct search *s, struct sql_vector v, size_t count, struct sql_repeats *out)
 {
     memset(s->slots, 0, sizeof s->slots);

@@ -9,25 +9,27 @@
 #include "sql/executor/executor.h"
 
 enum {
-    SQL_REPEATS_ROWS_MIN = 64, /* fewer are not worth a search */
+    SQL_REPEATS_ROWS_MIN = 64, /* smaller batches are not searched for repeats */
     SQL_REPEATS_FIRSTS_MAX = 256,
     SQL_REPEATS_WIDTH_MAX = 4,
 };
 
 struct sql_repeats {
     size_t count;
-    uint32_t firsts[SQL_REPEATS_FIRSTS_MAX]; /* the rows that repeat none, ascending */
-    uint32_t places[SQL_LIMIT_BATCH_ROWS];   /* by row: the position of its first row among those */
+    uint32_t firsts[SQL_REPEATS_FIRSTS_MAX]; /* the first row of each distinct value, ascending */
+    uint32_t places[SQL_LIMIT_BATCH_ROWS];   /* for each row: the index in 'firsts' of its value */
 };
 
-/* Of at least one vector, and at most a batch of rows. False: too few rows repeat. */
+/* Finds the repeated rows of one or more vectors with at most one batch of rows. Returns false if
+ * too few rows repeat. */
 bool sql_find_repeats(const struct sql_vector *vectors, size_t width, size_t count,
                       struct sql_repeats *out);
-/* Evaluates an expression of a few columns of text once for each of their values. False: it is
- * another expression, or too few rows repeat. */
+/* Evaluates an expression over a few text columns once for each distinct combination of their
+ * values. Returns false for any other expression, or if too few rows repeat. */
 bool sql_eval_repeats(struct sql_operator *op, const struct sql_expr *e, struct sql_selection s,
                       struct sql_vector *out);
-/* In day_results.c: the same for a function of one column of dates, across batches. */
+/* Like sql_eval_repeats(), for an expression over one date column, with results cached across
+ * batches. Defined in day_results.c. */
 bool sql_eval_by_day(struct sql_operator *op, const struct sql_expr *e, struct sql_selection s,
                      struct sql_vector *out);
 

@@ -18,10 +18,10 @@ const struct sql_operator_type sql_append_operator = {sizeof(struct sql_operator
 
 enum side { LEFT, RIGHT, SIDE_COUNT };
 
-/* The rows that one pass has left to later ones. */
+/* The rows that one pass has spilled for later passes. */
 struct remainder {
     struct sql_partitions sides[SIDE_COUNT];
-    size_t next; /* partition */
+    size_t next; /* next partition to process */
 };
 
 /* INTERSECT and EXCEPT count the rows of the right input, and then filter the left input. When the
@@ -30,11 +30,12 @@ struct remainder {
 struct match {
     struct sql_operator op;
     struct sql_key_table keys;
-    uint64_t *counts; /* by key */
+    uint64_t *counts; /* row count of each key, by key number */
     size_t capacity;
     bool is_full;
-    unsigned depth;                                       /* of the current pass */
-    struct sql_spill *inputs[SIDE_COUNT];                 /* of that pass, unless it is the first */
+    unsigned depth; /* partitioning depth of the current pass */
+    /* Spill files that the current pass reads; unused in the first pass. */
+    struct sql_spill *inputs[SIDE_COUNT];
     struct remainder remainders[SQL_SPILL_DEPTH_MAX + 1]; /* by depth */
 };
 
@@ -72,7 +73,8 @@ static void spill_unknown(struct match *m, enum side side, const struct sql_vect
     sql_partitions_write(p, rows, unknown, unknown_count);
 }
 
-/* While the table is full, the rows that get SQL_NO_ROW have been spilled. */
+/* Returns the key number of each row. Once the table is full, rows with unknown keys are spilled
+ * and get SQL_NO_ROW. */
 static uint32_t *find_keys(struct match *m, enum side side, const struct sql_vector *rows,
                            size_t count)
 {
@@ -132,7 +134,8 @@ static void clear_remainder(struct remainder *r)
     r->next = 0;
 }
 
-/* Starts a pass for the next partition that has left rows, the deepest first. False: none is left. */
+/* Starts a pass over the next partition that has rows of the left input, deepest level first.
+ * Returns false if no partition remains. */
 static bool start_next_pass(struct match *m)
 {
     end_pass(m);
@@ -153,7 +156,8 @@ static bool start_next_pass(struct match *m)
     return false;
 }
 
-/* Whether a left row with that key is output. Without ALL, it also bars its repetitions. */
+/* Whether a left row with this key is output. Without ALL, also suppresses later rows with the same
+ * key. */
 static bool takes_row(struct match *m, uint32_t key)
 {
     bool except = m->op.plan->kind == SQL_PLAN_EXCEPT;

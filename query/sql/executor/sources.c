@@ -91,19 +91,20 @@ const struct sql_operator_type sql_virtual_operator = {sizeof(struct stored_sour
 struct generator {
     struct sql_invocation invocation;
     const struct sql_vector *args;
-    size_t field_count; /* of a set of records */
+    size_t field_count; /* fields per result, if the function returns records */
     union sql_value *values;
     uint8_t *nulls;
 };
 
 struct expand {
     struct sql_operator op;
-    struct sql_operator input; /* its scratch arena holds what belongs to the input batch */
+    /* Its scratch arena holds allocations that last for the whole input batch. */
+    struct sql_operator input;
     const struct sql_vector *passed;
     struct generator *generators;
     size_t count; /* rows of the input batch */
     size_t row;
-    uint64_t index; /* results of that row so far */
+    uint64_t index; /* results produced so far for the current input row */
 };
 
 static bool load_input(struct expand *x)
@@ -155,7 +156,8 @@ static bool generate(struct expand *x, struct generator *g, size_t place)
         call->position.integer = 0;
         call->done = !sql_invocation_load(&g->invocation, g->args, x->row);
     }
-    /* A function may keep a pointer in 'position', so what its first call allocates stays. */
+    /* A function may keep a pointer in 'position', so its first call allocates from the
+     * longer-lived arena. */
     call->arena = x->index == 0 ? &x->input.scratch : &x->op.scratch;
     call->index = x->index;
     call->result_null = false;
@@ -179,7 +181,8 @@ static size_t expand_rows(struct expand *x)
         g->nulls = sql_take(&op->scratch, SQL_LIMIT_BATCH_ROWS);
     }
     uint32_t last = plan->calls.count - 1;
-    bool marks_ends = /* see binder/bind_sets.c */
+    /* Whether an extra row follows each input row's results; see binder/bind_sets.c. */
+    bool marks_ends =
         sql_is_call(((const struct sql_plan_call *)plan->calls.items[last])->call, "end of sets");
     uint32_t set_count = marks_ends ? last : last + 1;
     size_t count = 0;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs copies of an operator and its input chain on several threads, each over one slice of a scan,
+ * and merges their results. sql_slices.h explains the scheme. */
 #include "sql/executor/sql_slices.h"
 
 #include "base/mem.h"
@@ -8,11 +10,12 @@
 
 enum {
     SLICE_COUNT_MAX = SCAN_PARTITIONS_MAX,
-    /* An operator that may be left reads one such part alone. That bounds the wasted work. */
+    /* If the reader may stop early, the first 1/32 of the scan is read on one thread. That bounds
+     * the wasted parallel work. */
     SERIAL_PART = 32,
 };
 
-/* What the threads have in common. */
+/* The state that all threads of one parallel read share. */
 struct attempt {
     const struct sql_reducer *reducer;
     struct sql_operator *op;
@@ -23,20 +26,20 @@ struct attempt {
 };
 
 struct sql_slice {
-    struct attempt *attempt; /* NULL after it */
+    struct attempt *attempt; /* NULL once the parallel read has ended */
     struct sql_settings settings;
     struct sql_context context;
     struct sql_run run;
     struct sql_operator *op;
 };
 
-/* The positions of a scan from 'first' up to before 'end'. */
+/* The scan positions [first, end). */
 struct slice {
     size_t first;
     size_t end;
 };
 
-/* --- the chain --- */
+/* --- the chain of operators above the scan --- */
 
 static struct sql_operator *input_of(const struct sql_operator *op, bool is_right)
 {
@@ -53,7 +56,8 @@ struct inspection {
     bool is_safe;
 };
 
-/* Subqueries and the functions that say so stay on the statement's thread. */
+/* Clears 'is_safe' if the expression must run on the statement's thread, because it has a subquery
+ * or a function with SQL_NOT_PARALLEL. */
 static void inspect(void *context, struct sql_expr **at)
 {
     struct inspection *x = context;
@@ -77,7 +81,7 @@ static bool reads_states(const struct sql_plan *plan)
     return plan->scan.rollup.states != NULL && plan->scan.rollup.states->is_stored;
 }
 
-/* The input of a link that may be divided, or NULL. */
+/* Returns the operator's input if the operator can process slices of it in parallel, or NULL. */
 static struct sql_operator *divided_input(const struct sql_operator *op)
 {
     enum sql_plan_kind kind = op->plan->kind;
@@ -129,7 +133,8 @@ static bool needs_last_copy(const struct sql_operator *link)
     return needs;
 }
 
-/* A copy within the run of the chain itself is the last one. */
+/* Copies a chain of operators for one slice. A copy made in the original's own sql_run is the last
+ * to run, so its joins output their unmatched rows. */
 static struct sql_operator *copy_chain(struct sql_operator *link, struct sql_run *run,
                                        struct slice fork)
 {
@@ -148,7 +153,7 @@ static struct sql_operator *copy_chain(struct sql_operator *link, struct sql_run
     return copy;
 }
 
-/* --- a copy --- */
+/* --- one thread's copy of the operator --- */
 
 static const char *ask_interrupted(void *session)
 {
@@ -180,7 +185,8 @@ static void slice_init(struct sql_slice *slice, struct attempt *a, size_t memory
     slice->settings.memory_limit = memory_limit;
     slice->settings.spill = NULL;
     slice->settings.helpers = NULL;
-    slice->settings.backend = NULL; /* with a backend, 'session' is taken for a real one */
+    /* If a backend were set, 'session' would be mistaken for a real session. */
+    slice->settings.backend = NULL;
     slice->settings.activities = NULL;
     slice->settings.session = slice;
     slice->settings.interrupted = ask_interrupted;
@@ -224,7 +230,7 @@ static void drop_copies(struct sql_slices *s)
     s->copy_count = 0;
 }
 
-/* --- the attempt --- */
+/* --- running the slices --- */
 
 struct reading {
     struct attempt *attempt;
@@ -319,13 +325,15 @@ static void divide(struct sql_slices *s, struct sql_operator *op, const struct s
     }
     sql_guard_resume(was_paused);
     if (c->abandoned && sql_failed(c)) {
-        sql_guard_leave(c); /* the operators were left in the middle */
+        /* A nested guard was aborted, so the operators are in an inconsistent state. */
+        sql_guard_leave(c);
     }
     merge_copies(s, op, r);
     drop_copies(s);
 }
 
-/* The rows so far tell how many are left. */
+/* Decides whether to read the rest of the scan in parallel. The remaining work is estimated from
+ * the rows so far. */
 static void consider(struct sql_slices *s, struct sql_operator *op, const struct sql_reducer *r)
 {
     const struct sql_helpers *helpers = op->run->context->settings->helpers;

@@ -93,7 +93,7 @@ static void extend_over_ties(struct limit *l, size_t count)
     }
 }
 
-/* The rows before the offset are read too. */
+/* Returns how many input rows are certainly needed, including those that OFFSET skips. */
 static size_t wanted_of_input(const struct limit *l)
 {
     size_t skipped = l->offset > l->seen ? l->offset - l->seen : 0;

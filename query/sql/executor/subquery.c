@@ -10,7 +10,7 @@ enum { CACHE_ENTRY_COUNT = 4096, CACHE_SIZE_MAX = 4 * 1024 * 1024 };
 struct cache {
     /* By the hash of the arguments: NULL, or the arguments and then the result. */
     struct sql_datum *entries[CACHE_ENTRY_COUNT];
-    size_t size; /* of all entries that it ever had */
+    size_t size; /* bytes of all entries ever added, including replaced entries */
 };
 
 static struct sql_datum read_scalar(struct sql_operator *op, const struct sql_subquery *q,
@@ -73,7 +73,8 @@ static struct sql_datum run_subquery(struct sql_operator *op, const struct sql_s
     return datum;
 }
 
-/* Returns NULL if equal arguments may give different results, as 1.0 and 1.00 do. */
+/* Returns the subquery's result cache. Returns NULL if caching does not apply, for example if equal
+ * arguments such as 1.0 and 1.00 may give different results. */
 static struct cache *find_cache(struct sql_run *run, const struct sql_expr *e, size_t row_count)
 {
     struct sql_site *site = &run->states[e->id].site;
@@ -88,7 +89,8 @@ static struct cache *find_cache(struct sql_run *run, const struct sql_expr *e, s
     return site->cache;
 }
 
-/* Floats are told apart by their bits, because -0 is not 0 to every function. */
+/* The type in which a cached argument is compared. Floats are compared bitwise, because some
+ * functions distinguish -0 from 0. */
 static enum sql_type key_type(const struct sql_expr *slot)
 {
     return sql_type_storage(slot->type) == SQL_AS_TEXT ? SQL_TEXT : SQL_INT8;

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds spans of time of one width, within which none of some buckets changes. */
+/* Finds a regular time grid that contains all boundaries of a set of bucket expressions, so that no
+ * bucket changes within one grid interval. */
 #include "sql/executor/executor.h"
 #include "sql/functions/time/sql_bucket.h"
 #include "sql/planner/push_down.h"
 
-/* 1980. Earlier, some zones had offsets of odd minutes and seconds. */
+/* 1980-01-01 in Unix seconds. Before then, some time zones had offsets of odd minutes and
+ * seconds. */
 #define ZONES_SINCE_S INT64_C(315532800)
 
-/* The spans must begin at 'origin' and at every multiple of 'width' from there. */
+/* A grid of bucket boundaries, at 'origin' plus every multiple of 'width'. */
 struct edges {
-    sql_wide width; /* 0: there is no edge yet */
+    sql_wide width; /* 0: no boundary has been added yet */
     sql_wide origin;
     int64_t since;
 };
@@ -49,7 +51,7 @@ static void add_bucket(struct edges *x, const struct sql_bucket *b)
     add_local_edges(x, b->months != 0 ? SQL_DAY : b->width, b->origin, b->zone);
 }
 
-/* Evaluates all arguments but the time. False: one is null, or has failed. */
+/* Evaluates all arguments but the time. Returns false if an argument is null or fails. */
 static bool read_arguments(struct sql_operator *op, const struct sql_expr *e, int time_index,
                            union sql_value args[SQL_SIGNATURE_SIZE])
 {
@@ -78,7 +80,8 @@ static bool add_call(struct sql_operator *op, const struct sql_expr *e, struct e
     return true;
 }
 
-/* The edges count what the time does: its own unit, or days. */
+/* Adds the boundaries of a bucket over an integer or a date. They are in the column's own unit,
+ * which is days for a date. */
 static bool add_count(struct sql_operator *op, const struct sql_expr *e, struct edges *x)
 {
     union sql_value args[SQL_SIGNATURE_SIZE] = {{0}};

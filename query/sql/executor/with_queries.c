@@ -18,7 +18,7 @@ struct with {
 static size_t with_next(struct sql_operator *op)
 {
     struct with *w = (struct with *)op;
-    const struct sql_with_plan *shared = op->plan->shared;
+    const struct sql_shared *shared = op->plan->shared;
     if (!op->started) {
         sql_rows_init_for(op, &w->store.rows, shared->columns);
         w->store.source = sql_operator_open(op->run, shared->plan);
@@ -44,7 +44,7 @@ struct reader {
 static size_t shared_next(struct sql_operator *op)
 {
     struct reader *r = (struct reader *)op;
-    const struct sql_with_plan *shared = op->plan->shared;
+    const struct sql_shared *shared = op->plan->shared;
     struct sql_store *store = op->run->stores[shared->index];
     store->source->wanted = sql_wanted_of_input(op);
     size_t count = r->position == store->rows.count ? sql_pull(store->source) : 0;
@@ -66,13 +66,13 @@ const struct sql_operator_type sql_working_operator = {sizeof(struct reader), wo
 
 struct recursion {
     struct sql_operator op;
-    struct sql_rows previous;  /* what the right input reads */
-    struct sql_rows current;   /* what it has produced since it was opened */
-    struct sql_key_table seen; /* without ALL */
+    struct sql_rows previous;  /* rows of the previous iteration, which the right input reads */
+    struct sql_rows current;   /* rows of the current iteration */
+    struct sql_key_table seen; /* all distinct rows so far, for UNION without ALL */
     bool repeating;
 };
 
-/* Outputs the new rows of a batch, and keeps them for the next repetition. */
+/* Outputs the new rows of a batch, and keeps them for the next iteration. */
 static size_t take_rows(struct recursion *r, struct sql_list values, size_t count)
 {
     struct sql_operator *op = &r->op;

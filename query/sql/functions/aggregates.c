@@ -53,7 +53,7 @@ struct sum {
     union {
         struct {
             union sql_value total;
-            int64_t carry; /* of integers: the sum is carry * 2^64 + total */
+            int64_t carry; /* for integers: the sum is carry * 2^64 + total */
         };
         struct sql_numeric_sum numerics;
     };
@@ -80,7 +80,8 @@ static bool sum_integers(struct sum *s, const union sql_value *values, size_t co
     return true;
 }
 
-/* A long run is taken in several lanes, so that an operation need not wait for the one before. */
+/* Long runs use four independent partial sums, so that an addition need not wait for the previous
+ * one. */
 enum { LANES = 4, LANE_COUNT_MIN = 64 };
 
 static double add_reals(double total, const union sql_value *values, size_t count)
@@ -163,7 +164,8 @@ static bool sum_step(struct sql_call *call, void *state)
     return sum_many(call, state, call->args, 1);
 }
 
-/* Returns the first row from 'row' on that needs more than the usual step. */
+/* Fast path that sums inline (short) numerics from 'row' on. Returns the first row that needs the
+ * general code. */
 static size_t sum_short_numerics(struct sql_states states, const union sql_value *values,
                                  size_t row, size_t count)
 {
@@ -263,8 +265,8 @@ static bool sum_finish(struct sql_call *call, void *state)
     return !sql_failed(call->context);
 }
 
-/* A value that was chosen by its own order or by that of a key. 'variant' is the sign of the
- * comparison that makes a later row win. */
+/* The state of min(), max(), first() and last(): the value chosen so far. The function's 'variant'
+ * is the sign of the comparison that makes a later row win. */
 struct choice {
     bool present;
     bool null;
@@ -290,8 +292,8 @@ static union sql_value extreme_integer(int sign, union sql_value best,
     return best;
 }
 
-/* Few values beat the best so far, so the first test is quick and predictable. Of 0 and -0, the
- * later wins. */
+/* Returns the maximum (sign > 0) or minimum of 'best' and the values. Few values beat the best so
+ * far, so the first test is well predicted. Between 0 and -0, the later wins. */
 static union sql_value extreme_real(int sign, union sql_value best, const union sql_value *values,
                                     size_t count)
 {
@@ -308,8 +310,8 @@ static union sql_value extreme_real(int sign, union sql_value best, const union 
     return best;
 }
 
-/* Equal values may print differently, as 2.0 and 2.00 do. PostgreSQL keeps the later of two equal
- * numerics or intervals. */
+/* Whether 'later' replaces 'best'. Equal values may print differently, as 2.0 and 2.00 do.
+ * PostgreSQL keeps the later of two equal numerics or intervals. */
 static bool beats(enum sql_type type, int sign, union sql_value later, union sql_value best)
 {
     int order = sql_compare(type, later, best);
@@ -354,7 +356,8 @@ static bool extreme_rows(struct sql_call *call, struct sql_states states,
     for (size_t i = 0; i < count; i++) {
         struct choice *c = sql_state_of(states, i);
         if (c->present && storage == SQL_AS_REAL) {
-            /* Most values lose, and few are NaN. */
+            /* Reject most values with one comparison. extreme_real() handles the rest, including
+             * NaN. */
             if (!(values[i].real * sign < c->value.real * sign)) {
                 c->value = extreme_real(sign, c->value, values + i, 1);
             }
@@ -381,7 +384,7 @@ static bool extreme_merge(struct sql_call *call, void *state, const void *later)
     return !other->present || extreme_many(call, state, &other->value, 1);
 }
 
-/* Whether a value replaces the chosen one, whose key is equal. */
+/* Whether 'datum' replaces the value chosen so far when their keys are equal. */
 static bool wins_tie(const struct sql_call *call, const struct choice *c, struct sql_datum datum)
 {
     if (!call->context->settings->ties_by_value || datum.null || c->null) {
@@ -536,7 +539,8 @@ static size_t sum_parts(const struct sql_state_call *call, struct sql_state_part
     return call->function->variant != 0 ? 2 : 1;
 }
 
-/* A restored sum counts as one row, so an average cannot share its state. */
+/* Rebuilds the state from result values. A restored sum counts as one row, so avg() cannot share
+ * the state of sum(). */
 static void sum_restore(struct sql_call *call, void *state, const struct sql_datum *values)
 {
     struct sum *s = state;

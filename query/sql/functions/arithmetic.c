@@ -48,7 +48,8 @@ static bool integer_kernel(struct sql_call *call, const union sql_value *const *
                                  "%s out of range", sql_type_name(call->result_type));
 }
 
-/* Judges a result that is zero, infinite or NaN. */
+/* Raises division by zero, overflow or underflow as needed, for a result that is zero, infinite or
+ * NaN. */
 static bool check_real(struct sql_call *call, double a, double b, double result)
 {
     char symbol = call->function->name[0];

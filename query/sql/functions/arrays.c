@@ -24,7 +24,7 @@ static void set_item(struct sql_array *array, size_t i, struct sql_datum item)
     array->nulls[i] = item.null;
 }
 
-/* A null is the same as a null. */
+/* Whether item i equals 'wanted'. Two nulls count as equal. */
 static bool item_is(const struct sql_array *array, size_t i, struct sql_datum wanted)
 {
     if (wanted.null || array->nulls[i] != 0) {

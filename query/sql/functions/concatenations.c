@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements the aggregates string_agg() and array_agg(). */
 #include "sql/functions/concatenations.h"
 
 #include "sql/functions/sql_space.h"

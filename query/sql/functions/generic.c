@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Functions for values of any type, and those that the binder calls for special syntax. The
- * names of the latter contain a blank, so that a statement does not call them by accident. */
+ * binder's internal functions have a blank in their names, so that a statement does not call them
+ * by accident. */
 #include "sql/functions/sql_function.h"
 
 static bool extreme(struct sql_call *call)
@@ -104,7 +105,8 @@ static bool slice(struct sql_call *call)
     return true;
 }
 
-/* Two periods, each with its ends in any order. A null end is one that is not known. */
+/* Implements OVERLAPS for two periods, each with its endpoints in any order. A null endpoint is
+ * unknown. */
 static bool overlaps(struct sql_call *call)
 {
     enum sql_type type = call->types[0];
@@ -147,7 +149,8 @@ static bool type_of(struct sql_call *call)
 
 enum { ANY_COUNT = SQL_CALLED_ON_NULL | SQL_VARIADIC };
 
-/* The result keeps a narrower type that PostgreSQL compares without a conversion. */
+/* An overload of NULLIF. The result keeps the first argument's narrower type where PostgreSQL
+ * compares the two types without a cast. */
 #define NULL_IF(type, other) {"nullif", type, {type, other}, null_if, .flags = SQL_CALLED_ON_NULL}
 
 static const struct sql_function functions[] = {

@@ -78,7 +78,7 @@ static double tangent_of_degrees(double x)
 {
     struct direction d = direction_of(x);
     struct direction unit = direction_of(45);
-    return (d.sine / d.cosine / (unit.sine / unit.cosine)) + 0.0; /* never minus zero */
+    return (d.sine / d.cosine / (unit.sine / unit.cosine)) + 0.0; /* adding 0.0 turns -0 into 0 */
 }
 
 static double cotangent_of_degrees(double x)
@@ -105,11 +105,11 @@ static double arctangent_in_degrees(double x)
     return atan(x) / atan(1) * 45;
 }
 
-/* What a result that is zero, infinite or NaN says about the argument. */
+/* How to check a function's result for errors if it is zero, infinite or NaN. */
 enum rule {
     ANY_RESULT,
-    IN_DOMAIN, /* NaN: it is outside the domain */
-    IN_RANGE,  /* infinite or zero: the result overflows or underflows */
+    IN_DOMAIN, /* a NaN result means that the argument is outside the domain */
+    IN_RANGE,  /* an infinite or zero result means overflow or underflow */
     ROOT,
     LOGARITHM,
 };
@@ -299,7 +299,8 @@ struct histogram {
     double last;
 };
 
-/* The bounds of a state that was restored from its counts are NaN, and match any. */
+/* Sets the histogram's buckets on first use, and later checks that they stay the same. A state
+ * restored from its counts has NaN bounds, which match any bounds. */
 static inline bool adopt_buckets(struct sql_call *call, struct histogram *h, double first,
                                  double last, size_t count)
 {

@@ -75,7 +75,7 @@ static bool fail_out_of_range(struct sql_call *call)
     return sql_fail(call->context, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE, "result is out of range");
 }
 
-/* 'variant' is the sign of the number. */
+/* Adds a number to an address, or subtracts it if 'variant' is -1. */
 static bool add(struct sql_call *call)
 {
     size_t number_at = call->types[0] == SQL_INT8 ? 0 : 1;

@@ -7,7 +7,7 @@
 #include "sql/functions/sql_function.h"
 #include "sql/types/sql_time.h"
 
-/* The 'variant' of an entry. */
+/* Flags in sql_function.variant. */
 enum { DESCENDING = 1, CONTINUOUS = 2, DENSE = 4, CUMULATIVE = 8 };
 enum { CHUNK_COUNT_MIN = 4, CHUNK_COUNT_MAX = 4096, SELECTIONS_MAX = 16 };
 
@@ -75,7 +75,7 @@ struct ranking {
     struct sql_call *call;
     struct sql_arena arena;
     enum sql_type type;
-    bool reals; /* the values are floats, as integers of the same order */
+    bool reals; /* the values are floats, mapped to integers that sort in the same order */
     bool sorted;
     union sql_value *values;
     size_t count;
@@ -159,7 +159,8 @@ static size_t partition(union sql_value *values, size_t count, int64_t limit)
     return front;
 }
 
-/* Of a few random values, the one whose place is most like that of 'rank'. */
+/* Picks a pivot from a random sample: the value whose relative position is close to that of
+ * 'rank'. */
 static int64_t choose_pivot(struct ranking *r, const union sql_value *values, size_t count,
                             size_t rank)
 {
@@ -174,11 +175,12 @@ static int64_t choose_pivot(struct ranking *r, const union sql_value *values, si
         }
         samples[at] = sample;
     }
-    /* Leaning to the middle makes it likely that the smaller part holds the rank. */
+    /* Bias the pivot toward the middle, so that 'rank' probably falls in the smaller partition. */
     return samples[((rank * 3 / 4) + (count / 8)) * taken / count];
 }
 
-/* Puts the value of a rank in its place, with none larger before it and none smaller after it. */
+/* Quickselect: moves the value of the given rank to its sorted position, with no larger value
+ * before it and no smaller value after it. */
 static void select_rank(struct ranking *r, size_t rank)
 {
     union sql_value *values = r->values;
@@ -186,7 +188,7 @@ static void select_rank(struct ranking *r, size_t rank)
         int64_t pivot = choose_pivot(r, values, count, rank);
         size_t front = partition(values, count, pivot);
         if (front == count) {
-            /* The pivot is the largest value, of which there may be many. */
+            /* The pivot is the maximum. Split off all its duplicates to make progress. */
             front = pivot == INT64_MIN ? 0 : partition(values, count, pivot - 1);
             count = rank < front ? front : 0;
         } else if (rank < front) {
@@ -204,7 +206,7 @@ static union sql_value decoded(const struct ranking *r, union sql_value value)
     return r->reals ? sql_integer(flip_if_negative(value.integer)) : value;
 }
 
-/* The values of two ranks that are equal or adjacent. */
+/* Finds the values at two sorted positions, which are equal or adjacent. */
 static void find_ranks(struct ranking *r, size_t first, size_t second, union sql_value found[2])
 {
     if ((r->call->function->variant & DESCENDING) != 0) {
@@ -289,7 +291,7 @@ static bool percentile_finish(struct sql_call *call, void *state)
     return !sql_failed(call->context);
 }
 
-/* In sorted values: the index after those that equal the one at 'first'. */
+/* Returns the end of the run of equal sorted values that begins at 'first'. */
 static size_t end_of_peers(const struct ranking *r, size_t first)
 {
     size_t end = first + 1;
@@ -300,7 +302,7 @@ static size_t end_of_peers(const struct ranking *r, size_t first)
     return end;
 }
 
-/* Of values that are equally frequent, the first in the order wins. */
+/* Computes mode(). Among equally frequent values, the first in sort order wins. */
 static bool mode_finish(struct sql_call *call, void *state)
 {
     const struct collection *c = state;
@@ -323,13 +325,14 @@ static bool mode_finish(struct sql_call *call, void *state)
     return !sql_failed(call->context);
 }
 
-/* The rank that the first argument would have among the values. A null is above all values. */
+/* The state of a hypothetical-set aggregate, which finds the rank that its first argument would
+ * have. A null sorts above all values. */
 struct hypothesis {
     int64_t count;
     int64_t before;
     int64_t peers;
     bool null_before;
-    struct collection earlier; /* the values before it, for dense_rank() */
+    struct collection earlier; /* the values that sort before the argument, for dense_rank() */
 };
 
 static bool hypothesis_step(struct sql_call *call, void *state)

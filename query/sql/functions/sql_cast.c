@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The table of casts between SQL types, their conversion functions, and the application of type
+ * modifiers. */
 #include "sql/functions/sql_cast.h"
 
 #include <float.h>
@@ -125,7 +127,8 @@ static bool to_text(struct sql_arena *a, enum sql_type from, enum sql_type to, u
         return sql_input(a, to, bytes_str(v->integer != 0 ? "true" : "false"), v);
     }
     struct buf text = {0};
-    sql_format(a->context, from == SQL_INET ? SQL_CIDR : from, *v, &text); /* with the prefix */
+    /* Formatting as cidr always includes the prefix length. */
+    sql_format(a->context, from == SQL_INET ? SQL_CIDR : from, *v, &text);
     bool ok = sql_check_size(a->context, text.size) && sql_input(a, to, buf_bytes(&text), v);
     buf_deinit(&text);
     return ok;
@@ -177,7 +180,7 @@ static bool between_arrays(struct sql_arena *a, enum sql_type from, enum sql_typ
     return true;
 }
 
-/* Ranges of types, in the order of enum sql_type. The first row that matches counts. */
+/* The table of casts. Each row covers ranges of enum sql_type, and the first matching row wins. */
 static const struct conversion {
     enum sql_type from_first;
     enum sql_type from_last;
@@ -283,14 +286,16 @@ static sql_wide round_digits(sql_wide nanos, int32_t digits)
     return (nanos + (nanos < 0 ? -unit / 2 : unit / 2)) / unit * unit;
 }
 
-/* A tie goes away from the year 2000, from which PostgreSQL counts. */
+/* Rounds a time to 'digits' fractional digits. Ties round away from 2000-01-01, PostgreSQL's
+ * epoch. */
 static int64_t round_time(struct sql_context *c, enum sql_type type, int64_t code, int32_t digits)
 {
     sql_wide origin = type == SQL_TIME ? 0 : (sql_wide)sql_days_of(2000, 1, 1) * SQL_DAY;
     return sql_time_make(c, origin + round_digits(sql_time_nanos(code) - origin, digits));
 }
 
-/* Blanks beyond the length are always cut off. */
+/* Applies the length of char(n) or varchar(n). Excess trailing blanks are always cut off, and other
+ * characters only with 'may_cut'. */
 static bool limit_length(struct sql_arena *a, enum sql_type type, int32_t length, bool may_cut,
                          union sql_value *value)
 {
@@ -336,7 +341,7 @@ static bool modify(struct sql_arena *a, enum sql_type type, int32_t modifier, bo
     } else if (type >= SQL_TIMESTAMP && type <= SQL_TIME && sql_time_is_finite(value->integer)) {
         value->integer = round_time(a->context, type, value->integer, modifier);
     } else if (type >= SQL_ARRAY) {
-        between_arrays(a, type, type, value); /* a copy to change */
+        between_arrays(a, type, type, value); /* copy the array before modifying it */
         const struct sql_array *array = value->array;
         for (size_t i = 0; i < array->count && !sql_failed(a->context); i++) {
             if (array->nulls[i] == 0) {

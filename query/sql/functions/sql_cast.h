@@ -16,7 +16,8 @@ bool sql_cast(struct sql_arena *a, enum sql_type from, enum sql_type to, union s
 /* Rounds, pads or truncates a value to a type modifier, as an explicit cast does. */
 bool sql_apply_modifier(struct sql_arena *a, enum sql_type type, int32_t modifier,
                         union sql_value *value);
-/* The same as an assignment does: a text that is too long fails with 22001. */
+/* Like sql_apply_modifier(), but with the rules of an assignment: a text that is too long fails
+ * with SQLSTATE 22001. */
 bool sql_assign_modifier(struct sql_arena *a, enum sql_type type, int32_t modifier,
                          union sql_value *value);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The list of all function sets, lookup by name, and the helpers with which functions set their
+ * results. */
 #include "sql/functions/sql_function.h"
 
 #include "base/check.h"
@@ -33,7 +35,8 @@ static const struct sql_function_set *const sets[] = {
     &sql_basic_aggregates,
     &sql_window_functions,
     &sql_percentile_functions,
-    /* After the aggregates whose names their accessors share, for sql_function_named(). */
+    /* These sets have accessors with the same names as aggregates above. They come later, so that
+     * sql_function_named() finds the aggregate. */
     &sql_counter_functions,
     &sql_time_weight_functions,
     &sql_stats_functions,
@@ -106,7 +109,7 @@ const struct sql_function *sql_function_named(const char *name)
 
 size_t sql_run_end(const union sql_value *values, size_t first, size_t end)
 {
-    /* A constant is the usual case, and memcmp() confirms it fastest. */
+    /* Usually all values are equal, and memcmp() confirms that fastest. */
     if (values[end - 1].integer == values[first].integer &&
         memcmp(values + first, values + first + 1, (end - first - 1) * sizeof *values) == 0) {
         return end;

@@ -28,20 +28,22 @@
 enum { SQL_SIGNATURE_SIZE = 8 };
 
 enum sql_function_flag {
-    SQL_CALLED_ON_NULL = 1, /* else a null argument gives null, or skips the row of an aggregate */
-    SQL_VOLATILE = 2,       /* the same arguments may give another result within a statement */
-    SQL_VARIADIC = 4,       /* the last argument may be repeated */
+    /* Without this flag, a null argument gives null, or an aggregate skips the row. */
+    SQL_CALLED_ON_NULL = 1,
+    SQL_VOLATILE = 2, /* the same arguments may give another result within a statement */
+    SQL_VARIADIC = 4, /* the last argument may be repeated */
     SQL_RETURNS_SET = 8,
     SQL_ORDERED_SET = 16, /* an aggregate whose last argument comes from WITHIN GROUP */
     SQL_WINDOW_ONLY =
         32,           /* the executor implements it; 'variant' is its enum sql_window_function */
-    SQL_DEFINES = 64, /* it may call sql_execution_run_later(), so only a query may have it */
-    SQL_READS_CATALOG = 128, /* the statement needs a view, for a current catalog or for sizes */
+    SQL_DEFINES = 64, /* may call sql_execution_run_later(), so it is allowed only in a query */
+    /* The statement needs a read view, for a current catalog or for table sizes. */
+    SQL_READS_CATALOG = 128,
     /* With SQL_VOLATILE: a call changes something, or waits. It runs as often and in the same order
      * as in PostgreSQL, also if nothing reads its result (planner/effects.h). */
     SQL_EFFECTS = 256,
-    SQL_SEES_EFFECTS = 512,  /* its result depends on the calls with effects before it */
-    SQL_USES_SESSION = 1024, /* it reads settings by name, the backend or the sessions' activity */
+    SQL_SEES_EFFECTS = 512,  /* the result depends on earlier calls with side effects */
+    SQL_USES_SESSION = 1024, /* reads settings by name, the backend or the sessions' activity */
     /* A function with one of these runs only on the statement's thread. */
     SQL_NOT_PARALLEL = SQL_VOLATILE | SQL_DEFINES | SQL_READS_CATALOG | SQL_USES_SESSION,
 };
@@ -49,14 +51,15 @@ enum sql_function_flag {
 struct sql_function;
 struct sql_state_codec;
 
-/* What one call in the text of a statement keeps from row to row. */
+/* The state that one call site in a statement keeps from row to row. */
 struct sql_site {
     void *cache;             /* NULL at first. For example a compiled pattern; see sql_defer(). */
     struct sql_arena *arena; /* lives as long as the statement */
-    /* May be NULL. For a volatile function whose cache must not outlive the cursor's view. */
+    /* Frees 'cache'; may be NULL. For a volatile function whose cache must not outlive the cursor's
+     * read view. */
     void (*release)(void *cache);
-    /* Of a function with effects: the calls with these arguments that follow the current ones,
-     * unless the statement fails. There may be more. */
+    /* For a function with side effects: how many more calls with the same arguments are certain to
+     * follow, unless the statement fails. */
     size_t calls_ahead;
 };
 
@@ -67,30 +70,30 @@ struct sql_call {
      * scalar call is reset between batches. That of an aggregate lives as long as its state. */
     struct sql_arena *arena;
     struct sql_site *site;
-    size_t count; /* of the arguments */
+    size_t count; /* number of arguments */
     const enum sql_type *types;
     const union sql_value *args; /* valid during the call: an aggregate must copy what it keeps */
-    const uint8_t *nulls;        /* of each argument; all 0 without SQL_CALLED_ON_NULL */
+    const uint8_t *nulls;        /* null flag of each argument; all 0 without SQL_CALLED_ON_NULL */
     enum sql_type result_type;
-    int32_t modifier; /* of the result of a cast */
+    int32_t modifier; /* for a cast: the type modifier of the result */
 
     union sql_value result;
     bool result_null; /* false at the start of each call */
 
-    /* A set-returning function is called with index 0, 1, 2, ... until it sets 'done' in place of
-     * a result. 'position' is zero at first and is its own. If the function has 'columns', it
-     * fills 'row' in place of 'result'. */
+    /* A set-returning function is called with index 0, 1, 2, ... until it sets 'done' in place of a
+     * result. 'position' is zero at first and is free for the function to use. If the function has
+     * 'columns', it fills 'row' in place of 'result'. */
     uint64_t index;
     union sql_value position;
     struct sql_datum *row;
     bool done;
 };
 
-/* The states that some rows go to. */
+/* Maps the rows of a batch to the aggregate states of their groups. */
 struct sql_states {
     uint8_t *first;
     size_t stride;          /* bytes from the state of one group to that of the next */
-    const uint32_t *groups; /* of each row; NULL: all rows go to the first state */
+    const uint32_t *groups; /* group number of each row; NULL: all rows go to the first state */
 };
 
 static inline void *sql_state_of(struct sql_states s, size_t row)
@@ -107,11 +110,12 @@ struct sql_aggregate {
      * ordered-set aggregate gets values of its last argument, and the others in 'args'. */
     bool (*step_many)(struct sql_call *call, void *state, const union sql_value *values,
                       size_t count);
-    /* The same for rows of any groups. args[i] has the values of argument i. With
-     * SQL_CALLED_ON_NULL, a batch that has nulls goes to step(). */
+    /* Optional and faster: step() for 'count' rows that may belong to different groups. args[i] has
+     * the values of argument i. With SQL_CALLED_ON_NULL, a batch that has nulls goes to step(). */
     bool (*step_rows)(struct sql_call *call, struct sql_states states,
                       const union sql_value *const *args, size_t count);
-    /* Optional, for several threads: takes in the state of later rows, and copies what it keeps. */
+    /* Optional, for parallel aggregation: merges the state of later rows into 'state', copying any
+     * data that it keeps. */
     bool (*merge)(struct sql_call *call, void *state, const void *later);
     const struct sql_state_codec *codec; /* optional: the state can be stored (sql_state.h) */
     bool grows; /* with merge(): the state grows with its rows, and their order does not matter */
@@ -150,7 +154,7 @@ struct sql_function {
     /* The names of the arguments, for name => value, with the texts of defaults: "a,b=0". */
     const char *parameters;
     const struct sql_aggregate *aggregate;
-    const struct sql_column *columns; /* of a set of SQL_RECORD; ends with a NULL name */
+    const struct sql_column *columns; /* fields of a set of SQL_RECORD; ends with a NULL name */
 };
 
 struct sql_function_set {
@@ -158,7 +162,7 @@ struct sql_function_set {
     size_t count;
 };
 
-/* In locks/. */
+/* Defined in functions/summaries/. */
 extern const struct sql_function_set sql_advisory_functions;
 /* In slots/. */
 extern const struct sql_function_set sql_slot_functions;
@@ -232,10 +236,10 @@ extern const struct sql_function_set sql_candlestick_functions;
 /* Adds the functions of a component above this one. A process can register one set, and does so
  * before it starts a thread. */
 void sql_function_set_register(const struct sql_function_set *set);
-/* NULL after the last. */
+/* Returns function set number 'index', or NULL after the last. */
 const struct sql_function_set *sql_function_set_at(size_t index);
 size_t sql_function_arity(const struct sql_function *f);
-/* The first entry of a name, or NULL. */
+/* Returns the first overload with this name, or NULL. */
 const struct sql_function *sql_function_named(const char *name);
 
 static inline struct bytes sql_text_arg(const struct sql_call *call, size_t index)
@@ -243,13 +247,14 @@ static inline struct bytes sql_text_arg(const struct sql_call *call, size_t inde
     return *call->args[index].text;
 }
 
-/* For a loop that one call may run for long. False after an error or an interruption. */
+/* Call this in each round of a loop that may run long. Returns false after an error or an
+ * interruption. */
 static inline bool sql_keep_going(struct sql_call *call, size_t round)
 {
     return round % 256 != 0 ? !sql_failed(call->context) : sql_continue(call->context);
 }
 
-/* For kernels: the first index from 'first' to 'end' whose value is not the one at 'first'. */
+/* Returns the first index in [first, end) whose value differs from values[first], or 'end'. */
 size_t sql_run_end(const union sql_value *values, size_t first, size_t end);
 
 /* The functions that set the result return false after an error. */
@@ -257,9 +262,10 @@ bool sql_return_integer(struct sql_call *call, int64_t integer);
 bool sql_return_real(struct sql_call *call, double real);
 /* Sets a result of text or bytea, as a copy. It fails if it is too large. */
 bool sql_return_text(struct sql_call *call, struct bytes text);
-/* The same, and releases the buffer. */
+/* Like sql_return_text(), and frees the buffer. */
 bool sql_return_buf(struct sql_call *call, struct buf *text);
-/* The same without a copy, for bytes of an argument or of the arena. */
+/* Like sql_return_text(), without a copy. The bytes must belong to an argument or to the call's
+ * arena. */
 bool sql_return_part(struct sql_call *call, struct bytes text);
 bool sql_return_null(struct sql_call *call);
 /* Sets an array as the result, for the caller to fill. If it would be too large, the statement

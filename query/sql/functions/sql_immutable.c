@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Decides which casts and function calls are immutable, with one rule for each set of functions. */
 #include "sql/functions/sql_immutable.h"
 
 #include <string.h>
@@ -43,7 +44,8 @@ bool sql_cast_is_immutable(enum sql_type from, enum sql_type to)
 
 /* --- a rule for each set of functions --- */
 
-/* Functions such as concat() and to_json() print arguments of any type. */
+/* False if the function turns an argument into text that depends on settings. Functions such as
+ * concat() and to_json() print arguments of any type. */
 static bool prints_no_varying_text(struct signature s)
 {
     for (size_t i = 0; i < s.count && is_text(item_type(s.result)); i++) {
@@ -54,7 +56,8 @@ static bool prints_no_varying_text(struct signature s)
     return true;
 }
 
-/* The length of a day or a month depends on the zone. */
+/* Arithmetic that yields a timestamptz is not immutable, because the length of a day or a month
+ * depends on the session's zone. */
 static bool shifts_without_zone(struct signature s)
 {
     return s.result != SQL_TIMESTAMPTZ;
@@ -65,7 +68,8 @@ static bool extracts_without_zone(struct signature s)
     return s.types[s.count - 1] != SQL_TIMESTAMPTZ;
 }
 
-/* time_bucket() works in UTC unless it is given a zone. */
+/* Only date_trunc() of a timestamptz without a zone argument depends on the session's zone.
+ * time_bucket() defaults to UTC. */
 static bool truncates_without_zone(struct signature s)
 {
     return strcmp(s.name, "date_trunc") != 0 || s.result != SQL_TIMESTAMPTZ ||
@@ -86,7 +90,8 @@ static bool is_always(struct signature s)
     return true;
 }
 
-/* The interpolating accessors add an interval to a time. */
+/* The interpolating accessors are not immutable, because they add an interval to a time in the
+ * session's zone. */
 static bool takes_no_interval(struct signature s)
 {
     return s.count < 3 || s.types[2] != SQL_INTERVAL;

@@ -9,7 +9,7 @@
 #include "sql/functions/sql_function.h"
 
 bool sql_cast_is_immutable(enum sql_type from, enum sql_type to);
-/* 'types' has those of the 'count' arguments. */
+/* Whether a call of 'f' is immutable. 'types' has the types of its 'count' arguments. */
 bool sql_call_is_immutable(const struct sql_function *f, enum sql_type result,
                            const enum sql_type *types, size_t count);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The slow paths of the running numeric sum: overflow into arbitrary precision, merging and the
+ * final total. */
 #include "sql/functions/sql_numeric_sum.h"
 
 #include "sql/functions/sql_space.h"

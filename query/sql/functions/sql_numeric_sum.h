@@ -11,13 +11,14 @@
 
 struct sql_long_sum;
 
-/* It starts as zeros, and may be moved. */
+/* Starts zeroed, and may be moved in memory. */
 struct sql_numeric_sum {
-    union sql_value recent;       /* a short number; 0: none */
-    struct sql_long_sum *earlier; /* may be NULL */
+    union sql_value recent;       /* partial sum as an inline (short) numeric; 0: none */
+    struct sql_long_sum *earlier; /* the rest of the sum, in arbitrary precision; may be NULL */
 };
 
-/* The usual step. False: nothing is added, because the scale is new or the word would overflow. */
+/* The fast path: adds within one machine word. Returns false, without adding, if the number is not
+ * short, has another scale, or would overflow the word. */
 static inline bool sql_numeric_sum_try(struct sql_numeric_sum *s, union sql_value number)
 {
     int64_t total = 0;
@@ -36,7 +37,7 @@ bool sql_numeric_sum_add(struct sql_call *call, struct sql_numeric_sum *s,
                          const union sql_value *numbers, size_t count);
 bool sql_numeric_sum_merge(struct sql_call *call, struct sql_numeric_sum *s,
                            const struct sql_numeric_sum *other);
-/* The result does not point into the sum. */
+/* Returns the total, which does not point into 's'. */
 const struct sql_numeric *sql_numeric_sum_total(struct sql_arena *a,
                                                 const struct sql_numeric_sum *s);
 

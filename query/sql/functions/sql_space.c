@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A growable buffer for the state of an aggregate, allocated in the arena of its call. */
 #include "sql/functions/sql_space.h"
 
 #include "sql/types/sql_time.h"

@@ -13,7 +13,8 @@ struct sql_space {
     size_t capacity;
 };
 
-/* Copies a value in place of the one before, so that a state does not grow with the rows. */
+/* Copies a value into the space, overwriting the previous value, so that an aggregate's state does
+ * not grow with its rows. */
 union sql_value sql_space_keep(struct sql_call *call, struct sql_space *s, enum sql_type type,
                                union sql_value value);
 /* Appends bytes. False after an error, such as the limit of the statement's memory. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Derives from an aggregate the functions that produce, combine, finish and restore its stored
+ * state. */
 #include "sql/functions/sql_state.h"
 
 #include <stdio.h>
@@ -39,7 +41,7 @@ bool sql_state_is_shared(const struct sql_state_call *a, const struct sql_state_
            a->count == b->count && memcmp(a->types, b->types, a->count * sizeof *a->types) == 0;
 }
 
-/* The result of such a call is its encoded state. */
+/* Whether the aggregate returns a summary, which is its own encoded state. */
 static bool is_summary(const struct sql_state_call *call)
 {
     return sql_type_is_summary(call->function->result);
@@ -79,7 +81,8 @@ bool sql_state_merge(struct sql_call *call, void *state, struct bytes encoded)
 /* --- the functions of a plan --- */
 
 struct derived {
-    struct sql_function function; /* first, so that a call leads to the rest */
+    /* Must be first, so that call->function can be cast to this struct. */
+    struct sql_function function;
     struct sql_aggregate methods;
     struct sql_state_call original;
 };
@@ -183,7 +186,8 @@ static bool finish_state(struct sql_call *call)
     return (call->nulls[0] != 0 || take_state(call, state)) && give_result(call, state);
 }
 
-/* Whatever reads the summary checks its bytes. */
+/* Returns the state itself as the summary, or null if it has no rows. The bytes are validated
+ * later, by the function that reads the summary. */
 static bool finish_summary(struct sql_call *call)
 {
     call->result = call->args[0];

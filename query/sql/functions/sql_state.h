@@ -25,7 +25,7 @@ struct sql_state_call {
 };
 
 enum sql_merging {
-    SQL_MERGES_NEVER, /* it has no state that can be stored */
+    SQL_MERGES_NEVER, /* the aggregate has no storable state */
     SQL_MERGES_ALWAYS,
     /* A state covers all the time from its first row to its last. States merge in any order, but
      * the statement fails with SQLSTATE 22023 if two of them share an instant. */
@@ -39,7 +39,7 @@ size_t sql_state_time_argument(const struct sql_state_call *call);
 /* Whether two calls with equal arguments have the same state, as stddev() and variance() do. */
 bool sql_state_is_shared(const struct sql_state_call *a, const struct sql_state_call *b);
 
-/* All that follows is only for a call that has a state. */
+/* Everything below applies only to calls that have a storable state. */
 
 /* --- as functions of a plan --- */
 
@@ -47,11 +47,13 @@ enum sql_state_step {
     SQL_STATE_PARTIAL, /* an aggregate: the call's own arguments → bytea, never null */
     SQL_STATE_COMBINE, /* an aggregate: bytea → bytea, never null. It skips nulls. */
     SQL_STATE_FINAL,   /* an aggregate: bytea → the call's result. It skips nulls. */
-    SQL_STATE_FINISH,  /* a scalar function: bytea → the call's result. Null is no rows. */
+    /* A scalar function: bytea -> the call's result. A null state means no rows. */
+    SQL_STATE_FINISH,
     SQL_STATE_RESTORE, /* a scalar function: the values of sql_state_parts() → bytea */
 };
 
-/* A function that the executor runs like any other. It has concrete types, and lives in 'a'. */
+/* Returns a function that performs 'step' for the aggregate call, and that the executor runs like
+ * any other. It has concrete types, and lives in 'a'. */
 const struct sql_function *sql_state_function(struct sql_arena *a,
                                               const struct sql_state_call *call,
                                               enum sql_state_step step);
@@ -63,20 +65,22 @@ enum { SQL_STATE_PARTS_MAX = 6 };
 /* A finished value that is needed to restore a state: the result of an aggregate over the same
  * rows. For example, avg(x) needs avg(x) and count(x), and last(x, t) needs last(x, t) and max(t). */
 struct sql_state_part {
-    const char *function; /* NULL: the call itself */
-    unsigned arguments;   /* bit i: it takes argument i of the call */
-    enum sql_type type;   /* to which the caller converts the value */
+    const char *function; /* name of the aggregate; NULL: the call itself */
+    unsigned arguments;   /* bit i is set if the aggregate takes argument i of the call */
+    enum sql_type type;   /* the type to which the caller converts the value */
 };
 
-/* Returns their number. 0: no finished values determine the state, as with twa(). */
+/* Lists the aggregate results from which the call's state can be restored, and returns their
+ * number. Returns 0 if that is impossible, as with twa(). */
 size_t sql_state_parts(const struct sql_state_call *call,
                        struct sql_state_part parts[SQL_STATE_PARTS_MAX]);
 
 /* --- on the state of an accumulator. 'call' is the one that its step() gets. --- */
 
-/* Appends the bytes. The state may take further rows afterwards. */
+/* Appends the encoded state to 'out'. The state may take further rows afterwards. */
 bool sql_state_encode(struct sql_call *call, const void *state, struct buf *out);
-/* Borrows 'encoded' for the call. The state may have taken rows, and may take more. */
+/* Merges an encoded state, which is only borrowed, into 'state'. That may already have rows, and
+ * may take more. */
 bool sql_state_merge(struct sql_call *call, void *state, struct bytes encoded);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Writes and validates the fields of stored aggregate states. sql_state_format.h describes the
+ * layouts. */
 #include "sql/functions/sql_state_format.h"
 
 #include "sql/core/sql_guard.h"

@@ -73,28 +73,32 @@ enum { SQL_STATE_VERSION = 1, SQL_STATE_HEADER_SIZE = 2 };
 
 struct sql_state_codec {
     enum sql_state_format format;
-    bool is_shared;       /* the state does not depend on the variant of the function */
-    bool keeps_arguments; /* as values, which a record cannot be */
+    bool is_shared; /* the state does not depend on the variant of the function */
+    /* The state stores argument values, so record arguments are not supported. */
+    bool keeps_arguments;
     bool needs_disjoint_times;
-    size_t time_argument; /* of a call with several arguments */
-    /* Appends the body. */
+    size_t time_argument; /* index of the time argument, if the call has several arguments */
+    /* Appends the encoded state, without its header. */
     void (*encode)(struct sql_call *call, const void *state, struct buf *out);
-    /* Takes in a body that is not empty. If it is malformed, the cursor becomes bad. */
+    /* Merges a non-empty encoded body into 'state'. Sets in->bad if the body is malformed. */
     void (*merge)(struct sql_call *call, void *state, struct cursor *in);
-    /* Fills a state of zeros. NULL: that is impossible, or the result is a summary. */
+    /* Fills a zeroed state from finished aggregate values. NULL if that is impossible, or if the
+     * aggregate returns a summary. */
     void (*restore)(struct sql_call *call, void *state, const struct sql_datum *values);
-    /* What restore() gets. parts[0] starts as the call itself. NULL: it gets only that. */
+    /* Lists the values that restore() needs, and returns their number. parts[0] is preset to the
+     * call's own result. NULL if only that result is needed. */
     size_t (*parts)(const struct sql_state_call *call, struct sql_state_part *parts);
 };
 
 /* Returns a cursor over the body. It is bad if the state has another format or version. */
 struct cursor sql_state_body(struct bytes encoded, enum sql_state_format format);
-/* Fails the statement, unless it has failed. Returns false. */
+/* Reports a malformed state, unless the statement has already failed. Returns false. */
 bool sql_state_fail_malformed(struct sql_call *call);
-/* For a sum of floats that has overflowed. A plain aggregate fails with 22003, and gets false. A step
- * of sql_state_function() goes on with the infinity or NaN, because its state must be storable. */
+/* Handles the overflow of a float sum. In a plain aggregate, fails with SQLSTATE 22003 and returns
+ * false. In a function from sql_state_function(), returns true and keeps the infinity or NaN,
+ * because the state must remain storable. */
 bool sql_state_allow_overflow(struct sql_call *call);
-/* Fails for finished values that no rows can have. */
+/* Fails the statement because the values given to restore() are inconsistent. */
 void sql_state_fail_parts(struct sql_call *call);
 
 /* --- fields. A reader that finds a field malformed makes the cursor bad, and returns 0. --- */
@@ -106,14 +110,16 @@ void sql_put_value(struct buf *out, enum sql_type type, union sql_value value);
 double sql_read_real(struct cursor *in);
 sql_wide sql_read_signed(struct cursor *in, sql_wide magnitude_max);
 bool sql_read_flag(struct cursor *in);
-/* The sum of the count and 'held', which the state already has, must also be a count. */
+/* Reads a row count. Together with the 'held' rows that the state already has, it must not exceed
+ * SQL_STATE_COUNT_MAX. */
 int64_t sql_read_count(struct cursor *in, int64_t held);
-int64_t sql_read_time(struct cursor *in); /* it may be infinite */
+int64_t sql_read_time(struct cursor *in); /* the time may be infinite */
 bool sql_is_time_code(sql_wide code);
-/* The value is in 'a'. It must not be used if the cursor is bad. */
+/* Reads a value into the arena 'a'. The result must not be used if in->bad is set. */
 union sql_value sql_read_value(struct cursor *in, struct sql_arena *a, enum sql_type type);
 
-/* A finite number of up to 34 digits, rounded. False: it is none. */
+/* Rounds a numeric to a 128-bit integer. Returns false if it is not finite or has more than 34
+ * digits. */
 bool sql_wide_of_numeric(struct sql_arena *a, const struct sql_numeric *x, sql_wide *out);
 
 #endif

@@ -9,7 +9,7 @@
 #include "sql/types/sql_loops.h"
 #include "sql/types/sql_numeric_power.h"
 
-/* The 'variant' of a spread. */
+/* Flags in the 'variant' of the variance and standard deviation functions. */
 enum { OF_SAMPLE = 1, AS_ROOT = 2 };
 
 enum { LONG_RUN_COUNT_MIN = 64 };
@@ -19,10 +19,10 @@ __extension__ typedef unsigned __int128 unsigned_wide;
 struct moments {
     double count;
     double sum;
-    double squares; /* of the deviations from the mean */
+    double squares; /* sum of the squared deviations from the mean */
 };
 
-/* Returns count * (x - mean), with both after the update. */
+/* Adds 'x' to the moments. Returns count * (x - mean), using the updated count and mean. */
 static inline double add_moment(struct sql_call *call, struct moments *m, double x)
 {
     double sum_before = m->sum;
@@ -31,7 +31,8 @@ static inline double add_moment(struct sql_call *call, struct moments *m, double
     double deviation = (x * m->count) - m->sum;
     if (m->count > 1) {
         double weight = m->count * (m->count - 1);
-        /* The two ways of rounding are PostgreSQL's. */
+        /* PostgreSQL rounds differently for aggregates of one and of two arguments, and this
+         * matches both. */
         m->squares += call->count == 1 ? deviation * deviation / weight
                                        : deviation * deviation * (1 / weight);
     }
@@ -49,7 +50,8 @@ static bool is_finite(struct moments m)
     return isfinite(m.sum) && isfinite(m.squares);
 }
 
-/* What the distance between the means of two sets of values adds to a sum of products. */
+/* The correction to a sum of products of deviations when two sets with different means are
+ * merged. */
 static double shift_of(const struct moments x[2], const struct moments y[2])
 {
     if (x[0].count == 0 || x[1].count == 0) {
@@ -145,10 +147,11 @@ static bool finish_exactly(struct sql_call *call, int64_t count, const struct sq
     return !sql_failed(call->context);
 }
 
-/* A state is aligned to 8 bytes only, so this is copied in and out. */
+/* Exact sums for the variance of integers. An aggregate state is aligned to only 8 bytes, so this
+ * struct is copied in and out. */
 struct integer_sums {
     sql_wide sum;
-    unsigned_wide low_squares; /* the sums of the two halves of each square */
+    unsigned_wide low_squares; /* sums of the low and of the high 64 bits of the squares */
     unsigned_wide high_squares;
     int64_t count;
 };
@@ -259,11 +262,11 @@ static bool numeric_finish(struct sql_call *call, void *state)
     return finish_exactly(call, s->count, s->sum.numeric, s->squares.numeric);
 }
 
-/* The arguments are (y, x). */
+/* The state of the two-variable aggregates, whose arguments are (y, x). */
 struct pairs {
     struct moments y;
     struct moments x;
-    double products; /* of the deviations */
+    double products; /* sum of the products of the deviations of x and y */
 };
 
 static bool add_pair(struct sql_call *call, struct pairs *p, double y, double x)
@@ -336,7 +339,7 @@ enum regression {
     PRODUCTS,
     COVARIANCE,
     SAMPLE_COVARIANCE,
-    SLOPE, /* from here on, x must vary */
+    SLOPE, /* this and the following results are defined only if x varies */
     INTERCEPT,
     DETERMINATION,
     CORRELATION,
@@ -486,7 +489,8 @@ static size_t spread_parts(const struct sql_state_call *call, struct sql_state_p
     return SPREAD_PART_COUNT;
 }
 
-/* The number of rows. 0 also after an error. The spread of a sample of one row is null. */
+/* Validates the values to restore from, and returns their row count, or 0 after an error. The
+ * sample variance of one row is null. */
 static int64_t restored_count(struct sql_call *call, const struct sql_datum *values)
 {
     int64_t count = values[COUNT_PART].null ? 0 : values[COUNT_PART].value.integer;
@@ -535,7 +539,8 @@ static void numeric_restore(struct sql_call *call, void *state, const struct sql
     const struct sql_numeric *sum = sql_numeric_multiply(a, mean, count);
     const struct sql_numeric *of_mean = sql_numeric_multiply(a, sum, mean);
     if (call->types[0] != SQL_NUMERIC) {
-        /* The sum of integers is whole, which undoes the rounding of their mean. */
+        /* A sum of integers is an integer, so rounding it removes the rounding error of the
+         * mean. */
         enum { SCALE = 4 };
         sum = sql_numeric_round(a, sum, 0, SQL_ROUND_HALF_AWAY);
         of_mean = sql_numeric_divide_to(a, sql_numeric_multiply(a, sum, sum), count, SCALE,

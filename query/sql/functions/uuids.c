@@ -12,7 +12,8 @@
 
 enum { TICKS_PER_MS = 4096, NS_PER_MS = 1000000, MS_SIZE = 6 };
 
-/* Keys must differ between sessions and nodes, so the seed of random() is not enough. */
+/* Fills the UUID from the system's entropy. UUIDs must differ between sessions and nodes, so the
+ * seed of random() is not enough. */
 static bool draw(struct sql_call *call, uint8_t uuid[SQL_UUID_SIZE])
 {
     struct io *io = call->context->settings->io;
@@ -46,7 +47,7 @@ static int64_t next_tick(struct sql_context *c)
     return c->uuid_tick;
 }
 
-/* The argument, if there is one, shifts the time. */
+/* Implements uuidv7(). An optional interval argument shifts the embedded time. */
 static bool version_7(struct sql_call *call)
 {
     struct sql_context *c = call->context;

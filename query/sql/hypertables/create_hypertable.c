@@ -47,8 +47,8 @@ static const char *column_of(struct sql_call *call, bool needs_range)
     return sql_string(table_call_execution(call)->arena, *record->values[1].text);
 }
 
-/* The row has an id first and a flag last. Between them are as many of the names as it has room
- * for. The names end with NULL. */
+/* Builds the result row: 'id', then as many of the NULL-terminated 'names' as the function has
+ * columns for, then 'is_new'. */
 static bool return_row(struct sql_call *call, int64_t id, const char *const *names, bool is_new)
 {
     size_t last = 1;
@@ -135,7 +135,8 @@ static bool is_dimension(const struct table *t, const char *column)
     return find_column(t, column, &index) && table_field(t, index).is_key;
 }
 
-/* A partitioning column says more than the index that has chosen it together with others. */
+/* Makes the partitioning column of add_dimension() a primary tag. If the current tags were only
+ * inferred from an index and include this column, it becomes the only tag. */
 static void add_tag(struct sql_execution *x, const struct table *t, const struct table_call *call)
 {
     struct table_draft d;
@@ -195,7 +196,8 @@ static const struct sql_column newer_dimension[] = {
 
 enum { FLAGS = TABLE_CALL_FLAGS | SQL_VARIADIC | SQL_RETURNS_SET };
 
-/* The older forms come first, because a literal fits both. */
+/* The older overloads come first, because an untyped literal matches both and the first match
+ * wins. */
 static const struct sql_function functions[] = {
     {"create_hypertable",
      SQL_RECORD,

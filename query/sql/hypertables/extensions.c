@@ -6,7 +6,8 @@
 
 /* --- CREATE, ALTER and DROP EXTENSION --- */
 
-/* Every PostgreSQL database has plpgsql, so schema dumps name it without using it. */
+/* Whether the extension is accepted. plpgsql is listed because every PostgreSQL database has it, so
+ * schema dumps name it without using it. */
 static bool is_accepted(const char *name)
 {
     static const char *const names[] = {"timescaledb", "timescaledb_toolkit", "pg_stat_statements",

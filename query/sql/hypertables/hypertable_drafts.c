@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Turns drafts into hypertables, and chooses their primary tags. */
+/* Turns draft table definitions into hypertables, and chooses their primary tags. */
 #include "proto/cluster_version.h"
 #include "sql/hypertables/hypertables.h"
 #include "tsdb/catalog/time_unit.h"
@@ -16,7 +16,8 @@ bool check_time_series(struct sql_context *c, const struct table *t)
 
 /* --- what can be the time or a tag --- */
 
-/* Equal values must be one series. Zero has two floats, and NaN has many. */
+/* Whether a type can be a tag, for which equal values must have equal bytes. Floats cannot, because
+ * zero has two representations and NaN has many. */
 static bool may_be_tag(const struct sql_stored_type *s)
 {
     return !s->is_opaque && s->stored != VALUE_FLOAT && s->stored != VALUE_DOUBLE;
@@ -72,7 +73,8 @@ bool check_hypertable_key(struct sql_context *c, const char *time, const struct 
 
 /* --- choosing tags --- */
 
-/* A number or text that each row draws for itself would give each row a series of its own. */
+/* Whether a column plausibly identifies a data source, and so suits a tag. A column with a sequence
+ * or a volatile default does not, because each row would get its own series. */
 static bool names_source(struct table_draft *d, const char *name, bool takes_uuid)
 {
     struct sql_arena *a = d->x->arena;
@@ -92,8 +94,9 @@ static bool names_source(struct table_draft *d, const char *name, bool takes_uui
     return fits && declared->sequence_id == 0 && !e.is_volatile;
 }
 
-/* How many fields precede a time that is an integer or a date. Such a time is often too coarse for
- * a key, and what follows it then only tells its rows apart, as in Zabbix's (itemid, clock, ns). */
+/* Counts the key's columns before the time if that is an integer or a date, and returns 0
+ * otherwise. Such a time is often too coarse for a key, so later columns only distinguish its rows,
+ * as in Zabbix's (itemid, clock, ns). */
 static size_t count_leading(const struct table *t, const char *time, const struct constraint *k)
 {
     struct stored_index index;
@@ -106,7 +109,8 @@ static size_t count_leading(const struct table *t, const char *time, const struc
     return count;
 }
 
-/* None, unless it lists the time and otherwise only columns that name a source. */
+/* Returns the tags that an index suggests. The list is empty unless the index has the time column,
+ * and its other columns identify a data source. */
 static struct sql_list tags_of_index(struct table_draft *d, const char *time,
                                      const struct constraint *k)
 {
@@ -141,7 +145,7 @@ struct sql_list hypertable_tags(struct sql_arena *a, const struct table *t)
     return tags;
 }
 
-/* No name is listed twice. */
+/* Whether the table has exactly these tags. 'tags' must have no duplicates. */
 static bool has_tags(const struct table *t, struct sql_list tags)
 {
     bool same = t->tag_count == tags.count;
@@ -293,8 +297,9 @@ static bool is_in_index_condition(const struct table *t, const char *field)
     return is;
 }
 
-/* A view has the types that its columns had when it was created. With another type, the condition of
- * a unique index could depend on the session's zone. */
+/* Restores the type timestamp of columns that a replacing table treated as timestamptz. Skips
+ * columns that a view depends on, because a view keeps its original types. Also skips columns in a
+ * partial index's condition, which could otherwise depend on the session's zone. */
 static void restore_timestamps(struct table_draft *d)
 {
     struct table *t = d->table;
@@ -316,7 +321,8 @@ static void restore_timestamps(struct table_draft *d)
     }
 }
 
-/* The key refuses duplicates from now on. Nulls in it differ from each other, as in any table. */
+/* Turns the implicit key of a replacing table into a declared constraint, which rejects duplicates
+ * from now on. Nulls in the key are distinct, as in any table. */
 static void declare_key(struct table_draft *d)
 {
     const struct table *t = d->before;
@@ -334,7 +340,8 @@ static void declare_key(struct table_draft *d)
     }
 }
 
-/* CREATE TABLE has read these types as a replacing table has them, and has kept no other record. */
+/* Tells the user that the hypertable keeps the column types of a replacing table. CREATE TABLE
+ * converted them, and the types as written were not recorded. */
 static void notify_of_types(const struct table_draft *d)
 {
     const struct table *t = d->table;

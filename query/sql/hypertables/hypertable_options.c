@@ -80,7 +80,7 @@ bool parse_hypertable_option(struct sql_parser *p, const char *name, uint32_t po
         return false;
     }
     options->has_unit |= known[i].meaning == MEANS_UNIT;
-    if (options->resets) { /* the primary tags stay, because they have no default */
+    if (options->resets) { /* RESET keeps the primary tags, because they have no default */
         options->is_given = options->has_unit;
         return true;
     }
@@ -104,7 +104,7 @@ bool parse_hypertable_option(struct sql_parser *p, const char *name, uint32_t po
         options->names_compression = true;
     }
     if (sql_failed(c)) {
-        c->error.position = position; /* it counted in the value */
+        c->error.position = position; /* the old position referred to the option's value */
     }
     return true;
 }
@@ -135,7 +135,9 @@ void draft_apply_options(struct table_draft *d, const struct create_table *t)
         d->table->retention_ms = t->retention_ms;
         retention_start_apply_option(d, t->options[OPTION_RETENTION_START]);
         if (t->has_kind) {
-            d->notice = NULL; /* a dump says all */
+            /* No notice is needed: with an explicit kind, as in a dump, the layout is fully
+             * specified. */
+            d->notice = NULL;
         }
     }
 }

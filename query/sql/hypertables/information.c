@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The views of timescaledb_information. A column for which Tidemark has no figure is null. */
+/* The views of timescaledb_information. A column for which Tidemark has no data is null. */
 #include "sql/catalog/sql_class.h"
 #include "sql/rollups/rollups.h"
 
-/* NULL after the last. */
+/* Steps through the visible hypertables of the session's database. Returns NULL after the last. */
 static const struct table *next_hypertable(const struct sql_context *c, size_t *position)
 {
     while (c->catalog != NULL && *position < catalog_table_count(c->catalog)) {
@@ -30,7 +30,7 @@ static void fill_hypertables(struct sql_row *r)
     }
 }
 
-/* The time, and then the primary tags. */
+/* Lists the dimensions of each hypertable: the time column, then the primary tags. */
 static void fill_dimensions(struct sql_row *r)
 {
     const struct table *t = NULL;
@@ -47,7 +47,8 @@ static void fill_dimensions(struct sql_row *r)
     }
 }
 
-/* The rows of a series are stored together, in ascending order of time. */
+/* Reports the tags as segmentby columns and the time as the orderby column, because the rows of a
+ * series are stored together in ascending time order. */
 static void fill_compression_settings(struct sql_row *r)
 {
     const struct table *t = NULL;

@@ -19,13 +19,13 @@
 
 enum { FIRST_ID = 1000, IDS_PER_KIND = 700000000, DAY_MS = 86400000, MS_NANOS = 1000000 };
 
-/* A job, or what alter_job() is about to make of it. */
+/* The settings of a job, either current or as alter_job() will set them. */
 struct job {
     enum job_kind kind;
     const struct table *table;
     uint64_t retention_ms;
-    uint64_t start_ms;  /* 0: at once */
-    const char *offset; /* NULL: none */
+    uint64_t start_ms;  /* when the retention takes effect; 0: immediately */
+    const char *offset; /* the view's start_offset as text; NULL: none */
 };
 
 /* The arguments of alter_job() that have an effect. */
@@ -62,7 +62,7 @@ static bool is_visible(const struct sql_context *c, const struct table *t)
            sql_class_may_see(c, t);
 }
 
-/* --- showing --- */
+/* --- listing jobs --- */
 
 static const char *config_of(struct sql_arena *a, const struct job *j)
 {
@@ -86,7 +86,8 @@ static const char *config_of(struct sql_arena *a, const struct job *j)
     return sql_printf(a, "{\"drop_after\": %s, \"hypertable_id\": %" PRIu64 "}", text, id);
 }
 
-/* Null while it is paused, and once it has started. */
+/* Returns the job's next_start, which is null while the job is paused and once its retention has
+ * started. */
 static struct sql_datum next_start_of(const struct sql_context *c, const struct job *j)
 {
     int64_t start = sql_time_clamp((sql_wide)j->start_ms * MS_NANOS);
@@ -94,8 +95,9 @@ static struct sql_datum next_start_of(const struct sql_context *c, const struct 
                               j->start_ms >= pause_ms(c) || start <= c->settings->now};
 }
 
-/* A refresh policy without a start_offset is not stored. Listing one for each view would keep a
- * migration from adding its own. */
+/* Steps through the visible jobs. A view has a refresh job only if it has a start_offset, because
+ * no other refresh policy is stored. Listing a job for every view would keep migration scripts from
+ * adding their own. */
 static bool next_job(struct sql_row *r, size_t *position, struct job *out)
 {
     const struct sql_context *c = r->context;
@@ -150,7 +152,7 @@ void fill_job_stats(struct sql_row *r)
     }
 }
 
-/* --- finding --- */
+/* --- finding a job by id --- */
 
 static void report_missing(struct sql_execution *x, int64_t id, bool is_tolerated)
 {
@@ -162,7 +164,8 @@ static void report_missing(struct sql_execution *x, int64_t id, bool is_tolerate
     }
 }
 
-/* The relation of the first argument, or NULL. Its policy may still be added by this statement. */
+/* Returns the relation of the job id in the first argument, or NULL. The policy need not exist yet,
+ * because the same statement may add it. */
 static const struct table *find_relation(struct sql_call *call, bool is_tolerated,
                                          enum job_kind *kind)
 {
@@ -266,7 +269,8 @@ static void run_change(struct sql_execution *x, const struct table *t,
     }
 }
 
-/* The member of a config as a text, or null. Fails if there is none. */
+/* Returns a member of a job's JSON config as text, or as null for JSON null. Fails if the member is
+ * missing. */
 static struct sql_datum read_member(struct sql_call *call, struct bytes config, const char *name)
 {
     struct json_members m = {.text = config};
@@ -377,7 +381,7 @@ static bool alter_job(struct sql_call *call)
     for (size_t i = 0; altered_job[i].name != NULL; i++) {
         call->row[i] = (struct sql_datum){.null = true};
     }
-    /* These columns have the places of their arguments. */
+    /* These result columns have the same positions as the corresponding arguments. */
     call->row[0] = (struct sql_datum){call->args[0], false};
     call->row[SCHEDULED] = (struct sql_datum){sql_integer(j.start_ms < pause_ms(c)), false};
     call->row[CONFIG].null = !sql_jsonb_input(call->arena, bytes_str(config_of(call->arena, &j)),
@@ -386,7 +390,7 @@ static bool alter_job(struct sql_call *call)
     return !sql_failed(c);
 }
 
-/* A job is deleted by a config without an age. */
+/* Implements delete_job() as a change to a config with no retention and no start_offset. */
 static bool delete_job(struct sql_call *call)
 {
     struct job_change *change = sql_new(table_call_execution(call)->arena, 1, sizeof *change);

@@ -77,7 +77,8 @@ bool is_number_text(struct bytes text)
     return n.type == NUMBER_FLOAT && n.size == text.size;
 }
 
-/* An age or a bound of an integer time may be a number of its units, also in quotes. */
+/* Whether an age or a bound is a plain number, quoted or not, in the units of an integer time
+ * column. */
 static bool counts_units(const struct table *t, enum sql_type type, union sql_value value)
 {
     bool is_integer =
@@ -118,7 +119,8 @@ uint64_t retention_of_age(struct sql_arena *a, const struct table *t, enum sql_t
     return sql_failed(c) ? 0 : (uint64_t)ms;
 }
 
-/* TimescaleDB drops rows once a day by default. With a rarer schedule, a user may count on them. */
+/* TimescaleDB drops old rows once a day by default. A user who sets a longer schedule may expect
+ * rows to survive until the next run, which they do not here. */
 void warn_of_schedule(struct sql_call *call, size_t index)
 {
     union sql_value schedule;
@@ -183,7 +185,8 @@ static union sql_value time_of_age(struct sql_context *c, const struct sql_inter
         sql_time_add(c, c->settings->zone, sql_trusted_time(c, c->settings->now), age, -1));
 }
 
-/* A moment within a unit of an integer or a date is rounded so that fewer rows are dropped. */
+/* Like first_time_from(), for an integer or date time column. A time that falls inside one unit is
+ * rounded so that fewer rows are dropped. */
 static sql_wide first_count_from(struct sql_call *call, size_t index, const struct table *t,
                                  bool is_start)
 {
@@ -211,7 +214,8 @@ static sql_wide first_count_from(struct sql_call *call, size_t index, const stru
     return count <= INT64_MAX ? count : (sql_wide)INT64_MAX + 1;
 }
 
-/* The first stored time that is not before an argument. An interval is an age. */
+/* Returns the first stored time at or after argument 'index'. An interval argument is an age,
+ * counted back from now. */
 static sql_wide first_time_from(struct sql_call *call, size_t index, const struct table *t,
                                 bool is_start)
 {
@@ -244,7 +248,8 @@ static bool delete_times(struct sql_execution *x, const struct table *t, int64_t
     return rollup_drop_buckets(x, t, first, last);
 }
 
-/* As in TimescaleDB, the views keep the aggregates of what is dropped. */
+/* Deletes the time range of drop_chunks(). As in TimescaleDB, materialized views keep the
+ * aggregates of the dropped rows. */
 static void drop_times(struct sql_execution *x, const struct table *t,
                        const struct table_call *call)
 {
@@ -294,7 +299,7 @@ static bool drop_chunks(struct sql_call *call)
     return !sql_failed(call->context);
 }
 
-/* --- what has no effect --- */
+/* --- functions that are accepted but have no effect --- */
 
 enum needless { NEEDLESS_COMPRESSION, NEEDLESS_CHUNKS, NEEDLESS_ORDER, NEEDLESS_SKIPPING };
 
@@ -328,7 +333,8 @@ static bool explain_restore(struct sql_call *call)
     return sql_return_integer(call, 1);
 }
 
-/* It exists so that a query over show_chunks() can be bound. */
+/* Implements the functions that take a chunk, which always fail. They exist so that queries that
+ * apply them to show_chunks() can be bound. */
 static bool fail_no_chunk(struct sql_call *call)
 {
     sql_fail(call->context, SQLSTATE_WRONG_OBJECT_TYPE, "the argument of %s() is not a chunk",

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts the time at which a table's retention starts to apply, and stores it in the table's
+ * definition. */
 #include "sql/hypertables/retention_start.h"
 
 #include "proto/cluster_version.h"

@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The time before which nothing of a table or a materialized view expires (tsdb/catalog/table.h).
+/* The retention start: the time until which no row of a table or materialized view expires
+ * (tsdb/catalog/table.h).
  *
  * It comes from the argument initial_start of add_retention_policy(), or from the option
- * retention_start, which dumps and exports write. A time that has passed is not stored. Any other
- * needs cluster version 4. Release 0.3.0 accepts the argument with any value, so it gives only
- * warnings where the option gives errors. */
+ * retention_start, which dumps and exports write. A time that has passed is not stored. A future
+ * time needs cluster version 4. Release 0.3.0 accepts the argument with any value, so a value that
+ * is an error for the option is only a warning for the argument. */
 #ifndef TIDEMARK_SQL_HYPERTABLES_RETENTION_START_H
 #define TIDEMARK_SQL_HYPERTABLES_RETENTION_START_H
 
 #include "sql/hypertables/hypertables.h"
 
-/* In milliseconds since 1970. 0: the retention applies at once. */
+/* Both return the retention start in milliseconds since 1970, or 0 if the retention applies at
+ * once. */
 uint64_t retention_start_of_time(const struct sql_context *c, int64_t time);
 uint64_t retention_start_of_argument(struct sql_call *call, size_t index);
-/* Both are called when the draft has its retention. A NULL option changes nothing. */
+/* Both store the retention start in the draft, whose retention must already be set. A NULL option
+ * value changes nothing. */
 void retention_start_apply_policy(struct table_draft *d, uint64_t start_ms);
 void retention_start_apply_option(struct table_draft *d, const char *value);
 

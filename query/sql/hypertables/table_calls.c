@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the functions share that change a table. */
+/* Helpers for the SQL functions that change a table: they find the table, defer the change and read
+ * the arguments. */
 #include <inttypes.h>
 
 #include "sql/catalog/sql_class.h"

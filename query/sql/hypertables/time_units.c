@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Declares the unit of an integer time. A retention relies on it, so it stays while there is one. */
+/* Declares the unit of an integer time column. A retention depends on the unit, so the unit cannot
+ * change while the table has a retention. */
 #include "sql/hypertables/hypertables.h"
 #include "tsdb/catalog/time_unit.h"
 

@@ -35,7 +35,8 @@ static bool return_void(struct sql_call *call)
     return sql_return_text(call, bytes_str(""));
 }
 
-/* The next statement binds to this node's catalog, which must have what the last holder defined. */
+/* Takes an advisory lock, then waits for this node to catch up. The next statement binds to the
+ * local catalog, which must include the previous holder's schema changes. */
 static bool lock_key(struct sql_call *call)
 {
     struct sql_context *c = call->context;
@@ -73,7 +74,8 @@ static bool unlock_key(struct sql_call *call)
     return sql_return_integer(call, released);
 }
 
-/* Pools call this when they take a connection back, so it works at every cluster version. */
+/* pg_advisory_unlock_all(). Connection pools call it when a connection is returned, so it must work
+ * at every cluster version. */
 static bool unlock_all(struct sql_call *call)
 {
     struct sql_transaction *t = sql_context_transaction(call->context);

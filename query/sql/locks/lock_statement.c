@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* LOCK TABLE. */
+/* Parses and runs LOCK TABLE. */
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_hidden_tables.h"
 #include "sql/locks/sql_locks.h"
@@ -12,7 +12,7 @@ struct lock_statement {
     bool nowait;
 };
 
-/* A longer mode comes before one that its words begin with. */
+/* A mode must be listed before its prefixes, such as SHARE ROW EXCLUSIVE before SHARE. */
 static const struct {
     const char *words;
     enum lock_mode mode;
@@ -55,7 +55,7 @@ static void *parse_lock(struct sql_parser *p)
     return k;
 }
 
-/* As in PostgreSQL 16. One of them is enough. */
+/* Returns the rights that allow this lock mode, as in PostgreSQL 16. Any one of them is enough. */
 static unsigned rights_for(enum lock_mode mode)
 {
     return ACCESS_UPDATE | ACCESS_DELETE | (mode <= LOCK_ROW_EXCLUSIVE ? ACCESS_INSERT : 0U) |
@@ -67,13 +67,15 @@ static bool stops_writers(enum lock_mode mode)
     return (lock_conflicts(mode) & 1U << LOCK_ROW_EXCLUSIVE) != 0;
 }
 
-/* Inserts that take no lock wait while the table is closed. */
+/* Whether the table must also be closed to other sessions' writes. Its inserts take no lock, so
+ * only closing it makes them wait. */
 static bool needs_closure(const struct table *t, enum lock_mode mode)
 {
     return stops_writers(mode) && !table_traits(t)->inserts_lock;
 }
 
-/* A lock must not promise to stop writers that do not ask for it. */
+/* Rejects a lock on a sequence. Also rejects a mode that should block writers if the table's
+ * writers take no locks, because it would not block them. */
 static bool check_kind(struct sql_context *c, const struct table *t, enum lock_mode mode,
                        uint32_t position)
 {
@@ -94,7 +96,8 @@ static bool check_kind(struct sql_context *c, const struct table *t, enum lock_m
     return false;
 }
 
-/* Returns whether a lock was missing. */
+/* Locks the named tables. Returns whether it acquired a lock that the transaction did not hold
+ * yet. */
 static bool lock_tables(struct sql_execution *x)
 {
     const struct lock_statement *k = x->tree;
@@ -115,7 +118,9 @@ static bool lock_tables(struct sql_execution *x)
         const struct table *t = tables.items[i];
         struct lock lock = {table_relation_id(t), 0, LOCK_SPACE_TABLE, (uint8_t)k->mode};
         if (k->mode == LOCK_SHARE && needs_closure(t, k->mode)) {
-            lock.mode = LOCK_SHARE_ROW_EXCLUSIVE; /* only one session can close a table */
+            /* Use a self-conflicting mode, because only one session at a time can close a table to
+             * writes. */
+            lock.mode = LOCK_SHARE_ROW_EXCLUSIVE;
         }
         const struct lock_request request = {&lock, 1, k->nowait ? LOCK_NOWAIT : LOCK_WAIT, NULL};
         (void)sql_locks_acquire(locks, c, &request, t->name, NULL);
@@ -131,7 +136,8 @@ static bool lock_tables(struct sql_execution *x)
     return false;
 }
 
-/* The earlier holder may have dropped or renamed a table, so the names are looked up again. */
+/* Looks the names up again after each new lock, because its previous holder may have dropped or
+ * renamed a table. */
 static void run_lock(struct sql_execution *x)
 {
     if (sql_transaction_status(x->transaction) == 'I' && sql_execution_is_alone(x)) {

@@ -9,7 +9,7 @@
 #include "sql/session/sql_statement_kind.h"
 #include "tsdb/catalog/catalog.h"
 
-/* Empty after an error. */
+/* Fetches the encoded list of all locks into the arena. The result is empty after an error. */
 static struct bytes read_list(struct sql_arena *a)
 {
     const struct sql_backend *b = a->context->settings->backend;
@@ -27,7 +27,8 @@ static struct bytes read_list(struct sql_arena *a)
     return copy;
 }
 
-/* Only this node knows the users of its sessions. */
+/* Whether the current user may see the lock. The users of other nodes' sessions are unknown here,
+ * so only an admin sees their locks. */
 static bool is_visible(const struct sql_settings *s, struct sql_list sessions,
                        const struct lock_row *lock)
 {
@@ -43,7 +44,8 @@ static bool is_visible(const struct sql_settings *s, struct sql_list sessions,
     return false;
 }
 
-/* *last spares a search when the next lock is on the same table. */
+/* Sets the columns "relation" and "database". *last caches the table for consecutive locks on
+ * it. */
 static void set_relation(struct sql_row *r, uint64_t id, const struct table **last)
 {
     if (*last == NULL || table_relation_id(*last) != id) {
@@ -69,7 +71,8 @@ static void add_lock(struct sql_row *r, const struct lock_row *row, const struct
         sql_row_integer(r, "classid", (uint32_t)(lock.key >> 32));
         sql_row_integer(r, "objid", (uint32_t)lock.key);
     }
-    /* Each node numbers its own connections. Another node's number would join the wrong session. */
+    /* Process ids are per node. The pid of a remote session stays null, because a join on it would
+     * match the wrong local session. */
     if (row->is_local) {
         sql_row_integer(r, "pid", (int32_t)row->session);
     }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Tracks the locks that a session holds, and requests and releases them at the leader through the
+ * backend. */
 #include "sql/locks/sql_locks.h"
 
 #include <inttypes.h>
@@ -18,16 +20,16 @@ enum { RELEASE_BATCH = 256, KEPT_CAPACITY_MAX = 256, SUBJECT_SIZE = 320 };
 
 /* A lock in one mode that the leader has granted. */
 struct held {
-    struct lock_map_entry entry; /* first */
+    struct lock_map_entry entry; /* must be the first member */
     struct lock lock;
     bool of_transaction;
     uint64_t session_grants;
-    LIST_ENTRY(held) of_session; /* while it has such grants */
+    LIST_ENTRY(held) of_session; /* linked while session_grants > 0 */
 
-    bool is_changed;          /* by the attempts of the running statement */
-    bool is_kept;             /* until they end, even without a grant */
-    uint64_t grants_before;   /* them */
-    LIST_ENTRY(held) changed; /* while 'is_changed' */
+    bool is_changed; /* an attempt of the running statement changed this lock's grants */
+    bool is_kept; /* not released before the statement's last attempt ends, even without a grant */
+    uint64_t grants_before;   /* session_grants before the statement's first attempt */
+    LIST_ENTRY(held) changed; /* linked while 'is_changed' is set */
 };
 
 struct sql_locks {
@@ -36,22 +38,23 @@ struct sql_locks {
     uint64_t timeout_ms;
     bool is_supported; /* the cluster version was seen to be high enough */
 
-    uint64_t lease;         /* 0: the session uses none */
-    bool keeps_lease;       /* until the transaction ends, even without a lock */
-    uint64_t index;         /* the highest of all grants */
-    uint64_t index_applied; /* by this node, as far as sql_locks_catch_up() has seen */
+    uint64_t lease;   /* 0: the session uses no lease */
+    bool keeps_lease; /* keep the lease until the transaction ends, even without a lock */
+    uint64_t index;   /* the highest log index that came with any grant */
+    /* The log index that sql_locks_catch_up() last saw applied on this node. */
+    uint64_t index_applied;
     struct lock_map held;
     LIST_HEAD(, held) of_session;
-    struct lock *taken; /* by the transaction, in their order */
+    struct lock *taken; /* the transaction's locks, in order of acquisition */
     size_t taken_count;
     size_t taken_capacity;
-    size_t space_counts[LOCK_SPACE_COUNT]; /* of those */
+    size_t space_counts[LOCK_SPACE_COUNT]; /* the number of locks in 'taken' for each lock space */
 
-    bool has_attempts;   /* a statement may run again */
-    size_t taken_before; /* that statement */
+    bool has_attempts;   /* the running statement may be retried */
+    size_t taken_before; /* taken_count at the start of the retryable statement */
     LIST_HEAD(, held) changed;
 
-    struct lock released[RELEASE_BATCH]; /* of which the backend has not been told */
+    struct lock released[RELEASE_BATCH]; /* releases not yet sent to the backend */
     size_t released_count;
 };
 
@@ -153,7 +156,8 @@ static void add_grant(struct sql_locks *l, struct lock lock, bool for_session)
 
 /* --- the lease --- */
 
-/* After each change of what the session holds. */
+/* Tells the backend which lease the session uses, and drops the lease when nothing needs it. Call
+ * it after each change of the held locks. */
 static void follow_lease(struct sql_locks *l)
 {
     if (l->lease != 0) {
@@ -209,7 +213,7 @@ static bool check_supported(struct sql_locks *l, struct sql_context *c)
         l->is_supported = true;
         return true;
     }
-    /* Another node may just have acknowledged the upgrade. */
+    /* Catch up and check again, because another node may just have acknowledged the upgrade. */
     if (b->pin(b->self, false, &view, &e) != ERR_OK) {
         return sql_fail_with(c, &e);
     }
@@ -300,7 +304,8 @@ static bool ask_leader(struct sql_locks *l, struct sql_context *c, struct lock_r
     return true;
 }
 
-/* A covering lock of the transaction is released no earlier than the new one would be. */
+/* Whether the request is unnecessary because the transaction holds a covering lock, which lasts at
+ * least as long as the new lock would. */
 static bool is_covered(const struct sql_locks *l, struct lock lock, bool for_session)
 {
     return !for_session && sql_locks_holds(l, lock);
@@ -484,7 +489,8 @@ void sql_locks_begin_attempts(struct sql_locks *l)
     l->taken_before = l->taken_count;
 }
 
-/* The statement keeps its locks on tables, rows and keys, in their order. */
+/* Undoes the transaction-level advisory locks of the last attempt. Locks on tables, rows and keys
+ * are kept, in their order. */
 static void undo_transaction_grants(struct sql_locks *l)
 {
     for (size_t i = l->taken_before, end = l->taken_count, count = i; i < end; i++) {

@@ -4,13 +4,14 @@
  * A lock lasts until its transaction ends, or until a rollback to an earlier savepoint. An advisory
  * lock may instead last until it is unlocked. The transaction makes those releases.
  *
- * All locks belong to the lease of the node (tsdb/state/leases.h). While the session has a lock, every
- * command that it proposes names that lease, without the proposer's help. Once the lease is lost,
- * such a command fails with ERR_FENCED, and the next statement and the commit fail with 40001.
- * If the outcome of such a command stays unknown, the node gives up its lease. So no lock goes to
- * another session while a command of its holder can still take effect.
+ * All locks belong to the lease of the node (tsdb/state/leases.h). While the session has a lock,
+ * every command that it proposes carries that lease automatically. Once the lease is lost, such a
+ * command fails with ERR_FENCED, and the next statement and the commit fail with 40001. If the
+ * outcome of such a command stays unknown, the node gives up its lease. So no lock goes to another
+ * session while a command of its holder can still take effect.
  *
- * Functions that return false have set the context's error. They may be called under a guard. */
+ * Functions that return false have set the context's error. They may be called under a guard
+ * (sql_guard.h). */
 #ifndef TIDEMARK_SQL_LOCKS_SQL_LOCKS_H
 #define TIDEMARK_SQL_LOCKS_SQL_LOCKS_H
 
@@ -20,31 +21,35 @@
 struct sql_activity;
 struct sql_locks;
 
-/* Borrows both until the close. 'activity' may be NULL. */
+/* Borrows both arguments until sql_locks_close(). 'activity' may be NULL. */
 struct sql_locks *sql_locks_open(const struct sql_backend *backend, struct sql_activity *activity);
-void sql_locks_close(struct sql_locks *l);                            /* releases all */
-void sql_locks_set_timeout(struct sql_locks *l, uint64_t timeout_ms); /* lock_timeout */
+void sql_locks_close(struct sql_locks *l); /* releases all locks */
+/* Applies the setting lock_timeout. */
+void sql_locks_set_timeout(struct sql_locks *l, uint64_t timeout_ms);
 
-/* Takes locks for the transaction, in one round trip. Locks that it holds already cost none.
+/* Takes locks for the transaction, in one round trip. Locks that it already holds need no round
+ * trip.
  *
- * A view at or above *index has all that earlier holders of conflicting locks have committed. The
- * backend's pin_at() gets one. The index covers the session's earlier grants too, so it never
- * falls. 'index' may be NULL. 'table' is a name for messages, and may be NULL.
+ * A read view at or above the log index *index contains everything that earlier holders of
+ * conflicting locks have committed. The backend's pin_at() gets one. The index covers the session's
+ * earlier grants too, so it never falls. 'index' may be NULL. 'table' is a name for messages, and
+ * may be NULL.
  *
  * After an error the call has taken nothing. 55P03: LOCK_NOWAIT or lock_timeout. 40P01: a deadlock.
- * 40001: the lease is lost. 57014. 53200 and 54000: the limits of locks/lock.h. 55000: the cluster
- * version is below 3. 57P03: there is no leader. */
+ * 40001: the lease is lost. 57014: the statement was canceled. 53200 and 54000: the limits of
+ * locks/lock.h. 55000: the cluster version is below 3. 57P03: there is no leader. */
 bool sql_locks_acquire(struct sql_locks *l, struct sql_context *c,
                        const struct lock_request *request, const char *table, uint64_t *index);
-/* Waits until this node has applied that index, for a caller that needs no view. */
+/* Waits until this node has applied the commits of the earlier holders of the session's locks. For
+ * callers that need no read view. */
 bool sql_locks_catch_up(struct sql_locks *l, struct sql_context *c);
 /* Whether the transaction holds the lock, in that mode or in one that covers it. */
 bool sql_locks_holds(const struct sql_locks *l, struct lock lock);
-/* The locks that the transaction holds in a space. */
+/* Returns the number of locks that the transaction holds in 'space'. */
 size_t sql_locks_count(const struct sql_locks *l, enum lock_space space);
 
-/* The node's lease, which it takes if it has none. The session's commands then name it until the
- * transaction ends, as if it held a lock. 0 after an error. */
+/* Returns the node's lease, acquiring one if necessary, or 0 after an error. The session's commands
+ * then carry the lease until the transaction ends, as if it held a lock. */
 uint64_t sql_locks_lease(struct sql_locks *l, struct sql_context *c);
 /* If the session uses a lease, the node gives it up, and the leader ends it through the log. All
  * sessions of the node lose their locks, so this is a last resort. It does not wait. */
@@ -57,7 +62,7 @@ bool sql_locks_check(struct sql_locks *l, struct sql_context *c);
 size_t sql_locks_savepoint(const struct sql_locks *l);
 /* Releases the transaction's locks that were taken after the mark. */
 void sql_locks_release_to(struct sql_locks *l, size_t mark);
-/* Releases all of them. The transaction's last command must have returned. */
+/* Releases all locks of the transaction. Its last command must have returned. */
 void sql_locks_end_transaction(struct sql_locks *l);
 
 /* --- advisory locks that outlast transactions. Each grant needs its own release. --- */
@@ -65,16 +70,17 @@ void sql_locks_end_transaction(struct sql_locks *l);
 /* As sql_locks_acquire(), for one lock. */
 bool sql_locks_acquire_for_session(struct sql_locks *l, struct sql_context *c,
                                    const struct lock_request *request);
-/* False: the session has no such grant. */
+/* Releases one session-level grant of the lock. Returns false if the session has none. */
 bool sql_locks_release_for_session(struct sql_locks *l, struct lock lock);
 void sql_locks_release_all_for_session(struct sql_locks *l);
 
-/* --- advisory locks in a statement that may run again ---
+/* --- advisory locks in a statement that may be retried ---
  *
- * Between begin and end, an undo restores the advisory locks that the session had at the begin.
- * Another session must not get one of those meanwhile, so the leader learns of an unlock only at
- * the end. It also learns only then of the locks that an undo has taken back. The next attempt
- * holds row locks, so it could cause a deadlock if it had to wait for them again. */
+ * sql_locks_undo_attempt() restores the advisory locks that the session held at
+ * sql_locks_begin_attempts(). No other session may get those locks meanwhile, so unlocks are sent
+ * to the leader only by sql_locks_end_attempts(). The locks of an undone attempt are also kept
+ * until then. The next attempt holds row locks, so waiting for the advisory locks again could
+ * deadlock. */
 
 void sql_locks_begin_attempts(struct sql_locks *l);
 void sql_locks_undo_attempt(struct sql_locks *l);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* accept_clock(): declares the voters' clocks right, and returns their time. */
+/* The SQL function accept_clock(), which confirms that the voters' clocks are correct and returns
+ * their time. */
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/functions/sql_function.h"
 #include "sql/session/sql_backend.h"

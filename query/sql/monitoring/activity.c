@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The tables and functions that show and interrupt the connections of this node and its peers, and
- * the other tables that ask all nodes: those of statements and of the write account. */
+/* The system tables and functions that show and interrupt connections on this node and its peers.
+ * Also the other tables that query all nodes: statement statistics and the write account. */
 #include "sql/catalog/sql_catalog.h"
 #include "sql/catalog/sql_role.h"
 #include "sql/core/sql_activity_wire.h"
@@ -48,7 +48,8 @@ static void set_unless_zero(struct sql_row *r, const char *column, int64_t value
     }
 }
 
-/* The thread that writes the logs. Connections count from 1, so nothing can signal it. */
+/* Adds a row for the thread that writes the logs. Its pid is 0, which no connection has, so it
+ * cannot be signaled. */
 static void add_wal_writer(struct sql_row *r)
 {
     const struct sql_settings *s = r->context->settings;
@@ -115,8 +116,9 @@ static void fill_activity(struct sql_row *r)
     add_backends(r, false);
 }
 
-/* KingbaseES measures commits on idle connections, as commit_timestamp - xact_start. Tools for
- * PostgreSQL would take such a connection for one with an open transaction. */
+/* Unlike pg_stat_activity, this view keeps xact_start for idle connections, because KingbaseES
+ * measures commits as commit_timestamp - xact_start. PostgreSQL tools would mistake that for an
+ * open transaction. */
 static void fill_sys_activity(struct sql_row *r)
 {
     add_backends(r, true);
@@ -125,7 +127,7 @@ static void fill_sys_activity(struct sql_row *r)
 /* --- other nodes --- */
 
 struct peer_responses {
-    const char *own_name; /* NULL: no node serves the statement */
+    const char *own_name; /* this node's name; NULL if the statement does not run on a node */
     struct cursor rest;
     enum sql_activity_action action;
 };
@@ -136,7 +138,8 @@ static void release_buffer(void *buffer)
     mem_free(buffer);
 }
 
-/* The request reaches only the connections that the user may see. */
+/* Sends the request to the other nodes. It applies only to the connections that the user may
+ * see. */
 static struct peer_responses ask_peers(struct sql_arena *a, struct sql_activity_request request)
 {
     const struct sql_settings *s = a->context->settings;
@@ -165,7 +168,7 @@ static struct peer_responses ask_peers(struct sql_arena *a, struct sql_activity_
 
 struct peer_response {
     const char *node;
-    const char *failure; /* "": none */
+    const char *failure; /* the error text, or "" on success */
     struct sql_list records;
 };
 
@@ -307,7 +310,8 @@ static void fill_write_account(struct sql_row *r)
     }
 }
 
-/* Nodes number their connections from random starts, so the number alone finds the node. */
+/* Cancels or terminates a connection on another node. Each node starts its process ids at a random
+ * number, so the id alone identifies the connection. */
 static bool signal_peers(struct sql_arena *a, int32_t process_id, bool terminate)
 {
     struct peer_responses all =
@@ -344,7 +348,7 @@ static void fill_ssl(struct sql_row *r)
     }
 }
 
-/* As in PostgreSQL, the count includes the connections that the user may not see. */
+/* As in PostgreSQL, numbackends includes the connections that the user may not see. */
 static void fill_databases(struct sql_row *r)
 {
     struct sql_activities *all = r->context->settings->activities;
@@ -364,8 +368,8 @@ static void fill_databases(struct sql_row *r)
     }
 }
 
-/* Applying the log takes no locks, buffers or tablespaces from a query. Lost snapshots are not
- * counted. */
+/* All recovery conflict counters are 0, because applying the log never conflicts with a query's
+ * locks, buffers or tablespaces. Lost snapshots are not counted. */
 static void fill_conflicts(struct sql_row *r)
 {
     const char *name = NULL;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The archive in SQL: pg_switch_wal(), pg_create_restore_point() and pg_stat_archiver. */
+/* The SQL interface of log archiving: pg_switch_wal(), pg_create_restore_point() and
+ * pg_stat_archiver. */
 #include "sql/catalog/sql_virtual.h"
 #include "sql/functions/sql_function.h"
 #include "sql/session/sql_backend.h"
@@ -7,7 +8,7 @@
 #include "sql/session/sql_statement_kind.h"
 #include "tsdb/state/archive_state.h"
 
-/* Returns the LSN of the event's entry. */
+/* Proposes an archive event. The SQL function returns the LSN of its log entry. */
 static bool propose(struct sql_call *call, const struct archive_event *event)
 {
     const struct sql_settings *s = call->context->settings;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pg_stat_disk: what takes the space of this node's data directory. */
+/* The view pg_stat_disk, which breaks down the disk usage of this node's data directory. */
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_virtual.h"
 #include "sql/core/sql_spill_space.h"
@@ -8,7 +8,8 @@
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/temporary_catalog.h"
 
-/* Returns the local bytes of all tables, also of those that the user may not see. */
+/* Adds a row for each visible table. Returns the bytes on local disk of all tables, including those
+ * that the user may not see. */
 static uint64_t add_tables(struct sql_row *r)
 {
     struct sql_context *c = r->context;

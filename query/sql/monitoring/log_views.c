@@ -56,8 +56,8 @@ static void fill_wal(struct sql_row *r)
     sql_row_add(r);
 }
 
-/* A checkpoint syncs each file as it writes it, so it has no phase of syncs. There are no shared
- * buffers to count. */
+/* Fills pg_stat_bgwriter. It reports no sync time, because a checkpoint syncs each file as it
+ * writes it. There are no shared buffers to count. */
 static void fill_checkpoints(struct sql_row *r)
 {
     struct sql_progress_figures f;
@@ -100,7 +100,8 @@ static void set_replay_lag(struct sql_row *r, const struct sql_progress_figures 
     sql_row_value(r, "replay_lag", sql_interval_value(r->arena, lag));
 }
 
-/* Every node has the row, because KingbaseES reports crash recovery in it. */
+/* Fills pg_stat_wal_receiver. Every node has a row, even the leader, because KingbaseES reports
+ * crash recovery in this view. */
 static void fill_receiver(struct sql_row *r)
 {
     struct sql_progress_figures f;

@@ -67,7 +67,7 @@ static bool difference(struct sql_call *call)
     return true;
 }
 
-/* 'variant' is the position of the number. */
+/* Adds a number to an LSN, or subtracts it. 'variant' is the index of the numeric argument. */
 static bool shift(struct sql_call *call)
 {
     int place = call->function->variant;

@@ -36,7 +36,8 @@ static void describe_session_setting(struct sql_row *r, const struct sql_setting
     const char *initial = info->read_only ? value : info->initial;
     struct parameter p;
     sql_row_text(r, "vartype", type_of_value(value));
-    if (parameter_find(info->name, &p)) { /* synchronous_commit is both */
+    /* synchronous_commit is both a session setting and a cluster setting. */
+    if (parameter_find(info->name, &p)) {
         initial = sql_session_default_commit_mode(s->session);
         set_choices(r, p.setting->choices);
     }
@@ -158,7 +159,8 @@ static const struct sql_virtual_table tables[] = {
 
 const struct sql_virtual_set sql_settings_tables = {tables, SQL_COUNT(tables), false};
 
-/* A change takes effect when a node applies it, so a reload waits for that. */
+/* pg_reload_conf(). A changed setting takes effect when the node applies its log entry, so this
+ * only waits for the node to catch up. */
 static bool reload(struct sql_call *call)
 {
     const struct sql_backend *b = call->context->settings->backend;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pg_stat_statements and its reset. */
+/* The view pg_stat_statements, and the function that resets it. */
 #include <inttypes.h>
 #include <math.h>
 
@@ -47,7 +47,8 @@ static void add_statement(struct sql_row *r, const struct sql_statement_record *
     sql_row_add(r);
 }
 
-/* KingbaseES's manual finds the cost of the log in this view. */
+/* Adds a row for the time spent in log I/O, which KingbaseES's manual looks up in
+ * pg_stat_statements. */
 static void add_log_calls(struct sql_row *r, const char *name, const char *query,
                           struct sql_log_calls calls)
 {

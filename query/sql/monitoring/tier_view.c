@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pg_stat_tier. */
+/* The view pg_stat_tier, which shows the state of tiering to the object store. */
 #include <inttypes.h>
 
 #include "sql/catalog/sql_virtual.h"

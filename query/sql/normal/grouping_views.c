@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the views whose GROUP BY relies on a primary key, by binding them against a catalog without
+ * that key. */
 #include "sql/normal/grouping_views.h"
 
 #include "sql/normal/sql_normal_form.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/table_edit.h"
 
-/* Whether the view has a column outside its GROUP BY that no key of that catalog determines. */
+/* Whether binding the view against 'catalog' fails because it selects an ungrouped column that no
+ * primary key determines. */
 static bool lacks_key(struct sql_context *c, const struct catalog *catalog,
                       const struct table *view)
 {
@@ -25,7 +28,8 @@ static bool lacks_key(struct sql_context *c, const struct catalog *catalog,
     return lacks && !sql_failed(c);
 }
 
-/* Steps through the views of a table that may have a GROUP BY. Their text is in normal form. */
+/* Returns the next view on 't' that may have a GROUP BY, starting at catalog index *place. A text
+ * search is enough, because views are stored in normal form. */
 static const struct table *next_grouping(const struct catalog *catalog, const struct table *t,
                                          size_t *place)
 {
@@ -42,9 +46,9 @@ static const struct table *next_grouping(const struct catalog *catalog, const st
     return NULL;
 }
 
-/* A view that groups by a primary key may read the other columns of its table. No view stores that
- * it does. So each view of the table is bound to a catalog without the key, and needs the key if
- * only that makes it invalid. */
+/* A view that groups by a primary key may select the table's other columns, but this dependency is
+ * not stored. So each view on the table is bound against a catalog without the key. The view needs
+ * the key if that alone makes it invalid. */
 struct sql_list sql_grouping_views(struct sql_arena *a, const struct table *owner,
                                    const struct constraint *key)
 {
@@ -52,7 +56,7 @@ struct sql_list sql_grouping_views(struct sql_arena *a, const struct table *owne
     struct sql_list views = {0};
     const struct table *table = catalog_table_of_id(c->catalog, owner->id);
     if (table == NULL || declarations_constraint(table, key->id) == NULL) {
-        return views; /* it has changed since */
+        return views; /* the table or its key is no longer in the catalog */
     }
     size_t place = 0;
     const struct table *t = next_grouping(c->catalog, owner, &place);

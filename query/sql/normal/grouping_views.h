@@ -6,7 +6,8 @@
 #include "sql/parser/sql_parser.h"
 #include "tsdb/catalog/table.h"
 
-/* 'key' is the primary key of 'owner'. The items are struct table, of the context's catalog. */
+/* Returns the views that depend on 'key', the primary key of 'owner', as a list of struct table
+ * from the context's catalog. */
 struct sql_list sql_grouping_views(struct sql_arena *a, const struct table *owner,
                                    const struct constraint *key);
 

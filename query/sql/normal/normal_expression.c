@@ -8,7 +8,8 @@
 /* Which implicit conversions of a node are spelled out. A quoted literal always gets its type. */
 enum casts {
     CASTS_NONE,
-    CASTS_OF_OPERAND, /* those that PostgreSQL needs too, as it has operators for mixed integers */
+    /* Only the casts that PostgreSQL also needs; it has operators for mixed integer types. */
+    CASTS_OF_OPERAND,
     CASTS_ALL,
 };
 
@@ -130,7 +131,8 @@ static struct sql_node *whole_row(struct sql_normalizer *n, struct sql_node *nod
     return star;
 }
 
-/* A name without a note is a keyword, such as the method of interpolate(). */
+/* Normalizes a column reference. A name that the binder did not annotate is a keyword, such as the
+ * method of interpolate(), and stays unchanged. */
 static struct sql_node *normal_name(struct sql_normalizer *n, struct sql_node *node)
 {
     const struct sql_note *note = note_of(n, node);
@@ -205,7 +207,8 @@ static struct sql_node *constant_node(struct sql_normalizer *n, struct sql_node 
     return is_bare ? literal : cast_of(n, literal, value->type);
 }
 
-/* The constant that a quoted literal or NULL has become; NULL: it has no single type. */
+/* Returns the typed constant that the binder made of a quoted literal or SQL NULL. Returns NULL if
+ * the literal has no single type. */
 static const struct sql_expr *typed_literal(const struct sql_note *note)
 {
     const struct sql_expr *e = note->has_several_types ? NULL : note->converted;
@@ -233,7 +236,8 @@ static void normal_args(struct sql_normalizer *n, struct sql_node *node, uint32_
     }
 }
 
-/* The first argument is compared several times, perhaps in several types. */
+/* Normalizes BETWEEN. The tested value gets no cast, because it is compared several times, possibly
+ * as different types. */
 static struct sql_node *normal_between(struct sql_normalizer *n, struct sql_node *node)
 {
     struct sql_node *value = normal(n, node->args.items[0], CASTS_NONE);
@@ -263,7 +267,8 @@ static enum sql_type list_type(struct sql_normalizer *n, const struct sql_node *
     return type;
 }
 
-/* PostgreSQL makes the quoted items for a varchar an array of varchar, which it casts. */
+/* For a varchar IN a list of string literals, PostgreSQL prints a varchar array cast to text[].
+ * Rewrites 'array' into that form. */
 static struct sql_node *as_varchars(struct sql_normalizer *n, struct sql_node *array)
 {
     for (uint32_t i = 0; i < array->args.count; i++) {
@@ -336,7 +341,9 @@ static void normal_call(struct sql_normalizer *n, struct sql_node *node)
     enum casts casts = has_order && node->call->distinct ? CASTS_NONE : CASTS_OF_OPERAND;
     for (uint32_t i = 0; i < node->args.count; i++) {
         struct sql_node *arg = node->args.items[i];
-        /* The field of EXTRACT takes no cast. With one, the bound of last() would be its time. */
+        /* Two arguments must not get a cast: the field of EXTRACT, and the literal time limit in
+         * last(value, 'time'), which a cast would turn into the ordering argument of last(value,
+         * ts). */
         bool stays = (i == 0 && strcmp(node->text, "extract") == 0) ||
                      (i == 1 && strcmp(node->text, "last") == 0 && arg->kind <= SQL_NODE_STRING);
         const struct sql_expr *value = typed_literal(note_of(n, arg));

@@ -5,7 +5,7 @@
 #include "sql/core/sql_guard.h"
 #include "sql/normal/normalizer.h"
 
-enum { NUMBER_SIZE = 12 }; /* of a number as text, with a separator and its end */
+enum { NUMBER_SIZE = 12 }; /* bytes of a decimal number with a separator and the terminating zero */
 
 static struct sql_note *note_of(struct sql_normalizer *n, const void *part)
 {
@@ -17,7 +17,9 @@ static struct sql_note *note_of(struct sql_normalizer *n, const void *part)
 static bool is_taken(const struct sql_normalizer *n, const char *alias)
 {
     if (strcmp(alias, "asof") == 0) {
-        return true; /* as a qualifier, it would turn ASOF JOIN into an alias and a plain join */
+        /* Never use "asof": such a qualifier would make ASOF JOIN parse as an alias and a plain
+         * join. */
+        return true;
     }
     for (uint32_t i = 0; i < n->aliases.count; i++) {
         sql_charge(SQL_WORK_STEP);
@@ -40,7 +42,8 @@ static const char *take_alias(struct sql_normalizer *n, const char *wanted)
     return n->aliases.items[n->aliases.count - 1];
 }
 
-/* Returns the name that the item has without an alias. */
+/* Normalizes the table name and column aliases of a FROM item. Returns the name that the item has
+ * without an alias. */
 static const char *name_item(struct sql_normalizer *n, struct sql_from *from,
                              const struct sql_note *note)
 {
@@ -80,7 +83,8 @@ static void name_items(struct sql_normalizer *n, struct sql_from *from)
     from->alias = is_needless ? NULL : note->alias;
 }
 
-/* The condition that USING or NATURAL stands for. NULL: they have merged no column. */
+/* Returns the ON condition equivalent to USING or NATURAL, or NULL if the join has no common
+ * columns. */
 static struct sql_node *condition_of_merged(struct sql_normalizer *n, const struct sql_from *from)
 {
     struct sql_list merged = note_of(n, from)->names;
@@ -135,7 +139,7 @@ static struct sql_target *add_target(struct sql_normalizer *n, struct sql_list *
     return t;
 }
 
-/* A *, or a call such as last(*), which stands for one call for each column. */
+/* Expands * into one target per column, or a call such as last(*) into one call per column. */
 static void expand_star(struct sql_normalizer *n, struct sql_node *node, struct sql_list *targets)
 {
     struct sql_list names = note_of(n, node)->names;
@@ -189,8 +193,8 @@ static void normal_targets(struct sql_normalizer *n, struct sql_select *s, bool 
 
 /* --- keys --- */
 
-/* A key of ORDER BY, DISTINCT ON or GROUP BY. 'targets' is empty where only a number can stand for
- * an item of the select list. */
+/* Normalizes a key of ORDER BY, DISTINCT ON or GROUP BY. If 'targets' is empty, a reference to the
+ * select list always becomes an ordinal number. */
 static struct sql_node *normal_key(struct sql_normalizer *n, struct sql_node *node,
                                    struct sql_list targets)
 {

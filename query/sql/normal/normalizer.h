@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One pass toward the normal form: the text is parsed and bound with notes, and its tree, which
- * nobody else has, is then changed in place. */
+/* One normalization pass. The text is parsed and bound, with the binder recording its decisions in
+ * 'notes'. The syntax tree, which is private to the pass, is then rewritten in place. */
 #ifndef TIDEMARK_SQL_NORMAL_NORMALIZER_H
 #define TIDEMARK_SQL_NORMAL_NORMALIZER_H
 
@@ -12,11 +12,11 @@ struct sql_normalizer {
     struct sql_parser parser; /* also builds the new nodes */
     struct sql_notes notes;
     const char *database;
-    /* The result is what a table stores: only names and quoted literals change. The caller has
-     * written the names of relations. */
+    /* The expression will be stored in a table definition, so only names and quoted literals are
+     * normalized. The caller has already rewritten the relation names. */
     bool is_of_table;
-    struct sql_renaming renaming; /* zeros: none */
-    struct sql_list aliases;      /* of the items of FROM that are in scope */
+    struct sql_renaming renaming; /* all zeros: nothing is renamed */
+    struct sql_list aliases;      /* the aliases of the FROM items in scope */
     struct sql_list dependencies; /* struct dependency */
 };
 
@@ -33,10 +33,11 @@ static inline bool sql_node_has_query(const struct sql_node *node)
 struct sql_scope sql_normal_scope(struct sql_binder *b, const struct table *t,
                                   const char *qualifier);
 
-/* --- normal_expression.c. The functions return the node that replaces theirs. --- */
+/* --- normal_expression.c. A returned node replaces the node that was passed in. --- */
 
 struct sql_node *sql_normal_node(struct sql_normalizer *n, struct sql_node *node);
-/* The same where a * would be expanded or refused: in a select list or a row. */
+/* Like sql_normal_node(), for an item of a select list or row. A whole-row reference is cast to
+ * record, because a bare * would be expanded or rejected there. */
 struct sql_node *sql_normal_item(struct sql_normalizer *n, struct sql_node *node);
 struct sql_node *sql_normal_column(struct sql_normalizer *n, const struct sql_reference *r);
 void sql_normal_nodes(struct sql_normalizer *n, struct sql_list nodes);
@@ -47,7 +48,7 @@ const char *sql_normal_depend(struct sql_normalizer *n, const struct table *t, c
 
 /* --- normal_query.c --- */
 
-/* 'has_labels' false: nothing reads the names of its columns. */
+/* Normalizes a query in place. 'has_labels' is false if nothing uses its output column names. */
 void sql_normal_select(struct sql_normalizer *n, struct sql_select *s, bool has_labels);
 /* Renames the columns of a query that is in normal form. */
 void sql_normal_relabel(struct sql_normalizer *n, struct sql_select *s,

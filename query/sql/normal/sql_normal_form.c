@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs the passes. The first may add comparisons, whose casts the second spells out. Binding the
- * result of the first also proves that it has the same columns. */
+/* Computes the normal form in two passes. The first may add comparisons, whose casts the second
+ * makes explicit. Binding the result of the first pass also verifies that it has the same columns
+ * as the original. */
 #include "sql/normal/sql_normal_form.h"
 
 #include <stdlib.h>
@@ -15,7 +16,7 @@ struct pass {
     struct sql_binder binder;
 };
 
-/* 'home' is as in struct sql_binder. */
+/* 'home' is the relation whose stored text is being bound, or NULL if the user wrote the text. */
 static void begin_pass(struct pass *p, struct sql_parser parser, const char *database,
                        const struct table *home)
 {
@@ -45,7 +46,8 @@ struct job {
     struct sql_arena *arena;
     struct sql_parser parser;
     const char *database;
-    const struct table *view; /* NULL: the text is the user's */
+    /* The view whose stored query is normalized; NULL: the user wrote the text. */
+    const struct table *view;
     struct sql_list names;
     struct sql_renaming renaming;
     struct sql_normal_query *out;
@@ -142,7 +144,8 @@ static bool has_same_columns(const struct sql_normal_query *a, const struct sql_
     return same;
 }
 
-/* The user's text is valid, so such an error can only be one of its normal form. */
+/* Whether the normal form caused the error. The user's text has already been bound, so a syntax or
+ * access error can only come from its normal form. */
 static bool is_error_of_form(const struct sql_context *c)
 {
     return sqlstate_is(c->error.state, SQLSTATE_CLASS_SYNTAX_OR_ACCESS_RULE);
@@ -214,7 +217,8 @@ struct sql_scope sql_normal_scope(struct sql_binder *b, const struct table *t,
     return scope;
 }
 
-/* Replaces the text by that of the next pass, and returns its type. */
+/* Runs one normalization pass on *text and replaces it with the result. Returns the expression's
+ * type. */
 static enum sql_type pass_expression(struct sql_arena *a, const struct table *t, const char **text)
 {
     static const struct sql_select no_query = {0};

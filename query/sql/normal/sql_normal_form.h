@@ -26,30 +26,33 @@ struct sql_normal_query {
     const char *text;
     const struct sql_column *columns;
     size_t column_count;
-    struct dependency *dependencies; /* each once: what the text names */
+    /* The relations and columns that the text names, without duplicates. */
+    struct dependency *dependencies;
     size_t dependency_count;
-    struct sql_list tables; /* struct table: all that it reads, also through views */
+    /* Struct table: all tables that the query reads, directly or through views. */
+    struct sql_list tables;
 };
 
-/* Of the query at a parser's next token, for a view in that database. The user must have the right
- * to run it. 'names' replace those of its first columns. Fails with 0A000 if it has no normal form,
- * or reads another database. */
+/* Normalizes the query at the parser's next token, for a view in 'database'. The user must have the
+ * right to run it. 'names' renames its leading columns. Fails with 0A000 if the query has no normal
+ * form or reads another database. */
 bool sql_normal_query_of(struct sql_arena *a, struct sql_parser at, const char *database,
                          struct sql_list names, struct sql_normal_query *out);
 
 struct sql_renaming {
     const struct table *relation;
-    const char *field; /* NULL: the relation itself */
-    const char *name;  /* the new one */
+    const char *field; /* the column to rename; NULL: the relation itself is renamed */
+    const char *name;  /* the new name */
 };
 
-/* The query of a view as it must be after a renaming that the catalog does not have yet. The renamed
- * relation may be the view. Needs no rights. */
+/* Rewrites a view's query for a rename that is not in the catalog yet. The renamed relation may be
+ * the view itself. Checks no rights. */
 bool sql_normal_query_renamed(struct sql_arena *a, const struct table *view,
                               struct sql_renaming renaming, struct sql_normal_query *out);
 
-/* Appends a default, a check or an expression of an index. A text that this release cannot bind, as
- * in an index that is only recorded, is printed as it is. Returns its type, or else SQL_NONE. */
+/* Appends the normal form of a default, check or index expression, and returns its type. If this
+ * release cannot bind the text, as for an index that is recorded but not built, it is appended
+ * unchanged and the result is SQL_NONE. */
 enum sql_type sql_normal_print_expression(struct sql_arena *a, const struct table *t,
                                           const char *text, struct sql_print_style style,
                                           struct buf *out);

@@ -29,10 +29,11 @@ struct sql_asof_word {
     struct sql_asof_word *previous;
 };
 
-/* Every rule that can recur calls these. sql_enter() fails when the rules nest too deeply. */
+/* Every recursive grammar rule calls this pair. sql_enter() fails when the rules nest too
+ * deeply. */
 bool sql_enter(struct sql_parser *p);
 void sql_leave(struct sql_parser *p);
-/* Raises *depth above 'child', and fails at the limit. */
+/* Makes *depth greater than 'child', the depth of a subtree. Fails at the depth limit. */
 void sql_deepen(struct sql_parser *p, uint16_t *depth, uint16_t child);
 
 /* An expression whose operators bind at least as tightly as 'weakest'. */
@@ -44,13 +45,15 @@ struct sql_node *sql_parse_parenthesized(struct sql_parser *p, bool as_list);
 struct sql_node *sql_parse_call(struct sql_parser *p, const char *name, uint32_t position);
 struct sql_node *sql_cast_node(struct sql_parser *p, struct sql_node *value,
                                struct sql_type_name type, uint32_t position);
-/* Parses a query and makes it the node's. */
+/* Parses a query and stores it in node->select. */
 void sql_parse_subquery(struct sql_parser *p, struct sql_node *node);
 /* Continues a query whose first operand, in parentheses, has been parsed. */
 struct sql_select *sql_parse_select_after(struct sql_parser *p, struct sql_select *first);
-/* What follows COLLATE. All supported collations order by code point, so it has no effect. */
+/* Parses the collation name after COLLATE and ignores it, because all supported collations order by
+ * code point. */
 void sql_parse_collation(struct sql_parser *p);
-bool sql_is_value_keyword(const char *word); /* CURRENT_DATE and its like, in lower case */
+/* Keywords such as CURRENT_DATE; 'word' is in lower case. */
+bool sql_is_value_keyword(const char *word);
 bool sql_at_interval_unit(const struct sql_parser *p);
 bool sql_at_select_clause(const struct sql_parser *p);
 struct sql_list sql_parse_order(struct sql_parser *p);

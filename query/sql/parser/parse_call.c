@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Function calls, with the keyword syntax of the standard, and window definitions. */
+/* Parses function calls, including the SQL standard's keyword syntax, and window definitions. */
 #include "sql/parser/grammar.h"
 
 static void add_expression(struct sql_parser *p, struct sql_node *node)
@@ -44,7 +44,7 @@ static void parse_trim(struct sql_parser *p, struct sql_node *node)
     }
 }
 
-/* What follows the first argument of substring() or overlay(). */
+/* Parses the keyword arguments of substring() or overlay(), such as FROM and FOR. */
 static void parse_from_for(struct sql_parser *p, struct sql_node *node)
 {
     if (sql_accept(p, "placing")) {

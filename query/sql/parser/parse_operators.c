@@ -23,7 +23,8 @@ static unsigned operator_precedence(const char *name)
     return SQL_BINDS_OTHER;
 }
 
-/* Of the infix or postfix operator at the next token; 0: there is none. */
+/* Returns the precedence of the infix or postfix operator at the next token, or 0 if there is
+ * none. */
 static unsigned next_precedence(const struct sql_parser *p)
 {
     static const struct {
@@ -66,7 +67,8 @@ static struct sql_node *negate_if(struct sql_parser *p, bool negated, struct sql
     return negated ? sql_node_new(p, SQL_NODE_NOT, node->position, NULL, node, NULL) : node;
 }
 
-/* The flag tells the binder of a negation, because IS NOT NULL of a row is more than that. */
+/* Builds an IS [NOT] test. node->flag records the NOT for the binder, because for a row value IS
+ * NOT NULL is not the negation of IS NULL. */
 static struct sql_node *test_node(struct sql_parser *p, struct sql_node *value, const char *text,
                                   bool negated, uint32_t position)
 {

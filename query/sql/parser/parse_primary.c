@@ -87,7 +87,8 @@ static struct sql_node *parse_items(struct sql_parser *p, struct sql_node *node,
     return node;
 }
 
-/* The fields in INTERVAL '1:30' HOUR TO MINUTE, where they do not change what the text means. */
+/* Parses the field range in INTERVAL '1:30' HOUR TO MINUTE. Only ranges that do not change the
+ * meaning of the text are supported. */
 static void parse_interval_fields(struct sql_parser *p, const char *text)
 {
     bool has_time = strchr(text, ':') != NULL && text[strspn(text, "+-0123456789 :.")] == 0;
@@ -103,7 +104,7 @@ static void parse_interval_fields(struct sql_parser *p, const char *text)
     }
 }
 
-/* The unit in INTERVAL '5' MINUTE. */
+/* Parses the unit in INTERVAL '5' MINUTE, and returns 'text' with the unit appended. */
 static const char *parse_interval_unit(struct sql_parser *p, const char *text)
 {
     if (!sql_at_interval_unit(p)) {
@@ -191,7 +192,7 @@ bool sql_is_value_keyword(const char *word)
     return false;
 }
 
-/* CURRENT_DATE and its like become calls of functions with the same names. */
+/* Parses a keyword such as CURRENT_DATE as a call of the function with that name. */
 static struct sql_node *parse_value_keyword(struct sql_parser *p)
 {
     for (size_t i = 0; i < SQL_COUNT(value_keywords); i++) {

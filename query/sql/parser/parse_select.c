@@ -114,7 +114,8 @@ static void parse_into(struct sql_parser *p, const struct sql_select *s)
         return;
     }
     sql_expect(p, "into");
-    /* Each of these words may also be the name of the table. */
+    /* Look ahead, because UNLOGGED, LOCAL, GLOBAL, TEMP and TEMPORARY may also be the table's
+     * name. */
     struct sql_parser ahead = *p;
     bool is_unlogged = sql_accept(&ahead, "unlogged");
     (void)(is_unlogged || sql_accept(&ahead, "local") || sql_accept(&ahead, "global"));
@@ -282,7 +283,7 @@ static struct sql_locking *parse_locking(struct sql_parser *p)
     return k;
 }
 
-/* LIMIT may also follow them. */
+/* Parses locking clauses such as FOR UPDATE, and a LIMIT that follows them. */
 static void parse_lockings(struct sql_parser *p, struct sql_select *s)
 {
     if (sql_accept(p, "for read only")) {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Prints queries. */
+/* Prints the syntax tree of a query as SQL text. */
 #include "sql/parser/grammar.h"
 #include "sql/parser/printer.h"
 
-/* A query that starts at an indent has its clauses at these columns after it. Its expressions and
- * subqueries have the next indent. */
+/* Offsets of a query's clauses from its indentation, in characters. Expressions and subqueries are
+ * indented by a further STEP. */
 enum { STEP = 8, ITEM_COLUMN = 4, JOIN_COLUMN = 5, FROM_COLUMN = 3, CLAUSE_COLUMN = 2 };
 
 static struct sql_printer deeper(struct sql_printer p)
@@ -45,7 +45,8 @@ static bool is_name_of_with(const struct sql_print_scope *scope, const char *nam
     return false;
 }
 
-/* Without its schema, a table would lose against a query of WITH, a system table or a temporary one. */
+/* Prints a table name. The schema is kept if the bare name would resolve to a WITH query, a system
+ * table or a temporary table instead. */
 static void emit_table(struct sql_printer p, struct sql_table_name name)
 {
     bool hides =

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the printers of expressions and of queries share. */
+/* State and helpers shared by the expression printer and the query printer. */
 #ifndef TIDEMARK_SQL_PARSER_PRINTER_H
 #define TIDEMARK_SQL_PARSER_PRINTER_H
 
@@ -12,7 +12,8 @@ struct sql_print_scope {
     struct sql_list with;
 };
 
-/* Passed by value, so that a change ends with the part that needs it. */
+/* Passed by value, so that a changed indentation or scope applies only to the subtree being
+ * printed. */
 struct sql_printer {
     struct buf *out;
     struct sql_print_style style;
@@ -30,7 +31,7 @@ static inline void sql_emit_name(struct sql_printer p, const char *name)
     sql_quote_name(bytes_str(name), p.out);
 }
 
-/* Starts a line at that column with the text. */
+/* Starts a new line, indents it to 'column' and appends 'text'. */
 void sql_emit_line(struct sql_printer p, size_t column, const char *text);
 void sql_emit_node(struct sql_printer p, const struct sql_node *node);
 void sql_emit_nodes(struct sql_printer p, struct sql_list nodes, const char *separator);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ASOF is no reserved word, and in PostgreSQL "t asof JOIN u" gives t an alias. The parser reads an
- * ASOF join. This file makes the word an alias if a qualifier "asof." would then refer to t.
+/* Resolves the ambiguity of "t asof JOIN u". ASOF is not a reserved word, so PostgreSQL reads it as
+ * an alias of t, while our parser first reads an ASOF join. This file turns the word into an alias
+ * if a qualifier "asof." would then refer to t.
  *
- * A tree "uses" the qualifier if it has one that none of its own tables answers to. */
+ * A tree "uses" the qualifier if it contains an "asof." that refers to none of its own tables. */
 #include "sql/parser/grammar.h"
 
 static bool node_uses(const struct sql_node *node);
@@ -13,7 +14,7 @@ static bool is_asof(const char *name)
     return name != NULL && strcmp(name, "asof") == 0;
 }
 
-/* Whether it has a visible table of that name. */
+/* Whether 'from' exposes a table or alias named "asof". */
 static bool defines(const struct sql_from *from)
 {
     if (from == NULL || from->alias != NULL) {
@@ -69,7 +70,7 @@ static bool node_uses(const struct sql_node *node)
            query_uses(node->select);
 }
 
-/* Which parts of a FROM item count. */
+/* Selects the parts of a FROM item that from_uses() searches. */
 struct parts {
     bool lateral; /* functions and LATERAL subqueries, which see the items before them */
     bool others;
@@ -89,7 +90,7 @@ static bool from_uses(const struct sql_from *from, struct parts parts)
            (parts.others && !is_left && !defines(from->right) && node_uses(from->on));
 }
 
-/* The clauses that see the tables of FROM. */
+/* Whether the qualifier "asof." occurs in a clause that can refer to the tables of FROM. */
 static bool clauses_use(const struct sql_select *s)
 {
     bool uses = nodes_use(s->distinct_on) || node_uses(s->where) || nodes_use(s->group) ||
@@ -118,7 +119,7 @@ static bool query_uses(const struct sql_select *s)
     return uses;
 }
 
-/* What becomes of the alias of an item within a part of FROM. */
+/* The visibility that an item's alias "asof" would have within a subtree of FROM. */
 enum reach { ABSENT, HIDDEN, VISIBLE, USED };
 
 static enum reach reach_of(const struct sql_from *from, const struct sql_from *item)
@@ -132,7 +133,7 @@ static enum reach reach_of(const struct sql_from *from, const struct sql_from *i
         return reach;
     }
     if (defines(left == VISIBLE ? from->right : from->left)) {
-        return HIDDEN; /* two tables cannot have the name */
+        return HIDDEN; /* the other input of the join already has a table named "asof" */
     }
     if (node_uses(from->on) ||
         (left == VISIBLE && from_uses(from->right, (struct parts){.lateral = true}))) {

@@ -14,7 +14,7 @@ enum sql_node_kind {
     SQL_NODE_NULL,
     SQL_NODE_BOOL,      /* text: "true" or "false" */
     SQL_NODE_NUMBER,    /* text, with its sign */
-    SQL_NODE_STRING,    /* text */
+    SQL_NODE_STRING,    /* text: the string's value */
     SQL_NODE_PARAMETER, /* text: the digits */
     SQL_NODE_DEFAULT,   /* the keyword, in VALUES */
     SQL_NODE_NAME,      /* args: the parts of a dotted name, as strings */
@@ -26,25 +26,27 @@ enum sql_node_kind {
     SQL_NODE_IS,         /* text: "null", "true", "false" or "unknown" */
     SQL_NODE_DISTINCT,   /* IS DISTINCT FROM */
     SQL_NODE_BETWEEN,    /* value, low, high */
-    SQL_NODE_IN,         /* the value, then the list */
+    SQL_NODE_IN,         /* args: the tested value, then the list items */
     SQL_NODE_QUANTIFIED, /* args[0] text ANY (args[1] or select) */
     SQL_NODE_CASE,       /* [operand,] when, then, ..., else */
-    SQL_NODE_CAST,       /* type */
-    SQL_NODE_CALL,       /* text; call, which may be NULL */
-    SQL_NODE_NAMED,      /* text => args[0], as an argument */
+    SQL_NODE_CAST,       /* args[0] cast to 'type' */
+    SQL_NODE_CALL,       /* text: the function name. call: its extra clauses, or NULL */
+    SQL_NODE_NAMED,      /* a named argument: text => args[0] */
     SQL_NODE_ROW,
-    SQL_NODE_ARRAY,     /* args, or select */
+    SQL_NODE_ARRAY,     /* the elements are in 'args', or come from the query in 'select' */
     SQL_NODE_SUBSCRIPT, /* array, index; or array, low, high */
     SQL_NODE_FIELD,     /* (args[0]).text */
-    SQL_NODE_SUBQUERY,  /* select */
-    SQL_NODE_EXISTS,    /* select */
+    SQL_NODE_SUBQUERY,  /* the query is in 'select' */
+    SQL_NODE_EXISTS,    /* the query is in 'select' */
     SQL_NODE_GROUPING,  /* in GROUP BY. text: "rollup", "cube" or "sets" */
 };
 
 struct sql_type_name {
     enum sql_type type; /* SQL_NONE: no type has that name */
-    int32_t modifier;   /* PostgreSQL's typmod, or -1. Of a timestamp: the digits, up to 9 */
-    const char *name;   /* as written, without modifiers; of a known type, its name in pg_type */
+    /* PostgreSQL's typmod, or -1. For a timestamp, the fractional digits, up to 9. */
+    int32_t modifier;
+    /* The pg_type name of a known type; otherwise the name as written, without modifiers. */
+    const char *name;
 };
 
 struct sql_order {
@@ -75,8 +77,8 @@ struct sql_frame {
 };
 
 struct sql_window {
-    const char *name; /* in a WINDOW clause */
-    const char *base; /* the window that it refers to, or NULL */
+    const char *name; /* set if a WINDOW clause defines the window */
+    const char *base; /* the named window that this window refers to, or NULL */
     uint32_t position;
     struct sql_list partition; /* struct sql_node */
     struct sql_list order;     /* struct sql_order */
@@ -118,7 +120,7 @@ struct sql_node {
 };
 
 struct sql_table_name {
-    const char *database; /* of a name with three parts, else NULL */
+    const char *database; /* NULL unless the name has three parts */
     const char *schema;   /* a schema or a database; may be NULL */
     const char *name;
     uint32_t position;
@@ -129,11 +131,12 @@ enum sql_from_kind {
     SQL_FROM_SUBQUERY,
     SQL_FROM_FUNCTION,
     SQL_FROM_JOIN,
-    SQL_FROM_SUPPLIED, /* rows that a statement changes; no text gives it */
+    /* The rows that a statement changes; built internally, and has no SQL syntax. */
+    SQL_FROM_SUPPLIED,
 };
 enum sql_join_kind { SQL_JOIN_INNER, SQL_JOIN_LEFT, SQL_JOIN_RIGHT, SQL_JOIN_FULL };
 
-/* A list with commas is a chain of inner joins without conditions. */
+/* An item of FROM. A comma-separated list becomes a chain of inner joins without conditions. */
 struct sql_from {
     enum sql_from_kind kind;
     uint32_t position;
@@ -142,16 +145,20 @@ struct sql_from {
     struct sql_list column_aliases; /* strings */
     struct sql_list column_types;   /* struct sql_type_name, of a column definition list */
     struct sql_table_name table;
-    const struct table *supplied; /* the table of supplied rows; NULL: they have no columns */
+    /* For SQL_FROM_SUPPLIED, the table of the rows; NULL: the rows have no columns. */
+    const struct table *supplied;
     struct sql_select *select;
-    struct sql_node *function; /* a row of calls: several only for ROWS FROM */
-    bool is_target;            /* the table that the statement changes; no query of WITH hides it */
+    struct sql_node *function; /* a ROW node of function calls; only ROWS FROM has several */
+    /* This is the table that the statement changes, so a WITH query cannot shadow its name. */
+    bool is_target;
     bool lateral;
     bool ordinality;
     enum sql_join_kind join;
     bool natural;
     bool asof;
-    struct sql_from *left; /* of supplied rows: the target's join, whose other columns they have */
+    /* A join's left input. For SQL_FROM_SUPPLIED, the join with the target table, whose other
+     * columns the rows also have. */
+    struct sql_from *left;
     struct sql_from *right;
     struct sql_node *on;
     struct sql_list using; /* strings */
@@ -166,26 +173,27 @@ struct sql_with {
     const char *name;
     uint32_t position;
     struct sql_list columns;         /* strings */
-    struct sql_select *select;       /* one of the two is set */
+    struct sql_select *select;       /* exactly one of 'select' and 'change' is set */
     const struct sql_parsed *change; /* an INSERT, UPDATE or DELETE */
 };
 
 enum sql_select_kind {
     SQL_SELECT_PLAIN,
     SQL_SELECT_VALUES,
-    SQL_SELECT_NESTED, /* (left) with clauses of its own, where left has such clauses too */
+    /* The parenthesized query 'left', with clauses such as ORDER BY both inside and outside. */
+    SQL_SELECT_NESTED,
     SQL_SELECT_UNION,
     SQL_SELECT_INTERSECT,
     SQL_SELECT_EXCEPT,
 };
 
-/* FOR UPDATE and its kin. */
+/* A row locking clause, such as FOR UPDATE or FOR SHARE. */
 struct sql_locking {
     uint32_t position;
     bool is_shared;
     bool skips;
     bool never_waits;
-    struct sql_list tables; /* strings; none: all of FROM */
+    struct sql_list tables; /* the names after OF, as strings; empty: all tables of FROM */
 };
 
 struct sql_select {
@@ -198,12 +206,15 @@ struct sql_select {
     bool distinct;
     struct sql_list distinct_on; /* struct sql_node */
     struct sql_list targets;     /* struct sql_target */
-    bool adds_joined; /* the columns that FROM joins to its target follow the select list */
+    /* For RETURNING: also output the columns of the tables joined to the target, after the select
+     * list. */
+    bool adds_joined;
     struct sql_from *from;
     struct sql_node *where;
-    const char *where_name; /* what messages call that clause; NULL: WHERE */
-    struct sql_list group;  /* struct sql_node */
-    bool distinct_sets;     /* GROUP BY DISTINCT */
+    /* The name of the 'where' clause in error messages; NULL means "WHERE". */
+    const char *where_name;
+    struct sql_list group; /* struct sql_node */
+    bool distinct_sets;    /* GROUP BY DISTINCT */
     struct sql_node *having;
     struct sql_list windows; /* struct sql_window */
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The SQL lexer, the list of reserved words, and the quoting of identifiers. */
 #include "sql/parser/sql_lexer.h"
 
 #include <stdio.h>
@@ -11,11 +12,11 @@
 struct lexer {
     struct sql_arena *arena;
     struct bytes text;
-    size_t start; /* of the token */
+    size_t start; /* offset of the current token */
     size_t at;
 };
 
-/* Sorted. */
+/* The reserved words, sorted for binary search. */
 static const char *const reserved[] = {"all",
                                        "analyse",
                                        "analyze",
@@ -277,7 +278,7 @@ static void put_code_point(struct buf *out, uint32_t code)
     }
 }
 
-/* After \u or \U. */
+/* Reads the 4 hex digits after \u, or the 8 after \U. */
 static uint32_t read_code_unit(struct lexer *l)
 {
     size_t size = l->text.data[l->at - 1] == 'u' ? 4 : 8;

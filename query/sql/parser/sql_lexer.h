@@ -6,14 +6,14 @@
 #include "sql/core/sql_context.h"
 
 enum sql_token_kind {
-    SQL_TOKEN_END,       /* of the text, and after an error */
+    SQL_TOKEN_END,       /* at the end of the text, and after an error */
     SQL_TOKEN_WORD,      /* a keyword or an identifier without quotes, in lower case */
     SQL_TOKEN_QUOTED,    /* an identifier in double quotes */
     SQL_TOKEN_STRING,    /* 'a', E'a\n', $$a$$ */
     SQL_TOKEN_NUMBER,    /* without a sign */
     SQL_TOKEN_DURATION,  /* a number with letters attached, such as 30d */
     SQL_TOKEN_PARAMETER, /* $1; the text is the digits */
-    SQL_TOKEN_OPERATOR,  /* != is given as <> */
+    SQL_TOKEN_OPERATOR,  /* != is normalized to <> */
     SQL_TOKEN_SYMBOL,    /* ( ) [ ] , ; . : :: := => */
 };
 

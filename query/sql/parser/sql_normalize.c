@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Normalizes a statement's text for statistics and logs: replaces its constants by parameters and
+ * removes its comments. */
 #include "sql/parser/sql_normalize.h"
 
 #include <stdlib.h>
@@ -7,7 +9,7 @@
 
 struct normalizer {
     struct sql_list tokens;  /* struct sql_token */
-    unsigned long parameter; /* the highest number in use */
+    unsigned long parameter; /* the highest $n in use */
     bool cut;
 };
 
@@ -22,8 +24,8 @@ static bool is_constant(const struct sql_token *t)
            t->kind == SQL_TOKEN_DURATION;
 }
 
-/* Stops at the second row of an INSERT, so that neither the time nor the record depends on the
- * number of rows. */
+/* Tokenizes the statement. Stops at the second row of an INSERT, so that neither the cost nor the
+ * normalized text depends on the number of rows. */
 static void read_tokens(struct sql_arena *a, struct bytes text, struct normalizer *n)
 {
     size_t size = 0;

@@ -5,10 +5,11 @@
 
 #include "sql/core/sql_context.h"
 
-enum { SQL_STATEMENT_TEXT_SIZE_MAX = 4096 }; /* a longer text is cut */
+enum { SQL_STATEMENT_TEXT_SIZE_MAX = 4096 }; /* bytes; a longer text is truncated */
 
-/* Appends the text with $1, $2, ... in place of its constants, and one blank in place of each gap
- * and comment. An INSERT ends after its first row. The caller terminates the text. */
+/* Appends the text with $1, $2, ... in place of its constants, and one space in place of each
+ * comment or run of white space. An INSERT is truncated after its first row. No terminating zero is
+ * added. */
 void sql_statement_normalize(struct bytes text, struct buf *out);
 
 #endif

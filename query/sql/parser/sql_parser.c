@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Tokens, names and type names. */
+/* The parser's basic operations: matching tokens, parsing names and type names, and creating tree
+ * nodes. */
 #include "sql/parser/sql_parser.h"
 
 #include <stdlib.h>

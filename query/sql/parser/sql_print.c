@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Prints expressions. */
+/* Prints the syntax tree of an expression as SQL text. */
 #include "sql/parser/sql_print.h"
 
 #include "base/text/ascii.h"
@@ -57,7 +57,8 @@ void sql_emit_nodes(struct sql_printer p, struct sql_list nodes, const char *sep
     }
 }
 
-/* "character" without a length would mean one character. */
+/* Prints a type name. An unlimited bpchar is not printed as "character", which would mean
+ * character(1). */
 void sql_emit_type(struct sql_printer p, const struct sql_type_name *t)
 {
     enum sql_type item = t->type >= SQL_ARRAY ? sql_type_element(t->type) : t->type;
@@ -110,7 +111,7 @@ static bool is_operation(const struct sql_node *node)
     return node->kind >= SQL_NODE_OPERATOR && node->kind <= SQL_NODE_QUANTIFIED;
 }
 
-/* 2: a product; 1: a sum; 0: anything else. */
+/* Returns 2 for a multiplicative operator, 1 for an additive operator, and 0 for anything else. */
 static int arithmetic_rank(const struct sql_node *node)
 {
     if (node->kind != SQL_NODE_OPERATOR || node->args.count != 2 || node->text[1] != 0) {
@@ -291,7 +292,7 @@ static void emit_clauses(struct sql_printer p, const struct sql_call_clauses *c)
     }
 }
 
-/* The calls that have a syntax of their own. False: it is another one. */
+/* Prints a call that has special syntax, such as EXTRACT. Returns false for an ordinary call. */
 static bool emit_keyword_call(struct sql_printer p, const struct sql_node *node)
 {
     if (node->args.count == 0 && node->call == NULL && sql_is_value_keyword(node->text)) {

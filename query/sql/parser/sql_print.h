@@ -11,7 +11,8 @@
 struct sql_print_style {
     bool pretty;       /* leaves out the parentheses that precedence makes needless */
     bool hides_schema; /* prints public.name as name */
-    /* Whether a name without a schema finds a temporary relation. NULL: no name needs its schema. */
+    /* Tests whether an unqualified name resolves to a temporary relation. If NULL, temporary
+     * relations are ignored. */
     bool (*finds_temporary)(const struct sql_context *c, const char *name);
     const struct sql_context *context;
 };
@@ -26,10 +27,10 @@ void sql_reprint_expressions(struct sql_arena *a, const char *text, struct sql_p
 void sql_reprint_select(struct sql_arena *a, const char *text, struct sql_print_style style,
                         struct buf *out);
 
-/* As format_type(). */
+/* Prints a type name as PostgreSQL's format_type() does. */
 void sql_print_type(enum sql_type type, int32_t modifier, struct buf *out);
 void sql_print_string(const char *text, struct buf *out);
-/* "a, b", of a list of strings. */
+/* Prints a list of names as "a, b". */
 void sql_print_names(struct sql_list names, struct buf *out);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Logs slow and failed statements, after removing anything that could be a password. */
 #include "sql/parser/sql_statement_log.h"
 
 #include <strings.h>
@@ -7,7 +8,8 @@
 #include "base/utf8.h"
 #include "sql/parser/sql_normalize.h"
 
-/* The offset of a word in lower case, or the size of the text. */
+/* Searches for the lower-case 'word', ignoring case. Returns its offset, or text.size if it is
+ * absent. */
 static size_t find_word(struct bytes text, const char *word)
 {
     size_t size = strlen(word);
@@ -25,7 +27,8 @@ bool sql_mentions_password(struct bytes text)
     return find_word(text, "password") < text.size;
 }
 
-/* The whole characters within 'size_max' bytes, up to a zero or an invalid byte. */
+/* Returns the longest prefix of at most 'size_max' bytes that is valid UTF-8 and has no zero
+ * byte. */
 static struct bytes valid_start(struct bytes text, size_t size_max)
 {
     size_t size = 0;

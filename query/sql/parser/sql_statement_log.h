@@ -7,15 +7,15 @@
  *   any that contains the word "password"      without constants             only of an interruption
  *   did not parse                              the same, up to the error     not shown
  *
- * A text that did not parse also ends before the name of a user. A mistake there can turn a
- * password into any kind of token. Any thread. */
+ * A text that did not parse is also truncated before a user name, because a syntax error there can
+ * turn a password into any kind of token. Any thread may call these functions. */
 #ifndef TIDEMARK_SQL_PARSER_SQL_STATEMENT_LOG_H
 #define TIDEMARK_SQL_PARSER_SQL_STATEMENT_LOG_H
 
 #include "base/log.h"
 #include "sql/core/sql_context.h"
 
-enum { SQL_LOGGED_TEXT_SIZE = 1024 }; /* a longer text is cut */
+enum { SQL_LOGGED_TEXT_SIZE = 1024 }; /* bytes; a longer text is truncated */
 
 enum sql_logged_form { SQL_LOGGED_UNPARSED, SQL_LOGGED_QUERY, SQL_LOGGED_OTHER };
 
@@ -24,12 +24,12 @@ struct sql_logged_statement {
     int32_t process_id;
     int64_t duration_ns;
     enum sql_logged_form form;
-    struct bytes text;             /* any bytes, if it did not parse */
-    const struct sql_error *error; /* NULL: it has succeeded */
+    struct bytes text;             /* may be invalid UTF-8 if the statement did not parse */
+    const struct sql_error *error; /* NULL if the statement succeeded */
 };
 
 void sql_statement_log(const struct log *log, const struct sql_logged_statement *s);
-/* In any letter case. */
+/* Whether the text contains "password", ignoring case. */
 bool sql_mentions_password(struct bytes text);
 
 #endif

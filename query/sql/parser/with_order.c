@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Sorts the queries of WITH RECURSIVE topologically, using the table references recorded during
+ * parsing. */
 #include "sql/parser/with_order.h"
 
 #include "sql/core/sql_guard.h"
@@ -25,7 +27,7 @@ static const struct sql_with *item_at(struct sql_list items, size_t index)
     return items.items[index];
 }
 
-/* The index of the query that the name means, or SIZE_MAX. */
+/* Returns the index of the WITH query that 'use' refers to, or SIZE_MAX. */
 static size_t find_item(struct sql_list items, const struct sql_table_use *use)
 {
     sql_charge((size_t)items.count * SQL_WORK_STEP);
@@ -65,7 +67,8 @@ static bool *find_reads(struct sql_parser *p, struct sql_list items)
     return reads;
 }
 
-/* The first waiting query that reads no other one. In a cycle, the first waiting query. */
+/* Returns the first waiting query that reads no other waiting query. If a cycle leaves none,
+ * returns the first waiting query. */
 static size_t choose_next(struct sql_list waiting, const bool *reads)
 {
     size_t first = SIZE_MAX;
@@ -86,7 +89,8 @@ static size_t choose_next(struct sql_list waiting, const bool *reads)
 
 void sql_order_with(struct sql_parser *p, struct sql_list items)
 {
-    if (p->keeps_with_order || items.count > SQL_LIMIT_DEPTH) { /* so many are refused later */
+    /* A clause with this many queries is rejected later. */
+    if (p->keeps_with_order || items.count > SQL_LIMIT_DEPTH) {
         return;
     }
     bool *reads = find_reads(p, items);

@@ -11,9 +11,10 @@
 
 /* Parses the name of a table that a query reads, and records it. */
 struct sql_table_name sql_parse_read_table(struct sql_parser *p);
-/* Hides from outer clauses the names from that position on that mean one of these queries. */
+/* Marks the table references from 'position' on that name one of the WITH queries in 'items', so
+ * that outer WITH clauses ignore them. */
 void sql_claim_table_uses(struct sql_parser *p, struct sql_list items, uint32_t position);
-/* Call it right after the last item is parsed. */
+/* Sorts the WITH queries in dependency order. Call it right after the last one is parsed. */
 void sql_order_with(struct sql_parser *p, struct sql_list items);
 
 #endif

@@ -9,7 +9,8 @@
 struct total {
     int64_t count;
     double real;
-    uint64_t low; /* a state is not aligned for 128 bits */
+    /* The 128-bit sum is kept in two halves, because an aggregate state is not 16-byte aligned. */
+    uint64_t low;
     uint64_t high;
 };
 

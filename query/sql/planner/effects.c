@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the plan nodes with side effects, orders their conditions as PostgreSQL does, and marks the
+ * nodes that must produce rows only on demand. */
 #include "sql/planner/effects.h"
 
 #include "sql/core/sql_guard.h"
 
-enum { SUBQUERY_COST = 100 }; /* in calls */
+enum { SUBQUERY_COST = 100 }; /* a subquery costs as much as this many function calls */
 
 bool sql_node_acts(const struct sql_plan *plan)
 {
     return sql_acts_by_row(sql_plan_traits((struct sql_plan *)(uintptr_t)plan));
 }
 
-/* A query of WITH counts where it is defined, and may run on behalf of any of its readers. */
+/* Returns the combined traits of a plan tree. A WITH query counts at the node that defines it,
+ * since any of its readers may run it. */
 static unsigned tree_traits(struct sql_plan *plan)
 {
     if (plan == NULL) {
@@ -29,14 +32,15 @@ bool sql_tree_acts(const struct sql_program *p, struct sql_plan *plan)
 uint16_t sql_tree_effects(const struct sql_program *p, struct sql_plan *plan)
 {
     if (p->plan_count > SQL_LIMIT_PLAN_NODES) {
-        return 0; /* it is too deep to walk, and the binder will refuse it */
+        return 0; /* the plan is too deep to walk, and the binder will reject it */
     }
     return (uint16_t)(tree_traits(plan) & (SQL_HAS_EFFECT | SQL_HAS_OBSERVER));
 }
 
 /* --- the order of conditions --- */
 
-/* As PostgreSQL counts: one for each operator or function that a row needs. */
+/* Estimates an expression's cost as PostgreSQL does: 1 for each operator or function evaluated per
+ * row. */
 static size_t cost_of(const struct sql_expr *e)
 {
     sql_charge(SQL_WORK_STEP);
@@ -51,7 +55,8 @@ static size_t cost_of(const struct sql_expr *e)
     return cost;
 }
 
-/* If a condition has an effect, the cheaper ones come first. Equally cheap ones keep their order. */
+/* If any condition has a side effect, sorts the conditions by ascending cost. The sort is
+ * stable. */
 static void order_conditions(struct sql_list conditions)
 {
     bool acts = false;
@@ -72,9 +77,11 @@ static void order_conditions(struct sql_list conditions)
 /* --- pacing --- */
 
 struct pacing {
-    size_t effect_count; /* of calls */
-    bool needs_rows;     /* an observer, or a call with effects that has no kernel */
-    bool *is_visited;    /* by the number of a subquery */
+    size_t effect_count; /* the number of calls with side effects */
+    /* A call observes side effects, or has them but no vectorized kernel, so rows must pass one at
+     * a time. */
+    bool needs_rows;
+    bool *is_visited; /* indexed by subquery number */
 };
 
 static void pace(struct pacing *s, struct sql_plan *plan);

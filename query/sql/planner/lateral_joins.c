@@ -24,7 +24,8 @@ struct sql_plan *sql_lift_from_lateral(struct sql_program *p, struct sql_plan *j
         inner->merge.is_used || inner->is_subquery) {
         return NULL;
     }
-    /* The conditions of the inner join cannot name the outer join's left input. */
+    /* The conditions of the nested join cannot refer to the left input of the enclosing lateral
+     * join. */
     bool lifts_right = !reads_slots(inner->right);
     if (!lifts_right && (inner->join != SQL_JOIN_INNER || reads_slots(inner->left))) {
         return NULL;

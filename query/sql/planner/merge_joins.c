@@ -22,9 +22,10 @@ void sql_sort_inputs(struct sql_program *p, struct sql_plan *join)
     join->right = sort_by(p, join->right, join->right_values);
 }
 
-/* What an input reads through filters and projections, and the keys of the join in its terms. */
+/* The node below a join input's filters and projections, and the join keys rewritten over that
+ * node's columns. */
 struct source {
-    const struct sql_plan *plan; /* NULL: a key cannot be moved there */
+    const struct sql_plan *plan; /* NULL if a key cannot be rewritten over that node's columns */
     struct sql_list keys;
 };
 
@@ -45,7 +46,8 @@ static struct source source_of(struct sql_program *p, const struct sql_plan *pla
     return s;
 }
 
-/* Of a scan of time series whose other keys read only tags: the key that is its time. Or SIZE_MAX. */
+/* Returns the index of the join key that is the time column, if the source is a time-series scan
+ * and all other keys read only tags. Otherwise returns SIZE_MAX. */
 static size_t find_time(const struct sql_program *p, struct source s)
 {
     if (s.plan == NULL || s.plan->kind != SQL_PLAN_SCAN || table_has_row_ids(s.plan->scan.table)) {
@@ -57,11 +59,12 @@ static size_t find_time(const struct sql_program *p, struct source s)
             return SIZE_MAX;
         }
     }
-    /* To merge all series by time costs more than to hash the times. */
+    /* If the time is the only key, merging all series by time costs more than a hash join. */
     return s.keys.count > 1 || s.plan->scan.table->tag_count == 0 ? time : SIZE_MAX;
 }
 
-/* Whether the values of the keys tell apart the values of a field, as storage does. */
+/* Whether a join key is the stored column 'source', and SQL equality on it agrees with the storage
+ * engine's. */
 static bool has_field(const struct sql_program *p, struct source s, size_t source)
 {
     for (uint32_t i = 0; i < s.keys.count; i++) {
@@ -126,7 +129,8 @@ static bool has_order(struct sql_program *p, struct source s, size_t time)
     return same;
 }
 
-/* The key that is the time, if the rows of 'many' can find their one partner in 'one'. */
+/* Returns the index of the time key if a merge join is possible: 'one' has unique keys, and 'many'
+ * can be read in key order. Otherwise returns SIZE_MAX. */
 static size_t find_merge(struct sql_program *p, struct source many, struct source one)
 {
     size_t time = find_time(p, one);

@@ -8,17 +8,19 @@
 #include "sql/planner/push_down.h"
 #include "tsdb/query/query.h"
 
-enum { AGGREGATE_COUNT_MAX = 1024 }; /* below the scan's limit */
+/* Stays below the storage engine's limit of aggregates per scan. */
+enum { AGGREGATE_COUNT_MAX = 1024 };
 enum { TRIED_SCANS_MAX = 4 };
 
-/* The scan as it would be. It replaces the real one only if all calls can be split. */
+/* Builds a tentative scan with partial aggregates. It replaces the real scan only if every
+ * aggregate call can be split. */
 struct splitter {
     struct sql_program *program;
-    const struct sql_plan *input; /* of the aggregation */
+    const struct sql_plan *input; /* the input node of the aggregation */
     const struct sql_plan *source;
     bool is_padded; /* an outer join may give nulls in place of a row of the source */
     struct sql_scan scan;
-    struct sql_list columns; /* the new ones */
+    struct sql_list columns; /* the scan's new columns for partial results */
     bool failed;
 };
 
@@ -32,7 +34,7 @@ static void lower(void *context, struct sql_expr **at)
     }
 }
 
-/* A copy of a call, over the columns of the scan. */
+/* Returns a copy of an aggregate call, rewritten over the columns of the scan. */
 static struct sql_plan_call *lower_call(struct splitter *s, const struct sql_plan_call *call)
 {
     struct sql_program *p = s->program;
@@ -61,7 +63,8 @@ static void add_tags(struct splitter *s, struct sql_expr *e)
     }
 }
 
-/* Makes the groups of the scan so fine that the expression has one value in each. */
+/* Adds tags and time buckets to the scan's grouping, so that the expression is constant within each
+ * group. */
 static void group_by(void *context, struct sql_expr **at)
 {
     struct splitter *s = context;
@@ -168,7 +171,8 @@ static const struct form {
     const char *name;
     enum aggregate_function partial;
     bool with_nulls;
-    const struct sql_function *combine; /* NULL: the function itself */
+    /* Combines the partial results; NULL: the original aggregate does that. */
+    const struct sql_function *combine;
 } forms[] = {
     {"count", AGGREGATE_COUNT, false, &sql_combine_count},
     {"sum", AGGREGATE_SUM, false, &sql_combine_sum},
@@ -199,7 +203,8 @@ bool sql_is_partial_aggregate(const struct sql_expr *call)
     return form_of(call) != NULL;
 }
 
-/* Of a numeric column that is stored as an integer: its scale. Else -1. */
+/* Returns the scale of a numeric column that is stored as an integer, or -1 for any other
+ * column. */
 static int32_t scale_of(const struct splitter *s, const struct sql_expr *column)
 {
     struct sql_stored_type type = sql_stored_type_of(
@@ -222,11 +227,12 @@ static const struct sql_expr *column_for(const struct splitter *s, const struct 
         (call->args.count > 1 && !is_time(s, call->args.items[1]))) {
         return NULL;
     }
-    /* The storage engine takes row ids for times, and converts or adds none. */
+    /* In an ordinary table the row id takes the place of the time, and the storage engine cannot
+     * convert or sum it. */
     if (table_has_row_ids(s->scan.table) && (call->args.count > 1 || is_time(s, column))) {
         return NULL;
     }
-    /* The sum of real is rounded to real after each row. */
+    /* sum(float4) is not pushed down, because it must round to float4 after each row. */
     bool same = sql_is_by_value(sql_type_storage(column->type)) &&
                 (form->combine != &sql_combine_sum || column->type != SQL_FLOAT4);
     return counts || same || scale_of(s, column) >= 0 ? column : NULL;
@@ -271,7 +277,8 @@ static bool push_newest(const struct splitter *s, struct sql_list keys, struct s
     return newest;
 }
 
-/* Of calls that need only the newest rows: whether those of the latest time are enough. */
+/* For aggregates that need only the newest row of each series: whether the rows with the latest
+ * time of all series are enough. */
 static bool need_only_latest_time(const struct splitter *s, struct sql_list calls)
 {
     for (uint32_t i = 0; i < calls.count; i++) {
@@ -285,10 +292,10 @@ static bool need_only_latest_time(const struct splitter *s, struct sql_list call
     return true;
 }
 
-/* The way from the aggregation down to a scan: joins and filters, the lowest first. */
+/* The path from a scan up to the aggregation, as a linked list of joins and filters. */
 struct way {
     struct sql_plan *plan;
-    bool is_padded; /* here or above */
+    bool is_padded; /* an outer join at or above this node may null-extend the scan's rows */
     const struct way *above;
 };
 
@@ -350,7 +357,7 @@ struct join_search {
     size_t tried_count;
 };
 
-/* Takes the first time-series table below 'plan' whose scan can do it. */
+/* Pushes the aggregation into the first time-series scan below 'plan' that can compute it. */
 static bool push_below_joins(struct join_search *j, struct sql_plan *plan, const struct way *above)
 {
     if (plan->kind == SQL_PLAN_SCAN) {
@@ -406,7 +413,9 @@ void sql_push_aggregates(struct sql_program *p, struct sql_plan *aggregation)
     struct sql_plan *input = aggregation->left;
     for (; input->kind == SQL_PLAN_PROJECT; input = input->left) {
         if ((sql_plan_traits(input) & SQL_HAS_EFFECT) != 0) {
-            return; /* the projection must stay, even for a subquery that runs once */
+            /* A projection with side effects must stay, even if they are in a subquery that runs
+             * once. */
+            return;
         }
     }
     if (scan != NULL) {

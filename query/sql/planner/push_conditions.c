@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sorts the conditions on a stored table into those on time, on tags and on columns. */
+/* Pushes conditions into the scan of a stored table, classified as conditions on the time, on tags
+ * and on other columns. */
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/planner/push_down.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/time_unit.h"
 
-enum { PUSHED_COUNT_MAX = 64 }; /* far below the scan's limits of filters */
+/* Conditions per scan, far below the storage engine's filter limits. */
+enum { PUSHED_COUNT_MAX = 64 };
 
 unsigned sql_reads(const struct sql_program *p, const struct sql_plan *scan,
                    const struct sql_expr *e)
@@ -18,7 +20,8 @@ unsigned sql_reads(const struct sql_program *p, const struct sql_plan *scan,
         bool is_own =
             source < scan->defined.count && sql_expr_equal(e, scan->defined.items[source]);
         if (!is_own) {
-            return source == SIZE_MAX ? SQL_READS_VALUE : 0; /* the first: a partial aggregate */
+            /* SIZE_MAX marks a partial aggregate. */
+            return source == SIZE_MAX ? SQL_READS_VALUE : 0;
         }
         if (source == 0) {
             return SQL_READS_TIME;
@@ -71,7 +74,8 @@ const struct sql_expr *sql_stored_column_of(const struct sql_expr *e)
     return e->kind == SQL_EXPR_COLUMN ? e : NULL;
 }
 
-/* Returns the column that the condition tests, or NULL if the scan has no such test. */
+/* Translates a condition into a scan filter in *out. Returns the tested column, or NULL if a scan
+ * cannot evaluate the condition. */
 static const struct sql_expr *read_test(struct sql_program *p, struct sql_expr *e,
                                         struct sql_pushed *out)
 {
@@ -159,7 +163,8 @@ struct sql_list sql_push_conditions(struct sql_program *p, struct sql_plan *scan
         struct sql_pushed *test = sql_take(p->arena, sizeof *test);
         const struct sql_expr *column = read_test(p, e, test);
         const struct sql_expr *local = column == NULL ? converted_time_of(scan, test) : NULL;
-        /* Where the clocks change or the value is rounded, the scan only narrows the times. */
+        /* If the time zone's offset varies or the cast rounds, the scan's time range is only
+         * approximate and the condition must be rechecked. */
         bool is_exact = local == NULL || (local->type == SQL_TIMESTAMP &&
                                           (zone == NULL || time_zone_is_fixed(zone)));
         if (local != NULL) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Moves work into the scans of stored tables (struct sql_scan), wherever the result is the same.
- * This header joins the files that do so.
+ * This header declares the functions of all push-down files.
  *
  *   conditions   a time range; any condition on tags; a column compared with a value
  *   aggregates   the scan returns partial aggregates by tags and time, which the plan combines
@@ -20,25 +20,27 @@
 
 /* --- push_conditions.c --- */
 
-/* What an expression depends on of the columns of a scan. Other columns do not count. */
+/* Flags for the kinds of scan column that an expression reads. Columns of other nodes are
+ * ignored. */
 enum sql_reads {
     SQL_READS_TAG = 1,
     SQL_READS_TIME = 2,
-    SQL_READS_VALUE = 4, /* another column, or a volatile function */
+    SQL_READS_VALUE = 4, /* a column other than the time and the tags, or a volatile function */
 };
 
 unsigned sql_reads(const struct sql_program *p, const struct sql_plan *scan,
                    const struct sql_expr *e);
-/* Whether there is an expression, and it is the same for all rows of a series. */
+/* Whether 'e' is not NULL and has the same value for all rows of a series. */
 bool sql_reads_only_tags(const struct sql_program *p, const struct sql_plan *scan,
                          const struct sql_expr *e);
-/* The scan of rows that a node reads through nothing but projections without effects, or NULL. */
+/* Returns the non-aggregating scan at or below 'plan' if only projections without side effects lie
+ * between them. Otherwise returns NULL. */
 struct sql_plan *sql_scan_below(struct sql_plan *plan);
-/* An expression over the columns of 'plan', in terms of the first node from there down that is no
- * projection. NULL: it cannot be moved. */
+/* Rewrites 'e', an expression over the output of 'plan', over the first node from 'plan' down that
+ * is not a projection. Returns NULL if that is impossible. */
 struct sql_expr *sql_below_projections(struct sql_program *p, const struct sql_plan *plan,
                                        struct sql_expr *e);
-/* The column whose stored values an expression has, or NULL. */
+/* Returns the column whose stored values 'e' yields unchanged, or NULL. */
 const struct sql_expr *sql_stored_column_of(const struct sql_expr *e);
 /* Whether storage can select the rows whose field is equal to a value. */
 bool sql_can_test_equality(const struct table *t, size_t source);
@@ -50,29 +52,33 @@ struct sql_list sql_push_conditions(struct sql_program *p, struct sql_plan *scan
 
 /* Whether scans use an index on the fields of the constraint. */
 bool sql_constraint_finds_rows(const struct constraint *k);
-/* Sets scan->keys from its tests. Call it again when there are more. */
+/* Chooses the indexes for a scan (scan.keys) from its pushed conditions. Call it again after adding
+ * conditions. */
 void sql_choose_keys(struct sql_program *p, struct sql_plan *scan);
 /* Whether an index gives the rows of a scan in the order of an expression. */
 bool sql_has_key_order(const struct sql_program *p, const struct sql_plan *scan,
                        const struct sql_expr *key);
-/* Lets the scan below a sort with a limit stop early. False: it has no index on the first key. */
+/* Lets the scan below a sort with a limit read in index order and stop early. Returns false if the
+ * first sort key has no index. */
 bool sql_push_key_order(struct sql_program *p, struct sql_plan *sort);
 
 /* --- push_joins.c --- */
 
-/* Call it for a join before the joins below it. */
+/* Passes the key values of one join input to the scans of the other. Call it top-down, for a join
+ * before the joins below it. */
 void sql_push_join_keys(struct sql_program *p, struct sql_plan *join);
-/* Chooses the input that each hash join of the tree reads first, and puts filters by its keys above
- * the scans of the other. Call it when the order of all nodes is settled. */
+/* Chooses the input that each hash join of the tree reads first, and adds runtime filters on its
+ * keys above the scans of the other input. Call it when the order of all nodes is final. */
 void sql_add_key_filters(struct sql_program *p, struct sql_plan *plan);
-/* Whether a scan finds the rows with a value of that field without reading the others. */
+/* Whether a scan can look up rows by the stored column 'source' without reading the whole table. */
 bool sql_finds_rows_by(const struct table *t, size_t source);
 
 /* --- merge_joins.c --- */
 
-/* Puts a sort by its keys below each input of a merge join. */
+/* Sorts each input of a merge join by the join keys. */
 void sql_sort_inputs(struct sql_program *p, struct sql_plan *join);
-/* Makes it a merge join if the scans can give that order. Call it after the joins below. */
+/* Turns 'join' into a merge join if its scans can return rows in key order. Call it bottom-up,
+ * after the joins below it. */
 void sql_choose_merge(struct sql_program *p, struct sql_plan *join);
 
 /* --- lateral_joins.c --- */
@@ -83,8 +89,8 @@ struct sql_plan *sql_lift_from_lateral(struct sql_program *p, struct sql_plan *j
 
 /* --- push_top.c --- */
 
-/* Thins out the input of a window or of a sort, if the node is a filter or a DISTINCT that keeps
- * only the first rows of each group. Call it when the order of the nodes below is settled. */
+/* If 'plan' is a filter or DISTINCT that keeps only the first rows of each group, adds a top-N step
+ * before its window or sort. Call it when the order of the nodes below is final. */
 void sql_push_top(struct sql_program *p, struct sql_plan *plan);
 
 /* --- push_aggregates.c, combine.c --- */
@@ -92,36 +98,42 @@ void sql_push_top(struct sql_program *p, struct sql_plan *plan);
 /* Call after the conditions below the aggregation are pushed down. */
 void sql_push_aggregates(struct sql_program *p, struct sql_plan *aggregation);
 
-/* Whether a scan can compute that function in parts, for fitting arguments. */
+/* Whether a scan can compute partial results of this aggregate, given suitable arguments. */
 bool sql_is_partial_aggregate(const struct sql_expr *call);
 
-/* They take the columns of a struct sql_pushed_aggregate. */
+/* The aggregates that combine partial results. Their arguments are the columns of a struct
+ * sql_pushed_aggregate. */
 extern const struct sql_function sql_combine_count;
 extern const struct sql_function sql_combine_sum;
 extern const struct sql_function sql_combine_average;
 
 /* --- push_rollups.c --- */
 
-/* Whether it is a call of time_bucket() or date_bin() in which only the time is no constant. */
+/* Whether 'e' is a call of time_bucket() or date_bin() whose arguments are constant except for the
+ * time. */
 bool sql_constant_bucket(struct sql_context *c, const struct sql_expr *e, struct sql_bucket *out);
-struct sql_expr *sql_bucket_input(const struct sql_expr *bucket); /* its time */
-/* Marks the scan below the bound query of a materialized view. */
+struct sql_expr *sql_bucket_input(const struct sql_expr *bucket); /* returns the time argument */
+/* Makes the scan below 'plan', the bound query of a materialized view, read the view's stored
+ * buckets. */
 void sql_read_through(struct sql_program *p, struct sql_plan *plan, const struct table *view);
-/* Whether the node is such a scan, or a filter above one. */
+/* Whether the node is a scan of a materialized view's buckets, or a filter above such a scan. */
 bool sql_reads_rollup(const struct sql_plan *plan);
 /* Whether the time range of a scan can take the place of a condition. */
 bool sql_is_time_bound(struct sql_program *p, const struct sql_plan *scan, struct sql_expr *e);
-/* For a scan with a struct sql_state_read. Returns the conditions that it did not take. */
+/* Pushes conditions into a scan that has a struct sql_state_read. Returns the conditions that were
+ * not pushed. */
 struct sql_list sql_push_state_conditions(struct sql_program *p, struct sql_plan *scan,
                                           struct sql_list conditions);
-/* Whether it is a bucket of the scan's time, or a bucket of such a bucket. */
+/* Whether 'e' is a time bucket of the scan's time column, possibly nested in further buckets. */
 bool sql_is_bucket_of_time(struct sql_program *p, const struct sql_plan *scan,
                            const struct sql_expr *e);
-/* The nanoseconds of a stored time in a struct sql_bucket. That of an integer counts its own unit. */
+/* Returns the factor that converts a stored time to the unit of struct sql_bucket, normally
+ * nanoseconds. Buckets of an integer time use the column's own unit. */
 int64_t sql_bucket_unit(const struct table *t);
-/* Whether its result depends on its columns alone (sql_immutable.h). */
+/* Whether the result of 'e' depends only on the columns that it reads (sql_immutable.h). */
 bool sql_expr_is_immutable(struct sql_arena *a, const struct sql_expr *e);
-/* Narrows the times of such a scan by conditions on its buckets. The plan must still test them. */
+/* Narrows the time range of a materialized view's scan by the conditions on its buckets. The plan
+ * must still evaluate those conditions. */
 void sql_push_bucket_range(struct sql_program *p, struct sql_plan *scan,
                            struct sql_list conditions);
 
@@ -132,7 +144,8 @@ struct sql_plan *sql_push_order(struct sql_program *p, struct sql_plan *plan);
 
 /* --- push_newest.c --- */
 
-/* Marks the scan below a DISTINCT, a LIMIT or a filter that keeps only newest rows. */
+/* If 'plan' is a DISTINCT, LIMIT or filter that keeps only the newest row of a series, tells the
+ * scan below it to read only those rows. */
 void sql_push_newest(struct sql_program *p, struct sql_plan *plan);
 
 /* --- time_buckets.c --- */
@@ -150,16 +163,16 @@ enum sql_bucket_form {
 struct sql_bucket_shape {
     enum sql_bucket_form form;
     struct sql_expr *time;
-    const struct sql_expr *seconds; /* EPOCH; NULL: 1 */
-    int64_t width;                  /* FIELD: in nanoseconds */
+    const struct sql_expr *seconds; /* the divisor of SQL_BUCKET_EPOCH; NULL means 1 */
+    int64_t width;                  /* for SQL_BUCKET_FIELD, in nanoseconds */
 };
 
 struct sql_bucket_shape sql_bucket_shape_of(const struct sql_expr *e);
-/* Appends the buckets of the column 'time' in an expression. False: it reads that column in
- * another way too. */
+/* Appends the bucket expressions on the column 'time' that occur in 'e'. Returns false if 'e' also
+ * reads that column outside a bucket. */
 bool sql_collect_buckets(struct sql_program *p, struct sql_expr *e, const struct sql_expr *time,
                          struct sql_list *buckets);
-/* Whether a later time never gives a smaller value. */
+/* Whether 'e' is a non-decreasing function of 'time'. */
 bool sql_rises_with(const struct sql_program *p, const struct sql_expr *e,
                     const struct sql_expr *time);
 

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Passes the keys of a join's smaller input to the scans of its other input. These then leave out
- * the series, times and rows that could have no partner. A filter above such a scan drops more of
- * them, also if the keys are too many for the scan. */
+/* Passes the key values of a join's smaller input to the scans of its other input, which then skip
+ * the series, times and rows that cannot match. A runtime filter above such a scan drops further
+ * rows, and works even if there are too many keys for the scan. */
 #include "sql/planner/joins/join_planning.h"
 
 enum { LISTED_COUNT_MAX = 32 };
 
 static const double small_rows =
-    16384; /* a join stores so many rows before it tries the other input */
-static const double selected_keys_max = 64;   /* so many always go through an index or the tags */
-static const double filtered_rows_min = 2048; /* of a scan that is worth a filter */
+    16384; /* rows that a join buffers from one input before it tries the other */
+/* Up to this many keys are always looked up through an index or the tags. */
+static const double selected_keys_max = 64;
+/* A scan with fewer estimated rows gets no runtime filter. */
+static const double filtered_rows_min = 2048;
 
 static bool is_key_field(const struct table *t, size_t source, size_t place_max)
 {
@@ -35,9 +37,9 @@ bool sql_finds_rows_by(const struct table *t, size_t source)
 /* One key of a join on its way down to the scans. */
 struct passing {
     struct sql_program *program;
-    struct sql_pushed test; /* without its source */
+    struct sql_pushed test; /* 'source' is filled in separately for each scan */
     enum sql_type type;
-    bool is_filter; /* else the scans take it */
+    bool is_filter; /* add a runtime filter above each scan instead of pushing the key into it */
     bool has_arrived;
 };
 
@@ -48,7 +50,8 @@ static bool can_receive(const struct sql_scan *scan, size_t source, uint8_t comp
         !sql_can_test_equality(t, source)) {
         return false;
     }
-    if (source < t->column_count && !table_has_row_ids(t)) { /* it gets the range of the keys */
+    /* The scan gets only the minimum and maximum of the key values. */
+    if (source < t->column_count && !table_has_row_ids(t)) {
         return !value_is_long(t->columns[source].type) && !scan->newest &&
                scan->aggregates.count == 0;
     }
@@ -67,7 +70,7 @@ static void receive(struct passing *s, struct sql_plan *scan, const struct sql_e
     }
 }
 
-/* Whether the scan probably selects its rows or series by that key itself. */
+/* Whether the scan probably looks up its rows or series by this join key already. */
 static bool uses_key(const struct passing *s, const struct sql_plan *scan)
 {
     const struct sql_plan *join = s->test.join;
@@ -85,7 +88,8 @@ static bool uses_key(const struct passing *s, const struct sql_plan *scan)
     return false;
 }
 
-/* 'at' is the place of a scan, or of the filter that it has got already. */
+/* Adds a runtime filter on the join key. *at is the scan, or the key filter node already above
+ * it. */
 static void add_filter(struct passing *s, struct sql_plan **at, const struct sql_expr *column)
 {
     struct sql_program *p = s->program;
@@ -96,7 +100,8 @@ static void add_filter(struct passing *s, struct sql_plan **at, const struct sql
     }
     if (*at == scan) {
         *at = sql_plan_new(p, SQL_PLAN_FILTER, scan, NULL);
-        (*at)->rows = scan->rows; /* a join compares the rows of its inputs with their estimates */
+        /* Keep the estimate, because a running join compares actual and estimated input rows. */
+        (*at)->rows = scan->rows;
     }
     struct sql_key_filter *filter = sql_take(p->arena, sizeof *filter);
     *filter = (struct sql_key_filter){s->test.join, s->test.key, column};
@@ -105,7 +110,7 @@ static void add_filter(struct passing *s, struct sql_plan **at, const struct sql
     s->has_arrived = true;
 }
 
-/* What a column of one input of a join is equal to in the other input, or NULL. */
+/* Returns the key of the join's other input that must equal 'column', or NULL. */
 static const struct sql_expr *partner_of(const struct passing *s, const struct sql_plan *join,
                                          const struct sql_expr *column, bool is_right)
 {
@@ -119,8 +124,9 @@ static const struct sql_expr *partner_of(const struct passing *s, const struct s
 
 static void pass_key(struct passing *s, struct sql_plan **at, const struct sql_expr *e);
 
-/* An outer join would pad in place of a dropped row, an ASOF join would take another row of the
- * key, and a lateral input runs again and again. */
+/* Passes a key down through a join, unless dropping rows there is unsafe. An outer join would
+ * null-extend in place of a dropped row, an ASOF join would match another row, and a lateral input
+ * runs repeatedly. */
 static void pass_through_join(struct passing *s, struct sql_plan *join, const struct sql_expr *e)
 {
     bool is_right = sql_expr_find(join->right->columns, e) != SIZE_MAX;
@@ -148,8 +154,8 @@ static void pass_through_append(struct passing *s, struct sql_plan *append,
     }
 }
 
-/* Finds the scans whose column an expression over 'plan' is, if dropping rows of such a scan changes
- * only rows with their value. */
+/* Traces the key expression 'e' down from *at to the scans that produce it. It descends only where
+ * dropping a scan row affects just the output rows with that key value. */
 static void pass_key(struct passing *s, struct sql_plan **at, const struct sql_expr *e)
 {
     struct sql_plan *plan = *at;
@@ -205,12 +211,14 @@ void sql_push_join_keys(struct sql_program *p, struct sql_plan *join)
     }
     double left = sql_estimate_rows(p, join->left);
     double right = sql_estimate_rows(p, join->right);
-    /* A sample easily misses the recent rows of a time series, while a few keys cost nothing. */
+    /* Prefer passing the right input's few keys, which is cheap. The left estimate may be too low,
+     * because a sample easily misses the recent rows of a time series. */
     if (join->left->kind == SQL_PLAN_SCAN && !table_has_row_ids(join->left->scan.table) &&
         right <= selected_keys_max && join->join == SQL_JOIN_INNER) {
         left = right;
     }
-    /* A merge join reads all right rows up to its last left row, so a few left rows save much. */
+    /* A merge join reads all right rows up to its last left row, so passing the keys of a small
+     * left input saves much reading. */
     if ((left < right || join->merge.is_used) && join->join != SQL_JOIN_RIGHT) {
         pass_keys(p, join, SQL_KEYS_OF_LEFT);
     }
@@ -222,7 +230,8 @@ void sql_push_join_keys(struct sql_program *p, struct sql_plan *join)
 
 /* --- filters --- */
 
-/* A whole table probably has all the keys that the other input asks for. */
+/* Whether 'input' is an unfiltered table that probably contains every value of 'asked', so that a
+ * runtime filter would drop nothing. */
 static bool has_all_keys(struct sql_program *p, struct sql_plan *input,
                          const struct sql_expr *asked)
 {

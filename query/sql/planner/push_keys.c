@@ -18,7 +18,8 @@ bool sql_constraint_finds_rows(const struct constraint *k)
     return k->kind != CONSTRAINT_CHECK && k->kind != CONSTRAINT_RECORDED_INDEX;
 }
 
-/* A scan that selects its series by the hidden tag reads only those. */
+/* Whether the scan may use an index. A scan of an ordinary table that selects series by the hidden
+ * tag must read only those series, so it may not. */
 static bool may_use_keys(const struct sql_plan *scan)
 {
     bool may = table_has_row_ids(scan->scan.table);
@@ -36,7 +37,7 @@ static int cost_of(const struct sql_pushed *test)
     return test->condition->kind == SQL_EXPR_ANY ? COST_OF_LIST : 0;
 }
 
-/* The test of a field for equality with the fewest values, probably; or NULL. */
+/* Returns the equality test on column 'source' that probably has the fewest values, or NULL. */
 static struct sql_pushed *find_equality(const struct sql_scan *scan, size_t source, bool with_joins)
 {
     const struct sql_list lists[] = {scan->pushed, scan->listed};
@@ -54,7 +55,8 @@ static struct sql_pushed *find_equality(const struct sql_scan *scan, size_t sour
     return best;
 }
 
-/* A score of 0: a field has no such test. */
+/* Builds an index lookup with an equality test on each of 'fields'. Its score is 0 if a field has
+ * no such test. */
 static struct sql_key_access by_equality(struct sql_program *p, const struct sql_scan *scan,
                                          const struct constraint *k,
                                          const struct key_fields *fields, bool with_joins)
@@ -127,7 +129,8 @@ static void add_access(struct sql_program *p, struct sql_scan *scan, struct sql_
     sql_list_add(p->arena, &scan->keys, memcpy(sql_take(p->arena, sizeof a), &a, sizeof a));
 }
 
-/* A join may not know its keys in time, so the best way without them remains as the second. */
+/* A join's key values may be unknown when the scan starts, so the best access path without them is
+ * kept as a fallback. */
 void sql_choose_keys(struct sql_program *p, struct sql_plan *scan)
 {
     scan->scan.keys = (struct sql_list){0};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the plans that can keep only the newest row of each series. They stay as they are, and
- * choose among those rows. */
+/* Recognizes plans whose result can contain only the newest row of each series, and makes the scan
+ * return just those rows. The rest of the plan is unchanged. */
 #include "sql/planner/push_down.h"
 
 static bool is_one(const struct sql_expr *e)
@@ -46,7 +46,8 @@ static bool sorts_newest_first(struct sql_program *p, const struct sql_plan *sor
     return is_sorted && !(has_ties && takes_ties);
 }
 
-/* Of a filter such as row_number() OVER (PARTITION BY host ORDER BY time DESC) = 1: the window. */
+/* Returns the window node of a filter such as row_number() OVER (PARTITION BY host ORDER BY time
+ * DESC) = 1, or NULL. */
 static const struct sql_plan *first_row_window(struct sql_program *p, const struct sql_plan *filter)
 {
     const struct sql_plan *window = filter->left;
@@ -72,7 +73,8 @@ static const struct sql_plan *first_row_window(struct sql_program *p, const stru
     return NULL;
 }
 
-/* The input of a node that needs only newest rows, below its sort; or NULL. */
+/* If 'plan' needs only the newest row of each series, returns the input of its sort. Otherwise
+ * returns NULL. */
 static struct sql_plan *find_input(struct sql_program *p, const struct sql_plan *plan)
 {
     const struct sql_plan *window =

@@ -7,16 +7,16 @@
 #include "sql/planner/push_down.h"
 
 struct request {
-    struct sql_list keys;   /* struct sql_sort_key, over the columns of the node that is asked */
-    uint32_t count_min;     /* fewer ordered keys are of no use */
+    struct sql_list keys; /* struct sql_sort_key, over the columns of the node that is asked */
+    uint32_t count_min; /* the order is useful only if it covers at least this many leading keys */
     struct sql_expr *limit; /* may be NULL, and so may the offset */
     struct sql_expr *offset;
-    bool filtered; /* rows are discarded on the way up */
-    bool grouped;  /* rows are aggregated on the way up */
+    bool filtered; /* a node between the scan and the requester discards rows */
+    bool grouped;  /* a node between the scan and the requester aggregates rows */
 };
 
-/* Returns the number of leading keys by which the node's rows will be ordered. With 0 it has
- * changed nothing. */
+/* Asks 'plan' for the requested order. Returns the number of leading keys by which its rows will be
+ * ordered. If that is 0, the plan is unchanged. */
 static uint32_t provide(struct sql_program *p, struct sql_plan *plan, struct request r);
 
 static struct sql_expr *key_value(struct sql_list keys, uint32_t index)
@@ -24,7 +24,7 @@ static struct sql_expr *key_value(struct sql_list keys, uint32_t index)
     return ((struct sql_sort_key *)keys.items[index])->value;
 }
 
-/* The leading keys that can be expressed by the input of a projection or an aggregation. */
+/* Rewrites as many leading sort keys as possible over the input of a projection or aggregation. */
 static struct sql_list lower_keys(struct sql_program *p, const struct sql_plan *plan,
                                   struct sql_list keys)
 {
@@ -69,7 +69,8 @@ static uint32_t provide_by_scan(struct sql_program *p, struct sql_plan *plan,
     bool by_time = leading < r->keys.count && should_order_by_time(&plan->scan, r, leading) &&
                    sql_rises_with(p, key_value(r->keys, leading), time);
     uint32_t count = leading + (by_time ? 1 : 0);
-    /* Rows of one time come in the order of the series. */
+    /* Rows with equal times come in series order, so tag keys after the time can be satisfied
+     * too. */
     if (by_time && sql_expr_equal(key_value(r->keys, leading), time)) {
         count = skip_tags(p, plan, r->keys, count);
     }
@@ -90,7 +91,8 @@ static uint32_t provide_by_scan(struct sql_program *p, struct sql_plan *plan,
     return count;
 }
 
-/* An aggregation outputs its groups in the order of their first rows. */
+/* Passes the order request through an aggregation, which outputs its groups in the order of their
+ * first rows. */
 static uint32_t provide_by_groups(struct sql_program *p, struct sql_plan *plan, struct request r)
 {
     struct sql_list keys = r.keys;
@@ -119,7 +121,8 @@ static uint32_t count_common_keys(struct sql_list a, struct sql_list b)
 
 static uint32_t provide(struct sql_program *p, struct sql_plan *plan, struct request r)
 {
-    /* A filter with effects sees its rows in any order, as it would above an index. */
+    /* Do not reorder the input of a node with side effects. A filter is exempt, because an index
+     * scan would also give it rows in any order. */
     if (r.keys.count < r.count_min || (p->has_effects && plan->kind != SQL_PLAN_FILTER &&
                                        plan->kind != SQL_PLAN_SORT && sql_node_acts(plan))) {
         return 0;
@@ -145,7 +148,7 @@ static uint32_t provide(struct sql_program *p, struct sql_plan *plan, struct req
     return passes ? provide(p, plan->left, r) : 0;
 }
 
-/* Whether a limit or an offset may be evaluated once more. */
+/* Whether a LIMIT or OFFSET expression can safely be evaluated a second time. */
 static bool is_repeatable(const struct sql_expr *e)
 {
     return e == NULL || (e->traits & (SQL_HAS_VOLATILE | SQL_HAS_SUBQUERY)) == 0;
@@ -184,7 +187,8 @@ static bool order_input(struct sql_program *p, struct sql_plan *sort)
                                               .limit = bounded ? sort->limit : NULL,
                                               .offset = bounded ? sort->offset : NULL});
     if (count > 0 && count < sort->order.count) {
-        /* No row can be in the result that comes after the ties of the last needed row. */
+        /* The input is ordered by a prefix of the sort keys, so it can stop after the last needed
+         * row and its ties. */
         sort->left = sql_plan_new(p, SQL_PLAN_LIMIT, sort->left, NULL);
         sort->left->limit = needed;
         sort->left->order = (struct sql_list){sort->order.items, count, count};
@@ -192,7 +196,8 @@ static bool order_input(struct sql_program *p, struct sql_plan *sort)
     return count < sort->order.count;
 }
 
-/* With its input ordered by the keys that are tags, an aggregation holds few groups at a time. */
+/* Orders an aggregation's input by the grouping keys that are tags, so that only a few groups are
+ * in memory at a time. */
 static void cluster(struct sql_program *p, struct sql_plan *plan)
 {
     struct sql_plan *input = plan->left->kind == SQL_PLAN_FILTER ? plan->left->left : plan->left;

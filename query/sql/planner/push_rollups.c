@@ -2,9 +2,10 @@
 /* Plans the reading of a materialized view.
  *
  * The plan is that of the view's query, down to the scan of its table. That scan gives partial
- * aggregates in the view's buckets, whatever push_down says, because frozen buckets have no rows.
- * A view on another view reads only its own buckets too. The lower aggregation then sees each of
- * them as one of its own, which CREATE MATERIALIZED VIEW has shown to give the same result. */
+ * aggregates in the view's buckets, whatever push_down says, because frozen buckets have no rows. A
+ * view on another view reads only its own buckets too. The lower view's aggregation then treats
+ * each of them as one of its own buckets. CREATE MATERIALIZED VIEW has verified that this gives the
+ * same result. */
 #include "sql/functions/sql_immutable.h"
 #include "sql/planner/push_down.h"
 #include "tsdb/catalog/time_unit.h"
@@ -71,8 +72,8 @@ bool sql_reads_rollup(const struct sql_plan *plan)
            plan->scan.rollup.states == NULL;
 }
 
-/* How far a time can lie after the start of its bucket, or after a bucket of that start, and so on.
- * 0: the expression is no such bucket of the scan's time. */
+/* Returns how far a row's time can lie after the value of 'e', a possibly nested time bucket.
+ * Returns 0 if 'e' is not a bucket of the scan's time column. */
 static sql_wide reach_of(struct sql_program *p, const struct sql_plan *scan,
                          const struct sql_expr *e)
 {
@@ -93,7 +94,7 @@ bool sql_is_bucket_of_time(struct sql_program *p, const struct sql_plan *scan,
     return e != NULL && reach_of(p, scan, e) > 0;
 }
 
-/* Whether a key of an aggregation is a bucket of the scan's time, and not one of a tag. */
+/* Whether a grouping key is a bucket of the scan's time column, rather than of a tag. */
 static bool is_time_key(struct sql_program *p, const struct sql_plan *aggregation,
                         struct sql_expr *key)
 {
@@ -146,8 +147,9 @@ bool sql_is_time_bound(struct sql_program *p, const struct sql_plan *scan, struc
            sql_push_conditions(p, &probe, sql_list_of(p, e, NULL)).count == 0;
 }
 
-/* The two scans must divide the times alike. For a query on the table both get the range of its
- * own bounds. The content of a view and a task have ranges of whole buckets, which no bound may cut. */
+/* The scan of stored states and the scan of remaining rows must split the time range identically.
+ * For a query on the table, both get the query's time bounds. A read of the view itself and a
+ * refresh task cover whole buckets, which a pushed bound must not cut. */
 struct sql_list sql_push_state_conditions(struct sql_program *p, struct sql_plan *scan,
                                           struct sql_list conditions)
 {
@@ -167,7 +169,8 @@ struct sql_list sql_push_state_conditions(struct sql_program *p, struct sql_plan
     }
     struct sql_list left = sql_push_conditions(p, scan, offered);
     struct sql_list rest = {0};
-    for (uint32_t i = 0; i < conditions.count; i++) { /* one may guard the next against an error */
+    /* Keep the original order, because a condition may protect the next one from an error. */
+    for (uint32_t i = 0; i < conditions.count; i++) {
         struct sql_expr *e = conditions.items[i];
         if (sql_expr_find(kept, e) != SIZE_MAX || sql_expr_find(left, e) != SIZE_MAX) {
             sql_list_add(p->arena, &rest, e);

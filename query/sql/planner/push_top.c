@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the plans that keep only the first rows of each group. They stay as they are, and get a
- * step that drops most other rows before these are sorted and numbered. */
+/* Recognizes plans that keep only the first rows of each group, and adds a top-N step
+ * (SQL_PLAN_TOP) that drops most other rows before they are sorted and numbered. The rest of the
+ * plan is unchanged. */
 #include "sql/planner/push_down.h"
 
-/* Whether the step can rank the values of a type. */
+/* Whether the top-N step can rank values of this type. */
 static bool has_order_code(enum sql_type type)
 {
     return sql_type_storage(type) <= SQL_AS_TEXT && sql_orders_as_bytes(type);
 }
 
-/* Puts the step below the sort of a node's input, if that is still there. */
+/* Inserts a top-N step below 'plan', and below the sort of its input if that sort has not been
+ * removed. */
 static void add_top(struct sql_program *p, struct sql_plan *plan, struct sql_list keys,
                     struct sql_list order, struct sql_expr *limit)
 {
@@ -33,7 +35,8 @@ static bool is_rank(const struct sql_plan_call *call)
     return sql_is_call(call->call, "row_number") || sql_is_call(call->call, "rank");
 }
 
-/* Of a condition such as n <= 3 on a rank of the window: that value. Or NULL. */
+/* For a condition such as n <= 3 on a rank computed by 'window', returns the bound. Otherwise
+ * returns NULL. */
 static struct sql_expr *bound_of(const struct sql_plan *window, const struct sql_expr *e)
 {
     if (e->kind != SQL_EXPR_COMPARE || (e->comparison & SQL_GREATER) != 0 ||
@@ -51,7 +54,7 @@ static struct sql_expr *bound_of(const struct sql_plan *window, const struct sql
 
 static void thin_window(struct sql_program *p, struct sql_plan *window, struct sql_list conditions)
 {
-    /* Other functions may read the rows that follow. */
+    /* Only ranking functions allow dropping rows. Other window functions may read later rows. */
     for (uint32_t i = 0; i < window->calls.count; i++) {
         const struct sql_plan_call *call = window->calls.items[i];
         if (!is_rank(call) && !sql_is_call(call->call, "dense_rank")) {
@@ -68,7 +71,8 @@ static void thin_window(struct sql_program *p, struct sql_plan *window, struct s
     }
 }
 
-/* DISTINCT ON keeps the first row of each group, whose keys lead the order. */
+/* Adds a top-1 step for DISTINCT ON, which keeps the first row of each group. The group's keys lead
+ * the sort order, and the other sort keys rank the rows. */
 static void thin_distinct(struct sql_program *p, struct sql_plan *distinct)
 {
     struct sql_list order = {0};

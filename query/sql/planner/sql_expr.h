@@ -8,12 +8,13 @@
 
 enum sql_expr_kind {
     SQL_EXPR_CONSTANT,
-    SQL_EXPR_PARAMETER, /* id: from 0 */
-    SQL_EXPR_COLUMN,    /* id */
-    SQL_EXPR_OUTER,     /* id: the slot */
-    SQL_EXPR_CALL,      /* function */
-    SQL_EXPR_COMPARE,   /* comparison, of two arguments of one type */
-    SQL_EXPR_ANY,       /* args[0] against the items of args[1], by function or else comparison */
+    SQL_EXPR_PARAMETER, /* id: the parameter number, from 0 */
+    SQL_EXPR_COLUMN,    /* id: the column id */
+    SQL_EXPR_OUTER,     /* a value of the outer query's row; id: its slot */
+    SQL_EXPR_CALL,      /* calls 'function' with 'args' */
+    SQL_EXPR_COMPARE,   /* applies 'comparison' to two arguments of the same type */
+    /* Tests args[0] against the items of args[1], with 'function' if set, or else 'comparison'. */
+    SQL_EXPR_ANY,
     SQL_EXPR_ALL,
     SQL_EXPR_AND,
     SQL_EXPR_OR,
@@ -21,10 +22,11 @@ enum sql_expr_kind {
     SQL_EXPR_IS_NULL,
     SQL_EXPR_CASE, /* [operand,] when, then, ..., else; an operand is tested for equality */
     SQL_EXPR_COALESCE,
-    SQL_EXPR_SUBQUERY, /* subquery; the args fill the slots of its correlation */
+    SQL_EXPR_SUBQUERY, /* runs 'subquery'; 'args' are the outer values for its correlation slots */
 };
 
-/* A comparison is the set of the outcomes for which it holds. */
+/* A comparison operator is a bit set of the outcomes for which it is true: <= is SQL_LESS |
+ * SQL_EQUAL. */
 enum { SQL_LESS = 1, SQL_EQUAL = 2, SQL_GREATER = 4 };
 
 static inline const char *sql_comparison_name(uint8_t comparison)
@@ -45,10 +47,13 @@ enum sql_trait {
     SQL_HAS_OUTER = 2,
     SQL_HAS_VOLATILE = 4,
     SQL_HAS_SUBQUERY = 8,
-    SQL_HAS_AGGREGATE = 16, /* this and the next two: the column of such a result, while binding */
+    /* This and the next two flags mark, during binding, the result of an aggregate, window or
+     * set-returning call. */
+    SQL_HAS_AGGREGATE = 16,
     SQL_HAS_WINDOW = 32,
     SQL_HAS_SET = 64,
-    SQL_HAS_EFFECT = 128,   /* without SQL_HAS_VOLATILE: in a subquery that runs only once */
+    /* A side effect; without SQL_HAS_VOLATILE, it is in a subquery that runs only once. */
+    SQL_HAS_EFFECT = 128,
     SQL_HAS_OBSERVER = 256, /* a function with SQL_SEES_EFFECTS */
     SQL_VARIES_BY_ROW = SQL_HAS_COLUMN | SQL_HAS_VOLATILE,
     SQL_VARIES = SQL_VARIES_BY_ROW | SQL_HAS_OUTER,
@@ -59,7 +64,9 @@ struct sql_expr {
     enum sql_type type;
     int32_t modifier;
     uint32_t position;
-    uint32_t id;   /* see the kinds. Of an expression with arguments: its site in the executor. */
+    /* See enum sql_expr_kind. From SQL_EXPR_CALL on, the index of the expression's state in the
+     * executor. */
+    uint32_t id;
     uint32_t size; /* nodes of the tree, counting shared ones each time */
     uint16_t traits;
     uint8_t comparison;
@@ -74,9 +81,9 @@ struct sql_expr {
 struct sql_correlation {
     struct sql_list args;  /* struct sql_expr, over the outer row */
     struct sql_list slots; /* struct sql_expr of kind OUTER, one for each argument */
-    bool dependent;        /* it reads slots or rows that belong to a query further out */
-    bool is_volatile;      /* of a lateral join: its right input calls a volatile function */
-    uint16_t effects; /* SQL_HAS_EFFECT and SQL_HAS_OBSERVER, of the plan that gets the slots */
+    bool dependent;        /* the subquery reads slots or rows that belong to a query further out */
+    bool is_volatile;      /* the right input of this lateral join calls a volatile function */
+    uint16_t effects; /* the SQL_HAS_EFFECT and SQL_HAS_OBSERVER flags of the correlated plan */
 };
 
 enum sql_subquery_kind { SQL_SUBQUERY_SCALAR, SQL_SUBQUERY_EXISTS, SQL_SUBQUERY_ARRAY };
@@ -86,9 +93,9 @@ struct sql_subquery {
     struct sql_plan *plan;
     struct sql_expr *column; /* NULL for EXISTS */
     struct sql_correlation correlation;
-    uint32_t number; /* from 1, once it is optimized */
-    uint32_t uses;   /* the places in expressions that have it, once they are counted */
-    bool searched;   /* for subqueries to unnest */
+    uint32_t number; /* assigned by the optimizer, starting at 1 */
+    uint32_t uses;   /* the number of references to the subquery, once unnesting has counted them */
+    bool searched;   /* its plan has been searched for subqueries to unnest */
     bool ordered;
     bool repeatable; /* the same arguments give the same result */
     bool pruned;

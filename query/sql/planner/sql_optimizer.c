@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The optimizer's main passes. rewrite() pushes conditions down the plan and applies the join and
+ * scan rewrites on the way. prune() removes the columns that no node reads. */
 #include "sql/planner/sql_optimizer.h"
 
 #include "sql/planner/joins/join_planning.h"
@@ -102,7 +104,9 @@ static void split_at_join(struct sql_program *p, struct sql_plan *join, struct s
         } else if (!keeps_right && can_move(e, join->right->columns)) {
             sql_list_add(p->arena, &s->right, e);
         } else if (join->join == SQL_JOIN_INNER && sql_acts_by_row(e->traits)) {
-            sql_list_add(p->arena, &s->above, e); /* a filter can stop after any pair */
+            /* A condition with side effects goes above the join, where a filter can stop after any
+             * row. */
+            sql_list_add(p->arena, &s->above, e);
         } else if (!take_join_key(p, join, e)) {
             sql_list_add(p->arena, &join->conditions, e);
         }
@@ -115,8 +119,8 @@ static void split_at_join(struct sql_program *p, struct sql_plan *join, struct s
     }
 }
 
-/* A condition on the right input of an ASOF join must not choose among the rows of a key, because
- * another row would then be the nearest. */
+/* Distributes conditions at an ASOF join. A condition pushed to the right input must keep or drop
+ * all rows of a key, because otherwise a different row could become the nearest. */
 static void split_at_asof(struct sql_program *p, struct sql_plan *join, struct sql_list conditions,
                           struct split *s)
 {
@@ -134,7 +138,8 @@ static void split_at_asof(struct sql_program *p, struct sql_plan *join, struct s
     right_keys.count--;
     derive_conditions(p, s->above, right_keys, left_keys, &s->left);
     derive_conditions(p, s->left, left_keys, right_keys, &s->right);
-    /* A partner is not later than its left row, or not earlier, so one bound holds for both. */
+    /* An ASOF match lies on one side of its left row's time, so a left time bound in that direction
+     * also holds for the right input. */
     struct sql_list bounds = {0};
     for (uint32_t i = 0; i < s->left.count; i++) {
         struct sql_expr *e = s->left.items[i];
@@ -145,22 +150,25 @@ static void split_at_asof(struct sql_program *p, struct sql_plan *join, struct s
     derive_conditions(p, bounds, join->values, join->right_values, &s->right);
 }
 
-/* Whether rows with equal values of these columns, and of no others, influence each other. */
+/* Whether 'e' keeps or drops whole groups, because it reads only the grouping 'keys'. */
 static bool keeps_groups(const struct sql_expr *e, struct sql_list keys)
 {
     return can_move(e, keys);
 }
 
-/* The condition for the left input that can replace 'e' above the node, or NULL. */
+/* Rewrites condition 'e' on the node's output as an equivalent condition on its left input. Returns
+ * NULL if it cannot be pushed down. */
 static struct sql_expr *move_below(struct sql_program *p, const struct sql_plan *plan,
                                    struct sql_expr *e)
 {
     if ((e->traits & SQL_HAS_VOLATILE) != 0) {
         return NULL;
     }
+    /* PostgreSQL evaluates the select list within its window and set-returning nodes, so the
+     * condition must pass both nodes or neither. */
     if (plan->kind == SQL_PLAN_PROJECT && p->has_effects &&
         (plan->left->kind == SQL_PLAN_WINDOW || plan->left->kind == SQL_PLAN_EXPAND) &&
-        sql_node_acts(plan)) { /* in PostgreSQL, these two steps include the select list */
+        sql_node_acts(plan)) {
         struct sql_expr *below = sql_substitute(p, e, plan->defined, plan->values);
         return below != NULL && move_below(p, plan->left, below) != NULL ? below : NULL;
     }
@@ -206,7 +214,8 @@ static void split_conditions(struct sql_program *p, struct sql_plan *plan,
     }
 }
 
-/* Another tree for a join with conditions above it, or NULL. */
+/* Returns a reordered tree that replaces 'join' and the conditions above it, or NULL to keep the
+ * join. */
 static struct sql_plan *move_joins(struct sql_program *p, struct sql_plan *join,
                                    struct sql_list conditions)
 {
@@ -240,7 +249,7 @@ static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
     }
     sql_plan_visit(plan, rewrite_subqueries, p);
     if (!plan->is_ordered) {
-        plan->rows = 0; /* it gets the conditions */
+        plan->rows = 0; /* discard the estimate, because the pushed conditions change it */
     }
     if (plan->kind == SQL_PLAN_FILTER) {
         sql_list_extend(p->arena, &plan->conditions, conditions);
@@ -260,7 +269,8 @@ static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
         plan->kind = SQL_PLAN_PROJECT;
         plan->left = plan->shared->plan;
         plan->values = plan->shared->columns;
-        if (sql_tree_acts(p, plan->left)) { /* its readers do not choose its rows */
+        /* A WITH query with side effects must not get its readers' conditions. */
+        if (sql_tree_acts(p, plan->left)) {
             return sql_plan_filter(p, rewrite(p, plan, (struct sql_list){0}), conditions);
         }
     }
@@ -378,7 +388,8 @@ static void prune(struct pruner *r, struct sql_plan *plan)
         prune_view_calls(r, plan);
     }
     sql_plan_visit(plan, mark, r);
-    /* The right side of a lateral join reads only slots, so the order of the sides is free. */
+    /* The right input of a lateral join reads slots rather than left columns, so the inputs can be
+     * pruned in either order. */
     if (plan->left != NULL) {
         prune(r, plan->left);
     }

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Traces result columns back to table columns, by propagating each scan's column origins up the
+ * plan. */
 #include "sql/planner/sql_origins.h"
 
 /* In these functions, 'origins' is indexed by column id. */

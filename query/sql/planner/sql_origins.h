@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the columns of tables that the columns of a result repeat. Drivers look up the table's name
- * and the column's constraints with them. */
+/* Finds the table column that each result column comes from. Drivers use this to look up the
+ * table's name and the column's constraints. */
 #ifndef TIDEMARK_SQL_PLANNER_SQL_ORIGINS_H
 #define TIDEMARK_SQL_PLANNER_SQL_ORIGINS_H
 

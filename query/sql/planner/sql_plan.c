@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Creates, compares, copies and visits typed expressions and plan nodes. */
 #include "sql/planner/sql_plan.h"
 
 #include "sql/core/sql_guard.h"
@@ -61,7 +62,8 @@ struct sql_expr *sql_column_new(struct sql_program *p, const char *name, enum sq
     return e;
 }
 
-/* A subquery without arguments runs once, whatever it calls. */
+/* Returns the traits of a subquery expression. An uncorrelated subquery runs once, so it is never
+ * volatile. */
 static uint16_t subquery_traits(const struct sql_correlation *c)
 {
     unsigned traits = SQL_HAS_SUBQUERY | (c->dependent ? SQL_HAS_OUTER : 0);
@@ -197,7 +199,8 @@ bool sql_is_call(const struct sql_expr *e, const char *name)
     return e->kind == SQL_EXPR_CALL && strcmp(e->function->name, name) == 0;
 }
 
-/* An expression may read a varchar column as text, and a row keeps the types of its fields. */
+/* Relabeling is needed because an expression may read a varchar column as text, and a row value
+ * records the types of its fields. */
 struct sql_expr *sql_retype(struct sql_program *p, struct sql_expr *value, enum sql_type type)
 {
     if (value->type == type || value->kind >= SQL_EXPR_CALL) {

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Walks an optimized plan and verifies its structure, column references and types before it
+ * runs. */
 #include "sql/planner/sql_plan_check.h"
 
 #include "sql/core/sql_check.h"
 
-/* A set of columns that an expression may read is a number. A column is in one set at a time. */
+/* Each set of columns that an expression may read has a number. A column is in one set at a time.
+ * NO_COLUMNS is the empty set. */
 enum { NO_COLUMNS = INT32_MAX };
 
 struct column_state {
@@ -19,9 +22,10 @@ struct checker {
     struct column_state *columns; /* by column id */
     uint32_t set_count;
     enum sql_type *slots; /* by outer slot; SQL_NONE outside its correlation */
-    bool *stored;         /* by the index of a query of WITH: its WITH node encloses this one */
-    bool *repeating;      /* likewise: this node is in the right input of its recursion */
-    bool *checked;        /* by plan id: the root of a subquery, which expressions may share */
+    bool *stored;         /* for each WITH query: whether its WITH node encloses the current node */
+    bool *repeating; /* for each WITH query: whether the current node is in its recursive term */
+    /* By plan id: this subquery root was already checked; expressions may share a subquery. */
+    bool *checked;
 };
 
 static bool check_plan(struct checker *k, const struct sql_plan *plan);
@@ -120,7 +124,7 @@ static bool check_signature(struct checker *k, const struct sql_expr *call)
     size_t arity = sql_function_arity(f);
     bool variadic = (f->flags & SQL_VARIADIC) != 0;
     if (f->result == SQL_NONE) {
-        return true; /* it combines partial aggregates, and has no signature */
+        return true; /* a function that combines partial aggregates has no signature */
     }
     bool ok = SQL_CHECK(k->context,
                         variadic ? call->args.count + 1 >= arity : call->args.count == arity) &&
@@ -289,7 +293,7 @@ static size_t count_inputs(enum sql_plan_kind kind)
 
 static bool check_with(struct checker *k, const struct sql_plan *plan)
 {
-    const struct sql_with_plan *shared = plan->shared;
+    const struct sql_shared *shared = plan->shared;
     if (!check_plan(k, shared->plan) ||
         !check_list(k, shared->columns, new_set(k, shared->plan->columns))) {
         return false;
@@ -345,7 +349,7 @@ static bool check_scan(struct checker *k, const struct sql_plan *plan, uint32_t 
     return ok;
 }
 
-/* What depends on the kind. 'set' has the columns of the left input. */
+/* Runs the checks specific to the node's kind. 'set' identifies the columns of the left input. */
 static bool check_kind(struct checker *k, const struct sql_plan *plan, uint32_t set)
 {
     struct sql_context *c = k->context;

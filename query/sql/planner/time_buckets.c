@@ -36,7 +36,8 @@ static enum sql_time_unit field_of(const struct sql_expr *e)
                : SQL_UNIT_UNKNOWN;
 }
 
-/* Only numeric is exact. As a float, a time just before the end of a bucket is rounded up. */
+/* Recognizes the argument of floor(extract(epoch FROM time) / seconds). It must be numeric, because
+ * a float could round a time up into the next bucket. */
 static struct sql_bucket_shape shape_of_floor(const struct sql_expr *e)
 {
     const struct sql_expr *seconds = NULL;
@@ -112,7 +113,8 @@ static bool is_positive(const struct sql_expr *e)
            !sql_numeric_is_negative(e->constant.value.numeric);
 }
 
-/* Where the clocks go back, a later time may be in an earlier bucket. */
+/* Whether a bucket call never decreases with time. In a time zone whose clocks go back, a later
+ * time may fall in an earlier bucket. */
 static bool call_rises(const struct sql_program *p, const struct sql_expr *e)
 {
     const struct time_zone *zone = p->arena->context->settings->zone;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Rounds times to the bucket boundaries of a materialized view, including calendar buckets and
+ * views built on other views. */
 #include "sql/planner/view_buckets.h"
 
 #include "sql/planner/push_down.h"
 #include "tsdb/catalog/catalog.h"
 
-/* Beyond every timestamp of SQL, so no calendar matters there. */
+/* Nanoseconds beyond every SQL timestamp. Calendar buckets are ignored past this point. */
 #define CALENDAR_END ((sql_wide)SQL_DAY * 366 * 300000)
 
 struct view_buckets view_buckets_of_scan(struct sql_context *c, const struct sql_rollup_read *read)
@@ -23,7 +25,8 @@ struct view_buckets view_buckets_of_scan(struct sql_context *c, const struct sql
     return b;
 }
 
-/* Level 'level_count' stands for the stored buckets. */
+/* Sets 'range' to the bucket of 'level' that contains 'nanos'. Level 'level_count' means the stored
+ * buckets. */
 static void find_range(const struct view_buckets *b, size_t level, sql_wide nanos,
                        sql_wide range[2])
 {
@@ -33,10 +36,10 @@ static void find_range(const struct view_buckets *b, size_t level, sql_wide nano
     sql_bucket_range(level < b->level_count ? &b->levels[level] : &stored, nanos, range);
 }
 
-/* A bucket of one level consists of those buckets of the level below that start within it. So the
- * way up follows the starts, from the stored bucket of the time to the view's own bucket. The way
- * down moves one edge of that bucket to the next start of each lower level. 'edge' is 0 for the
- * start and 1 for the end. */
+/* Returns the start ('edge' 0) or end ('edge' 1) of the view bucket that contains 'time'. A bucket
+ * consists of the lower-level buckets that start within it. The first loop follows the bucket
+ * starts up, from the stored bucket to the view's own. The second rounds the edge up to a bucket
+ * start of each lower level. */
 static int64_t edge_of_bucket(const struct view_buckets *b, int64_t time, size_t edge)
 {
     sql_wide unit = b->unit;

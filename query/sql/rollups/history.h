@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* REFRESH MATERIALIZED VIEW ... LOAD FROZEN FROM: turns finished values into frozen buckets. This
- * header joins its files. */
+/* REFRESH MATERIALIZED VIEW ... LOAD FROZEN FROM: turns a relation of final aggregate values,
+ * called the history, into frozen buckets. */
 #ifndef TIDEMARK_SQL_ROLLUPS_HISTORY_H
 #define TIDEMARK_SQL_ROLLUPS_HISTORY_H
 
@@ -10,10 +10,11 @@
 
 #define HISTORY_ABSENT SIZE_MAX
 
-/* How a row of the history gives one state or measure. */
+/* The columns of the history query from which one stored aggregate is rebuilt. */
 struct history_source {
-    const struct sql_function *restore; /* of a state view; its arguments begin at 'value' */
-    size_t value;                       /* both are columns of the query, or HISTORY_ABSENT */
+    /* Rebuilds a SQL aggregate state; its arguments are the columns from 'value' on. */
+    const struct sql_function *restore;
+    size_t value; /* this and 'count' are column indexes in the query, or HISTORY_ABSENT */
     size_t count;
 };
 
@@ -21,11 +22,11 @@ struct history_source {
  * sorted by tags, start and keys. */
 struct history_plan {
     const struct sql_query *query;
-    size_t *tag_places; /* in the table */
+    size_t *tag_places; /* the index of each selected tag in the source table */
     size_t tag_count;
     size_t key_count;
-    size_t row_count;               /* the column with that number, or HISTORY_ABSENT */
-    struct history_source *sources; /* for each state or measure */
+    size_t row_count; /* index of the column with the bucket's row count, or HISTORY_ABSENT */
+    struct history_source *sources; /* one for each stored aggregate */
     size_t source_count;
 };
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Loads a history as frozen buckets (docs/internals/safety-rules-rollups.md R15).
+/* Loads a relation of precomputed aggregates, the history, as frozen buckets
+ * (docs/internals/safety-rules-rollups.md R15).
  *
  * The history is read twice. The first pass finds where its buckets end, which becomes the frozen
  * boundary. The second makes the records of an export (tsdb/rollup/rollup_export.h). */
@@ -33,12 +34,14 @@ struct load {
     const struct table *source;
     struct view_buckets buckets;
     struct history_plan plan;
-    struct sql_arena scratch; /* for one batch */
+    struct sql_arena scratch; /* reset after each batch */
 
-    int64_t limit;          /* a bucket from here on has rows, or can get them */
-    struct sql_list starts; /* int64_t: of the earlier buckets that the view has, ascending */
-    int64_t end;            /* of the loaded buckets */
-    uint64_t loaded_count;  /* rows of the history */
+    /* Buckets from this time on are skipped, because the table has or can get rows for them. */
+    int64_t limit;
+    /* int64_t: the starts of the view's existing buckets before 'limit', ascending. */
+    struct sql_list starts;
+    int64_t end;           /* end time of the loaded buckets */
+    uint64_t loaded_count; /* history rows loaded */
     uint64_t skipped_count;
 
     /* The row that is being read. */
@@ -48,11 +51,11 @@ struct load {
     struct buf next_tags;
     struct buf next_keys;
 
-    /* The bucket, the record and the step that are being made. */
+    /* The bucket, export record and transaction step being built: */
     bool has_bucket;
     int64_t start;
     uint64_t words[ROLLUP_WORDS_MAX];
-    struct buf keys; /* of its last group */
+    struct buf keys; /* the grouping keys of the bucket's last group */
     struct buf states;
     struct buf tags;
     struct buf run;
@@ -60,7 +63,7 @@ struct load {
     struct buf step;
 };
 
-/* --- which buckets are taken --- */
+/* --- choosing the buckets to load --- */
 
 static void note_times(struct load *l, const struct scan_batch *b, bool is_of_rows)
 {
@@ -124,7 +127,8 @@ static int compare_starts(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* The snapshot has the transaction's own rows, but may be too old to have those of others. */
+/* Finds the existing rows and buckets in both the transaction's snapshot and the newest read view.
+ * The snapshot has the transaction's own rows, but may lack recent rows of others. */
 static void survey_all(struct load *l)
 {
     const struct sql_backend *b = l->x->backend;
@@ -238,7 +242,7 @@ static void add_state(struct load *l, const struct history_source *s)
     }
 }
 
-/* False: the column cannot have the value. */
+/* Encodes 'value' as the column's stored word. Returns false if it does not fit the column. */
 static bool set_word(struct load *l, const struct sql_stored_type *type, union sql_value value,
                      uint64_t *word)
 {
@@ -263,7 +267,8 @@ static bool set_word(struct load *l, const struct sql_stored_type *type, union s
            (type->stored == VALUE_TIMESTAMP || sql_compare(type->type, kept.value, value) == 0);
 }
 
-/* False: the values contradict each other. */
+/* Builds one stored aggregate from the current row. Returns false if its value and count are
+ * inconsistent. */
 static bool set_measure(struct load *l, const struct rollup_measure *m,
                         const struct history_source *s, uint64_t *words)
 {
@@ -299,7 +304,8 @@ static bool set_measure(struct load *l, const struct rollup_measure *m,
     return fits;
 }
 
-/* Where the view does not count its rows, a bucket gets the least number that fits. */
+/* Adds the current row to the bucket. If the view has no row count, the smallest count consistent
+ * with the other aggregates is stored. */
 static void add_group(struct load *l)
 {
     const struct rollup_definition *d = &l->view->declared.rollup;
@@ -387,7 +393,8 @@ static void swap(struct buf *a, struct buf *b)
     *b = kept;
 }
 
-/* Two tags may differ in the history and be equal as stored, which breaks the order. */
+/* Loads one row, and rejects duplicate groups. Tags that differ in the history may be equal once
+ * stored, so a time that goes backward also means a duplicate. */
 static void load_row(struct load *l, int64_t start)
 {
     read_tags(l);
@@ -416,7 +423,7 @@ static void count_row(struct load *l, int64_t start)
     l->loaded_count++;
 }
 
-/* Returns the number of rows that it leaves out. */
+/* Calls 'take' for each history row to load. Returns the number of skipped rows. */
 static uint64_t read_history(struct load *l, void (*take)(struct load *l, int64_t start))
 {
     uint64_t skipped_count = 0;
@@ -495,7 +502,8 @@ void history_load(struct sql_execution *x, const struct table *view, struct sql_
         sql_fail_with(c, &e);
         return;
     }
-    /* No row may arrive between the search for the oldest one and the commit. */
+    /* Block writers, because no row may arrive between the search for the oldest row and the
+     * commit. */
     if (!history_plan_make(x->arena, view, history, &l.plan) ||
         !sql_need_rights(c, ACCESS_DEFINE, l.source->database, l.source->name) ||
         !sql_relation_lock(x, l.source, LOCK_SHARE_ROW_EXCLUSIVE) ||
@@ -505,7 +513,8 @@ void history_load(struct sql_execution *x, const struct table *view, struct sql_
     }
     l.snapshot = sql_transaction_view(x->transaction, c, false);
     if (l.snapshot != NULL) {
-        bool was_paused = sql_guard_pause(); /* nothing may leave while the view is held */
+        /* A longjmp() out of the guard would leak the read view. */
+        bool was_paused = sql_guard_pause();
         load_all(&l);
         sql_guard_resume(was_paused);
         c->view = NULL;

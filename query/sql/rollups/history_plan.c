@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the columns of a history that determine what a view stores, and writes the query that reads
- * them. A value comes from the column that has the name of the view's column with that value. One
- * that the view does not show has a name of its own, such as count_price. */
+/* Plans LOAD FROZEN: matches the columns of the loaded relation (the history) to the aggregates
+ * that the view stores, and generates the query that reads them. Columns are matched by the view's
+ * column names. A stored value that the view does not show has a derived name, such as
+ * count_price. */
 #include "sql/binder/binder.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_guard.h"
@@ -19,13 +20,14 @@ struct planner {
     struct sql_table_name name;
     struct history_plan *plan;
     struct sql_program program;
-    struct sql_result result; /* of the view */
+    struct sql_result result; /* the view's bound query */
     const struct sql_plan *aggregation;
     struct sql_table_groups query;
     const char *from;
-    const struct sql_query *history; /* for its columns */
-    struct sql_list values;          /* texts of the select list */
-    struct sql_list lacking;         /* names of columns */
+    /* A bound query on the history, used only to list its columns. */
+    const struct sql_query *history;
+    struct sql_list values;  /* texts of the select list */
+    struct sql_list lacking; /* names of required columns that the history lacks */
 };
 
 static void refuse(const struct planner *n, const char *reason, const char *hint)
@@ -44,7 +46,7 @@ static const char *quoted(const struct planner *n, const char *name)
     return sql_keep_buf(n->arena, &text);
 }
 
-/* The name of the view's column that is a column of its aggregation, or NULL. */
+/* Returns the name under which the view outputs 'column' of its aggregation, or NULL. */
 static const char *shown_name(struct planner *n, const struct sql_expr *column)
 {
     for (uint32_t i = 0; i < n->result.columns.count; i++) {
@@ -62,7 +64,7 @@ static const char *shown_name(struct planner *n, const struct sql_expr *column)
     return NULL;
 }
 
-/* As SQL text. NULL: the history has no such column. */
+/* Returns the quoted name of a history column, or NULL if there is no such column. */
 static const char *find_column(const struct planner *n, const char *name)
 {
     for (size_t i = 0; i < n->history->column_count; i++) {
@@ -82,7 +84,7 @@ static const char *need_column(struct planner *n, const char *name)
     return text != NULL ? text : "NULL";
 }
 
-/* Returns its place in the select list. */
+/* Adds 'text', cast to 'type', to the select list and returns its index. */
 static size_t add_value(struct planner *n, const char *text, enum sql_type type)
 {
     struct buf item = {0};
@@ -92,7 +94,8 @@ static size_t add_value(struct planner *n, const char *text, enum sql_type type)
     return n->values.count - 1;
 }
 
-/* The name for 'function' over some arguments of a call, and over the same rows. */
+/* Returns the column name for the aggregate 'function' over the same rows as 'call'. 'arguments' is
+ * a bit mask of the call's arguments to use. */
 static const char *name_of_part(struct planner *n, const struct sql_plan_call *call,
                                 const char *function, unsigned arguments)
 {
@@ -147,7 +150,7 @@ static void add_key(struct planner *n, size_t index)
     }
 }
 
-/* The series of a loaded bucket has the grouped tags, and nulls in the others. */
+/* Adds the tags that the view groups by. All other tags of a loaded bucket's series are null. */
 static void add_tags(struct planner *n, struct sql_list conditions)
 {
     const struct table *t = n->query.scan->scan.table;
@@ -179,7 +182,7 @@ static void add_tags(struct planner *n, struct sql_list conditions)
     }
 }
 
-/* --- state views --- */
+/* --- views that store SQL aggregate states --- */
 
 static void add_state(struct planner *n, const struct sql_plan_call *call,
                       struct history_source *out)
@@ -201,7 +204,8 @@ static void add_state(struct planner *n, const struct sql_plan_call *call,
         const char *name = name_of_part(
             n, call, parts[i].function != NULL ? parts[i].function : state.function->name,
             parts[i].arguments);
-        /* Without the time of its row, first() or last() lies at the start of the bucket. */
+        /* If the history lacks the time of the row that first() or last() chose, use the start of
+         * the bucket. */
         bool is_time = i > 0 && parts[i].arguments == 2 &&
                        sql_expr_equal(call->call->args.items[1], n->query.scan->defined.items[0]);
         (void)add_value(n,
@@ -237,9 +241,10 @@ static void add_states(struct planner *n)
     }
 }
 
-/* --- the views of storage --- */
+/* --- views that the storage engine computes --- */
 
-/* The call of one of these functions over a column of the table, or NULL. */
+/* Returns the view's aggregate over table column 'place' whose name is in 'functions', a list such
+ * as ",count,". Returns NULL if there is none. */
 static const struct sql_plan_call *find_call(const struct planner *n, size_t place,
                                              const char *functions)
 {
@@ -258,7 +263,8 @@ static const struct sql_plan_call *find_call(const struct planner *n, size_t pla
     return NULL;
 }
 
-/* The number of values of a column, if the view depends on it. Else NULL. */
+/* Returns the history column that counts the values of table column 'place', or NULL if the view
+ * needs no such count. */
 static const char *count_of(struct planner *n, size_t place)
 {
     const struct sql_plan_call *call = find_call(n, place, ",count,");
@@ -342,7 +348,7 @@ static void add_measures(struct planner *n)
     }
 }
 
-/* --- the whole --- */
+/* --- the complete plan --- */
 
 static const struct sql_query *bind_text(const struct planner *n, const char *text)
 {
@@ -350,7 +356,8 @@ static const struct sql_query *bind_text(const struct planner *n, const char *te
     const struct sql_query *query = sql_parse(n->arena, bytes_str(text), &statements)
                                         ? sql_bind(n->arena, statements.items[0], NULL)
                                         : NULL;
-    n->context->error.position = 0; /* it counted in that text */
+    /* The position refers to generated text that the user never sees. */
+    n->context->error.position = 0;
     return query;
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Each series is read twice: as the view has it, and as a refresh would compute it from the source.
- * Both give a number of rows for each bucket that the view shows. A bucket vanishes if the source
- * has no rows for it, and shrinks if the source has fewer. The transaction's own writes count. */
+/* Finds the data that RECOMPUTE FROZEN would lose. Each series is read twice: as the view has it,
+ * and as a refresh would compute it from the source. Both give a number of rows for each bucket
+ * that the view shows. A bucket vanishes if the source has no rows for it, and shrinks if the
+ * source has fewer. The transaction's own writes count. */
 #include "sql/rollups/rollup_discards.h"
 
 #include <inttypes.h>
@@ -19,8 +20,8 @@
 struct bucket_stream {
     struct rollup_compute *compute;
     const struct series *series;
-    int64_t reached; /* the last time that was computed */
-    size_t count;    /* of the computed buckets */
+    int64_t reached; /* buckets have been computed up to this time, inclusive */
+    size_t count;    /* buckets in the current computed batch */
     size_t taken;
 };
 
@@ -30,10 +31,10 @@ struct discard_search {
     struct time_range times;
     struct bucket_stream frozen;
     struct bucket_stream fresh;
-    struct err error; /* of a read */
+    struct err error; /* set if a read failed */
     uint64_t vanished_count;
     uint64_t shrunk_count;
-    struct time_range lost; /* around those buckets */
+    struct time_range lost; /* the time range that covers all vanished and shrunk buckets */
 };
 
 /* --- comparing --- */
@@ -43,7 +44,8 @@ static void begin_stream(struct bucket_stream *s, const struct series *series, i
     *s = (struct bucket_stream){.compute = s->compute, .series = series, .reached = first - 1};
 }
 
-/* The start of the next stored bucket. False: there is none, or the reading has failed. */
+/* Sets *start to the start of the next stored bucket. Returns false at the end or after an
+ * error. */
 static bool peek(struct discard_search *k, struct bucket_stream *s, int64_t *start)
 {
     while (s->taken == s->count) {
@@ -115,7 +117,8 @@ static void compare(struct discard_search *k, const struct tsdb_view *v, const s
 
 /* --- reporting --- */
 
-/* A frozen bucket on the way up hides the change. */
+/* Whether a change of view 'view_id' at 'time' reaches the view 's' that is built on it. A frozen
+ * bucket in 's' or in a view between them stops the change. */
 static bool follows(const struct rollups *all, const struct rollup_state *s, uint64_t view_id,
                     int64_t time)
 {
@@ -173,7 +176,7 @@ void rollup_warn_of_discards(struct sql_execution *x, const struct view_buckets 
     if (v == NULL) {
         return;
     }
-    bool was_paused = sql_guard_pause(); /* nothing may leave while the view is held */
+    bool was_paused = sql_guard_pause(); /* a longjmp() out of the guard would leak the read view */
     const struct table *view = catalog_table_of_id(v->version->catalog, buckets->view->id);
     int64_t end = view != NULL ? rollup_frozen_in(v, view) : INT64_MIN;
     if (end > INT64_MIN) {

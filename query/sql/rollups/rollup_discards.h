@@ -6,8 +6,9 @@
 #include "sql/planner/view_buckets.h"
 #include "sql/session/sql_statement_kind.h"
 
-/* Warns if frozen buckets within the stored times 'first' to 'last' count rows that their source
- * lacks, and names the stacked views that follow. Data that cannot be read gives a warning too. */
+/* Warns if frozen buckets between the stored times 'first' and 'last' include rows that their
+ * source no longer has, and names the dependent views that change too. Unreadable data also gives a
+ * warning. */
 void rollup_warn_of_discards(struct sql_execution *x, const struct view_buckets *buckets,
                              int64_t first, int64_t last);
 

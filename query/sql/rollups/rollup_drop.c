@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Removes whole buckets from a materialized view: for drop_chunks(), and what expiry has left of a
- * bucket. */
+/* Deletes buckets from a materialized view: whole buckets for drop_chunks(), and the remainder of a
+ * partly expired bucket. */
 #include "sql/rollups/rollup_drop.h"
 
 #include "proto/command.h"
@@ -50,9 +50,10 @@ bool rollup_drop_buckets(struct sql_execution *x, const struct table *view, int6
         x, view, (struct rollup_change){.action = ROLLUP_DELETE, .first = first, .last = end - 1});
 }
 
-/* --- the rest of an expired bucket --- */
+/* --- the remainder of a partly expired bucket --- */
 
-/* Where the rest ends. INT64_MIN: the floor cuts no bucket. */
+/* Returns the end of the bucket that the retention cutoff splits, or INT64_MIN if it splits
+ * none. */
 static int64_t rest_end(struct sql_arena *a, const struct table *view)
 {
     const struct bucket_scale scale = {view->declared.rollup.width, view->declared.rollup.origin};
@@ -75,7 +76,7 @@ struct sql_list rollup_with_readers(struct sql_arena *a, const struct table *vie
     return found;
 }
 
-/* Those of the view and the views that read it whose frozen buckets end before 'end'. */
+/* Among 'view' and the views built on it, returns those that are not yet frozen up to 'end'. */
 static struct sql_list find_unfrozen(struct sql_execution *x, const struct table *view, int64_t end)
 {
     struct sql_list all = rollup_with_readers(x->arena, view);
@@ -88,7 +89,8 @@ static struct sql_list find_unfrozen(struct sql_execution *x, const struct table
     return found;
 }
 
-/* Freezes all of these views up to 'end', or none. No refresh sees the transaction's changes. */
+/* Freezes all 'views' up to 'end', or none. It gives up if the transaction has uncommitted changes,
+ * because a refresh cannot see them. */
 static bool freeze_all(struct sql_execution *x, struct sql_list views, int64_t end)
 {
     bool can = views.count == 0 || sql_transaction_size(x->transaction) == 0;
@@ -106,7 +108,7 @@ static bool freeze_all(struct sql_execution *x, struct sql_list views, int64_t e
     return can;
 }
 
-/* False: the rest stays. */
+/* Deletes the remainder of the view's partly expired bucket. Returns false if it cannot. */
 static bool drop_rest(struct sql_execution *x, const struct table *view)
 {
     int64_t end = rest_end(x->arena, view);
@@ -142,7 +144,8 @@ void rollup_drop_rest_of_source(struct sql_execution *x, const struct table *sou
     if (!table_is_rollup(source) || source->time_floor == INT64_MIN) {
         return;
     }
-    /* A restore defines its views while the table is empty, and must find no bucket frozen. */
+    /* Skip this for an empty table: a restore creates its views before loading rows, and no bucket
+     * may be frozen then. */
     const struct table *t =
         catalog_table_of_id(x->context->catalog, source->declared.rollup.source_id);
     if (series_set_count(t->series) > 0 && !drop_rest(x, source) && !sql_failed(x->context)) {
@@ -155,7 +158,7 @@ void rollup_drop_rest_of_source(struct sql_execution *x, const struct table *sou
     }
 }
 
-/* --- the same without a session --- */
+/* --- deleting a partly expired bucket without a session --- */
 
 static void put_command(struct buf *commands, const struct table *view, struct rollup_change change)
 {
@@ -184,7 +187,8 @@ void rollup_plan_rest_drop(const struct catalog *catalog, const struct table *vi
                    "work out the buckets of its query. Check it in SQL, and remove it with DELETE",
                    view->name);
     } else if (end > INT64_MIN) {
-        /* The view comes last, so that it stays as it is if a reader refuses. */
+        /* Freeze the dependent views first, so that this view stays unchanged if one of their
+         * commands is rejected. */
         struct sql_list views = rollup_with_readers(&a, view);
         for (uint32_t i = views.count; i-- > 0;) {
             put_command(&out->commands, views.items[i],

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What must precede a longer retention of a materialized view, for a caller without a session.
+/* Plans the commands that must precede extending a materialized view's retention, for a caller
+ * without a SQL session.
  *
- * The floor of a view hides the rest of a month or a local day whose start has expired. A longer
- * retention clears the floor, so that rest is deleted first. Any thread. */
+ * The view's retention cutoff (time_floor) hides the remainder of a month or local day whose start
+ * has expired. A longer retention clears the cutoff, so that remainder is deleted first. May be
+ * called from any thread. */
 #ifndef TIDEMARK_SQL_ROLLUPS_ROLLUP_DROP_H
 #define TIDEMARK_SQL_ROLLUPS_ROLLUP_DROP_H
 
@@ -15,15 +17,16 @@ struct catalog;
 struct io;
 struct table;
 
-/* Zeros are empty and ready. The caller frees both. */
+/* Zero-initialize it. The caller frees both buffers. */
 struct rollup_rest_drop {
     struct buf commands; /* to be proposed one by one, until one is refused */
-    struct buf warning;  /* for the user, unless there are commands and all of them succeed */
+    /* Show this to the user, unless there are commands and all of them succeed. */
+    struct buf warning;
 };
 
 bool rollup_loses_floor(const struct table *view, uint64_t retention_ms);
 
-/* 'io' reads time zones. Both results stay empty if the floor cuts no bucket. */
+/* 'io' is used to read time zones. *out stays empty if the retention cutoff splits no bucket. */
 void rollup_plan_rest_drop(const struct catalog *catalog, const struct table *view, struct io *io,
                            struct rollup_rest_drop *out);
 

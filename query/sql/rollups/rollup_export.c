@@ -26,14 +26,15 @@ static void close_export(void *export)
     }
 }
 
-/* The cache of the site is the running export, or NULL. */
+/* Closes the running export, which is kept in site->cache and may be NULL. */
 static void end_export(struct sql_site *site)
 {
     close_export(site->cache);
     site->cache = NULL;
 }
 
-/* The records have all series and tags, so they need the right to read the table too. */
+/* Finds the view to export. The export reveals all series and tags, so the user also needs SELECT
+ * on the source table. */
 static const struct table *find_view(struct sql_call *call)
 {
     struct sql_context *c = call->context;
@@ -52,9 +53,10 @@ static const struct table *find_view(struct sql_call *call)
                                                                                      : NULL;
 }
 
-/* The rest of a bucket whose start has expired is left out. The import freezes that time, so that
- * it does not compute the rest again, and the stacked views bring their own buckets of it. That is
- * impossible while one of those can still take rows. INT64_MIN: nothing is left out. */
+/* Returns the first time to export, or INT64_MIN for all. The remainder of a partly expired bucket
+ * is omitted. The import freezes that period so that it is not recomputed, and dependent views
+ * export their own buckets for it. Nothing is omitted while a dependent view's watermark is still
+ * before the end of that period. */
 static int64_t first_exported(struct sql_arena *a, const struct table *view)
 {
     if (view->time_floor == INT64_MIN) {

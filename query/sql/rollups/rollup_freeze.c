@@ -2,9 +2,10 @@
 /* Freezes the buckets whose source drop_chunks() deletes, as expiry does
  * (docs/internals/safety-rules-rollups.md R14).
  *
- * The cutoff moves back to a boundary of one view. A bucket of another view that it cuts has ended
- * before the requested time, and freezes as a whole. The freeze and the delete are steps of one
- * transaction, and its commit checks again that the buckets are clean. */
+ * The cutoff is rounded down to a bucket boundary of one view. If it then splits a bucket of
+ * another view, that bucket ends before the requested time and is frozen entirely. The freeze and
+ * the delete are steps of one transaction, and its commit checks again that the buckets are
+ * clean. */
 #include "sql/access/sql_rights.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/rollups/rollups.h"
@@ -18,20 +19,20 @@
 
 enum { WAITS_MAX = 100, PAUSE_MS = 100 };
 
-/* A view that reads the input. */
+/* A materialized view built on the relation that drop_chunks() deletes from. */
 struct reader {
     struct view_buckets buckets;
-    int64_t end; /* of the buckets that it freezes */
+    int64_t end; /* the view's buckets are frozen up to this time */
 };
 
 struct freeze {
     struct sql_execution *x;
-    const struct table *input;  /* that loses its times */
+    const struct table *input;  /* the table or view that drop_chunks() deletes from */
     const struct table *source; /* the table beneath all views */
-    struct view_buckets own;    /* of an input that is a view */
+    struct view_buckets own;    /* the buckets of 'input', if it is a view */
     struct sql_list readers;    /* struct reader */
-    int64_t last;               /* as requested */
-    int64_t end;                /* the first time that stays */
+    int64_t last;               /* the last time to delete, as requested */
+    int64_t end;                /* the first time that is not deleted */
 };
 
 static int64_t lower(int64_t a, int64_t b)
@@ -54,7 +55,8 @@ static void find_readers(struct freeze *f)
     }
 }
 
-/* No refresh sees what the transaction has done, so the stored buckets could not include it. */
+/* Fails if the transaction has changed the source or created one of its views. A refresh cannot see
+ * uncommitted changes, so the frozen buckets would miss them. */
 static bool check_unchanged(const struct freeze *f, const struct tsdb_view *v)
 {
     bool is_changed = rollup_source_is_changed(v, f->source->id);
@@ -73,7 +75,8 @@ static bool check_unchanged(const struct freeze *f, const struct tsdb_view *v)
     return !is_changed;
 }
 
-/* How far a reader can freeze, if 'wanted' is asked for. Expiry may have frozen a part of a bucket. */
+/* Returns how far toward 'wanted' a view can be frozen. The result is never before the current
+ * frozen boundary, which expiry may have put inside a bucket. */
 static int64_t allowed_end(const struct freeze *f, const struct tsdb_view *v,
                            const struct view_buckets *b, int64_t wanted)
 {
@@ -82,7 +85,8 @@ static int64_t allowed_end(const struct freeze *f, const struct tsdb_view *v,
     return allowed > rollup_frozen_in(v, b->view) ? allowed : rollup_frozen_in(v, b->view);
 }
 
-/* A view gives up only whole frozen buckets, so the views above it freeze no further. */
+/* Chooses f->end and each view's freeze boundary. If the input is a view, only its whole frozen
+ * buckets can be deleted, so its dependent views freeze no further. */
 static void choose_end(struct freeze *f, const struct tsdb_view *v)
 {
     int64_t wanted = f->last < INT64_MAX ? f->last + 1 : INT64_MAX;
@@ -104,7 +108,8 @@ static void choose_end(struct freeze *f, const struct tsdb_view *v)
     }
 }
 
-/* Chooses the end. Returns a view that must be refreshed first, or NULL. */
+/* Chooses the cutoff from a fresh snapshot. Returns a view that must be refreshed first, or
+ * NULL. */
 static const struct reader *survey(struct freeze *f)
 {
     struct sql_transaction *t = f->x->transaction;
@@ -134,7 +139,8 @@ static bool await_clean(struct freeze *f)
     struct sql_context *c = f->x->context;
     const struct reader *dirty = NULL;
     for (unsigned waits = 0; sql_continue(c) && (dirty = survey(f)) != NULL; waits++) {
-        if (waits > f->readers.count && b->pause != NULL) { /* a watermark may be about to move */
+        /* Give a view's watermark time to advance. */
+        if (waits > f->readers.count && b->pause != NULL) {
             b->pause(b->self, PAUSE_MS);
         }
         (void)sql_await_buckets(f->x, dirty->buckets.view, dirty->end - 1);
@@ -152,8 +158,8 @@ static bool await_clean(struct freeze *f)
     return !sql_failed(c);
 }
 
-/* The delete of a hypertable needs this lock anyway. It comes after the first wait, which may be
- * long, and before the last one, so that no writer makes a bucket dirty again. */
+/* Locks a hypertable exclusively, as its delete requires anyway. Call it after the first wait for a
+ * refresh, which may be long, and before the last, so that no writer makes a bucket dirty again. */
 static bool lock_out_writers(const struct freeze *f)
 {
     if (table_traits(f->input)->keeps_equal_times) {

@@ -30,7 +30,7 @@ static bool can_store(const struct sql_execution *x, const struct table *t)
     return can;
 }
 
-/* 'text' NULL: none. */
+/* Parses a start_offset interval. NULL gives an unset offset. */
 static struct rollup_offset offset_of(struct sql_context *c, const char *text)
 {
     if (text == NULL) {
@@ -76,7 +76,8 @@ static void store_policy(struct sql_execution *x, const struct table *view,
     }
 }
 
-/* For an integer time, a number counts its unit. */
+/* Reads an age argument as an interval. With an integer time column, a number is a count of that
+ * column's unit. */
 static bool read_age(struct sql_call *call, size_t index, const struct table *view,
                      union sql_value *out)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decides whether stored buckets can give the result of a query, and which they must be.
+/* Decides whether a query can be a materialized view, and which buckets and aggregates the view
+ * must store.
  *
  * The bound query is a chain of nodes, with one aggregation for each level of views:
  *
@@ -7,9 +8,10 @@
  *
  * The source is the scan of a table, or such a chain again.
  *
- * The checks here are those for a view whose buckets storage computes, and for a stacked view that
- * stores wider buckets than its source. From cluster version 4 on, a query that fails them becomes a
- * state view (rollup_states.c), or stores the buckets of its source as they are. */
+ * The checks here are those for a view whose buckets storage computes, and for a stacked view (a
+ * view on another view) that stores wider buckets than its source. From cluster version 4 on, a
+ * query that fails them becomes a state view (rollup_states.c), or stores the buckets of its source
+ * as they are. */
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -39,8 +41,9 @@ struct analysis {
     struct sql_plan *top; /* the query's own aggregation */
     struct sql_plan *scan;
     struct rollup_wish *wish;
-    struct sql_list wanted_tags; /* names */
-    struct sql_list stored_keys; /* of a source that is a state view */
+    struct sql_list wanted_tags; /* names of the grouped columns that should become tags */
+    /* The stored grouping keys of a source view that stores SQL aggregate states. */
+    struct sql_list stored_keys;
     bool needs_states;
     bool has_mutable_constant;
 };
@@ -67,7 +70,7 @@ static const char *name_of(const struct analysis *n, const struct sql_expr *colu
     return sql_info(&n->program, column)->name;
 }
 
-/* For hints. Of a view: its first column of times. */
+/* Returns the name of the first timestamp column of a table or view, for error hints. */
 static const char *time_name(const struct table *t)
 {
     for (struct stored_index i = {0}; i.in_storage < t->column_count; i.in_storage++) {
@@ -117,7 +120,7 @@ static void refuse_subquery(void *context, struct sql_expr **at)
     }
 }
 
-/* The first aggregation from that node down; NULL: there is none. */
+/* Returns the first aggregation node at or below 'plan', or NULL. */
 static struct sql_plan *aggregation_of(struct sql_plan *plan)
 {
     while (plan != NULL && plan->kind != SQL_PLAN_AGGREGATE) {
@@ -159,7 +162,8 @@ static bool check_chain(struct analysis *n, struct sql_plan *plan)
     return !sql_failed(n->context);
 }
 
-/* An expression over the output of 'plan', in terms of the scan. NULL: it reads an aggregate. */
+/* Rewrites 'e', an expression over the output of 'plan', over the scan's columns. Returns NULL if
+ * it reads an aggregate. */
 static struct sql_expr *lowered(struct analysis *n, const struct sql_plan *plan, struct sql_expr *e)
 {
     for (; e != NULL && plan != n->scan; plan = plan->left) {
@@ -183,7 +187,8 @@ static bool is_of_stored_group(struct analysis *n, const struct sql_expr *e)
     return is;
 }
 
-/* The stored keys of a state view count as tags, because a stacked view keeps them. */
+/* Whether 'e' reads only tags. The stored grouping keys of a source view count as tags, because a
+ * view built on it keeps them. */
 static bool reads_only_tags(struct analysis *n, const struct sql_plan *plan, struct sql_expr *e)
 {
     const struct sql_expr *own = lowered(n, plan, e);
@@ -231,7 +236,8 @@ static bool advise_tag(struct analysis *n, const struct sql_expr *column, const 
     return false;
 }
 
-/* 'e' is over the output of 'plan', and may be NULL. */
+/* Fails unless condition 'e' reads only tags. 'e' refers to the output of 'plan', and may be
+ * NULL. */
 static bool check_condition(struct analysis *n, const char *clause, const struct sql_plan *plan,
                             struct sql_expr *e)
 {
@@ -280,7 +286,7 @@ static bool is_bucket_key(struct analysis *n, const struct sql_plan *aggregation
     return sql_is_bucket_of_time(&n->program, n->scan, lowered(n, aggregation->left, key));
 }
 
-/* The key of an aggregation that is a bucket of the time. That of a valid view has exactly one. */
+/* Returns the grouping key that is a time bucket, or NULL. A valid view has exactly one. */
 static struct sql_expr *bucket_key(struct analysis *n, const struct sql_plan *aggregation)
 {
     for (uint32_t i = 0; i < aggregation->values.count; i++) {
@@ -291,7 +297,7 @@ static struct sql_expr *bucket_key(struct analysis *n, const struct sql_plan *ag
     return NULL;
 }
 
-/* Whether it is the time column of the table, or the bucket of the source view. */
+/* Whether 'e' is the time column of the table, or the time bucket of the source view. */
 static bool is_source_time(struct analysis *n, struct sql_expr *e)
 {
     const struct sql_plan *below = aggregation_of(n->top->left);
@@ -301,7 +307,8 @@ static bool is_source_time(struct analysis *n, struct sql_expr *e)
     return own != NULL && time != NULL && sql_expr_equal(own, time);
 }
 
-/* 'takes_values': the other keys may read anything. */
+/* Checks that GROUP BY has one time bucket and otherwise only tags. With 'takes_values', the other
+ * keys may read any column. */
 static bool check_keys(struct analysis *n, bool takes_values)
 {
     struct sql_context *c = n->context;
@@ -338,7 +345,8 @@ static bool check_keys(struct analysis *n, bool takes_values)
     return bucket != NULL;
 }
 
-/* The spans that a level stores. Sets *is_fixed if they are its buckets themselves. */
+/* Returns the fixed-width time spans that one view level stores. *is_fixed tells whether they are
+ * the level's own buckets, rather than pieces of calendar buckets. */
 static struct sql_grain grain_of(struct analysis *n, const struct sql_plan *aggregation,
                                  bool *is_fixed)
 {
@@ -383,7 +391,8 @@ static bool set_scale(struct analysis *n)
 
 /* --- aggregates --- */
 
-/* What the scan would take over of the lowest aggregation, if that had these calls. */
+/* Returns the scan that aggregate push-down would produce if the lowest aggregation had 'calls'.
+ * The plan is not changed. */
 static struct sql_scan pushed_scan(struct analysis *n, struct sql_plan *aggregation,
                                    struct sql_list calls)
 {
@@ -430,7 +439,7 @@ static bool check_call(struct analysis *n, struct sql_plan_call *call)
     return advise(n, AGGREGATES);
 }
 
-/* The call of the source view whose result is that column of it, or NULL. */
+/* Returns the source view's aggregate call that produces its column 'e', or NULL. */
 static const struct sql_plan_call *source_call(struct analysis *n, struct sql_expr *e)
 {
     const struct sql_plan *plan = n->top->left;
@@ -448,7 +457,8 @@ static const struct sql_plan_call *source_call(struct analysis *n, struct sql_ex
     return NULL;
 }
 
-/* Whether the outer aggregate over the results of the inner one is the inner one over all rows. */
+/* Whether applying 'outer' to the results of 'inner' equals applying 'inner' to all rows, as for a
+ * sum of counts. */
 static bool continues(const struct sql_plan_call *outer, const struct sql_plan_call *inner)
 {
     static const char *const pairs[][2] = {
@@ -485,7 +495,7 @@ static bool keeps_source_groups(struct analysis *n)
     return true;
 }
 
-/* Whether first() or last() of the source goes by its time too. */
+/* Whether the source view's first() or last() call is also ordered by time. */
 static bool goes_by_time(struct analysis *n, const struct sql_plan_call *inner)
 {
     const struct sql_plan *below = aggregation_of(n->top->left);
@@ -525,7 +535,8 @@ static struct sql_plan *lowest_aggregation(const struct analysis *n)
     return lowest;
 }
 
-/* A stacked view stores all states of its source, because its plan has all those aggregates. */
+/* Sets the aggregates to store. A view on another view stores all aggregates of its source, because
+ * its plan contains them all. */
 static void set_aggregates(struct analysis *n)
 {
     struct sql_plan *lowest = lowest_aggregation(n);
@@ -537,7 +548,7 @@ static void set_aggregates(struct analysis *n)
     n->wish->aggregate_count = scan.aggregates.count;
 }
 
-/* --- the whole --- */
+/* --- the complete analysis --- */
 
 static bool bind_chain(struct analysis *n)
 {
@@ -552,7 +563,7 @@ static bool bind_chain(struct analysis *n)
     return !sql_failed(c) && check_chain(n, result.plan);
 }
 
-/* The strict checks of one level. */
+/* Checks one view level against the strict rules for buckets that the storage engine computes. */
 static bool check_level(struct analysis *n, bool is_stacked)
 {
     if (!check_where(n) || !check_keys(n, false)) {
@@ -566,7 +577,8 @@ static bool check_level(struct analysis *n, bool is_stacked)
     return !sql_failed(n->context);
 }
 
-/* Returns the refusal of the strict checks, and lets the analysis go on. */
+/* Returns the error of the strict checks. A "not supported" error is cleared from the context, so
+ * that the analysis can try another kind of view. */
 static struct sql_error set_aside(struct analysis *n)
 {
     struct sql_error refusal = n->context->error;
@@ -576,7 +588,8 @@ static struct sql_error set_aside(struct analysis *n)
     return refusal;
 }
 
-/* After the checks of cluster version 4. */
+/* Fails before cluster version 4, with the error 'refusal' if it is set. Call it after the checks
+ * for version 4, so that it can hint whether an upgrade would help. */
 static void need_version(struct analysis *n, const struct sql_error *refusal)
 {
     struct sql_context *c = n->context;
@@ -612,7 +625,8 @@ static void analyze_on_table(struct analysis *n)
     need_version(n, &refusal);
 }
 
-/* Wider buckets need every level to continue the aggregates of the one beneath it. */
+/* Analyzes a view on another view. It can store wider buckets only if each level's aggregates can
+ * be merged from those of the level below. */
 static void analyze_stacked(struct analysis *n)
 {
     const struct rollup_definition *d = &n->source->declared.rollup;
@@ -649,7 +663,8 @@ static void analyze(void *argument)
     }
 }
 
-/* The layout is that of the stored text, in which two spellings of a call may have become one. */
+/* Analyzes the query's normal form, which determines the stored layout. Two spellings of an
+ * aggregate may have become one there. */
 static void analyze_stored_text(struct analysis *n, const struct rollup_request *request)
 {
     struct sql_context *c = n->context;

@@ -14,13 +14,14 @@
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/view.h"
 
-/* Buckets with fewer rows save little time, and take more space than the rows. */
+/* Buckets with fewer than WORTHWHILE_ROWS rows save little time, and take more space than the
+ * rows. */
 enum { WORTHWHILE_ROWS = 30, JUDGED_BUCKETS_MIN = 10000 };
 
 /* --- waiting --- */
 
-/* A view of months, or of hours or more in a time zone, stores the same however wide its buckets
- * are. So does a view that is stacked on such a one. */
+/* Whether wider buckets would reduce the stored data. They would not for buckets of months, or of
+ * an hour or more in a time zone, nor for a view built on such a view. */
 static bool could_store_less(const struct view_buckets *b)
 {
     enum { WIDENING = 60 };
@@ -78,7 +79,8 @@ static void warn_of_small_buckets(struct sql_execution *x, const struct table *v
     b->unpin(b->self, snapshot);
 }
 
-/* A dump ends with a REFRESH of each view, and must restore even if a bucket cannot be computed. */
+/* Turns a refresh error into a warning while a dump is restored. A dump ends with a REFRESH of each
+ * view, and must restore even if a bucket cannot be computed. */
 static void spare_restore(struct sql_execution *x)
 {
     const struct sql_error error = x->context->error;
@@ -89,7 +91,8 @@ static void spare_restore(struct sql_execution *x)
     }
 }
 
-/* In a transaction it does nothing. The view may not be committed yet, and reads are exact anyway. */
+/* Waits until the view is refreshed. Does nothing in a transaction, where the view may be
+ * uncommitted. Reads are exact anyway. */
 static void await_refresh(struct sql_execution *x, const struct table *view)
 {
     if (sql_transaction_status(x->transaction) == 'I' &&
@@ -104,8 +107,9 @@ static void await_refresh(struct sql_execution *x, const struct table *view)
 
 struct refresh {
     struct sql_table_name name;
-    const char *times[2];          /* of RECOMPUTE FROZEN; else NULL */
-    struct sql_table_name history; /* of LOAD FROZEN; else without a name */
+    const char *times[2]; /* the start and end of RECOMPUTE FROZEN; otherwise NULL */
+    /* The source relation of LOAD FROZEN; otherwise its name is NULL. */
+    struct sql_table_name history;
 };
 
 static void *parse_refresh(struct sql_parser *p)
@@ -134,7 +138,7 @@ static void *parse_refresh(struct sql_parser *p)
     return s;
 }
 
-/* The first stored time that is not before the text. */
+/* Parses a time, and rounds it up to the unit of the table's time column. */
 static sql_wide stored_time_of(struct sql_arena *a, const struct table *source, const char *text)
 {
     struct sql_stored_type type = sql_stored_type_of(source, table_column_index(0));
@@ -166,7 +170,7 @@ static void recompute(struct sql_execution *x, const struct table *view, const c
     if (end < INT64_MAX) {
         end = view_buckets_round_down(&buckets, (int64_t)end);
     }
-    if (first >= end) { /* no error, because programs for release 0.3.0 get none */
+    if (first >= end) { /* only a warning, for compatibility with release 0.3.0 */
         sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
                            "RECOMPUTE FROZEN changes nothing, because no whole bucket of \"%.63s\" "
                            "lies between its times. Give the start of the first bucket, and the "
@@ -222,7 +226,8 @@ static void refresh_later(struct sql_execution *x, const struct table *t,
     await_refresh(x, t);
 }
 
-/* The window is only checked. All dirty buckets are refreshed, and no frozen one. */
+/* The time window arguments are validated but ignored. All dirty buckets are refreshed, and frozen
+ * buckets never are. */
 static bool refresh_window(struct sql_call *call)
 {
     const struct table *view = rollup_call_target(call);

@@ -19,7 +19,8 @@ struct sample {
     uint64_t size;
 };
 
-/* Only a hint depends on it, so an error just ends the sample. */
+/* Adds the first buckets of a series to the sample. An error just stops the sampling, because only
+ * a warning depends on it. */
 static void add_series(struct sample *s, const struct series *series)
 {
     struct err e;
@@ -42,7 +43,7 @@ static void add_series(struct sample *s, const struct series *series)
     }
 }
 
-/* It leaves out the cold rows. */
+/* Samples a few series, skipping the rows in the object store. */
 static struct sample take_sample(const struct sql_context *c, const struct tsdb_view *v,
                                  const struct table *view)
 {
@@ -99,7 +100,7 @@ void rollup_warn_of_size(struct sql_execution *x, const struct table *view)
     if (v == NULL) {
         return;
     }
-    bool was_paused = sql_guard_pause(); /* nothing may leave while the view is held */
+    bool was_paused = sql_guard_pause(); /* a longjmp() out of the guard would leak the read view */
     view = catalog_table_of_id(v->version->catalog, view->id);
     if (view != NULL) {
         judge(x, v, view);

@@ -10,9 +10,9 @@ struct view_options {
     bool has_retention;
     uint64_t retention_ms;
     const char *retention_start; /* as written; may be NULL */
-    const char *start_offset;    /* the same */
+    const char *start_offset;    /* as written; may be NULL */
     bool needs_states;           /* computed_by = 'sql' */
-    bool is_needless;            /* an option asks for what always holds, or never does */
+    bool is_needless;            /* an option was given that has no effect here */
 };
 
 struct create_rollup {
@@ -25,7 +25,7 @@ struct create_rollup {
 
 struct alter_rollup {
     struct alter_table *alter;
-    struct view_options options; /* of SET (...), where it has no actions */
+    struct view_options options; /* from SET (...), in which case 'alter' has no actions */
 };
 
 /* --- options --- */
@@ -94,7 +94,7 @@ static void parse_option(struct sql_parser *p, struct view_options *o)
     }
 }
 
-/* After the opening parenthesis. */
+/* Parses an option list whose opening parenthesis has been consumed. */
 static void parse_options(struct sql_parser *p, struct view_options *o)
 {
     do {
@@ -117,7 +117,8 @@ const struct table *rollup_source_of(const struct catalog *catalog, const struct
     return catalog_table_of_id(catalog, d->parent_id != 0 ? d->parent_id : d->source_id);
 }
 
-/* It is no error, because the source's retention can grow later, and every dump must restore. */
+/* A retention shorter than the source's is only a warning, because the source's retention can grow
+ * later and every dump must restore. */
 static void warn_of_short_retention(const struct sql_execution *x, const struct table *view)
 {
     const struct table *source = rollup_source_of(x->context->catalog, view);
@@ -200,7 +201,8 @@ static void notify_of_filling(const struct sql_execution *x, const struct table 
     }
 }
 
-/* Otherwise the user learns it only when the samples are gone. */
+/* Reports at creation if PromQL cannot fully use the view. Otherwise the user would find out only
+ * after the samples have expired. */
 static void tell_of_promql(const struct sql_execution *x, const struct table *view)
 {
     const struct table *t =
@@ -221,7 +223,8 @@ static void tell_of_promql(const struct sql_execution *x, const struct table *vi
     }
 }
 
-/* As a new index does. With rows it would stop the writers for a rewrite, so the user decides. */
+/* Makes the grouped columns tags of an empty hypertable, as a new index does. A table with rows is
+ * left to the user, because rewriting it would block writers. */
 static void choose_tags(struct sql_execution *x, const struct sql_select *select)
 {
     struct sql_list tags = {0};
@@ -256,7 +259,8 @@ static void run_create(struct sql_execution *x)
     if (!sql_normal_query_of(x->arena, v->query.at, database, v->labels, &query)) {
         return;
     }
-    if (!v->options.needs_states) { /* a restore must not change what the view stores */
+    /* A dump sets computed_by, and restoring it must not change what the view stores. */
+    if (!v->options.needs_states) {
         choose_tags(x, v->query.select);
     }
     const struct rollup_request request = {v->query.select, query.text, database,

@@ -9,7 +9,7 @@ struct state_check {
     struct sql_program *program;
     struct sql_context *context;
     const struct sql_plan *scan;
-    struct sql_list columns; /* that the buckets read, without the tags */
+    struct sql_list columns; /* the non-tag columns that the view reads */
     bool reads_tags;
 };
 
@@ -24,7 +24,8 @@ static void add_columns(struct state_check *k, struct sql_expr *e)
     }
 }
 
-/* PostgreSQL calls it stable only because other fields depend on the zone. */
+/* Whether 'e' is extract(epoch ...), which is immutable. PostgreSQL marks the function stable only
+ * because other fields depend on the time zone. */
 static bool extracts_epoch(const struct sql_expr *e)
 {
     const struct sql_expr *unit =

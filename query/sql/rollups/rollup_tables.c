@@ -18,7 +18,7 @@ static bool next_view(struct sql_row *r, size_t *position, struct sql_class *k)
     return false;
 }
 
-/* NULL: the user may not see it. */
+/* Returns the name of the view's source, or NULL if the user may not see it. */
 static const char *source_name(const struct sql_context *c, const struct table *view)
 {
     const struct table *source = rollup_source_of(c->catalog, view);

@@ -15,12 +15,13 @@
 
 struct rollup_request {
     const struct sql_select *select; /* as written */
-    const char *text;                /* its normal form */
-    const char *database;            /* of the view */
-    bool needs_states;               /* even if storage could compute it */
+    const char *text;                /* the normal form of the query */
+    const char *database;            /* the database of the view */
+    /* Store SQL aggregate states even if the storage engine could compute the view. */
+    bool needs_states;
 };
 
-/* Fails with 0A000, because buckets cannot give the result of a query. */
+/* Fails with 0A000, giving the reason why the query cannot be a materialized view. */
 bool rollup_refuse(struct sql_context *c, uint32_t position, const char *format, ...)
     ERR_FORMAT(3, 4);
 /* Finds what a view must store for a query. Returns the table or the view in its FROM clause. Fails
@@ -28,8 +29,8 @@ bool rollup_refuse(struct sql_context *c, uint32_t position, const char *format,
 const struct table *rollup_wish_of(struct sql_arena *a, const struct rollup_request *request,
                                    struct rollup_wish *out);
 
-/* For a query on a hypertable: the table, and its tags with the columns that the query groups by.
- * NULL: it needs no further tag. */
+/* For a query on a hypertable, sets *tags to the table's tags plus the grouped columns, and returns
+ * the table. Returns NULL if no new tag is needed. */
 const struct table *rollup_wanted_tags(struct sql_arena *a, const struct sql_select *select,
                                        struct sql_list *tags);
 
@@ -38,34 +39,39 @@ const struct table *rollup_wanted_tags(struct sql_arena *a, const struct sql_sel
 struct sql_program;
 struct sql_table_groups;
 
-/* Sets all but the scale for a state view with that query, or refuses the query. */
+/* Fills *out, except for the bucket scale, for a view that stores SQL aggregate states. Fails if
+ * the query is unsuitable. */
 void rollup_wish_states(struct sql_program *p, const struct sql_table_groups *query,
                         struct rollup_wish *out);
 
 /* --- rollup_size.c --- */
 
-/* For a view that the statement has created. It judges by the first rows of a few series. */
+/* Warns if the newly created view will be larger than its table, judging by the first rows of a few
+ * series. */
 void rollup_warn_of_size(struct sql_execution *x, const struct table *view);
 
 /* --- rollup_freeze.c --- */
 
-/* Adds the steps that freeze the views which read the table or view 't', so that a later step can
- * delete its times up to *last. Lowers *last to the end of a bucket that has ended, with a notice.
- * False: an error, or no such bucket is left. */
+/* Adds transaction steps that freeze the views built on 't', so that a later step can delete the
+ * data of 't' up to *last. Lowers *last to the end of a completed bucket, with a notice. Returns
+ * false after an error, or if there is no such bucket. */
 bool rollup_freeze_readers(struct sql_execution *x, const struct table *t, int64_t *last);
 
 /* --- rollup_drop.c --- */
 
-/* Adds the step that deletes the wholly frozen buckets which start within these times. */
+/* Adds a transaction step that deletes the fully frozen buckets that start between 'first' and
+ * 'last'. */
 bool rollup_drop_buckets(struct sql_execution *x, const struct table *view, int64_t first,
                          int64_t last);
-/* Before the view loses its floor, which hides what is left of a bucket whose start has expired.
- * Adds the steps that delete that rest, or warns if it cannot be frozen. */
+/* Adds transaction steps that delete the remainder of a partly expired bucket, or warns if it
+ * cannot be frozen. Call it before clearing the view's retention cutoff, which hides that
+ * remainder. */
 void rollup_drop_expired_rest(struct sql_execution *x, const struct table *view);
-/* The same before the view 'name' is created on a table or a view. It would count that rest. */
+/* Deletes the remainder of a partly expired bucket of 'source' before the view 'name' is created on
+ * it. The new view would otherwise include that remainder. */
 void rollup_drop_rest_of_source(struct sql_execution *x, const struct table *source,
                                 const char *name);
-/* The view, and then the materialized views whose query names it. */
+/* Returns 'view', followed by the materialized views built directly on it. */
 struct sql_list rollup_with_readers(struct sql_arena *a, const struct table *view);
 
 /* --- rollup_policy_calls.c --- */
@@ -77,18 +83,20 @@ void draft_set_start_offset(struct table_draft *d, const char *text);
 
 /* --- rollup_refresh.c --- */
 
-/* The materialized view of the first argument, which the user may define. NULL after an error. */
+/* Returns the materialized view named by the call's first argument, after checking the user's
+ * ACCESS_DEFINE right. Returns NULL after an error. */
 const struct table *rollup_call_target(struct sql_call *call);
 
 /* --- rollup_statements.c --- */
 
 /* The table or the view that the query of a materialized view names. */
 const struct table *rollup_source_of(const struct catalog *catalog, const struct table *view);
-/* Puts the draft of a materialized view whose retention has been changed. */
+/* Adds the changed retention in a materialized view's draft to the transaction. */
 void put_view_retention(struct table_draft *d);
 
 /* --- rollup_tables.c --- */
 
-void sql_fill_continuous_aggregates(struct sql_row *r); /* of timescaledb_information */
+/* Fills timescaledb_information.continuous_aggregates. */
+void sql_fill_continuous_aggregates(struct sql_row *r);
 
 #endif

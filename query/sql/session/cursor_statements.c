@@ -4,7 +4,7 @@
 #include "sql/session/session_state.h"
 
 struct cursor_statement {
-    const char *name; /* NULL: all */
+    const char *name; /* NULL for CLOSE ALL */
     bool binary;
     bool held;
     struct sql_parsed query;
@@ -30,7 +30,7 @@ static void *parse_declare(struct sql_parser *p)
     return t;
 }
 
-/* Only for the types of the parameters: the cursor has its own plan and view. */
+/* Binds the query only to infer the parameter types. The cursor gets its own plan and read view. */
 static void bind_declare(struct sql_binding *b)
 {
     const struct cursor_statement *t = b->tree;
@@ -108,7 +108,8 @@ static struct sql_portal *need_cursor(struct sql_session *s, struct sql_context 
     return cursor;
 }
 
-/* The protocol may have opened a portal of any kind, and a FETCH must not reach itself. */
+/* Finds a cursor, and fails unless it holds a query. The extended protocol can open a portal for
+ * any statement, so a FETCH could otherwise fetch from itself. */
 static struct sql_portal *need_query_cursor(struct sql_session *s, struct sql_context *c,
                                             const char *name)
 {
@@ -133,7 +134,7 @@ static void bind_fetch(struct sql_binding *b)
 
 struct fetch {
     struct sql_execution *x;
-    uint64_t serial; /* of the cursor, which may be closed while the FETCH is suspended */
+    uint64_t serial; /* identifies the cursor, which may be closed while the FETCH is suspended */
     uint64_t left;
 };
 
@@ -167,7 +168,8 @@ static void run_fetch(struct sql_execution *x)
         size_t count = cursor->shape.column_count;
         portal->shape.binary = memcpy(sql_take(x->arena, count), cursor->shape.binary, count);
     }
-    /* With --inserts, pg_dump reads rows through this cursor. Times must not collapse there. */
+    /* pg_dump --inserts reads rows through this cursor. Print all fractional digits, so that
+     * distinct times stay distinct. */
     x->context->all_digits = strcmp(t->name, "_pg_dump_cursor") == 0;
     struct fetch *f = sql_take(x->arena, sizeof *f);
     *f = (struct fetch){x, cursor->serial, t->count};

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates the default settings of the cluster, databases and users, and loads them into
+ * sessions. */
 #include "sql/session/database_settings.h"
 
 #include <strings.h>
@@ -98,7 +100,8 @@ static void take_entries(struct sql_session *s, enum sql_variable_scope scope)
     if (s->access == NULL || (user == 0 && scope != SQL_VARIABLE_CLUSTER)) {
         return;
     }
-    struct access *access = access_ref(s->access); /* a setting may replace s->access */
+    /* Hold a reference, because applying a setting may replace s->access. */
+    struct access *access = access_ref(s->access);
     size_t count = 0;
     const struct access_default *all = access_defaults(access, &count);
     for (size_t i = 0; i < count; i++) {
@@ -121,8 +124,8 @@ void sql_session_follow_cluster_defaults(struct sql_session *s)
     }
 }
 
-/* The login has waited for a read barrier, if the node has a leader. The highest come first, so that
- * a default that they hide causes no warning. */
+/* The defaults are current, because the login waited for a read barrier if the node has a leader.
+ * Higher precedence is applied first, so that an overridden default causes no warning. */
 void sql_session_take_defaults(struct sql_session *s)
 {
     take_entries(s, SQL_VARIABLE_DATABASE_USER);

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the defaults of the cluster, a database and a user (ALTER ... SET) mean to a session.
+/* Applies the default settings of the cluster, a database and a user (ALTER ... SET) to a session.
  *
- * A session takes them when it connects, in the order of enum sql_variable_scope. It also follows
- * later changes of the cluster's, between transactions. They are stored as they were written, and
- * each session checks them again.
+ * A session loads them when it connects, with the precedence of enum sql_variable_scope. It also
+ * picks up later changes of the cluster's defaults between transactions. Defaults are stored as
+ * written, and each session validates them again.
  *
- * A database's ordinary_keys is not taken, because it describes its tables rather than its sessions.
- * Unless the session or its user has a value, each CREATE TABLE asks the database of the new table. */
+ * A database's ordinary_keys is not loaded, because it describes tables rather than sessions.
+ * Unless the session or its user sets a value, each CREATE TABLE reads it from the new table's
+ * database. */
 #ifndef TIDEMARK_SQL_SESSION_DATABASE_SETTINGS_H
 #define TIDEMARK_SQL_SESSION_DATABASE_SETTINGS_H
 
@@ -17,7 +18,8 @@
 bool sql_database_setting_check(struct sql_execution *x, struct sql_assignment *a);
 /* Fails with 42501 if the database has a setting that the user may not change. */
 bool sql_database_may_reset_all(struct sql_context *c, const char *database);
-/* A setting that this node refuses, such as a time zone that it lacks, causes only a warning. */
+/* Load the defaults into the session. A value that this node rejects, such as an unknown time zone,
+ * causes only a warning. */
 void sql_session_take_defaults(struct sql_session *s);
 void sql_session_follow_cluster_defaults(struct sql_session *s);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* EXPLAIN of a statement that changes rows: a line for each part that runs, and below it the plan of
- * the query that gives the part its rows. */
+/* EXPLAIN for INSERT, UPDATE and DELETE. It prints a line for the main statement and each WITH item
+ * that runs, followed by the plan of the query that supplies its rows. */
 #include <inttypes.h>
 
 #include "base/text/json_text.h"
@@ -81,7 +81,8 @@ static void add_parts(struct sql_execution *x, const uint64_t *row_counts)
     buf_deinit(&line);
 }
 
-/* The same as one JSON array, with an item for each part. */
+/* Outputs the EXPLAIN as one JSON array, with an item for the main statement and each WITH item
+ * that runs. */
 static void add_document(struct sql_execution *x, const uint64_t *row_counts)
 {
     const struct sql_with_plan *plan = x->plan;

@@ -29,8 +29,8 @@ static enum sql_type *declared_types(struct sql_context *c, const uint32_t *oids
     return types;
 }
 
-/* Drivers declare uuid and inet for their own objects, also where a table keeps those as text. So a
- * statement that fails with these types is bound again with text in their place. */
+/* Drivers declare parameters as uuid or inet even if the table stores such values as text. So a
+ * statement that fails to bind with these types is bound again with text. */
 static bool bind_with_texts(struct sql_request *r, struct sql_prepared *p, const uint32_t *oids)
 {
     struct sql_context *c = &r->context;
@@ -330,7 +330,8 @@ bool sql_session_sync(struct sql_session *s)
     const struct sql_parsed commit = {.text = bytes_str("COMMIT")};
     struct sql_request r;
     sql_request_begin(&r, s);
-    const struct sql_parsed *lone = NULL; /* the request keeps its script */
+    /* Stays valid, because the request holds a reference to its script. */
+    const struct sql_parsed *lone = NULL;
     if (s->transaction_writes && sql_session_status(s) == 'I') {
         const struct sql_prepared *p = s->lone.prepared;
         lone = p != NULL ? p->parsed : NULL;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs the only statement of a transaction again after a write conflict.
+/* Retries the only statement of a transaction after a write conflict.
  *
- * Another run may find another number of rows, so the statement's tag waits for the commit. In the
- * extended protocol the commit comes with the Sync. A client that asks for the tag before that gets
- * it, and another run must then have the same tag. */
+ * A retry may affect a different number of rows, so the command tag is held back until the commit.
+ * In the extended protocol, the commit comes with Sync. A client that asks for the tag earlier gets
+ * it, and a retry must then produce the same tag. */
 #include <stdio.h>
 
 #include "sql/session/session_state.h"
@@ -50,7 +50,8 @@ static bool run_again(void *session, struct sql_context *c)
 {
     struct sql_session *s = session;
     struct sql_lone_statement *lone = &s->lone;
-    sql_slot_advances_clear(&s->slot_advances); /* it reads the same changes again */
+    /* The retry reads the same changes from its replication slots again. */
+    sql_slot_advances_clear(&s->slot_advances);
     struct sql_portal *portal = sql_portal_new(s, lone->prepared);
     for (size_t i = 0; lone->portal != NULL && i < lone->prepared->parameter_count; i++) {
         portal->parameters[i] = lone->portal->parameters[i];

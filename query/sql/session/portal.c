@@ -53,7 +53,7 @@ struct sql_portal *sql_portal_new(struct sql_session *s, struct sql_prepared *pr
     return portal;
 }
 
-/* Releases what a portal needs only while it has rows to give. */
+/* Closes the portal's row source and releases its read view. */
 static void stop(struct sql_portal *portal)
 {
     struct sql_execution *x = &portal->execution;
@@ -70,7 +70,7 @@ static void stop(struct sql_portal *portal)
     portal->state = SQL_PORTAL_DONE;
 }
 
-/* The portal has given all its rows, or has failed. */
+/* Stops a portal that has returned all its rows or has failed. */
 static void finish(struct sql_portal *portal)
 {
     sql_slot_advances_stop(portal, sql_failed(&portal->context));
@@ -149,7 +149,8 @@ void sql_portal_sweep(struct sql_session *s)
     }
 }
 
-/* Makes the plan current, and pins the view that it needs. */
+/* Rebinds the statement if its plan is outdated, checks the rights, and pins a read view if the
+ * plan needs one. */
 static bool prepare(struct sql_portal *portal)
 {
     struct sql_execution *x = &portal->execution;
@@ -204,7 +205,8 @@ void sql_session_refuse_effects(struct sql_session *s)
     s->refuses_effects = true;
 }
 
-/* A read-only transaction still lets a statement cancel others, drop a slot or change a setting. */
+/* Rejects side effects if the session forbids them. A read-only transaction is not enough, because
+ * it still allows canceling queries, dropping a slot or changing a setting. */
 static bool check_effects(struct sql_portal *portal)
 {
     struct sql_execution *x = &portal->execution;
@@ -230,10 +232,11 @@ static void attempt(struct sql_portal *portal)
         x->plan = portal->bound->binding.plan;
         portal->prepared->parsed->kind->run(x);
         if (portal->shape.returns_rows) {
-            x->row_count = 0; /* rows count as they go */
+            x->row_count = 0; /* result rows are counted as they are fetched */
         }
     }
-    if (x->next == NULL && x->view != NULL) { /* an overlay that nobody reads can grow in place */
+    /* Release the read view early, so that the overlay of uncommitted writes can grow in place. */
+    if (x->next == NULL && x->view != NULL) {
         sql_transaction_release(x->transaction, x->view);
         x->view = NULL;
         x->context->view = NULL;
@@ -391,7 +394,8 @@ bool sql_portal_pull(struct sql_portal *portal, size_t wanted, struct sql_batch 
     struct sql_execution *x = &portal->execution;
     size_t count = 0;
     sql_note_statement(portal->prepared->parsed);
-    if (x->next == NULL && wanted > SQL_LIMIT_BATCH_ROWS) { /* a source has its own batches */
+    /* A streaming source chooses its own batch size. */
+    if (x->next == NULL && wanted > SQL_LIMIT_BATCH_ROWS) {
         wanted = SQL_LIMIT_BATCH_ROWS;
     }
     if (portal->state == SQL_PORTAL_RUNNING && portal->shape.returns_rows &&
@@ -427,7 +431,7 @@ bool sql_portal_pass_error(struct sql_portal *portal, struct sql_context *to)
         return true;
     }
     to->error = portal->context.error;
-    to->error.position = 0; /* it counts in another text */
+    to->error.position = 0; /* the position refers to another statement's text */
     portal->closed = true;
     return false;
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* PREPARE, EXECUTE and DEALLOCATE. They share their names with the extended protocol. */
+/* PREPARE, EXECUTE and DEALLOCATE. They share one namespace of prepared statements with the
+ * extended protocol. */
 #include "sql/session/session_state.h"
 #include "sql/session/with_statement.h"
 #include "sql/types/sql_skipped_times.h"
 
 struct prepare {
-    const char *name; /* NULL: all */
+    const char *name; /* NULL for DEALLOCATE ALL */
     enum sql_type *types;
     size_t type_count;
     const struct sql_parsed *statement;
@@ -75,8 +76,8 @@ static void *parse_execute(struct sql_parser *p)
     return t;
 }
 
-/* The named statement with a current plan, or NULL. A statement that the protocol has prepared
- * may be of any kind, and an EXECUTE must not reach itself. */
+/* Returns the named statement with an up-to-date plan, or NULL. Rejects kinds such as EXECUTE,
+ * which the extended protocol can prepare and which could then run themselves. */
 static struct sql_prepared *find_current(struct sql_session *s, struct sql_context *c,
                                          const char *name)
 {
@@ -87,13 +88,13 @@ static struct sql_prepared *find_current(struct sql_session *s, struct sql_conte
         return NULL;
     }
     if (p != NULL && !sql_prepared_bind(s, c, p, NULL)) {
-        c->error.position = 0; /* it counts in another text */
+        c->error.position = 0; /* the position refers to the prepared statement's text */
         return NULL;
     }
     return p;
 }
 
-/* The plan is the query of the arguments, if there are any. */
+/* The plan of an EXECUTE is a query that evaluates its arguments, if it has any. */
 static void bind_execute(struct sql_binding *b)
 {
     const struct prepare *t = b->tree;

@@ -12,7 +12,7 @@ struct sql_script *sql_script_parse(struct sql_session *s, struct sql_context *c
     script->references = 1;
     sql_context_init(&script->context, &s->settings, NULL);
     script->arena.context = &script->context;
-    /* The parser refuses a longer text without reading it. */
+    /* An oversized text is not copied, because the parser rejects it without reading it. */
     script->text = text.size <= SQL_LIMIT_STATEMENT_SIZE
                        ? bytes_of(sql_string(&script->arena, text), text.size)
                        : text;
@@ -138,7 +138,8 @@ void sql_binding_copy_columns(struct sql_binding *b, const struct sql_binding *f
     b->column_count = count;
 }
 
-/* Takes the reference to the catalog. The view may be NULL. The result may hold an error. */
+/* Binds 'p' to 'catalog', taking over the caller's reference to it. 'view' may be NULL. A binding
+ * error is left in the result's context. */
 static struct sql_bound *bind_to(struct sql_session *s, const struct sql_prepared *p,
                                  struct catalog *catalog, const struct tsdb_view *view)
 {
@@ -181,7 +182,8 @@ static bool same_result(const struct sql_binding *a, const struct sql_binding *b
     return same;
 }
 
-/* Takes the plan. */
+/* Makes 'bound' the plan of 'p', unless binding failed or the result type changed. Takes ownership
+ * of 'bound'. */
 static bool install(struct sql_context *c, struct sql_prepared *p, struct sql_bound *bound)
 {
     if (sql_failed(&bound->context)) {

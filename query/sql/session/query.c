@@ -40,7 +40,8 @@ void sql_execution_run_later(struct sql_execution *x,
     sql_list_add(x->arena, &x->later, later);
 }
 
-/* The functions that define take ages, and no longer see how interval '6M' was written. */
+/* Warns of a literal such as '6M', which means minutes rather than months. The functions that
+ * define policies cannot do so, because they receive the parsed interval. */
 static void warn_of_minutes(struct sql_execution *x)
 {
     struct bytes text = sql_portal_of(x)->prepared->parsed->text;
@@ -65,7 +66,8 @@ void sql_execution_run_whole(struct sql_execution *x, const struct sql_query *qu
         }
     }
     sql_cursor_close(cursor);
-    if (x->view != NULL) { /* a definition may move the snapshot */
+    /* Release the read view, because a deferred schema change may advance the snapshot. */
+    if (x->view != NULL) {
         sql_transaction_release(x->transaction, x->view);
         x->context->view = x->view = NULL;
     }
@@ -81,7 +83,8 @@ static void run_query(struct sql_execution *x)
     if (query->defines) {
         warn_of_minutes(x);
     }
-    if (query->defines || query->locks_rows) { /* no row goes to the client before it is locked */
+    /* Run to the end first, so that no row reaches the client before it is locked. */
+    if (query->defines || query->locks_rows) {
         if (!query->locks_rows || sql_execution_may_write(x)) {
             sql_execution_run_whole(x, query, true);
         }

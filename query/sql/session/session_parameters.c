@@ -14,7 +14,7 @@
 static const char commit_name[] = "synchronous_commit";
 static const char keys_name[] = "ordinary_keys";
 
-/* By enum setting_commit. */
+/* The values of synchronous_commit, indexed by enum setting_commit. */
 static const char *const commit_modes[] = {"auto",         "off", "local",
                                            "remote_write", "on",  "remote_apply"};
 
@@ -215,7 +215,7 @@ const char *sql_session_setting(struct sql_session *s, const char *name)
     return value == NULL && parameter_find(name, &p) ? show_cluster_setting(s, &p) : value;
 }
 
-/* The parameter that follows 'name' by the alphabet, among the cluster's. */
+/* Finds the cluster setting that follows 'name' in alphabetical order. */
 static bool next_of_cluster(const char *name, struct parameter *next)
 {
     struct parameter p;

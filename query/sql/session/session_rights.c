@@ -16,7 +16,7 @@ void sql_session_follow_rights(struct sql_session *s)
     access_unref(s->access);
     s->access = newer;
     s->settings.access = newer;
-    s->epoch++; /* binding checks the rights */
+    s->epoch++; /* forces plans to be bound again, which rechecks the rights */
     if (s->backend.usage != NULL) {
         sql_usage_follow(s->backend.usage, newer);
     }
@@ -58,7 +58,8 @@ bool sql_portal_authorize(struct sql_portal *portal)
     const struct sql_statement_kind *kind = portal->prepared->parsed->kind;
     const struct sql_rule *rule = sql_rule_of_statement(kind->words);
     c->target_rights = rule->target_rights;
-    /* The leader checks what is only written, and pinning a snapshot brings the rights along. */
+    /* The rights need no separate refresh for a pure write, which the leader checks, or for a read
+     * that pins a new snapshot, which refreshes them. */
     bool reads = portal->prepared->bound->binding.needs_view;
     bool confirmed = reads ? sql_transaction_status(s->transaction) == 'I'
                            : (kind->flags & (SQL_STATEMENT_WRITES | SQL_STATEMENT_RECOVERS)) != 0;

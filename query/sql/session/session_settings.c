@@ -88,7 +88,8 @@ static bool has_database(const struct sql_session *s, const char *name)
     return found;
 }
 
-/* A node that is cut off refuses at once, so that the client goes on to its next host. */
+/* Whether the database exists. If it is unknown and the node has no leader, fails at once, so that
+ * the client tries its next host. */
 static bool find_database(struct sql_session *s, struct sql_context *c, const char *name)
 {
     if (strcmp(name, SQL_DEFAULT_DATABASE) == 0 || has_database(s, name)) {
@@ -142,14 +143,16 @@ bool sql_session_check_setting(struct sql_session *s, struct sql_context *c, con
     if (value != NULL && strcasecmp(name, "client_encoding") == 0 && !check_encoding(s, c, value)) {
         return false;
     }
-    /* SET ts.wal.wal_level = 1 must not pass as a setting of the application. */
+    /* A cluster setting such as ts.wal.wal_level must not be accepted as a custom session
+     * setting. */
     if (sql_variables_get(s->variables, name) == NULL && !check_not_cluster_setting(c, name)) {
         return false;
     }
     return sql_session_check_commit_mode(s, c, name, value);
 }
 
-/* pg_dump and its scripts set an empty path, and name the schema of everything. */
+/* An empty search_path gets no warning, because pg_dump and its scripts set one and qualify every
+ * name. */
 void sql_session_warn_of_path(struct sql_session *s, const char *name, const char *value)
 {
     if (value != NULL && strcasecmp(name, "search_path") == 0 && !sql_path_is_empty(value) &&
@@ -185,7 +188,8 @@ bool sql_session_set(struct sql_session *s, struct sql_context *c, const char *n
     return ok;
 }
 
-/* Moves the next word of the options into 'word'. A backslash protects the next character. */
+/* Copies the next word of the startup options into 'word', and returns the remaining text. A
+ * backslash escapes the next character. */
 static const char *read_option_word(const char *text, struct buf *word)
 {
     buf_reset(word);
@@ -275,8 +279,8 @@ static const char *parameter_value(const struct sql_startup_parameter *parameter
     return "";
 }
 
-/* Clients that are given no database ask for the one named after the user. PostgreSQL's tools ask
- * for one of the other two. */
+/* Whether 'database' is a name that clients use by default: the user's name, or "postgres" or
+ * "template1" for PostgreSQL's tools. */
 static bool is_default_of_clients(const char *database, const char *user)
 {
     return strcmp(database, user) == 0 || strcmp(database, "postgres") == 0 ||

@@ -27,7 +27,7 @@ struct sql_script {
     unsigned references;
     struct sql_context context;
     struct sql_arena arena;
-    struct bytes text;          /* a copy, to which trees may point */
+    struct bytes text;          /* a copy of the text; the syntax trees may point into it */
     struct sql_list statements; /* struct sql_parsed */
 };
 
@@ -36,8 +36,8 @@ struct sql_bound {
     unsigned references;
     struct sql_context context;
     struct sql_arena arena;
-    struct catalog *catalog; /* one reference */
-    uint64_t epoch;          /* of the session, when it was bound */
+    struct catalog *catalog; /* holds a reference */
+    uint64_t epoch;          /* the session's 'epoch' at the time of binding */
     struct sql_statistics statistics;
     struct sql_binding binding;
 };
@@ -45,31 +45,32 @@ struct sql_bound {
 struct sql_prepared {
     unsigned references;
     struct sql_prepared *next; /* in the session's list */
-    char *name;                /* NULL: it is in no list */
+    char *name;                /* NULL if the statement is not in the session's list */
     struct sql_script *script;
     const struct sql_parsed *parsed; /* NULL: the text has no statement */
     struct sql_bound *bound;         /* NULL before the first binding */
-    bool described;                  /* a client may rely on the types of its result */
-    enum sql_type *parameter_types;  /* declared, and complete after the first binding */
+    bool described; /* a client may rely on the result types, so rebinding must not change them */
+    /* The declared types; the first binding infers the missing ones. */
+    enum sql_type *parameter_types;
     uint32_t *parameter_oids;
     size_t parameter_count;
-    char *normalized; /* its text without constants; NULL before its first run */
+    char *normalized; /* the statement's text without constants; NULL before the first run */
 };
 
 /*   READY ── start ──► RUNNING ── last row ──► DONE */
 enum sql_portal_state { SQL_PORTAL_READY, SQL_PORTAL_RUNNING, SQL_PORTAL_DONE };
 
 struct sql_portal {
-    struct sql_execution execution; /* first: see sql_portal_of() */
+    struct sql_execution execution; /* must be the first member: see sql_portal_of() */
     struct sql_portal *next;        /* in the session's list */
     const char *name;
     uint64_t serial;
-    uint64_t checked_epoch; /* of the session, when the rights were last checked */
+    uint64_t checked_epoch; /* the session's 'epoch' when the rights were last checked */
     enum sql_portal_state state;
-    bool counts; /* its tag ends with the number of rows */
+    bool counts; /* the command tag ends with the row count */
     bool held;   /* a cursor that outlives the commit of its transaction */
-    bool kept;   /* it has outlived that commit */
-    bool closed; /* it is freed after the running statement */
+    bool kept;   /* the transaction of this WITH HOLD cursor has committed */
+    bool closed; /* the portal will be freed after the running statement */
     struct sql_prepared *prepared;
     struct sql_bound *bound;
     struct sql_context context;
@@ -78,27 +79,30 @@ struct sql_portal {
     struct sql_datum *parameters;
     struct sql_rows rows; /* from sql_execution_add_row() */
     size_t rows_taken;
-    uint64_t rows_given; /* by sql_portal_pull(), in all */
-    int64_t run_ns;      /* of its Execute messages so far, and their rows */
+    uint64_t rows_given; /* total rows returned by sql_portal_pull() */
+    /* Total time of the portal's Execute messages; 'run_rows' is their total row count. */
+    int64_t run_ns;
     uint64_t run_rows;
-    struct sql_batch batch; /* from the source, and how much of it was passed on */
+    /* The source's current batch, of which 'batch_taken' rows have been returned. */
+    struct sql_batch batch;
     size_t batch_taken;
     struct sql_vector *vectors; /* the rest of the batch */
 };
 
-/* The only statement of the open transaction, if a write conflict makes it run again. */
+/* The only statement of the open transaction, kept so that it can be retried after a write
+ * conflict. */
 struct sql_lone_statement {
-    struct sql_prepared *prepared;   /* borrowed; NULL: there is none */
-    const struct sql_portal *portal; /* has its parameters; NULL: it has none */
+    struct sql_prepared *prepared;   /* borrowed; NULL if no statement is kept */
+    const struct sql_portal *portal; /* holds the parameter values; NULL if there are none */
     char tag[SQL_TAG_SIZE];
-    bool tag_is_sent; /* another run must then have the same tag */
+    bool tag_is_sent; /* the client has the command tag, so a retry must produce the same tag */
 };
 
 struct sql_session {
     struct sql_backend backend;
     struct sql_client client;
     struct sql_activity *activity;
-    struct access *access; /* one reference; NULL: the backend has none */
+    struct access *access; /* a reference to the users and rights; NULL if the backend has none */
     struct sql_locks *locks;
     struct sql_transaction *transaction;
     struct sql_lone_statement lone;
@@ -107,24 +111,28 @@ struct sql_session {
     bool transaction_has_time; /* settings.now is fixed until the transaction ends */
 
     struct sql_variables *variables;
-    uint64_t variables_applied; /* the generations that the fields below and the client follow */
+    /* The generation of 'variables' that the fields below reflect. 'variables_reported' is the
+     * generation last sent to the client. */
+    uint64_t variables_applied;
     uint64_t variables_reported;
-    uint64_t cluster_defaults_hash; /* of those that it has taken */
+    /* Hash of the cluster-wide defaults that the session has loaded. */
+    uint64_t cluster_defaults_hash;
     bool is_configured;
     struct sql_settings settings;
     struct sql_context zones; /* keeps the session's time zones open */
     char user[SQL_LIMIT_NAME_SIZE + 1];
     char database[SQL_LIMIT_NAME_SIZE + 1];
     struct sql_samples samples;
-    struct sql_statistics *statistics; /* of the statement that is being bound, or NULL */
-    uint64_t epoch;                    /* grows with each change of a setting that affects plans */
+    /* Planner statistics for the statement being bound, or NULL. */
+    struct sql_statistics *statistics;
+    uint64_t epoch; /* grows with each change of a setting that affects plans */
     uint64_t statement_timeout_ms;
     uint64_t transaction_timeout_ms;
     uint64_t idle_timeout_ms;
     uint64_t idle_transaction_timeout_ms;
     int64_t slow_ms;                     /* log_min_duration_statement; -1: off */
-    const struct sql_encoding *encoding; /* of the client; NULL: texts need no conversion */
-    bool cut_off;                        /* as in_hot_standby has it */
+    const struct sql_encoding *encoding; /* client_encoding; NULL: texts need no conversion */
+    bool cut_off; /* the node is cut off from the cluster, as reported in in_hot_standby */
     bool stale_reads;
     bool refuses_effects;
     bool refreshed; /* the running statement has called sql_session_refresh() */
@@ -138,10 +146,11 @@ struct sql_session {
     size_t portal_count;
     uint64_t portal_serial;
 
-    uint64_t deadline_ms;             /* of the running statement; 0: none */
-    uint64_t transaction_deadline_ms; /* 0: none */
-    bool is_deadline_capped;          /* max_statement_time has set it */
-    bool is_running;                  /* the request counts in backend.usage */
+    uint64_t deadline_ms; /* monotonic time at which the running statement times out; 0: never */
+    /* Monotonic time at which the transaction times out; 0: never. */
+    uint64_t transaction_deadline_ms;
+    bool is_deadline_capped; /* 'deadline_ms' comes from max_statement_time */
+    bool is_running;         /* the request is counted as running in backend.usage */
     bool ignores_interruptions;
     atomic_bool cancelled;
     atomic_bool terminated;
@@ -154,41 +163,44 @@ struct sql_script *sql_script_parse(struct sql_session *s, struct sql_context *c
 void sql_script_unref(struct sql_script *script);
 void sql_bound_unref(struct sql_bound *bound); /* NULL is fine */
 
-/* Gives a statement the result of another one, whose plan it may outlive. */
+/* Copies the result columns of 'from' to 'b', which may outlive the plan of 'from'. */
 void sql_binding_copy_columns(struct sql_binding *b, const struct sql_binding *from);
 
-/* One reference, the caller's. */
+/* The caller owns one reference to the result. */
 struct sql_prepared *sql_prepared_new(struct sql_script *script, const struct sql_parsed *parsed,
                                       const enum sql_type *types, size_t type_count);
 void sql_prepared_unref(struct sql_prepared *p);
-/* Binds unless the plan is current. 'view' NULL: to the transaction's catalog. */
+/* Binds the statement unless its plan is up to date. Uses the catalog of 'view', or of the
+ * transaction if 'view' is NULL. */
 bool sql_prepared_bind(struct sql_session *s, struct sql_context *c, struct sql_prepared *p,
                        const struct tsdb_view *view);
-/* Gives the session a reference under that name. */
+/* Registers 'p' in the session under 'name', with a reference of its own. */
 bool sql_prepared_add(struct sql_session *s, struct sql_context *c, const char *name,
                       struct sql_prepared *p);
-/* 'c' may be NULL, for no error. */
+/* If 'c' is NULL, a missing statement is not reported as an error. */
 struct sql_prepared *sql_prepared_find(struct sql_session *s, struct sql_context *c,
                                        const char *name);
-void sql_prepared_remove(struct sql_session *s, const char *name); /* NULL: all */
+void sql_prepared_remove(struct sql_session *s, const char *name); /* a NULL name removes all */
 
 /* --- portal.c. Errors go to the portal's context. --- */
 
-/* With room for the parameters, which are not null. The caller owns it. */
+/* Creates a portal that the caller owns. Its parameters are allocated as zeroed, non-null
+ * values. */
 struct sql_portal *sql_portal_new(struct sql_session *s, struct sql_prepared *prepared);
 void sql_portal_free(struct sql_portal *portal);
 /* Passes the portal to the session, under that name. On failure the caller keeps it. */
 bool sql_portal_add(struct sql_session *s, struct sql_portal *portal, const char *name);
 struct sql_portal *sql_portal_find(struct sql_session *s, const char *name);
 void sql_portal_close_all(struct sql_session *s);
-void sql_portal_sweep(struct sql_session *s);       /* frees the closed portals */
-void sql_portal_stop_closed(struct sql_session *s); /* they give no more rows, but stay */
+void sql_portal_sweep(struct sql_session *s); /* frees the closed portals */
+/* Closed portals release their row sources, but are not freed yet. */
+void sql_portal_stop_closed(struct sql_session *s);
 bool sql_portal_start(struct sql_portal *portal);
-/* The next rows, at most 'wanted'. False: the end, or an error. */
+/* Fetches up to 'wanted' rows. Returns false at the end or after an error. */
 bool sql_portal_pull(struct sql_portal *portal, size_t wanted, struct sql_batch *out);
 /* Ends a running portal if it has no further row. This may compute the next batch. */
 void sql_portal_look_ahead(struct sql_portal *portal);
-/* Passes the error of a portal to the statement that reads it, and closes it. True: it has none. */
+/* If the portal has failed, copies its error to 'to', closes the portal and returns false. */
 bool sql_portal_pass_error(struct sql_portal *portal, struct sql_context *to);
 void sql_portal_tag(const struct sql_portal *portal, char tag[SQL_TAG_SIZE]);
 
@@ -204,16 +216,16 @@ bool sql_session_configure(struct sql_session *s, struct sql_context *c,
                            const struct sql_startup_parameter *parameters, size_t count);
 bool sql_session_set(struct sql_session *s, struct sql_context *c, const char *name,
                      const char *value, enum sql_variable_scope scope);
-/* Whether a session could make the assignment. It is also asked for ALTER DATABASE. */
+/* Whether a session may set 'name' to 'value'. Also used for ALTER DATABASE ... SET. */
 bool sql_session_check_setting(struct sql_session *s, struct sql_context *c, const char *name,
                                const char *value);
-/* Fails with 42501 if only an admin may set or reset it, and the user is none. */
+/* Fails with 42501 if only an admin may set or reset 'name' and the user is not an admin. */
 bool sql_session_may_change(struct sql_context *c, const char *name);
-/* Warns if the assignment is one of a search_path that lacks the only schema. */
+/* Warns if search_path is set to a value without "public", which is the only schema. */
 void sql_session_warn_of_path(struct sql_session *s, const char *name, const char *value);
-/* Brings the fields of the session in line with its variables. */
+/* Updates the session's fields from its current settings. */
 void sql_session_apply_variables(struct sql_session *s);
-/* Brings in_hot_standby in line with the node, and returns it. */
+/* Sets in_hot_standby to whether the node is cut off from the cluster, and returns that value. */
 bool sql_session_follow_node(struct sql_session *s);
 
 /* --- session_parameters.c --- */
@@ -223,28 +235,33 @@ bool sql_session_check_commit_mode(struct sql_session *s, struct sql_context *c,
                                    const char *value);
 /* Tells the backend the session's synchronous_commit. */
 void sql_session_follow_commit_mode(struct sql_session *s);
-/* The wait of remote_apply. If it is interrupted, the client gets a warning. */
+/* Waits after a commit as synchronous_commit = remote_apply requires. If the wait is interrupted,
+ * the client gets a warning. */
 void sql_session_await_commit(struct sql_session *s);
 
 /* --- lone_statement.c --- */
 
-/* After a statement has run in a transaction that was fresh before. If a conflict can make it run
- * again, the session keeps it with its tag and returns true. 'portal' may be NULL. */
+/* Call it after the first statement of an implicit transaction. If a write conflict could require a
+ * retry, the session keeps the statement and its command tag, and this returns true. 'portal' may
+ * be NULL. */
 bool sql_session_keep_lone(struct sql_session *s, struct sql_prepared *prepared,
                            const struct sql_portal *portal, const char *tag);
-/* Sends its tag if that is due. It does not run again afterwards. */
+/* Sends the kept statement's command tag if it is still pending, and gives up retrying that
+ * statement. */
 void sql_session_release_lone(struct sql_session *s);
-/* As sql_transaction_finish(), with the lone statement. s->lone.tag is then its final tag. */
+/* Like sql_transaction_finish(), but retries the kept statement after a write conflict. s->lone.tag
+ * then holds its final command tag. */
 bool sql_session_finish(struct sql_session *s, struct sql_context *c);
 
 /* --- session_statistics.c --- */
 
 struct sql_request;
 
-/* Names the statement that the request works on. 'script' is NULL if nothing need keep it. */
+/* Records the request's current statement for logging. 'script' keeps 'parsed' alive, and may be
+ * NULL if that is unnecessary. */
 void sql_request_name(struct sql_request *r, struct sql_script *script,
                       const struct sql_parsed *parsed);
-void sql_request_log_success(const struct sql_request *r); /* if the statement was slow */
+void sql_request_log_success(const struct sql_request *r); /* logs only a slow statement */
 void sql_request_log_failure(const struct sql_request *r);
 /* Shows the text in pg_stat_activity. */
 void sql_session_show_query(const struct sql_session *s, struct bytes text, int64_t now);
@@ -254,26 +271,28 @@ void sql_session_count_run(const struct sql_session *s, struct sql_prepared *p, 
 
 /* --- session_rights.c --- */
 
-/* Takes over the users and rights that the node has now. */
+/* Updates the session's users and rights to the node's current ones. */
 void sql_session_follow_rights(struct sql_session *s);
-/* The same, and fails if the session has no login or its login has ended. */
+/* Updates the rights, and fails if the session has no login or its login is no longer valid. */
 bool sql_session_check_login(struct sql_session *s, struct sql_context *c);
-/* The same after sql_backend.confirm(). 'reads': the session is about to read stored data. */
+/* Calls sql_backend.confirm(), then sql_session_check_login(). 'reads' means that the session is
+ * about to read stored data. */
 bool sql_session_confirm_rights(struct sql_session *s, struct sql_context *c, bool reads);
-/* Checks the rule of a bound statement that is about to run. */
+/* Checks the rights that the kind of statement requires, just before the portal runs. */
 bool sql_portal_authorize(struct sql_portal *portal);
 
 /* --- sql_session.c --- */
 
-/* One call of the protocol. */
+/* The handling of one protocol message. */
 struct sql_request {
     struct sql_session *session;
-    struct sql_context context; /* takes the error */
-    struct bytes text;          /* in which the error's position counts */
+    struct sql_context context; /* receives the error */
+    struct bytes text;          /* the text that an error position refers to */
     const char *where;
-    struct sql_script *script;       /* one reference, which keeps 'parsed'; may be NULL */
-    const struct sql_parsed *parsed; /* the statement that the log names; NULL: none */
-    bool tolerates_bad_rows; /* its caller reports them and goes on, so they are not logged */
+    struct sql_script *script;       /* a reference that keeps 'parsed' alive; may be NULL */
+    const struct sql_parsed *parsed; /* the statement to log, or NULL */
+    /* Errors caused by bad rows are not logged, because the caller reports them and continues. */
+    bool tolerates_bad_rows;
 };
 
 void sql_request_begin(struct sql_request *r, struct sql_session *s);
@@ -281,26 +300,29 @@ void sql_request_begin(struct sql_request *r, struct sql_session *s);
 bool sql_request_take_text(struct sql_request *r, struct bytes text);
 /* Shows r->text in pg_stat_activity, as running until the request ends. */
 void sql_request_announce(const struct sql_request *r);
-/* Takes over the error of a portal, and closes it. True: it has none. */
+/* If the portal has failed, moves its error to the request, closes the portal and returns false. */
 bool sql_request_adopt(struct sql_request *r, struct sql_portal *portal);
-/* Passes rows of a started portal to the client. 'limit' 0: all. */
+/* Sends up to 'limit' rows of a started portal to the client, or all rows if 'limit' is 0. */
 bool sql_request_send_rows(struct sql_request *r, struct sql_portal *portal, uint64_t limit);
-/* Commits unless a transaction block is open, and then advances slots (sql_slot_advances.h). */
+/* Commits unless a transaction block is open, and then advances replication slots
+ * (sql_slot_advances.h). */
 bool sql_request_commit(struct sql_request *r);
 /* Reports the error, if there is one, and the settings that have changed. False after an error. */
 bool sql_request_end(struct sql_request *r);
 
-/* Starts or stops the clock of transaction_timeout, after a change of it or of the transaction. */
+/* Starts or stops the transaction_timeout timer. Call it when that setting or the transaction state
+ * changes. */
 void sql_session_time_transaction(struct sql_session *s);
 
-/* Fails with 25P02 if the transaction block has failed and the statement does not end that, and
- * with 53400 if the user runs too many statements. */
+/* Fails with 25P02 if the transaction block has failed and the statement cannot recover from that,
+ * and with 53400 if the user runs too many statements. */
 bool sql_session_admit(struct sql_session *s, struct sql_context *c,
                        const struct sql_parsed *parsed);
 /* Waits until this node has every acknowledged change. With 'stale' it returns at once. */
 bool sql_session_catch_up(struct sql_session *s, struct sql_context *c, bool stale);
 
-/* Names the kind that this thread works on, for the log of a crash. 'parsed' may be NULL. */
+/* Records the kind of statement that this thread is running, for the crash log. 'parsed' may be
+ * NULL. */
 void sql_note_statement(const struct sql_parsed *parsed);
 
 extern const struct sql_statement_kind sql_query_kind; /* query.c */

@@ -33,7 +33,8 @@ static void parse_item(struct sql_parser *p, bool is_name, struct buf *out)
                                      kind != SQL_TOKEN_STRING))) {
         sql_syntax_error(p);
     }
-    if (kind == SQL_TOKEN_DURATION) { /* its token is in lower case */
+    /* Check the original text for a capital M, because the lexer lowercases the token. */
+    if (kind == SQL_TOKEN_DURATION) {
         size_t start = p->token.position - 1;
         char *warning = sql_new(p->arena, DURATION_WARNING_SIZE, 1);
         if (duration_warn_of_capital_m(bytes_of(p->text.data + start, p->token.end - start),
@@ -209,7 +210,8 @@ static void *parse_use(struct sql_parser *p)
     return a;
 }
 
-/* The name "" restores the session's user, which never changes. */
+/* Runs SET or RESET. An empty name stands for resetting the session's user, which is a no-op
+ * because the user never changes. */
 static void run_set(struct sql_execution *x)
 {
     const struct assignment *a = x->tree;

@@ -76,7 +76,8 @@ void sql_account_failure(struct sql_session *s, const struct sql_parsed *parsed,
     struct table *t = NULL;
     bool exists = catalog_find(c, bytes_str(database), bytes_str(name->name), &t, NULL) == ERR_OK;
     bool is_denied = sqlstate_is(error->state, SQLSTATE_INSUFFICIENT_PRIVILEGE);
-    /* Any other table is temporary, or has gone with its transaction. */
+    /* Otherwise the table is temporary or was rolled back with its transaction, and nothing is
+     * counted. */
     if (exists || is_denied || sqlstate_is(error->state, SQLSTATE_UNDEFINED_TABLE)) {
         add_count(s, database, exists ? name->name : "",
                   is_denied ? WRITE_REASON_REQUEST_DENIED : WRITE_REASON_REQUEST_REFUSED, 1);

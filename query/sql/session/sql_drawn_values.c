@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Remembers a session's last value of each sequence, for currval() and lastval(). */
 #include "sql/session/sql_drawn_values.h"
 
 #include "sql/session/session_state.h"
@@ -14,7 +15,7 @@ struct sql_drawn_values *sql_context_drawn_values(const struct sql_context *c)
     return s != NULL ? &s->drawn_values : NULL;
 }
 
-/* v->count: there is none. */
+/* Returns the index of sequence 'id', or v->count if it is absent. */
 static size_t place_of(const struct sql_drawn_values *v, uint64_t id)
 {
     for (size_t i = v->count; i-- > 0;) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The last value that a session has drawn from each sequence, for currval() and lastval(). A
- * rollback does not undo it. Sequences go by their relation ids. */
+/* The last value that a session obtained from each sequence, for currval() and lastval(). A
+ * rollback does not undo it. Sequences are identified by relation id. */
 #ifndef TIDEMARK_SQL_SESSION_SQL_DRAWN_VALUES_H
 #define TIDEMARK_SQL_SESSION_SQL_DRAWN_VALUES_H
 
@@ -8,15 +8,16 @@
 
 struct sql_drawn_value;
 
-/* Starts as zeros. Beyond LIMIT_TABLES_MAX sequences it forgets the one that was set longest ago. */
+/* Zero-initialize it. Beyond LIMIT_TABLES_MAX sequences, the least recently set entry is
+ * dropped. */
 struct sql_drawn_values {
     struct sql_drawn_value *items; /* the most recent last */
     size_t count;
     size_t capacity;
-    uint64_t last_id; /* of the sequence of the last nextval(); 0: there was none */
+    uint64_t last_id; /* the sequence of the last nextval(); 0 before the first call */
 };
 
-/* Of the session that runs a function; NULL: it runs outside a session. */
+/* Returns the sequence values of the context's session, or NULL outside a session. */
 struct sql_drawn_values *sql_context_drawn_values(const struct sql_context *c);
 /* 'is_drawn' is false for setval(). */
 void sql_drawn_values_set(struct sql_drawn_values *v, uint64_t id, int64_t value, bool is_drawn);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Fetches node statistics through the backend, and checks the node's clock against the cluster's
+ * trusted time. */
 #include "sql/session/sql_figures.h"
 
 #include <stdlib.h>
@@ -29,7 +31,8 @@ int64_t sql_trusted_time(const struct sql_context *c, int64_t time_ns)
         return time_ns;
     }
     int64_t trusted_ms = (int64_t)f.trusted_ms;
-    /* A transaction's time may be old. If it is ahead, the clock has been corrected since. */
+    /* 'time_ns' may rightly be old, since it is a transaction's start. If it is in the future, it
+     * came from a wrong clock that has since been corrected. */
     bool is_wrong = llabs((b->now_ns(b->self) / MS_NANOS) - trusted_ms) > CLOCK_SKEW_MS_MAX ||
                     time_ns / MS_NANOS > trusted_ms + CLOCK_SKEW_MS_MAX;
     return is_wrong ? trusted_ms * MS_NANOS : time_ns;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Figures that only the node knows, for functions and views.
+/* Statistics and status values (figures) that SQL functions and views fetch from the node.
  *
  * To add a group of figures:
  *
- * 1. Add a kind here, and name its struct of plain data. The caller may put a question into it.
- * 2. Add a row to node/sql/sql_node_figures.c, which fills the struct on the loop or on a lane.
+ * 1. Add a kind here, and name its struct of plain data. The caller may set input fields in it.
+ * 2. Add a row to node/sql/sql_node_figures.c, which fills the struct on the event loop or a worker
+ * thread.
  * 3. Call sql_figures_read() from the function or the view. */
 #ifndef TIDEMARK_SQL_SESSION_SQL_FIGURES_H
 #define TIDEMARK_SQL_SESSION_SQL_FIGURES_H
@@ -25,25 +26,27 @@ enum sql_figures_kind {
 
 /* How far this node is in the log. */
 struct sql_progress_figures {
-    uint64_t last_index;    /* appended here */
-    uint64_t durable_index; /* synced here */
+    uint64_t last_index;    /* the last entry appended on this node */
+    uint64_t durable_index; /* the last entry synced on this node */
     uint64_t commit_index;  /* as far as this node has heard */
     uint64_t applied_index;
     uint64_t checkpoint_index;
     uint64_t checkpoint_time_ms; /* since 1970; 0: not known */
     uint64_t applied_time_us;    /* the commit time of the last applied entry; 0: it has none */
-    uint64_t age_ms; /* since the applied state was last known to be current; UINT64_MAX: never */
-    int64_t recovery_start_us, recovery_end_us; /* of this start, since 1970; 0: not yet */
-    uint64_t checkpoints_timed, checkpoints_requested, checkpoints_ms; /* since this start */
+    /* Time since the applied state was last known to be current; UINT64_MAX: never. */
+    uint64_t age_ms;
+    /* Times of the last startup's recovery, since 1970; 0: not reached yet. */
+    int64_t recovery_start_us, recovery_end_us;
+    uint64_t checkpoints_timed, checkpoints_requested, checkpoints_ms; /* since the node started */
 
     uint64_t node_id;
     uint64_t segment_size;
     uint32_t timeline;
-    bool standalone; /* it commits without Raft */
-    bool has_leader; /* it knows one, or needs none */
+    bool standalone; /* the node commits without Raft */
+    bool has_leader; /* the node knows a leader, or needs none */
     bool leads;
     bool log_is_busy;
-    char leader_address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* for peers; "": not known */
+    char leader_address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* the leader's peer address; "": not known */
 };
 
 struct sql_log_calls {
@@ -53,10 +56,12 @@ struct sql_log_calls {
 
 enum { SQL_LOG_FILE_NAME_SIZE = 25 };
 
-/* The counters are those of both logs since the start. The rest is of the log that commits. */
+/* Log statistics. The counters cover the Raft log and the local WAL since startup. The other fields
+ * describe the log through which the node commits. */
 struct sql_log_figures {
-    uint64_t index; /* the question: where does the log go on after this entry? */
-    char file[SQL_LOG_FILE_NAME_SIZE]; /* "": the log does not reach that entry, or no longer */
+    uint64_t index; /* input: 'file' and 'offset' return the log position after this entry */
+    /* The segment's name; "" if the log does not contain entry 'index'. */
+    char file[SQL_LOG_FILE_NAME_SIZE];
     uint64_t offset;
 
     bool is_local; /* the local WAL, not the Raft log */
@@ -66,21 +71,21 @@ struct sql_log_figures {
     struct sql_log_calls writes, syncs;
 };
 
-/* Both count from 1970. 0: the node does not know the voters' clocks. */
+/* Times in milliseconds since 1970, or 0 if the node does not know the voters' clocks. */
 struct sql_clock_figures {
     uint64_t voters_ms;
-    uint64_t trusted_ms; /* the time that expiry follows */
+    uint64_t trusted_ms; /* the time used for retention */
 };
 
 struct sql_slot_figures {
-    const char *slot; /* the question */
-    bool active;      /* a stream of this node reads it */
+    const char *slot; /* input: the name of the replication slot */
+    bool active;      /* a change stream on this node is reading the slot */
 };
 
 enum { SQL_TIER_NUMBERS_MAX = 32, SQL_TIER_CLAIMS_MAX = 8, SQL_TIER_TEXT_SIZE = 400 };
 
 struct sql_tier_number {
-    const char *column; /* of pg_stat_tier */
+    const char *column; /* a column name of pg_stat_tier */
     uint64_t value;
 };
 
@@ -89,7 +94,7 @@ struct sql_tier_blocker {
     char text[SQL_TIER_TEXT_SIZE];
 };
 
-/* The pointers are to literals. */
+/* The state of tiering. All pointers in it refer to string literals. */
 struct sql_tier_figures {
     char store[SQL_TIER_TEXT_SIZE]; /* the URL; "": none */
     struct sql_tier_number numbers[SQL_TIER_NUMBERS_MAX];
@@ -103,12 +108,12 @@ struct sql_tier_figures {
 
 struct sql_erasure_member {
     char name[LIMIT_NAME_SIZE_MAX + 1];
-    bool is_spare; /* it gets no log */
+    bool is_spare; /* a spare receives no log entries */
     bool is_down;  /* as far as this node can tell */
     bool has_set_aside;
     bool waits_for_archive;
-    uint64_t index_done; /* of the last erasure that it has carried out */
-    const char *wait;    /* a literal: what a later one waits for there */
+    uint64_t index_done; /* log index of the last erasure that the member has completed */
+    const char *wait;    /* static text: what the member's next erasure is waiting for */
 };
 
 struct sql_erasure_figures {
@@ -121,12 +126,14 @@ struct sql_disk_figures {
     uint64_t checkpoints, raft_log, local_wal, cache, exports, set_aside, other;
 };
 
-/* Waits for the node. Fails with 0A000 where no node serves the statement. */
+/* Fetches the statistics of 'kind' from the node, and waits for them. Fails with 0A000 if the
+ * statement does not run on a node. */
 bool sql_figures_read(struct sql_context *c, enum sql_figures_kind kind, void *figures);
-/* Corrects a reading of this node's clock, if that clock is far from the time that expiry follows.
- * Waits for the node, and never fails. */
+/* Returns 'time_ns', a reading of this node's clock, or the cluster's retention time if that clock
+ * is far from it. Waits for the node, and never fails. */
 int64_t sql_trusted_time(const struct sql_context *c, int64_t time_ns);
-/* now(), or the trusted time if that is earlier. Nothing expires early by it. */
+/* Returns the earlier of now() and sql_trusted_time(), so that a fast clock expires no data
+ * early. */
 int64_t sql_earliest_now(const struct sql_context *c);
 
 #endif

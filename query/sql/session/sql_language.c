@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs the work of another query language as a statement of a SQL session, so that the session's
+ * limits, cancellation and statistics apply. */
 #include "sql/session/sql_language.h"
 
 #include "sql/core/sql_guard.h"
 #include "sql/session/sql_single_statement.h"
 #include "tsdb/apply/write_losses.h"
 
-/* The tree of the statement. */
+/* Takes the place of the syntax tree in the statement that sql_language_run() builds. */
 struct job {
     const struct sql_language_work *work;
     const struct buf *body;
@@ -43,7 +45,8 @@ static void run_work(struct sql_execution *x)
         return;
     }
     if (sql_guard_run(x->context, run_guarded, x) && !sql_failed(x->context)) {
-        (void)sql_execution_check_rights(x); /* nothing has gone to the client yet */
+        /* A revoked right can still fail the request, because nothing has been sent yet. */
+        (void)sql_execution_check_rights(x);
     }
     sql_account(x->context, held_size, 0);
 }

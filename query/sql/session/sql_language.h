@@ -20,41 +20,45 @@ struct sql_language_parameter {
 };
 
 struct sql_language_call {
-    /* The request. Those of the URL come before those of a form, and a name may repeat. */
+    /* The request. URL parameters come before form parameters, and a name may repeat. */
     const struct sql_language_parameter *parameters;
     size_t parameter_count;
     const char *path;
-    const char *accept; /* the header; "": there is none */
+    const char *accept; /* the Accept header, or "" */
     struct bytes request_body;
-    const void *argument;                /* of the route's handler */
-    struct sql_session *session;         /* NULL in refuse(), and if the route wants none */
-    const struct sql_backend *backend;   /* NULL in refuse() */
+    const void *argument;              /* passed by the HTTP route's handler */
+    struct sql_session *session;       /* NULL in refuse(), and for a route that needs no session */
+    const struct sql_backend *backend; /* NULL in refuse() */
     int (*status_of)(const char *state); /* the HTTP status that fits a SQLSTATE */
-    /* May be NULL. Whether the default database can serve the request if its own does not exist. */
+    /* Returns whether the request can run in the default database if its own database does not
+     * exist. May be NULL. */
     bool (*reads_no_table)(const struct sql_language_call *call);
-    const char *missing_database; /* the name, if that is the case; else NULL */
+    /* The requested database if it does not exist and the default is used; otherwise NULL. */
+    const char *missing_database;
 
     /* The response. The texts are static. */
     int status;                   /* starts as 200; one of rpc/http_status.h */
     const char *content_type;     /* starts as "application/json" */
     const char *content_encoding; /* may stay NULL */
     struct buf body;
-    struct err failure; /* with a code, the node's usual error response replaces all of the above */
+    /* If its code is set, the node's standard error response replaces the fields above. */
+    struct err failure;
 };
 
 struct sql_language {
     const char *name; /* the session's application_name */
     void (*respond)(struct sql_language_call *call);
-    /* Writes the body for a request that got no session. The status is set. Any thread. */
+    /* Writes the error body for a request that got no session. The status is already set. May be
+     * called on any thread. */
     void (*refuse)(struct sql_language_call *call, const char *state, const char *message);
 };
 
-/* The first value of that name; NULL: there is none. */
+/* Returns the first value of the request parameter 'name', or NULL. */
 const char *sql_language_parameter(const struct sql_language_call *call, const char *name);
 
 struct sql_language_work {
     struct bytes text; /* for pg_stat_activity, pg_stat_statements and the log */
-    bool needs_view;   /* x->view is a current snapshot, and x->context has its catalog */
+    bool needs_view;   /* if set, x->view is a current snapshot, and x->context has its catalog */
     /* Runs under a guard of x->context (sql_guard.h), and fails through that context. It checks its
      * own rights (sql_rights.h), except for the queries that it binds. It may set x->row_count. */
     void (*run)(struct sql_execution *x, void *argument);

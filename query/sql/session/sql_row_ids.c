@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A mutex-protected cache with one range of unused row ids per table. */
 #include "sql/session/sql_row_ids.h"
 
 #include <pthread.h>
@@ -12,7 +13,7 @@ struct range {
     uint64_t count;
 };
 
-/* Table ids are dense, so two tables seldom share a place. */
+/* A direct-mapped cache, indexed by table id. Ids are dense, so collisions are rare. */
 struct sql_row_ids {
     pthread_mutex_t mutex;
     struct range ranges[LIMIT_TABLES_MAX];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The row ids that a node has drawn for ordinary tables and not used yet. Its sessions share them,
- * so that short connections fill one series. An id that is forgotten is never used. Any thread. */
+/* A cache of the row ids that a node has reserved for ordinary tables and not used yet. All
+ * sessions share it, so that short connections fill one series. An id dropped from the cache is
+ * never used. Thread-safe. */
 #ifndef TIDEMARK_SQL_SESSION_SQL_ROW_IDS_H
 #define TIDEMARK_SQL_SESSION_SQL_ROW_IDS_H
 
@@ -11,9 +12,10 @@ struct sql_row_ids;
 struct sql_row_ids *sql_row_ids_open(void);
 void sql_row_ids_close(struct sql_row_ids *r); /* NULL is fine */
 
-/* Returns up to 'count' ids, from *first on. 0: it has none for that table. */
+/* Takes up to 'count' consecutive ids, starting at *first. Returns their number, which is 0 if none
+ * are cached for the table. */
 uint64_t sql_row_ids_take(struct sql_row_ids *r, uint64_t table_id, uint64_t count, int64_t *first);
-/* They replace the ids that it has for the table. */
+/* Caches 'count' ids from 'first' on, replacing the table's cached range. */
 void sql_row_ids_give(struct sql_row_ids *r, uint64_t table_id, int64_t first, uint64_t count);
 
 #endif

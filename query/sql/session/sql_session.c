@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The life of a session, its reports, and the simple protocol. extended.c has the other one. */
+/* Opening and closing a session, error reports, and the simple query protocol. The extended
+ * protocol is in extended.c. */
 #include "sql/session/sql_session.h"
 
 #include <stdio.h>
@@ -51,7 +52,8 @@ void sql_session_notice(struct sql_session *s, const char *severity, const char 
     va_end(arguments);
     struct sql_context c;
     sql_context_init(&c, &s->settings, NULL);
-    sql_fail(&c, state, "%s", message); /* repairs a character that was cut */
+    /* Also repairs a UTF-8 character that truncation has split. */
+    sql_fail(&c, state, "%s", message);
     report(s, severity, &c.error, (struct bytes){0}, NULL);
 }
 
@@ -99,7 +101,8 @@ static bool count_as_running(struct sql_session *s, struct sql_context *c)
 bool sql_session_admit(struct sql_session *s, struct sql_context *c,
                        const struct sql_parsed *parsed)
 {
-    /* The COMMIT after the creation of the first user must not fail. The leader checks its rows. */
+    /* Skip the login check for COMMIT and ROLLBACK, because a COMMIT after the first user is
+     * created must not fail. The leader checks the rights on the committed rows. */
     if (parsed == NULL || (parsed->kind->flags & SQL_STATEMENT_RECOVERS) != 0) {
         return true;
     }
@@ -128,7 +131,7 @@ bool sql_session_catch_up(struct sql_session *s, struct sql_context *c, bool sta
     return sql_session_check_login(s, c);
 }
 
-/* The running request ends with its transaction's time at the latest. */
+/* Caps the statement's deadline at the transaction's deadline. */
 static void limit_deadline(struct sql_session *s)
 {
     uint64_t limit_ms = s->transaction_deadline_ms;
@@ -168,7 +171,7 @@ static void start_timer(struct sql_session *s)
     s->refreshed = false;
     s->deadline_ms = timeout_ms > 0 ? s->backend.monotonic_ms(s->backend.self) + timeout_ms : 0;
     limit_deadline(s);
-    /* Clients get microseconds, and a time that they send back must equal now(). */
+    /* Round to microseconds, as clients see it, so that a time that they send back equals now(). */
     s->settings.statement_start = s->backend.now_ns(s->backend.self) / 1000 * 1000;
     if (!s->transaction_has_time) {
         s->settings.now = s->settings.statement_start;
@@ -180,7 +183,8 @@ static bool is_interrupted(void *session)
     return sql_session_interruption(session) != NULL;
 }
 
-/* A request's waits for the object store end like its other work. NULL: the request is over. */
+/* Lets a cancel or timeout of session 's' interrupt this thread's waits for the object store. Pass
+ * NULL when the request ends. */
 static void watch_cold_reads(struct sql_session *s)
 {
     (void)cold_wait_set(
@@ -236,7 +240,8 @@ static void log_internal_error(const struct sql_session *s, const struct sql_err
     }
 }
 
-/* Any other error stands, also in a late transaction: a commit may have an unknown outcome. */
+/* Reports the request's error. Only a cancellation after transaction_timeout becomes FATAL. Other
+ * errors are kept even then, because a commit may have an unknown outcome. */
 static void report_error(struct sql_request *r)
 {
     struct sql_session *s = r->session;
@@ -299,7 +304,8 @@ bool sql_request_commit(struct sql_request *r)
     if (has_ended) {
         sql_session_transaction_ended(s, true);
     } else if (s->client.is_last_result_cut != NULL) {
-        sql_slot_advances_clear(&s->slot_advances); /* the client drops its result */
+        /* This client discards the result while a transaction is open, so no slot may advance. */
+        sql_slot_advances_clear(&s->slot_advances);
     }
     return sql_slot_advances_make(s, &r->context, has_ended && writes);
 }
@@ -331,7 +337,9 @@ bool sql_request_send_rows(struct sql_request *r, struct sql_portal *portal, uin
             sql_fail_without_client(&portal->context);
         }
     }
-    if (left == 0 && sql_slot_advances_await(portal)) { /* drivers fetch one value with limit 1 */
+    /* Drivers fetch a single value with limit 1. Check whether the portal is finished, so that its
+     * replication slot can advance. */
+    if (left == 0 && sql_slot_advances_await(portal)) {
         sql_portal_look_ahead(portal);
     }
     return sql_request_adopt(r, portal);
@@ -442,7 +450,8 @@ static bool send_result(struct sql_request *r, struct sql_portal *portal)
     return true;
 }
 
-/* The last statement commits before its tag is sent, so that the tag is an acknowledgement. */
+/* Runs one statement of a simple query. The last statement commits before its command tag is sent,
+ * so that the tag acknowledges the commit. */
 static bool run_statement(struct sql_request *r, struct sql_script *script, uint32_t index,
                           const struct sql_arguments *arguments)
 {

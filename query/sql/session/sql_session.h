@@ -34,7 +34,7 @@ struct sql_report {
 
 /* The columns of a result. */
 struct sql_shape {
-    bool returns_rows; /* false: NoData */
+    bool returns_rows; /* false: Describe responds with NoData */
     const struct sql_column *columns;
     size_t column_count;
     const bool *binary;               /* for each column; NULL: all are text */
@@ -50,17 +50,18 @@ enum sql_copy_input {
 /* The callbacks that return bool return false if the client is gone, which fails the statement. */
 struct sql_client {
     void *self;         /* the first argument of each callback */
-    uint64_t row_limit; /* each result of a simple query ends after so many rows; 0: never */
-    /* The callbacks convert what they send to sql_session_encoding(). The session converts what the
-     * client sends, and the data of COPY. False: client_encoding can only be UTF-8. */
+    uint64_t row_limit; /* maximum rows of each result of a simple query; 0: no limit */
+    /* Set if the callbacks convert their output to sql_session_encoding(). The session converts the
+     * client's input and COPY data. If it is not set, client_encoding can only be UTF-8. */
     bool converts;
     /* RowDescription, in a simple query only. */
     bool (*describe)(void *self, const struct sql_shape *shape);
-    /* 'count' rows of one vector for each column. 'c' is for sql_format(). */
+    /* Sends 'count' rows, given as one vector per column. 'c' is for sql_format(). */
     bool (*rows)(void *self, const struct sql_context *c, const struct sql_shape *shape,
                  const struct sql_vector *columns, size_t count);
-    /* Only for a client that keeps just the last result of a text, and none if the text leaves a
-     * transaction open; else NULL. Whether it has left rows out, and how many it has kept. */
+    /* Returns whether the client truncated the last result, and sets how many rows it kept. NULL
+     * unless the client keeps only the last result of a query string, and no result if the string
+     * leaves a transaction open. */
     bool (*is_last_result_cut)(void *self, uint64_t *rows_kept);
     /* CommandComplete. 'tag' NULL: EmptyQueryResponse. */
     void (*complete)(void *self, const char *tag);
@@ -82,7 +83,8 @@ struct sql_startup_parameter {
     const char *value;
 };
 
-/* Copies both tables. Returns NULL after a FATAL report, for example of an unknown database. */
+/* Copies 'backend' and 'client'. Returns NULL after a FATAL report, for example of an unknown
+ * database. */
 struct sql_session *sql_session_open(const struct sql_backend *backend,
                                      const struct sql_client *client,
                                      const struct sql_startup_parameter *parameters, size_t count);
@@ -116,7 +118,9 @@ struct sql_bind_request {
     const char *statement;
     const struct sql_argument *arguments;
     size_t argument_count;
-    const bool *binary_results; /* none: all text; one: for all columns; else one for each */
+    /* No items: all columns are text; one item: it applies to all columns; otherwise one per
+     * column. */
+    const bool *binary_results;
     size_t binary_result_count;
 };
 
@@ -125,7 +129,7 @@ bool sql_session_bind(struct sql_session *s, const struct sql_bind_request *requ
 /* What a description points to is valid until the next call of the session. */
 struct sql_description {
     struct sql_shape shape;
-    const uint32_t *parameter_oids; /* of a statement */
+    const uint32_t *parameter_oids; /* set only when a statement is described */
     size_t parameter_count;
 };
 
@@ -140,17 +144,19 @@ void sql_session_close_statement(struct sql_session *s, const char *name);
 void sql_session_close_portal(struct sql_session *s, const char *name);
 /* Outside a transaction block, commits what was executed since the last Sync. */
 bool sql_session_sync(struct sql_session *s);
-/* Call it before any message but Sync. The tag of a statement that may have to run again after a
- * write conflict waits for the Sync that follows it, and is sent now. */
+/* Sends a command tag that was held back for Sync because its statement might be retried after a
+ * write conflict. Call it before any message other than Sync. */
 void sql_session_flush(struct sql_session *s);
 /* Reports an error of the caller, such as a malformed message, and fails the transaction. */
 void sql_session_fail(struct sql_session *s, const char *state, const char *message);
 
 /* --- interruptions --- */
 
-/* Any thread, until the close. Cancels the running statement; an idle session ignores it. */
+/* Cancels the running statement. An idle session ignores it. Any thread may call it until the
+ * session is closed. */
 void sql_session_cancel(struct sql_session *s);
-/* Any thread, until the close. Cancels the running statement and all later ones. */
+/* Cancels the running statement and all later ones. Any thread may call it until the session is
+ * closed. */
 void sql_session_terminate(struct sql_session *s);
 /* Why the running statement must stop (a cancel or statement_timeout), or NULL. */
 const char *sql_session_interruption(struct sql_session *s);

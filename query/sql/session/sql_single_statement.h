@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A simple query of one statement, for a read-only request. No earlier statement can then make the
- * transaction writable. A statement without a text is also run alone. */
+/* Runs a single statement in a session. Read-only requests use this, so that no earlier statement
+ * can make the transaction writable. Statements built without SQL text also run this way. */
 #ifndef TIDEMARK_SQL_SESSION_SQL_SINGLE_STATEMENT_H
 #define TIDEMARK_SQL_SESSION_SQL_SINGLE_STATEMENT_H
 
@@ -9,8 +9,8 @@
 /* As sql_session_query(), but a text with several statements fails before any of them runs. */
 bool sql_session_query_single(struct sql_session *s, struct bytes text);
 
-/* From now on, only a query, EXPLAIN or SHOW runs, and only if it calls no function with effects.
- * Anything else fails with 25006. The caller also makes the transactions read-only. */
+/* From now on, only a query, EXPLAIN or SHOW runs, and only if it calls no function with side
+ * effects. Anything else fails with 25006. The caller also makes the transactions read-only. */
 void sql_session_refuse_effects(struct sql_session *s);
 
 struct sql_arguments {
@@ -18,19 +18,22 @@ struct sql_arguments {
     size_t count;
 };
 
-/* The same with the values of $1, $2 and so on, whose types follow from the statement. */
+/* Like sql_session_query_single(), with values for $1, $2 and so on. Their types are inferred from
+ * the statement. */
 bool sql_session_query_with(struct sql_session *s, struct bytes text,
                             const struct sql_arguments *arguments);
 
 struct sql_portal;
-/* Gives a new portal one value for each parameter. False: its context has failed. */
+/* Sets a new portal's parameters from 'arguments'. Returns false with the error in the portal's
+ * context. */
 bool sql_portal_read_arguments(struct sql_portal *portal, const struct sql_argument *arguments);
 
 struct sql_parsed;
 struct write_losses;
 
-/* Runs and commits a statement that the caller has built, as a simple query. Its losses are added to
- * 'losses' in place of a warning. False: 'error' is set, and has been reported. */
+/* Runs and commits a statement that the caller has built, like a simple query. Rows and values that
+ * it did not keep are added to 'losses' instead of causing a warning. On failure, 'error' is set
+ * and has already been reported. */
 bool sql_session_run_parsed(struct sql_session *s, const struct sql_parsed *parsed,
                             struct write_losses *losses, struct sql_error *error);
 const struct sql_settings *sql_session_settings(const struct sql_session *s);

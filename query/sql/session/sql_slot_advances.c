@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Records how far a session has read each replication slot, and advances the slot only past the
+ * changes that the client has received. */
 #include "sql/session/sql_slot_advances.h"
 
 #include "base/check.h"
@@ -12,13 +14,13 @@
 
 struct sql_slot_advance {
     char slot[sizeof((struct replication_slot *)NULL)->name];
-    uint64_t from_lsn;                 /* the function has read the changes after this LSN ... */
-    uint64_t lsn;                      /* ... up to this one */
-    const struct sql_context *context; /* of the portal; NULL: it has stopped */
+    uint64_t from_lsn;                 /* the changes that were read start after this LSN */
+    uint64_t lsn;                      /* the last LSN that was read */
+    const struct sql_context *context; /* the portal's context; NULL once the portal has stopped */
     uint64_t portal_serial;
-    bool returns_rows;  /* its statement does */
-    bool keeps_order;   /* see keeps_order() */
-    uint64_t rows_kept; /* by the client, of a result that is cut off; else ALL_ROWS */
+    bool returns_rows; /* the portal's statement returns rows to the client */
+    bool keeps_order; /* the query outputs the changes in their original order: see keeps_order() */
+    uint64_t rows_kept; /* rows that the client kept of a truncated result; otherwise ALL_ROWS */
 };
 
 static struct sql_slot_advances *advances_of(const struct sql_context *c)
@@ -31,7 +33,7 @@ static bool is_of_slot(const struct sql_slot_advance *a, struct bytes slot)
     return bytes_equal(bytes_str(a->slot), slot);
 }
 
-/* The last one among the first 'count'. NULL: none. */
+/* Returns the last advance of 'slot' among the first 'count' advances, or NULL. */
 static struct sql_slot_advance *find_last(const struct sql_slot_advances *all, size_t count,
                                           struct bytes slot)
 {
@@ -59,7 +61,7 @@ static void remove_from(struct sql_slot_advances *all, size_t first, struct byte
     }
 }
 
-/* --- the functions' side --- */
+/* --- called by the SQL functions on slots --- */
 
 bool sql_slot_propose(struct sql_context *c, const struct slot_change *change, uint64_t *lsn)
 {
@@ -113,8 +115,8 @@ void sql_slot_advances_forget(const struct sql_context *c, struct bytes slot)
 
 /* --- what the client has got --- */
 
-/* Whether the query only computes columns from the rows of one function, and leaves rows out.
- * Its first n rows then show that it is done with the function's first n. */
+/* Whether the query only projects, filters and limits the rows of one function. If the client has n
+ * result rows, the function's first n rows have then been consumed. */
 static bool keeps_order(const struct sql_portal *portal)
 {
     if (portal->prepared->parsed->kind != &sql_query_kind) {
@@ -209,7 +211,8 @@ static enum err_code find_kept_lsn(const struct sql_backend *b, const struct sql
     return code;
 }
 
-/* *lsn: where the slot is afterwards. */
+/* Advances the slot past the changes that the client has received. Sets *lsn to the slot's new
+ * position. */
 static bool advance(struct sql_context *c, const struct sql_slot_advance *a, uint64_t *lsn)
 {
     struct err e;
@@ -229,7 +232,7 @@ static bool advance(struct sql_context *c, const struct sql_slot_advance *a, uin
     return *lsn == a->from_lsn || sql_slot_propose(c, &change, lsn);
 }
 
-/* False: the slot has not reached the noted LSN, and the client is told. */
+/* Performs one advance. If the slot does not reach a->lsn, tells the client and returns false. */
 static bool make_one(struct sql_session *s, struct sql_context *c, const struct sql_slot_advance *a,
                      bool has_committed)
 {
@@ -257,8 +260,8 @@ static bool make_one(struct sql_session *s, struct sql_context *c, const struct 
     return ok && lsn >= a->lsn;
 }
 
-/* The advances of one slot follow on each other. So each waits for those before it, and is given up
- * if one of them falls short. */
+/* A slot's advances cover consecutive LSN ranges. Each therefore waits for the earlier ones, and is
+ * discarded if one of them is incomplete. */
 bool sql_slot_advances_make(struct sql_session *s, struct sql_context *c, bool has_committed)
 {
     struct sql_slot_advances *all = &s->slot_advances;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The advances of replication slots that a session owes for pg_logical_slot_get_changes().
+/* A session's pending advances of replication slots, from pg_logical_slot_get_changes().
  *
  * A slot must not move past changes that the client does not get. So the function only notes how
  * far it has read, and the session advances the slot at the end of the request: after the last
@@ -23,7 +23,7 @@ struct slot_change;
 struct sql_portal;
 struct sql_session;
 
-/* In the order of the calls. Starts as {0}. */
+/* The pending advances, in call order. Initialize it as {0}. */
 struct sql_slot_advances {
     struct sql_slot_advance *items;
     size_t count;
@@ -34,26 +34,27 @@ struct sql_slot_advances {
 
 /* Proposes the change at once. *lsn is the slot's confirmed LSN afterwards. */
 bool sql_slot_propose(struct sql_context *c, const struct slot_change *change, uint64_t *lsn);
-/* The LSN after which the session's next call reads. 0: the slot's confirmed one. */
+/* Returns the LSN after which the session's next read of the slot starts, or 0 for the slot's
+ * confirmed LSN. */
 uint64_t sql_slot_advances_position(const struct sql_context *c, struct bytes slot);
-/* Notes a SLOT_ADVANCE of a slot that exists. */
+/* Records a pending SLOT_ADVANCE of an existing slot. */
 void sql_slot_advances_add(const struct sql_context *c, const struct slot_change *change);
-/* The client moves or drops the slot itself. */
+/* Discards the slot's pending advances, when the client explicitly advances or drops the slot. */
 void sql_slot_advances_forget(const struct sql_context *c, struct bytes slot);
 
 /* --- for the session --- */
 
-/* Whether the portal has noted an advance, and has not stopped since. */
+/* Whether the portal has a pending slot advance and is still running. */
 bool sql_slot_advances_await(const struct sql_portal *portal);
-/* The portal gives no more rows. 'is_cut': it may have had more. */
+/* Call it when the portal stops returning rows. 'is_cut' means that it may have had more. */
 void sql_slot_advances_stop(const struct sql_portal *portal, bool is_cut);
-/* The portal's statement starts over. */
+/* Discards the portal's pending advances when its statement is retried. */
 void sql_slot_advances_undo(const struct sql_portal *portal);
-/* For a client that keeps only its last result, after it has got that of the portal. 'older_count'
- * is the number of advances before the portal started. */
+/* For a client that keeps only its last result: call it after the client has received the portal's
+ * result. 'older_count' is the number of pending advances before the portal started. */
 void sql_slot_advances_keep_last(const struct sql_portal *portal, size_t older_count);
-/* Makes the advances that are due. If one fails, so does 'c'. But the client gets a warning instead
- * if the request has committed changes, or if the slot may have moved. */
+/* Performs the pending advances that are due. A failure is reported in 'c', or only as a warning if
+ * the request has committed changes or the slot may have moved. */
 bool sql_slot_advances_make(struct sql_session *s, struct sql_context *c, bool has_committed);
 void sql_slot_advances_clear(struct sql_slot_advances *advances);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The registry of statement kinds. It picks each statement's parser by its leading keywords. */
 #include "sql/session/sql_statement_kind.h"
 
 #include "base/text/ascii.h"
@@ -36,8 +37,8 @@ const struct sql_statement_kind *sql_statement_kind_at(size_t index)
 #define NO_RECURSIVE "Write CREATE VIEW name AS WITH RECURSIVE ... SELECT."
 #define NO_TYPES "Use a built-in type with a CHECK constraint."
 
-/* How PostgreSQL's and KWDB's other statements begin. They are refused as unsupported, and not as
- * syntax errors. The first match gives the hint. */
+/* The leading keywords of PostgreSQL and KWDB statements that Tidemark lacks. They are reported as
+ * unsupported rather than as syntax errors. The first match gives the hint. */
 static const struct {
     const char *words;
     const char *hint;

@@ -24,19 +24,22 @@ struct sql_binding {
     struct sql_arena *arena; /* lives as long as the plan; its context has the catalog */
     const void *tree;
     bool may_define; /* the statement runs its query with sql_execution_run_whole() */
-    bool is_part;    /* of a statement with WITH; this and the next go to struct sql_bind_options */
+    /* Binding one part of a statement with WITH; this and 'outer_with' go to struct
+     * sql_bind_options. */
+    bool is_part;
     struct sql_outer_with *outer_with;
 
     /* On entry the declared types, where SQL_NONE is to be inferred; on return all types. */
     const enum sql_type *parameter_types;
     size_t parameter_count;
-    const struct sql_column *columns; /* of the result; NULL: the statement returns no rows */
-    const struct sql_origin *origins; /* of the columns; may be NULL */
+    const struct sql_column *columns; /* the result columns; NULL: the statement returns no rows */
+    /* The source table column of each result column; may be NULL. */
+    const struct sql_origin *origins;
     size_t column_count;
-    bool needs_view;      /* the run gets a view, and the plan is bound to that view's catalog */
-    bool reads_replacing; /* a table of that kind */
-    bool has_nanoseconds; /* one of its queries does not round its times */
-    const struct sql_query *first_query; /* that it has bound; may be NULL */
+    bool needs_view; /* execution needs a read view, and the plan is bound to that view's catalog */
+    bool reads_replacing; /* the statement reads a replacing table */
+    bool has_nanoseconds; /* a query of the statement does not round its times to microseconds */
+    const struct sql_query *first_query; /* the first query bound for the statement; may be NULL */
     const void *plan;
 };
 
@@ -44,7 +47,7 @@ struct sql_binding {
  * 'targets' is as in struct sql_bind_options, and may be NULL. Returns NULL on failure. */
 const struct sql_query *sql_binding_query(struct sql_binding *b, struct sql_select *select,
                                           const struct sql_column *targets, size_t target_count);
-/* The same for a query or an EXPLAIN. */
+/* Like sql_binding_query(), for a complete query or EXPLAIN statement. */
 const struct sql_query *sql_binding_statement(struct sql_binding *b,
                                               const struct sql_statement *statement,
                                               const struct sql_column *targets,
@@ -61,33 +64,38 @@ struct sql_execution {
     const struct sql_datum *parameters;
     struct tsdb_view *view; /* the snapshot with the transaction's writes, if the plan needs it */
 
-    const char *tag;    /* starts as the tag of the kind */
-    uint64_t row_count; /* for the tag; the session counts the rows of a result itself */
-    const char *where;  /* of an error, as in struct sql_report; may stay NULL */
+    const char *tag;    /* the command tag; initially that of the statement kind */
+    uint64_t row_count; /* the count in the command tag; the session counts result rows itself */
+    const char *where;  /* the context of an error, as in struct sql_report; may stay NULL */
 
-    /* A statement with a result either calls sql_execution_add_row(), or sets these to stream. */
+    /* A statement with a result either calls sql_execution_add_row(), or streams its rows by
+     * setting 'source', 'next' and 'close'. */
     void *source;
-    /* False: the end, or an error. The session takes at most 'wanted' rows now, and keeps the rest. */
+    /* Returns the next batch, or false at the end or after an error. The session uses at most
+     * 'wanted' rows now, and keeps the rest for later. */
     bool (*next)(void *source, size_t wanted, struct sql_batch *out);
     void (*close)(void *source); /* may be NULL */
 
-    struct sql_rows *kept; /* not NULL: takes the added rows in place of the client */
-    struct sql_list later; /* of sql_execution_run_later() */
+    /* If set, added rows are stored here instead of being sent to the client. */
+    struct sql_rows *kept;
+    struct sql_list later; /* the calls deferred by sql_execution_run_later() */
 };
 
-/* For a function with SQL_DEFINES. A query cannot change the catalog that it reads, so 'run' is
- * called after its last row, and before the client gets the first. */
+/* Defers the schema change of a function with SQL_DEFINES. A query cannot change the catalog that
+ * it reads, so 'run' is called after the query's last row is computed and before the first is
+ * sent. */
 void sql_execution_run_later(struct sql_execution *x,
                              void (*run)(struct sql_execution *x, const void *argument),
                              const void *argument);
-/* Runs a query to its end, and then those calls. 'keeps_rows': they are the statement's result. */
+/* Runs a query to completion, and then the calls deferred by sql_execution_run_later(). With
+ * 'keeps_rows', the query's rows become the statement's result. */
 void sql_execution_run_whole(struct sql_execution *x, const struct sql_query *query,
                              bool keeps_rows);
 
 /* Appends a row of one datum for each column of the result, and copies its values. */
 void sql_execution_add_row(struct sql_execution *x, const struct sql_datum *row);
 void sql_execution_add_batch(struct sql_execution *x, struct sql_batch batch);
-/* The same for a result whose columns are all text. NULL items are nulls. */
+/* Appends a row to a result whose columns are all text. NULL items are nulls. */
 void sql_execution_add_texts(struct sql_execution *x, const char *const *texts);
 /* Waits for every acknowledged change, unless 'may_be_stale' and the session reads stale data.
  * Returns sql_transaction_definitions(), which also becomes the context's catalog, or NULL. */
@@ -104,19 +112,23 @@ void sql_execution_set_cluster_setting(struct sql_execution *x, const char *name
                                        const char *value);
 
 enum sql_statement_flag {
-    SQL_STATEMENT_COUNTS = 1,   /* the tag ends with the number of rows */
+    SQL_STATEMENT_COUNTS = 1,   /* the command tag ends with the row count */
     SQL_STATEMENT_WRITES = 2,   /* refused in a read-only transaction */
     SQL_STATEMENT_RECOVERS = 4, /* allowed in a failed transaction block */
-    SQL_STATEMENT_REBINDS = 8,  /* its plan depends on the session, so each run binds it again */
+    /* The plan depends on session state, so it is bound again for each run. */
+    SQL_STATEMENT_REBINDS = 8,
 };
 
 struct sql_statement_kind {
-    const char *words; /* that begin the statement, as for sql_accept(); the longest match wins */
-    const char *tag;   /* "CREATE TABLE", "INSERT 0" */
+    /* The statement's leading keywords, as for sql_accept(); the longest match wins. */
+    const char *words;
+    const char *tag; /* the command tag, such as "CREATE TABLE" or "INSERT 0" */
     unsigned flags;
-    /* Parses what follows the words, and returns the tree. NULL: nothing follows. */
+    /* Parses the text after 'words', and returns the tree. NULL if the statement consists only of
+     * 'words'. */
     void *(*parse)(struct sql_parser *p);
-    void (*bind)(struct sql_binding *b); /* NULL: no parameters, no result and no view */
+    /* NULL if the statement has no parameters and no result, and needs no read view. */
+    void (*bind)(struct sql_binding *b);
     void (*run)(struct sql_execution *x);
 };
 
@@ -167,7 +179,7 @@ struct sql_parsed {
     const struct sql_statement_kind *kind;
     const void *tree;
     struct bytes text;   /* points into the parsed text */
-    const char *warning; /* both as in struct sql_parser */
+    const char *warning; /* this and 'has_asof_alias' are copied from struct sql_parser */
     bool has_asof_alias;
 };
 
@@ -175,15 +187,15 @@ struct sql_parsed {
 const struct sql_parsed *sql_parse_statement(struct sql_parser *p);
 /* Appends a struct sql_parsed for each statement. The trees may point into the text. */
 MUST_CHECK bool sql_parse_statements(struct sql_arena *a, struct bytes text, struct sql_list *out);
-/* A name with dots. */
+/* Parses a setting's name, which may contain dots. */
 const char *sql_parse_setting_name(struct sql_parser *p);
-/* Words, numbers and strings with commas between them; NULL for DEFAULT. */
+/* Parses a comma-separated list of words, numbers and strings. Returns NULL for DEFAULT. */
 const char *sql_parse_setting_value(struct sql_parser *p, bool of_names);
 
 struct sql_assignment {
     const char *name;     /* NULL: all settings */
     const char *value;    /* NULL: the default */
-    bool is_from_current; /* in place of a value */
+    bool is_from_current; /* FROM CURRENT was given instead of a value */
 };
 
 struct sql_assignment sql_parse_assignment(struct sql_parser *p); /* what follows SET */
@@ -195,23 +207,28 @@ const char *sql_parse_setting_subject(struct sql_parser *p);
 const struct sql_client *sql_session_client(const struct sql_session *s);
 /* The client_encoding. NULL: texts need no conversion. */
 const struct sql_encoding *sql_execution_encoding(const struct sql_execution *x);
-/* Fails after a callback of the client has returned false. */
+/* Reports that the client is gone. Call it when a client callback returns false. */
 bool sql_fail_without_client(struct sql_context *c);
 /* Sends a message of severity "NOTICE" or "WARNING". */
 void sql_session_notice(struct sql_session *s, const char *severity, const char *state,
                         const char *format, ...) ERR_FORMAT(4, 5);
-/* The value of a session or cluster setting as SHOW prints it, valid until the next call. NULL: there is none. */
+/* The value of a session or cluster setting as SHOW prints it, valid until the next call. NULL if
+ * there is no such setting. */
 const char *sql_session_setting(struct sql_session *s, const char *name);
-/* What RESET would make of a session setting, as SHOW prints it. *source is as in pg_settings. */
+/* Returns the value that RESET would give a session setting, as SHOW prints it. *source is as in
+ * pg_settings. */
 const char *sql_session_initial_setting(struct sql_session *s, const char *name,
                                         const char **source);
 /* What synchronous_commit is on a connection that has not set it. */
 const char *sql_session_default_commit_mode(struct sql_session *s);
-/* Steps through the settings of both kinds by name, from a zeroed *info. 'initial' is NULL for a cluster setting. False after the last. */
+/* Iterates over the session and cluster settings in name order, starting from a zeroed *info.
+ * info->initial is NULL for a cluster setting. Returns false after the last. */
 bool sql_next_setting(struct sql_setting_info *info);
-/* Catches up with the leader, once in a statement. Without a leader the node's own state must do, so that settings and statistics can still be read. */
+/* Catches up with the leader, at most once per statement. Without a leader it uses the node's local
+ * state, so that settings and statistics can still be read. */
 void sql_session_refresh(struct sql_session *s);
-/* While it is set, the backend's calls go on after a cancel, a timeout or a closed connection. */
+/* While 'ignores' is set, backend calls continue despite a cancel, a timeout or a closed
+ * connection. */
 void sql_session_ignore_interruptions(struct sql_session *s, bool ignores);
 
 /* The transaction calls this each time that it ends, also an implicit one. The session then keeps
@@ -220,9 +237,9 @@ void sql_session_transaction_ended(struct sql_session *s, bool committed);
 
 void sql_session_show_transaction(const struct sql_session *s,
                                   const struct sql_activity_transaction *t);
-/* Of the session that runs a function; NULL: it runs outside a session. */
+/* Returns the transaction of the context's session, or NULL outside a session. */
 struct sql_transaction *sql_context_transaction(const struct sql_context *c);
-/* For a function that changes data. It fails in a read-only transaction. */
+/* Fails in a read-only transaction. SQL functions that change data call this. */
 bool sql_context_may_write(struct sql_context *c, const char *function);
 
 /* The state of a session at a savepoint. Free 'variables' with sql_variables_free_savepoint(). */
@@ -232,7 +249,7 @@ struct sql_session_savepoint {
 };
 
 struct sql_session_savepoint sql_session_savepoint(const struct sql_session *s);
-/* Undoes the SET statements since the mark, and closes the portals that were opened since. */
+/* Undoes the SET statements since the savepoint, and closes the portals opened since then. */
 void sql_session_rewind(struct sql_session *s, struct sql_session_savepoint savepoint);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the simulator changes in a session, and what it counts there. A release build ignores it. */
+/* Test switches and counters through which the simulator controls a session. A release build
+ * ignores them. */
 #ifndef TIDEMARK_SQL_SESSION_SQL_TRIAL_H
 #define TIDEMARK_SQL_SESSION_SQL_TRIAL_H
 
@@ -8,14 +9,16 @@
 /* Test switches, each of which disables a safety rule. */
 enum sql_weaken {
     SQL_WEAKEN_RECHECKS = 1 << 0, /* T3: a refused commit is proposed again without its checks */
-    SQL_WEAKEN_CLOSURES = 1 << 1, /* T5: a validation or rewrite leaves its tables open */
+    /* T5: a validation or rewrite does not block other writers of its tables. */
+    SQL_WEAKEN_CLOSURES = 1 << 1,
 };
 
 struct sql_trial {
-    unsigned weaken;        /* enum sql_weaken */
-    bool skips_fine_locks;  /* statements lock no rows and no keys; all constraints must hold */
+    unsigned weaken; /* enum sql_weaken */
+    /* Statements take no row or key locks; all constraints must still hold. */
+    bool skips_fine_locks;
     size_t fill_slice_rows; /* not 0: every rewrite fills a hidden table, in slices of this size */
-    uint64_t rerun_count;   /* of statements */
+    uint64_t rerun_count;   /* the number of statement retries */
 };
 
 /* NULL in production. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Stores the values of a session's settings, and keeps or restores them at commit, rollback and
+ * savepoints. */
 #include "sql/session/sql_variables.h"
 
 #include <strings.h>
@@ -13,17 +15,20 @@
 
 enum { CUSTOM_COUNT_MAX = 1000, VALUE_SIZE_MAX = 8192, SUGGESTED_COUNT_MAX = 128 };
 
-/* Its texts are owned, except those of the definition: each HTTP request opens a session. */
+/* One setting. It owns its strings, except those borrowed from the definition. Borrowing keeps
+ * opening a session cheap, which each HTTP request does. */
 struct variable {
-    const struct sql_variable_definition *definition; /* NULL: of the application */
+    const struct sql_variable_definition *definition; /* NULL for a custom setting */
     const char *name;
     const char *value;
-    const char *initial;            /* what RESET restores */
-    const char *if_commit;          /* NULL: the transaction has not changed the setting */
-    const char *if_rollback;        /* likewise */
-    const char *reported;           /* NULL: never */
-    enum sql_variable_scope origin; /* of 'initial' */
-    bool is_set;                    /* by the session, so that a new default leaves the value */
+    const char *initial; /* what RESET restores */
+    /* The value after a commit; NULL if the transaction has not changed the setting. */
+    const char *if_commit;
+    /* The value after a rollback; NULL if the transaction has not changed the setting. */
+    const char *if_rollback;
+    const char *reported;           /* the value last sent to the client, or NULL */
+    enum sql_variable_scope origin; /* the scope that 'initial' comes from */
+    bool is_set; /* the session has set the value, so a new default does not change it */
     bool is_set_if_rollback;
 };
 
@@ -158,7 +163,8 @@ static void assign(struct sql_variables *v, struct variable *item, const char *v
     }
     if (scope != SQL_VARIABLE_SESSION && scope != SQL_VARIABLE_LOCAL) {
         replace(item, &item->initial, value);
-        value = item->is_set ? item->value : item->initial; /* the old text may be freed */
+        /* replace() may have freed the text that 'value' pointed to. */
+        value = item->is_set ? item->value : item->initial;
         item->origin = scope;
     } else if (item->if_rollback == NULL) {
         item->is_set_if_rollback = item->is_set;

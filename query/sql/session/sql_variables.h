@@ -3,7 +3,7 @@
  *
  * Names ignore letter case. A value is checked, and kept in a canonical form. A change belongs to
  * the current transaction: a rollback undoes it, and a local change ends with the transaction. A
- * name with a dot that is not in the table is a setting of the application, and takes any text. */
+ * name with a dot that is not built in is a custom setting, and accepts any text. */
 #ifndef TIDEMARK_SQL_SESSION_SQL_VARIABLES_H
 #define TIDEMARK_SQL_SESSION_SQL_VARIABLES_H
 
@@ -12,24 +12,27 @@
 struct sql_variables;
 struct sql_variables_savepoint;
 
-struct sql_variables *sql_variables_open(void); /* with the defaults */
+struct sql_variables *sql_variables_open(void); /* all settings start at their defaults */
 void sql_variables_close(struct sql_variables *v);
 
 /* Texts are valid until the next change. NULL: there is no such setting. */
 const char *sql_variables_get(const struct sql_variables *v, const char *name);
-uint64_t sql_variables_get_ms(const struct sql_variables *v, const char *name);   /* of a timeout */
+/* The value of a timeout setting. */
+uint64_t sql_variables_get_ms(const struct sql_variables *v, const char *name);
 uint64_t sql_variables_get_size(const struct sql_variables *v, const char *name); /* in bytes */
-/* The name as the table spells it, or NULL. */
+/* Returns the canonical spelling of a setting's name, or NULL. */
 const char *sql_variables_spelling(const struct sql_variables *v, const char *name);
-/* The settings in the table, in order of name; NULL after the last. */
+/* Returns the name of built-in setting number 'index', in alphabetical order, or NULL after the
+ * last. */
 const char *sql_variables_name(size_t index);
 bool sql_variables_describe(size_t index, struct sql_setting_info *out); /* false after the last */
-/* Whether only an admin may change it, for a session or as a default. */
+/* Whether only an admin may change the setting, for a session or as a default. */
 bool sql_variable_needs_admin(const char *name);
 
 enum sql_variable_scope {
-    SQL_VARIABLE_SERVER, /* as STARTUP, and also for settings that users cannot change */
-    /* The defaults, by rising precedence. They are like STARTUP, and never replace a later one. */
+    SQL_VARIABLE_SERVER, /* like STARTUP, but may also set read-only settings */
+    /* Stored defaults, in increasing precedence. They act like STARTUP, but never override a scope
+     * that is listed later. */
     SQL_VARIABLE_CLUSTER,
     SQL_VARIABLE_DATABASE,
     SQL_VARIABLE_USER,
@@ -42,9 +45,11 @@ enum sql_variable_scope {
 /* 'value' NULL resets. Fails with 42704 (no such setting), 55P02 (read-only), 22023 or 0A000. */
 bool sql_variables_set(struct sql_variables *v, struct sql_context *c, const char *name,
                        const char *value, enum sql_variable_scope scope);
-/* Where the value comes from. SESSION: from a SET. */
+/* Returns the scope that the current value comes from. SQL_VARIABLE_SESSION means a SET
+ * statement. */
 enum sql_variable_scope sql_variables_origin(const struct sql_variables *v, const char *name);
-/* Takes back all CLUSTER values. False: not now, because the transaction has changed a setting. */
+/* Removes all cluster-wide defaults. Returns false and does nothing if the current transaction has
+ * changed a setting. */
 bool sql_variables_forget_cluster(struct sql_variables *v);
 /* What RESET restores, or NULL. *source is as in pg_settings. */
 const char *sql_variables_initial(const struct sql_variables *v, const char *name,
@@ -60,7 +65,8 @@ void sql_variables_free_savepoint(struct sql_variables_savepoint *savepoint); /*
 
 /* A number that grows with each change of a value. */
 uint64_t sql_variables_generation(const struct sql_variables *v);
-/* Calls 'report' for each setting that clients follow, unless its value was reported last time. */
+/* Calls 'report' for each ParameterStatus setting whose value has changed since it was last
+ * reported. */
 void sql_variables_report(struct sql_variables *v,
                           void (*report)(void *self, const char *name, const char *value),
                           void *self);

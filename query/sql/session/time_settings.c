@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates the settings TimeZone and DateStyle, and applies them and IntervalStyle to the
+ * session. */
 #include "sql/session/time_settings.h"
 
 #include <math.h>
@@ -15,7 +17,8 @@ enum { ZONE_HOURS_MAX = 24, OFFSET_TEXT_SIZE = 32, NO_ORDER = -1, ISO = -2, OTHE
 static const char *const date_styles[] = {
     [SQL_DATE_MDY] = "ISO, MDY", [SQL_DATE_DMY] = "ISO, DMY", [SQL_DATE_YMD] = "ISO, YMD"};
 
-/* The order that a word of DateStyle names, ISO, OTHER_FORMAT, or NO_ORDER for an unknown word. */
+/* Classifies a word of DateStyle. Returns an enum sql_date_order, ISO, OTHER_FORMAT, or NO_ORDER
+ * for an unknown word. */
 static int meaning_of(const char *word, size_t size)
 {
     static const struct {
@@ -76,7 +79,7 @@ bool sql_variable_read_date_style(struct sql_context *c, const struct sql_variab
     return !sql_failed(c);
 }
 
-/* 05, 05:30 or 05:30:15. */
+/* Prints the absolute value of a UTC offset as 05, 05:30 or 05:30:15. */
 static void print_offset_size(long seconds, char out[OFFSET_TEXT_SIZE])
 {
     unsigned size = (unsigned)labs(seconds);
@@ -86,7 +89,7 @@ static void print_offset_size(long seconds, char out[OFFSET_TEXT_SIZE])
     }
 }
 
-/* A bare number counts hours east of Greenwich, but the rule of a fixed zone counts west. */
+/* A bare number means hours east of Greenwich. It becomes a POSIX rule, which counts hours west. */
 bool sql_variable_read_zone(struct sql_context *c, const struct sql_variable_definition *d,
                             const char *text, struct buf *out)
 {
@@ -134,7 +137,8 @@ void sql_session_note_time_setting(struct sql_session *s, struct sql_context *c,
     if (strcasecmp(name, "TimeZone") == 0 && value != NULL) {
         warn_of_abbreviation(s, c, value);
     }
-    /* Some drivers send 'ISO, MDY' at the start of each connection, whatever the user's data. */
+    /* A startup value does not count as the user's choice, because some drivers always send 'ISO,
+     * MDY'. */
     if (strcasecmp(name, "DateStyle") == 0 && scope != SQL_VARIABLE_STARTUP &&
         (value == NULL || read_order(c, value) != NO_ORDER)) {
         sql_variables_set(s->variables, c, "date_order_stated", value != NULL ? "on" : NULL, scope);

@@ -11,17 +11,18 @@
 
 struct sql_session;
 
-/* For sql_variable_definition.read. */
+/* Validators for sql_variable_definition.read. */
 bool sql_variable_read_date_style(struct sql_context *c, const struct sql_variable_definition *d,
                                   const char *text, struct buf *out);
 bool sql_variable_read_zone(struct sql_context *c, const struct sql_variable_definition *d,
                             const char *text, struct buf *out);
 
-/* After any setting was changed: warns of a zone that is only an abbreviation, and records that
- * the user has named the order of a date. */
+/* Call it after any setting changes. Warns if TimeZone is only an abbreviation, and records whether
+ * the user has explicitly chosen DateStyle's order of day and month. */
 void sql_session_note_time_setting(struct sql_session *s, struct sql_context *c, const char *name,
                                    const char *value, enum sql_variable_scope scope);
-/* Brings s->settings in line with the three variables. Returns whether one has changed. */
+/* Updates s->settings from TimeZone, DateStyle and IntervalStyle. Returns whether any of them
+ * changed. */
 bool sql_session_follow_time_settings(struct sql_session *s);
 
 #endif

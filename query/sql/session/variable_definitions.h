@@ -12,15 +12,15 @@ struct sql_variable_definition {
     bool (*read)(struct sql_context *c, const struct sql_variable_definition *d, const char *text,
                  struct buf *out);
     const char *choices; /* the supported values, separated by | */
-    bool reported;       /* by ParameterStatus */
+    bool reported;       /* changes are sent to the client in ParameterStatus */
     const char *description;
 };
 
 /* NULL after the last. */
 const struct sql_variable_definition *sql_variable_definition_at(size_t index);
-/* "on" or "off"; NULL: the text is no Boolean value. */
+/* Normalizes a Boolean value to "on" or "off". Returns NULL for any other text. */
 const char *sql_variable_switch_word(const char *text);
-/* Reads a timeout such as "250", "1.5s" or "2 min". False: the text is none. */
+/* Parses a timeout such as "250", "1.5s" or "2 min". Returns false if the text is invalid. */
 bool sql_variable_read_ms(const char *text, uint64_t *ms);
 
 #endif

@@ -86,7 +86,8 @@ static bool read_bool(struct sql_context *c, const struct sql_variable_definitio
                                    "parameter \"%s\" requires a Boolean value", d->name);
 }
 
-/* A choice among all that PostgreSQL has, which include on and off. */
+/* Reads an enum setting that supports all of PostgreSQL's values. Any Boolean spelling is accepted
+ * for on and off. */
 static bool read_mode(struct sql_context *c, const struct sql_variable_definition *d,
                       const char *text, struct buf *out)
 {

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses the statements that begin like a query, and binds and runs those that combine WITH with
+ * INSERT, UPDATE or DELETE. */
 #include "sql/session/with_statement.h"
 
 #include "sql/access/rights_table.h"
@@ -9,7 +11,7 @@ enum { INLINED_DEPTH_MAX = SQL_LIMIT_DEPTH / 4 };
 
 struct with_tree {
     struct sql_list items;    /* struct sql_with */
-    struct sql_parsed *parts; /* for each, and then the main statement */
+    struct sql_parsed *parts; /* one for each WITH item, and then the main statement */
 };
 
 /* --- a query as a part --- */
@@ -45,7 +47,7 @@ static unsigned target_rights_of(const struct sql_with_part *part)
     return sql_rule_of_statement(part->parsed->kind->words)->target_rights;
 }
 
-/* The result and the parameters of 'b' become those of the part. */
+/* Binds one part, and copies its result columns and parameter types to 'b'. */
 static void bind_part(struct sql_binding *b, struct sql_with_part *part,
                       struct sql_outer_with *visible)
 {
@@ -220,7 +222,7 @@ static struct sql_parsed make_query(struct sql_arena *a, struct sql_select *sele
     return (struct sql_parsed){.kind = &query_part, .tree = statement};
 }
 
-/* WITH [RECURSIVE] item SELECT * FROM item */
+/* Builds the query "WITH [RECURSIVE] item SELECT * FROM item". */
 static struct sql_select *select_item(struct sql_parser *p, struct sql_with *item, bool recursive)
 {
     struct sql_list all = {0};

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pg_logical_slot_get_changes() and pg_logical_slot_peek_changes(), and their binary forms.
  *
- * All stream their rows from one view, so memory stays flat. To get changes, a first pass finds
- * the last LSN and proves that the changes can be read. The second pass returns the rows. The
+ * All stream their rows from one read view, so memory stays flat. To get changes, a first pass
+ * finds the last LSN and proves that the changes can be read. The second pass returns the rows. The
  * session advances the slot once the client has them (sql/session/sql_slot_advances.h). */
 #include "base/mem.h"
 #include "sql/catalog/sql_declared_printer.h"
@@ -16,20 +16,22 @@ enum { GET = 1, BINARY = 2 }; /* the bits of a function's variant */
 enum { FIRST_OPTION = 3 };
 
 /* The options of PostgreSQL's test_decoding. Those after FORCE_BINARY have no effect, because the
- * stream has no empty, foreign or unfinished transactions and no rows of rewrites. */
+ * stream has no empty or unfinished transactions, none from another origin, and no rows from table
+ * rewrites. */
 enum { INCLUDE_XIDS, INCLUDE_TIMESTAMP, FORCE_BINARY, OPTION_COUNT = 7 };
 static const char *const option_names[OPTION_COUNT] = {
     "include-xids", "include-timestamp", "force-binary",  "skip-empty-xacts",
     "only-local",   "include-rewrites",  "stream-changes"};
 
-/* One call. It ends with its last row, or else with the statement. */
+/* The state of one function call. It is released after the last row, or at the end of the
+ * statement. */
 struct reading {
     const struct sql_backend *backend;
-    struct tsdb_view *view; /* NULL: it has ended */
+    struct tsdb_view *view; /* NULL once the reading has ended */
     struct change_reader *reader;
     uint64_t after_lsn; /* 0: the confirmed LSN of the slot */
     uint64_t until_lsn;
-    uint64_t count_max; /* reached at the end of an LSN at the earliest */
+    uint64_t count_max; /* the row limit, checked only between LSNs */
     uint64_t count;
     uint64_t last_lsn;
     bool options[OPTION_COUNT];
@@ -108,7 +110,7 @@ static bool start_pass(struct sql_call *call, struct reading *r)
            sql_fail_with(call->context, &e);
 }
 
-/* NULL at the end, and after an error. */
+/* Returns the next change, or NULL at the end or after an error. */
 static const struct change *next_change(struct sql_call *call, struct reading *r)
 {
     const struct change *c = NULL;

@@ -24,7 +24,7 @@ static void run_unlisten(struct sql_execution *x)
                        (const char *)x->tree);
 }
 
-/* Connection pools send it after each use, so it has no warning. */
+/* UNLISTEN * gives no warning, because connection pools send it after each use. */
 static void run_unlisten_all(struct sql_execution *x)
 {
     (void)x;

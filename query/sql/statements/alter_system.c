@@ -12,12 +12,14 @@
 
 struct alteration {
     bool all;
-    const char *session_name; /* NULL: 'parameter' is a cluster setting */
+    /* The session setting whose default changes; NULL: the cluster setting 'parameter' changes. */
+    const char *session_name;
     struct parameter parameter;
     const char *value; /* NULL: the default */
 };
 
-/* A name with a dot is more likely a misspelled cluster setting than one of an application. */
+/* Looks up a built-in session setting. Custom settings are rejected, because an unknown name with a
+ * dot is more likely a misspelled cluster setting. */
 static const char *find_session_name(struct sql_context *c, uint32_t position, const char *name)
 {
     struct sql_setting_info info;
@@ -115,8 +117,9 @@ static void refuse_value(struct sql_context *c, const struct alteration *a, enum
     }
 }
 
-/* Each round resets what no other setting holds back, as archive_mode holds back wal_level. Names
- * with a dot stay, because their defaults can weaken durability or change what a write means. */
+/* ALTER SYSTEM RESET ALL. It takes two rounds, because one setting can block another, as
+ * archive_mode blocks wal_level. Settings with a dot in their name are kept, because their defaults
+ * can weaken durability or change the meaning of writes. */
 static void reset_all(struct sql_execution *x)
 {
     enum { ROUNDS = 2 };

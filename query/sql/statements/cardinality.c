@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* SHOW CARDINALITY: how many series the tables have, and which tags make them. */
+/* SHOW CARDINALITY: the number of series in each table, and the tags that cause them. */
 #include <stdlib.h>
 
 #include "sql/catalog/sql_class.h"
@@ -48,7 +48,8 @@ static int compare_counts(const void *a, const void *b)
     return x->table->id < y->table->id ? -1 : 1;
 }
 
-/* The limit is what the table can reach while the other tables stay as they are. */
+/* Adds a table's row. Its series_limit is the number of series that it can reach if no other table
+ * grows. */
 static void add_table(struct sql_execution *x, struct counted_table t,
                       const struct series_limits *limits, uint64_t total)
 {

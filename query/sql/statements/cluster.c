@@ -150,7 +150,7 @@ static const struct sql_column node_columns[NODE_COLUMN_COUNT] = {
     {"client_address", SQL_TEXT, -1}, {"peer_address", SQL_TEXT, -1},
     {"version", SQL_TEXT, -1},        {"message", SQL_TEXT, -1}};
 
-/* The field of each column in Member, and in NodeStatusResponse. */
+/* The protobuf field number of each column, in Member and in NodeStatusResponse. */
 static const uint32_t member_fields[NODE_COLUMN_COUNT] = {[NAME] = PB_MEMBER_NAME,
                                                           [KIND] = PB_MEMBER_KIND,
                                                           [CLIENT_ADDRESS] =
@@ -172,7 +172,7 @@ static void bind_nodes(struct sql_binding *b)
 
 static struct bytes role_name(uint64_t role)
 {
-    /* By the numbers of tidemark.v1.Role. */
+    /* Indexed by tidemark.v1.Role. */
     static const char *const names[] = {"unknown",   "follower",   "candidate",
                                         "leader",    "standalone", "forming",
                                         "repairing", "spare",      "unreachable"};
@@ -188,7 +188,8 @@ static void read_node(struct sql_arena *a, struct bytes message, const uint32_t 
         if (fields == status_fields && f.number == PB_NODE_STATUS_RESPONSE_SELF) {
             read_node(a, wire_bytes(&in, &f), member_fields, row);
         }
-        /* Programs rely on the number of columns, so the mark has none of its own. */
+        /* "read replica" goes into the message column, because programs rely on the number of
+         * columns. */
         if (fields == member_fields && f.number == PB_MEMBER_READ_REPLICA && row[MESSAGE].null) {
             row[MESSAGE] = (struct sql_datum){.value = sql_text_ref(a, bytes_str("read replica"))};
         }

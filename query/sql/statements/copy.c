@@ -17,7 +17,7 @@ enum option {
     QUOTE,
     ESCAPE,
     ENCODING,
-    FREEZE, /* the last that the old syntax has */
+    FREEZE, /* the last option that the old COPY syntax supports */
     ON_ERROR,
     LOG_VERBOSITY,
     REJECT_LIMIT,
@@ -31,15 +31,15 @@ static const char *const option_names[OPTION_COUNT] = {
 
 struct option_value {
     uint32_t position;       /* 0: the option is not given */
-    const char *text;        /* NULL: it has no value */
-    struct sql_list columns; /* empty: all */
+    const char *text;        /* NULL if the option has no value */
+    struct sql_list columns; /* empty means all columns */
 };
 
 struct copy {
     bool in;
     struct sql_table_name table;
     struct sql_list columns;   /* strings */
-    struct sql_select *select; /* COPY TO */
+    struct sql_select *select; /* the query of COPY TO */
     struct option_value options[OPTION_COUNT];
     struct sql_copy_format format;
     enum copy_header header;
@@ -269,7 +269,7 @@ static void settle_format(struct sql_context *c, struct copy *copy)
     refuse_ambiguous(c, f);
 }
 
-/* SELECT columns FROM table. */
+/* Builds the query "SELECT columns FROM table" for COPY TO. */
 static struct sql_select *select_of_table(struct sql_parser *p, const struct copy *copy)
 {
     struct sql_list values = {0};
@@ -366,7 +366,7 @@ static void bind_copy(struct sql_binding *b)
     }
 }
 
-/* As in PostgreSQL, the texts of binary data always have the client's encoding. */
+/* As in PostgreSQL, text values in binary COPY always use client_encoding. */
 const struct sql_encoding *sql_copy_encoding(const struct sql_execution *x,
                                              const struct copy_plan *plan)
 {

@@ -24,17 +24,18 @@ struct copy_in {
     struct sql_row_writer *writer;
     const struct sql_encoding *encoding; /* NULL: the data needs no conversion */
     bool awaits_header;
-    bool watches_dates;      /* nothing has shown the order of day and month yet */
-    uint64_t ambiguous_line; /* the first with a date that fits both orders; 0: none */
+    bool watches_dates; /* no row has yet revealed whether dates put the day or the month first */
+    /* The first line with a date that is valid both day first and month first; 0: none. */
+    uint64_t ambiguous_line;
     struct sql_date_trial trial;
     bool forces_nulls;  /* FORCE_NULL or FORCE_NOT_NULL names a column */
-    const char *column; /* of the error, or NULL */
+    const char *column; /* the column that caused the error, or NULL */
     uint64_t skipped_count;
-    const char *first_skipped; /* its line and its error */
+    const char *first_skipped; /* the line number and error of the first skipped row */
     bool in_batches;
     uint64_t size_committed;
     uint64_t rows_committed;
-    uint64_t line_committed; /* on which the last committed row begins */
+    uint64_t line_committed; /* the line on which the last committed row begins */
 };
 
 static bool match_header(struct copy_in *in)
@@ -124,8 +125,9 @@ static bool write_row(struct copy_in *in)
     return sql_row_writer_end_row(in->writer);
 }
 
-/* After write_row() has failed. As in PostgreSQL, only a value that cannot be converted is
- * tolerated. A broken constraint or a wrong number of fields still fails the statement. */
+/* Skips the row that write_row() rejected, if ON_ERROR allows it. As in PostgreSQL, only a value
+ * that cannot be converted is tolerated. A broken constraint or a wrong number of fields still
+ * fails the statement. */
 static bool skip_row(struct copy_in *in)
 {
     struct sql_context *c = in->x->context;
@@ -155,7 +157,7 @@ static bool skip_row(struct copy_in *in)
     return sql_continue(c);
 }
 
-/* Also after an error, if batches without the skipped rows are stored. */
+/* Reports the skipped rows. It does so even after an error if earlier batches were committed. */
 static void tell_of_skipped_rows(const struct copy_in *in)
 {
     if (in->skipped_count == 0 || (sql_failed(in->x->context) && in->rows_committed == 0)) {
@@ -181,8 +183,8 @@ static bool commit_batch(struct copy_in *in)
     return true;
 }
 
-/* The first line is the header, even if it is empty. The row after empty lines is therefore data,
- * unless it names the columns. */
+/* Whether the first non-empty row is the header. An empty first line counts as the header, so a row
+ * after empty lines is data unless it names the columns. */
 static bool is_header(const struct copy_in *in)
 {
     const struct sql_copy_reader *r = &in->reader;
@@ -194,7 +196,8 @@ static bool is_header(const struct copy_in *in)
     return r->empty_count == 0 || in->plan->header == COPY_MATCHING_HEADER || names_columns;
 }
 
-/* After a row was written. A file that starts with an ISO date is not examined further. */
+/* Checks the row just written for dates with an ambiguous order of day and month. A file that
+ * starts with an ISO date is not examined further. */
 static void watch_dates(struct copy_in *in)
 {
     struct bytes text;
@@ -240,7 +243,8 @@ static void write_rows(struct copy_in *in)
     }
 }
 
-/* The rows before a byte that is no character are read first, so that the error names its line. */
+/* Converts data to UTF-8 and passes it to the reader. The rows before an invalid byte are processed
+ * first, so that the error has the right line number. */
 static void feed(struct copy_in *in, struct bytes data)
 {
     if (in->encoding == NULL || in->plan->format.encoding == SQL_COPY_BINARY) {
@@ -333,7 +337,8 @@ void sql_copy_in(struct sql_execution *x, const struct copy_plan *plan)
         sql_fail_without_client(x->context);
         return;
     }
-    /* A row of one empty value is an empty line, and a dumped value may begin with any character. */
+    /* In a one-column table an empty line is a row. In a dump, a leading byte order mark belongs to
+     * the first value. */
     struct sql_copy_format format = plan->format;
     format.keeps_empty = plan->targets.count <= 1 && table_has_row_ids(plan->targets.table);
     format.keeps_mark = sql_is_dump_session(x->context);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs COPY TO STDOUT. Each row is one message, because drivers rely on that. Text and CSV have
- * times with all their digits. */
+/* Runs COPY TO STDOUT. Each row is one message, because drivers rely on that. The text and CSV
+ * formats print times with full precision. */
 #include "base/text/quote.h"
 #include "sql/core/sql_guard.h"
 #include "sql/session/sql_session.h"
@@ -13,7 +13,8 @@ struct copy_out {
     struct sql_execution *x;
     const struct copy_plan *plan;
     const struct sql_client *client;
-    struct sql_context printing;         /* casts in the query must not get all digits */
+    /* Prints times with full precision, without affecting casts inside the query. */
+    struct sql_context printing;
     const struct sql_encoding *encoding; /* NULL: the data needs no conversion */
     struct buf row;
     struct buf value;
@@ -38,7 +39,7 @@ static void escape_text(struct copy_out *out)
     }
 }
 
-/* Escapes or quotes the end of the row, from 'start' on, if it needs that. */
+/* Escapes or quotes the field that begins at offset 'start' of out->row, if necessary. */
 static void protect(struct copy_out *out, size_t start, bool forced)
 {
     const struct sql_copy_format *f = &out->plan->format;
@@ -82,7 +83,7 @@ static void put_text_row(struct copy_out *out, const struct sql_vector *columns,
     buf_put_u8(&out->row, '\n');
 }
 
-/* Converts the end of the row, from 'start' on, which is a value of that type in binary form. */
+/* Converts the binary value that begins at offset 'start' of out->row to the client's encoding. */
 static bool convert(struct copy_out *out, size_t start, enum sql_type type)
 {
     struct err e;
@@ -129,7 +130,7 @@ static bool send_row(struct copy_out *out)
     return sent || sql_fail_without_client(out->x->context);
 }
 
-/* The header of binary data goes out with the first row. */
+/* Starts the COPY and writes its header. The binary header is sent together with the first row. */
 static void begin(struct copy_out *out)
 {
     const struct copy_plan *plan = out->plan;

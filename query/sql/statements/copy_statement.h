@@ -13,9 +13,10 @@ enum copy_force { COPY_FORCE_QUOTE, COPY_FORCE_NOT_NULL, COPY_FORCE_NULL, COPY_F
 
 enum copy_verbosity { COPY_TELLS_COUNT, COPY_TELLS_EACH, COPY_TELLS_NOTHING };
 
-/* What COPY FROM does with a row that has a value which its column cannot take. */
+/* How COPY FROM handles a row with a value that is invalid for its column. */
 struct copy_tolerance {
-    uint64_t skipped_max; /* 0: the first such row fails the statement */
+    /* Invalid rows that may be skipped; 0: the first one fails the statement. */
+    uint64_t skipped_max;
     enum copy_verbosity verbosity;
 };
 
@@ -23,10 +24,10 @@ struct copy_plan {
     struct sql_copy_format format;
     enum copy_header header;
     struct copy_tolerance tolerance;
-    const struct sql_encoding *encoding;  /* of the option ENCODING; NULL: the client's */
-    const bool *forced[COPY_FORCE_COUNT]; /* for each column */
-    struct sql_targets targets;           /* COPY FROM */
-    const struct sql_query *query;        /* COPY TO */
+    const struct sql_encoding *encoding;  /* the ENCODING option; NULL: use client_encoding */
+    const bool *forced[COPY_FORCE_COUNT]; /* for each FORCE option, one flag per column */
+    struct sql_targets targets;           /* for COPY FROM */
+    const struct sql_query *query;        /* for COPY TO */
 };
 
 /* The encoding of the data. NULL: it needs no conversion. */

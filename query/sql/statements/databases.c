@@ -27,20 +27,20 @@ struct database_change {
     bool cascade;
     bool has_retention;
     uint64_t retention_ms;
-    const char *policy;                      /* InfluxDB's name of the retention, or NULL */
-    const char *ignored;                     /* the name of a clause, or NULL */
-    const char *owner;                       /* or NULL */
+    const char *policy;  /* the name of the InfluxDB retention policy, or NULL */
+    const char *ignored; /* the name of a clause that was accepted but has no effect, or NULL */
+    const char *owner;   /* NULL without an OWNER clause */
     const char *locale[LOCALE_OPTION_COUNT]; /* each may be NULL */
     bool has_assignment;
     struct sql_assignment assignment;
 };
 
-/* PostgreSQL's options, with the values that describe every database here. Its own templates are
- * empty, as a new database is. */
+/* PostgreSQL options that are accepted only with the values that hold for every Tidemark database.
+ * PostgreSQL's standard templates are accepted, because they are empty. */
 static const struct {
     const char *name;
     const char *values[2];
-    const char *others; /* completes "... is not supported" */
+    const char *others; /* describes any other value in the message "... is not supported" */
 } fixed_options[] = {
     {"template", {"template0", "template1"}, "a template other than template0 and template1"},
     {"tablespace", {"pg_default"}, "a tablespace other than pg_default"},
@@ -257,7 +257,8 @@ static const char *find_collation(const struct database_change *d)
     return name;
 }
 
-/* The script of a dump hides notices. */
+/* Reports that the locale has no effect. While a dump is restored this is a warning, because dump
+ * scripts hide notices. */
 static void tell_of_collation(struct sql_execution *x, const struct database_change *d)
 {
     const char *collation = find_collation(d);
@@ -405,7 +406,7 @@ void sql_set_database_setting(struct sql_execution *x, const char *database,
 
 static void rename_policy(struct sql_execution *x, const struct database_change *d)
 {
-    /* The default database is not in the statement's catalog if it has only now been stored. */
+    /* 'stored' is NULL if this statement has only just created the default database. */
     const struct database *stored = catalog_find_database(x->context->catalog, bytes_str(d->name));
     struct buf body = {0};
     wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_DATABASE, d->name);

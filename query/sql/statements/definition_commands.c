@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs definitions as commands, and translates what the state answers. */
+/* Proposes schema changes as log commands, and translates their rejections into SQL errors. */
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "sql/access/sql_rights.h"

@@ -11,7 +11,8 @@
 
 enum { UTF8_SIZE_MAX = 4, PRECISION_MAX = 9 };
 
-/* The type without a declaration that a name means in a replacing table. 0: there is none. */
+/* Returns the native storage type that a type name means in a replacing table, or 0 if the type
+ * needs a SQL declaration. */
 static enum value_type plain_type_of(struct sql_type_name t)
 {
     if (t.type == SQL_NONE) {
@@ -72,7 +73,8 @@ void sql_parse_stored_type(struct sql_parser *p, struct sql_field *field)
     }
 }
 
-/* What a type means in a replacing table. SQL_NONE: the plain type of the field. */
+/* Returns the SQL type to declare for a field of a replacing table, or SQL_NONE if its native
+ * storage type is enough. */
 static enum sql_type replacing_type_of(const struct sql_field *field, bool has_declarations)
 {
     enum sql_type type = field->written.type;
@@ -132,7 +134,8 @@ uint64_t sql_parse_period(struct sql_parser *p)
     sql_accept(p, "interval");
     struct sql_token token = sql_advance(p);
     const struct duration_rules rules = {.ms_max = UINT64_MAX, .capital_m = true};
-    struct buf joined = {0}; /* 1h30m is a number and a word */
+    /* Rejoins a period such as 1h30m, which is lexed as a number and a word. */
+    struct buf joined = {0};
     uint64_t ms = 0;
     if (token.kind == SQL_TOKEN_NUMBER && p->token.kind == SQL_TOKEN_WORD) {
         buf_printf(&joined, "%s %s%c", token.text, p->token.text, 0);
@@ -148,7 +151,7 @@ uint64_t sql_parse_period(struct sql_parser *p)
                                     "mon and y, such as 30d. 0 keeps rows for ever.");
         return 0;
     }
-    /* The lexer puts a unit without quotes into lower case. */
+    /* Check the original text for a capital M, because the lexer lowercases an unquoted unit. */
     size_t start = token.position - 1;
     struct bytes written = token.kind != SQL_TOKEN_STRING && token.kind != SQL_TOKEN_QUOTED
                                ? bytes_of(p->text.data + start, p->previous_end - start)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The statements that define a relation again, for SHOW CREATE and for EXPORT. */
+/* Prints the statements that recreate a relation, for SHOW CREATE and EXPORT. */
 #include <inttypes.h>
 
 #include "sql/describe/sql_describe.h"
@@ -50,8 +50,8 @@ void sql_print_field_type(const struct table *t, const struct sql_field *field, 
     } else if (field->written.type == SQL_BPCHAR && field->written.modifier < 0) {
         buf_printf(out, "bpchar");
     } else if (field->written.type == SQL_TIMESTAMPTZ && table_traits(t)->keeps_equal_times) {
-        buf_printf(out, "timestamptz(%d)",
-                   field->written.modifier); /* as if it had none declared */
+        /* The same spelling as for a time column without a declared SQL type. */
+        buf_printf(out, "timestamptz(%d)", field->written.modifier);
     } else if (field->written.type != SQL_NONE) {
         sql_print_type(field->written.type, field->written.modifier, out);
     } else if (field->type == VALUE_TIMESTAMP) {
@@ -93,7 +93,8 @@ static void begin_element(struct buf *out)
     buf_printf(out, "%s\n    ", out->data[out->size - 1] == '(' ? "" : ",");
 }
 
-/* 'marks_tags': these are the columns of a replacing table, among which a tag needs a word. */
+/* Prints the definitions of fields 'first' to 'end'. With 'marks_tags', as in the column list of a
+ * replacing table, non-primary tags get the keyword TAG. */
 static void print_fields(struct sql_arena *a, const struct table *t, size_t first, size_t end,
                          bool marks_tags, struct buf *out)
 {
@@ -129,8 +130,9 @@ static bool repeats_key(const struct table *t, const struct constraint *unique)
     return repeats;
 }
 
-/* A foreign key needs its parent, and existing rows may violate what is not validated. CREATE TABLE
- * makes one key of two with the same columns. */
+/* Whether a constraint must be added by ALTER TABLE. A foreign key needs its parent table, and
+ * existing rows may violate a NOT VALID check. CREATE TABLE would also merge two keys with the same
+ * columns. */
 static bool is_added_later(const struct table *t, const struct constraint *k)
 {
     return k->kind == CONSTRAINT_FOREIGN_KEY ||
@@ -156,8 +158,8 @@ static void print_constraints(struct sql_arena *a, const struct table *t, struct
     }
 }
 
-/* The place of the first field of the TAGS clause. With a PRIMARY KEY, the clause has only the other
- * tags at the end of the table, so that the statement keeps the order of all fields. */
+/* Returns the index of the first field to print in the TAGS clause. With a PRIMARY KEY, the clause
+ * lists only the trailing non-primary tags, so that the order of all fields is preserved. */
 static size_t find_tags_clause(const struct table *t, bool has_key)
 {
     size_t place = table_declared_count(t);
@@ -187,7 +189,7 @@ static void print_key(const struct table *t, bool with_time, struct buf *out)
     buf_put_u8(out, ')');
 }
 
-/* What follows RETENTIONS in a replacing table and in a materialized view. */
+/* Prints the WITH options that follow RETENTIONS for a replacing table or materialized view. */
 static void print_last_options(struct sql_arena *a, const struct table *t, struct buf *out)
 {
     const char *start = sql_describe_retention_start(a, t);
@@ -199,7 +201,8 @@ static void print_last_options(struct sql_arena *a, const struct table *t, struc
     }
 }
 
-/* Without a clause that only a time-series table has, such a key makes an ordinary table. */
+/* Whether a primary tag is an identity column. CREATE TABLE would then make an ordinary table,
+ * unless it has a time-series clause. */
 static bool has_identity_in_key(const struct table *t)
 {
     bool has = false;
@@ -236,7 +239,8 @@ static void print_replacing(struct sql_arena *a, const struct table *t, bool sta
     print_last_options(a, t, out);
 }
 
-/* Such a key would make a replacing table. */
+/* Whether the primary key contains a timestamp, for which CREATE TABLE would make a replacing table
+ * by default. */
 static bool has_time_in_key(const struct catalog *catalog, const struct table *t)
 {
     struct sql_constraint k;
@@ -300,7 +304,7 @@ void sql_print_relation(struct sql_arena *a, const struct table *t, bool states_
     }
 }
 
-/* --- what follows the relation --- */
+/* --- statements that follow the CREATE --- */
 
 static void print_owner(const struct catalog *catalog, const struct table *t, struct buf *out)
 {
@@ -387,7 +391,7 @@ void sql_print_additions(struct sql_arena *a, const struct table *t, unsigned ad
     }
 }
 
-/* --- order --- */
+/* --- creation order --- */
 
 static bool reads_any(const struct table *view, struct sql_list others)
 {

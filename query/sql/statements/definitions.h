@@ -18,24 +18,27 @@ struct sql_field {
      * uint64, varbytes(n) and nvarchar(n). sql_field_stored_type() says how it is stored. */
     struct sql_type_name written;
     enum value_type type; /* as stored in a replacing table */
-    uint32_t size_max;    /* 0: the largest */
-    uint32_t precision;   /* of a timestamp: 3, 6 or 9; 0: none of these is given */
+    uint32_t size_max;    /* maximum bytes of a value; 0: the largest allowed size */
+    /* Fractional digits of a timestamp: 3, 6 or 9; 0 if none of these was given. */
+    uint32_t precision;
     bool not_null;
-    bool nullable; /* NULL is spelled out */
+    bool nullable; /* the declaration explicitly says NULL */
     bool is_tag;
     bool primary;
-    uint32_t rank; /* its place in the declaration, from 1; 0: columns come before tags */
+    /* Position in the declaration, from 1; 0: the default order, columns before tags. */
+    uint32_t rank;
 };
 
 /* --- definition_parser.c --- */
 
 void sql_parse_stored_type(struct sql_parser *p, struct sql_field *field);
 /* How a field is stored in a table of that kind and precision, at the cluster version of the
- * context's catalog. In a replacing table, timestamp means timestamptz and char(n) means varchar(n).
- * Fails with 0A000 if the field cannot have its type there, as a tag cannot be opaque. */
+ * context's catalog. In a replacing table, timestamp means timestamptz and char(n) means
+ * varchar(n). Fails with 0A000 if the field cannot have its type there, for example a tag of a type
+ * that is stored as opaque bytes. */
 bool sql_field_stored_type(struct sql_context *c, const struct sql_field *field,
                            enum table_kind kind, uint32_t precision, struct sql_stored_type *out);
-/* [=] 30d, 30 days or '30 days', in milliseconds. */
+/* Parses "[=] 30d", "30 days" or "'30 days'", and returns milliseconds. */
 uint64_t sql_parse_period(struct sql_parser *p);
 void sql_print_period(uint64_t ms, struct buf *out);
 /* Consumes one of KWDB's clauses that have no meaning here, and returns its name; else NULL. */
@@ -44,16 +47,17 @@ const char *sql_parse_ignored_clause(struct sql_parser *p);
 /* --- definition_commands.c --- */
 
 void sql_notice_ignored(struct sql_execution *x, const char *clause); /* NULL is fine */
-/* After IF NOT EXISTS has skipped a definition: warns if rows expire earlier than it asks for. */
+/* Call it when IF NOT EXISTS skips a CREATE. Warns if the existing retention is shorter than the
+ * requested one. */
 void sql_warn_of_kept_retention(struct sql_execution *x, const char *name, uint64_t kept_ms,
                                 uint64_t wanted_ms);
-/* Its written type is the declared one, if it has any. */
+/* Describes a table's field as a declaration. 'written' is its declared SQL type, if it has one. */
 struct sql_field sql_field_of(const struct table *t, struct declared_index index);
-/* Runs a command and releases its body. If the state refuses it with the code 'tolerated', returns
+/* Runs a schema command and frees 'body'. If it is rejected with the code 'tolerated', returns
  * false without an error. ERR_OK tolerates nothing. */
 bool sql_define(struct sql_execution *x, enum command_kind kind, struct buf *body, bool destructive,
                 enum err_code tolerated);
-/* Fails with the SQLSTATE that a refused definition has. */
+/* Reports the rejection 'e' of a schema change with the matching SQLSTATE. */
 bool sql_fail_definition(struct sql_context *c, const struct err *e);
 /* Makes sure that a database exists, and creates the default database on first use. This function
  * and the next also check the statement's right on the object (sql/access/rights_table.h). */
@@ -69,14 +73,15 @@ const struct table *sql_need_shown_table(struct sql_execution *x); /* NULL after
 /* --- definition_text.c. The context of the arena has the catalog. No name in the statements has a
  * schema or a database. --- */
 
-/* Appends the CREATE statement of a table, view or sequence, without its semicolon. That of a table
- * has its defaults, identities, keys and validated checks. */
+/* Appends the CREATE statement of a table, view or sequence, without its semicolon. For a table it
+ * includes the defaults, identities, keys and validated checks. */
 void sql_print_relation(struct sql_arena *a, const struct table *t, bool states_retention,
                         struct buf *out);
 
-/* To define several relations, create all of them, and then add each of these to all, in order. */
+/* The statements that follow CREATE. To recreate several relations, create them all, and then apply
+ * each kind of addition to all of them, in this order. */
 enum sql_addition {
-    SQL_ADD_OWNER = 1, /* of a sequence */
+    SQL_ADD_OWNER = 1, /* ALTER SEQUENCE ... OWNED BY */
     SQL_ADD_INDEXES = 2,
     SQL_ADD_CONSTRAINTS = 4, /* foreign keys, and checks that are NOT VALID */
     SQL_ADD_COMMENTS = 8,
@@ -86,16 +91,18 @@ enum sql_addition {
 /* Appends statements, each with a semicolon and a line break. */
 void sql_print_additions(struct sql_arena *a, const struct table *t, unsigned additions,
                          struct buf *out);
-/* In an order in which they can be created: sequences, tables, views. Leaves out the sequences of
- * identity columns, which come with their tables. */
+/* Returns the relations in a valid creation order: sequences, tables, views. Leaves out the
+ * sequences of identity columns, which come with their tables. */
 struct sql_list sql_order_relations(struct sql_arena *a, struct sql_list relations);
 void sql_print_field_type(const struct table *t, const struct sql_field *field, struct buf *out);
 
 /* --- session_defaults.c --- */
 
-/* Catches up with the leader. Fails if the cluster version has no defaults and limits of users. */
+/* Catches up with the leader. Fails if the cluster version does not support session defaults and
+ * user limits. */
 bool sql_need_limits(struct sql_execution *x);
-/* Sets or resets a default or a cap. 'user' "": of the whole cluster. 'database' "": in any. */
+/* Sets or resets a session default or a resource limit. An empty 'user' means the whole cluster,
+ * and an empty 'database' means every database. */
 void sql_set_default(struct sql_execution *x, const char *user, const char *database,
                      struct sql_assignment a);
 
@@ -105,15 +112,17 @@ struct database;
 
 /* Appends a CREATE statement without its semicolon. */
 void sql_print_database(const struct database *d, struct buf *out);
-/* As ALTER DATABASE ... SET or RESET. */
+/* Runs the assignment as ALTER DATABASE ... SET or RESET does. */
 void sql_set_database_setting(struct sql_execution *x, const char *database,
                               struct sql_assignment a);
 const char *sql_create_database_name(const void *tree);
-/* Runs a CREATE DATABASE under another name. 'tree' NULL: one without clauses. */
+/* Runs a parsed CREATE DATABASE under another name. A NULL 'tree' means a statement without
+ * clauses. */
 void sql_create_database_as(struct sql_execution *x, const void *tree, const char *name);
-/* Returns the name of the table, and appends those of its columns and tags as they are declared. */
+/* Returns the table name of a parsed CREATE TABLE, and appends its column and tag names to 'fields'
+ * in declared order. */
 const char *sql_create_table_names(struct sql_arena *a, const void *tree, struct sql_list *fields);
-/* Runs a CREATE TABLE in that database, whichever the statement names. */
+/* Runs a parsed CREATE TABLE in 'database', ignoring any database that the statement names. */
 void sql_create_table_in(struct sql_execution *x, const void *tree, const char *database);
 
 #endif

@@ -3,8 +3,9 @@
  * are the result of a query.
  *
  * The writer computes defaults for many rows at once, and RETURNING and ON CONFLICT follow later.
- * If a query calls a function such as nextval() or currval(), it therefore computes the defaults
- * of that kind itself. If one of the two clauses does, each row is written by itself. */
+ * That would reorder the calls of functions such as nextval() and currval(). So a query that calls
+ * one also computes the defaults that do. If RETURNING or ON CONFLICT calls one too, rows are
+ * written one at a time. */
 #include "sql/dml/change_batches.h"
 #include "sql/dml/sql_row_writer.h"
 #include "sql/session/sql_account.h"
@@ -16,10 +17,11 @@ struct insert {
     const char *alias;       /* may be NULL */
     struct sql_list columns; /* strings */
     uint32_t rows_position;
-    const struct sql_literal_rows *literals; /* one of the two is set */
+    const struct sql_literal_rows *literals; /* exactly one of 'literals' and 'select' is set */
     struct sql_select *select;
     bool has_only_defaults;
-    bool overrides_system; /* it may give values to columns that are GENERATED ALWAYS */
+    /* OVERRIDING SYSTEM VALUE: GENERATED ALWAYS columns may be given values. */
+    bool overrides_system;
     const struct sql_conflict_clause *conflict; /* may be NULL */
     struct sql_list returning;
 };
@@ -28,7 +30,7 @@ struct insert_plan {
     struct sql_targets targets;
     const struct sql_query *query;
     const enum sql_type *parameter_types;
-    const struct sql_conflict_plan *conflict; /* may be NULL, and so may the next */
+    const struct sql_conflict_plan *conflict; /* this and 'returning' may be NULL */
     const struct sql_query *returning;
     bool goes_by_row;
 };
@@ -61,7 +63,7 @@ static void *parse_insert(struct sql_parser *p)
     return insert;
 }
 
-/* Without a list of columns, the rows may leave out the last ones. */
+/* Checks the number of values per row. Without a column list, trailing columns may be omitted. */
 static bool fit_width(struct sql_context *c, const struct insert *insert,
                       struct sql_targets *targets, size_t width)
 {
@@ -77,7 +79,8 @@ static bool fit_width(struct sql_context *c, const struct insert *insert,
     return true;
 }
 
-/* VALUES with the expression of each DEFAULT, or any other query as it is. */
+/* Returns a copy of VALUES with each DEFAULT replaced by the column's default expression. Other
+ * queries are returned unchanged. */
 static struct sql_select *with_defaults(struct sql_arena *a, struct sql_select *select,
                                         const struct sql_targets *targets)
 {
@@ -123,14 +126,15 @@ static void check_identities(struct sql_context *c, const struct insert *insert,
     }
 }
 
-/* 0: it is no VALUES. */
+/* Returns the number of columns of a VALUES list, or 0 for any other query. */
 static size_t values_width(const struct sql_select *select)
 {
     bool is_values = select != NULL && select->kind == SQL_SELECT_VALUES && select->rows.count > 0;
     return is_values ? ((const struct sql_node *)select->rows.items[0])->args.count : 0;
 }
 
-/* A single row of VALUES is computed in the order of the table's columns. */
+/* Reorders a single VALUES row and its defaults, so that they are evaluated in the order of the
+ * table's columns. */
 static struct sql_select *in_declared_order(struct sql_arena *a, const struct sql_select *select,
                                             struct sql_list defaults, struct sql_targets *targets)
 {
@@ -153,7 +157,7 @@ static struct sql_select *in_declared_order(struct sql_arena *a, const struct sq
     return copy;
 }
 
-/* Binds the query again, with the defaults whose order matters as further columns. */
+/* Binds the query again, with order-dependent defaults such as nextval() as extra columns. */
 static void bind_with_ordered_defaults(struct sql_binding *b, struct sql_select *select,
                                        struct insert_plan *plan)
 {
@@ -178,7 +182,8 @@ static bool depends_on_order(const struct sql_query *query)
     return query != NULL && query->depends_on_order;
 }
 
-/* Whether two of these depend on the order: the rows, ON CONFLICT and RETURNING. */
+/* Whether rows must be inserted one at a time, because at least two of the source rows, ON CONFLICT
+ * and RETURNING call functions such as nextval(). */
 static bool must_go_by_row(struct sql_arena *a, const struct insert_plan *plan)
 {
     bool in_conflict = plan->conflict != NULL && depends_on_order(plan->conflict->query);
@@ -206,7 +211,7 @@ static void bind_insert(struct sql_binding *b)
                  "a load of buckets takes neither ON CONFLICT nor RETURNING");
         return;
     }
-    /* Too many values would otherwise be reported as one of a wrong type. */
+    /* Check the width first, or too many values would be reported as a type error. */
     size_t width = values_width(insert->select);
     if (width > targets->count && !fit_width(c, insert, targets, width)) {
         return;
@@ -222,7 +227,8 @@ static void bind_insert(struct sql_binding *b)
     if (!sql_failed(c) && depends_on_order(plan->query)) {
         bind_with_ordered_defaults(b, insert->select, plan);
     }
-    /* Before ON CONFLICT, whose own parameters follow all others. */
+    /* Bind RETURNING before ON CONFLICT, whose internal parameters are numbered after all
+     * others. */
     plan->returning = sql_bind_returning(b, insert->returning, targets->table, insert->alias, NULL);
     if (insert->conflict != NULL && !sql_failed(c)) {
         plan->conflict = sql_bind_conflict(b, insert->conflict, insert->table, insert->alias);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The defaults and caps that ALTER SYSTEM and ALTER USER set (tsdb/access/access_limits.h). */
+/* The session defaults and resource limits (caps) that ALTER SYSTEM and ALTER USER set
+ * (tsdb/access/access_limits.h). */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -30,7 +31,8 @@ bool sql_need_limits(struct sql_execution *x)
     return false;
 }
 
-/* Also prints it as SHOW does. False: the text is no value of that cap. */
+/* Parses the value of a resource limit into *number, and formats it into 'shown' as SHOW does.
+ * Returns false if it is invalid. */
 static bool read_cap(enum access_cap cap, const char *text, uint64_t *number,
                      char shown[PARAMETER_NUMBER_SIZE])
 {

@@ -60,7 +60,8 @@ static void run_databases(struct sql_execution *x)
     }
 }
 
-/* The database that the statement names, or the session's. NULL: there is none. */
+/* Returns the database that the statement names, or else the session's. Fails and returns NULL if
+ * it does not exist. */
 static const struct database *need_database(struct sql_execution *x)
 {
     static const struct database unstored = {.name = SQL_DEFAULT_DATABASE};
@@ -214,7 +215,8 @@ static void run_tags(struct sql_execution *x)
 
 /* --- SHOW CREATE --- */
 
-/* A table may be named view or sequence. Then no other name follows. */
+/* Parses the name after SHOW CREATE VIEW or SEQUENCE. If no name follows, 'word' itself is the name
+ * of a table or its database. */
 static void *parse_after(struct sql_parser *p, const char *word)
 {
     if (sql_at_name(p)) {
@@ -242,7 +244,7 @@ static void bind_create_table(struct sql_binding *b)
     return_texts(b, "table_name", "create_statement");
 }
 
-/* A table comes with the sequences that it owns. */
+/* Prints the definition of a table together with the sequences that it owns. */
 static void print_with_sequences(struct sql_arena *a, const struct table *t, struct buf *out)
 {
     const struct catalog *catalog = a->context->catalog;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Splits COPY and IMPORT data into rows and fields. It parses the binary format itself, and uses
+ * the CSV reader for text and CSV. */
 #include "sql/statements/sql_copy_reader.h"
 
 #include "base/mem.h"
@@ -48,7 +50,8 @@ static size_t pending_size(const struct sql_copy_reader *r)
 
 void sql_copy_reader_feed(struct sql_copy_reader *r, struct bytes data)
 {
-    size_t needed_size = 2 * (pending_size(r) + data.size); /* as written, and decoded */
+    /* The data is held twice: raw and decoded. */
+    size_t needed_size = 2 * (pending_size(r) + data.size);
     if (!r->finished && needed_size > r->accounted_size) {
         r->finished = !sql_take_memory(r->context, needed_size - r->accounted_size);
         if (!r->finished) {
@@ -171,7 +174,7 @@ static enum outcome read_binary(struct sql_copy_reader *r)
     }
     size_t count = (size_t)rest.data[0] << 8 | rest.data[1];
     if (count == UINT16_MAX) {
-        /* The trailer stays unread, so that data behind it is always noticed. */
+        /* Leave the trailer unread, so that data after it is always detected. */
         return rest.size > 2 ? malformed(r, "received copy data after EOF marker") : STOPPED;
     }
     if (count != r->width) {

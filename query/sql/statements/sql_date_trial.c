@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Classifies the dates in an input row by parsing each one both month first and day first. */
 #include "sql/statements/sql_date_trial.h"
 
 #include "base/text/ascii.h"
@@ -45,7 +46,7 @@ static enum sql_date_reading reading_of(struct sql_date_trial *t, struct bytes t
     return fits_month_first && month_first != day_first ? SQL_DATES_AMBIGUOUS : SQL_DATES_SAME;
 }
 
-/* As 2025-02-03 does. */
+/* Whether the text starts with a four-digit year, as 2025-02-03 does. */
 static inline bool starts_with_year(struct bytes text)
 {
     return text.size > 4 && text.data[4] == '-' && ascii_is_digit(text.data[1]) &&

@@ -7,7 +7,7 @@
 #include "sql/dml/sql_row_writer.h"
 #include "sql/statements/sql_copy_reader.h"
 
-/* By rising weight. */
+/* In increasing priority. A row gets the highest reading among its fields. */
 enum sql_date_reading {
     SQL_DATES_YEAR_FIRST,  /* 2025-02-03, or null */
     SQL_DATES_SAME,        /* 02/02/2025, 3 Feb 2025, or wrong in both orders */
@@ -27,8 +27,8 @@ bool sql_date_order_is_stated(const struct sql_settings *s);
 
 void sql_date_trial_init(struct sql_date_trial *t, const struct sql_settings *s);
 void sql_date_trial_deinit(struct sql_date_trial *t);
-/* The weightiest reading of a row that has a field for each target. Unless it is
- * SQL_DATES_YEAR_FIRST, 'text' gets the field that has it. */
+/* Returns the highest-priority reading among 'fields', which has one field per target. Unless that
+ * is SQL_DATES_YEAR_FIRST, *text is set to the field that caused it. */
 enum sql_date_reading sql_date_trial_read(struct sql_date_trial *t,
                                           const struct sql_targets *targets,
                                           const struct csv_field *fields, struct bytes *text);

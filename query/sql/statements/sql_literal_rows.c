@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The fast path of INSERT ... VALUES: scans literals and parameters straight from the statement's
+ * text into a row writer. */
 #include "sql/statements/sql_literal_rows.h"
 
 #include <strings.h>
@@ -12,10 +14,10 @@ enum item_kind { ITEM_NULL, ITEM_BOOL, ITEM_INTEGER, ITEM_DECIMAL, ITEM_STRING, 
 
 struct item {
     enum item_kind kind;
-    struct bytes text;  /* of a string: without the outer quotes */
+    struct bytes text;  /* for a string, excludes the outer quotes */
     bool has_quotes;    /* a string with doubled quotes inside */
-    enum sql_type type; /* of a string with a cast, else SQL_NONE */
-    size_t number;      /* of a parameter or a bool */
+    enum sql_type type; /* the cast type of a string; otherwise SQL_NONE */
+    size_t number;      /* a parameter's number, or a boolean's value */
 };
 
 struct scanner {
@@ -85,7 +87,8 @@ static bool scan_type(struct scanner *s, struct item *item)
         s->at++;
     }
     item->type = strcmp(name, "timestamptz") == 0 ? SQL_TIMESTAMPTZ : sql_type_of_name(name);
-    /* As a keyword, char is not the type that pg_type calls so. */
+    /* The keyword char means bpchar, not the type named "char" in pg_type, so it takes the general
+     * path. */
     return item->type >= SQL_BOOL && item->type <= SQL_TIMESTAMPTZ && item->type != SQL_CHAR;
 }
 
@@ -138,7 +141,8 @@ static bool scan_word(struct scanner *s, struct item *item)
     return false;
 }
 
-/* The caller requires a comma or a parenthesis next, which rules out every longer token. */
+/* Scans one value. It need not check where the token ends, because the caller requires a comma or
+ * parenthesis next. */
 static inline bool scan_item(struct scanner *s, struct item *item)
 {
     *item = (struct item){0};
@@ -253,7 +257,8 @@ static bool fits_bigint(struct bytes digits)
            (digits.size == limit.size && memcmp(digits.data, limit.data, limit.size) <= 0);
 }
 
-/* A literal is a numeric, which has no negative zero. */
+/* Whether the literal is a negative zero. It must be stored as 0, because a literal has type
+ * numeric, which has no negative zero. */
 static bool is_minus_zero(struct bytes number)
 {
     size_t at = 1;

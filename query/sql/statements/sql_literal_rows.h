@@ -16,11 +16,12 @@ struct sql_literal_rows {
     size_t start;      /* the offset of the first row */
     size_t width;
     size_t parameter_count;
-    uint32_t *parameter_columns; /* 1 + the column in which each is used first; 0: unused */
+    /* For each parameter, 1 + the column of its first use; 0: unused. */
+    uint32_t *parameter_columns;
 };
 
-/* If the statement goes on with VALUES of such rows, and at most RETURNING,
- * consumes it. Else returns NULL. */
+/* Consumes a VALUES list that has only literals and parameters and is followed by nothing but an
+ * optional RETURNING. Otherwise returns NULL. */
 const struct sql_literal_rows *sql_literal_rows_parse(struct sql_parser *p);
 /* Gives each parameter without a declared type the type of its target. */
 void sql_literal_rows_bind(const struct sql_literal_rows *rows, const struct sql_targets *targets,

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the aggregates of sample values that a materialized view stores, and decides whether PromQL
+ * can read the view. */
 #include "sql/states/sample_views.h"
 
 #include "sql/core/sql_strings.h"
@@ -43,7 +45,7 @@ static bool aggregates_values(const struct sql_plan *scan, const struct sql_plan
 
 static void find_states(struct sample_view *s, const struct sql_table_groups *stored)
 {
-    /* The first call that the view has gives the measure. */
+    /* The SQL aggregates that can supply each measure, in order of preference. */
     static const struct {
         const char *name;
         enum measure_function function;

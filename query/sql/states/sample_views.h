@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a materialized view of the table of samples (tsdb/metrics/metric_tables.h) offers PromQL. */
+/* Describes the aggregates that PromQL can read from a materialized view on the table of samples
+ * (tsdb/metrics/metric_tables.h). */
 #ifndef TIDEMARK_SQL_STATES_SAMPLE_VIEWS_H
 #define TIDEMARK_SQL_STATES_SAMPLE_VIEWS_H
 
@@ -11,23 +12,25 @@ enum { SAMPLE_MEASURE_COUNT = MEASURE_LAST + 1 };
 /* An aggregate of the column 'value'. */
 struct sample_measure {
     bool exists;
-    bool with_nulls; /* FIRST, LAST: a stale marker counts */
-    size_t place;    /* in a state view: among the states of a group */
+    bool with_nulls; /* for FIRST and LAST: the result may be a stale marker */
+    size_t place;    /* index among a group's stored SQL aggregate states, if the view has them */
 };
 
 struct sample_view {
     const struct table *view;
-    const char *obstacle; /* why PromQL cannot read it, to follow "because"; NULL: it can */
+    /* Why PromQL cannot read the view, worded to follow "because"; NULL if it can. */
+    const char *obstacle;
     struct sample_measure measures[SAMPLE_MEASURE_COUNT];
-    /* Of a state view. */
-    bool is_filtered;     /* its buckets have only the rows that meet a condition */
-    struct sql_list keys; /* the stored ones, as struct sql_expr */
+    /* Only for a view that stores SQL aggregate states: */
+    bool is_filtered;     /* the buckets include only the rows that meet a WHERE condition */
+    struct sql_list keys; /* struct sql_expr: the stored grouping keys */
     size_t state_count;
 };
 
-/* Whether it has the name, the column of values and the tags of the table of samples. */
+/* Whether 't' has the name, the value column and the tags of the table of Prometheus samples. */
 bool sql_table_has_samples(const struct table *t);
-/* 't' is the view's table, and has the column of values. The result lives in the arena. */
+/* Describes 'view' for PromQL. 't' is its source table, which must have the value column. The
+ * result lives in the arena. */
 struct sample_view sql_sample_view_of(struct sql_arena *a, const struct table *t,
                                       const struct table *view);
 

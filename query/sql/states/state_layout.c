@@ -29,14 +29,16 @@ void sql_table_groups_visit(struct sql_table_groups *g, sql_expr_visitor *visit,
     sql_plan_visit(&all, visit, context);
 }
 
-/* Its order is left out, so that a visit changes nothing of the original. */
+/* Copies an aggregate call without its ORDER BY, so that rewriting the copy cannot change the
+ * original. */
 static struct sql_plan_call *copy_call(struct sql_program *p, const struct sql_plan_call *call)
 {
     struct sql_plan_call *copy = memcpy(sql_take(p->arena, sizeof *call), call, sizeof *call);
     struct sql_list args = {0};
     sql_list_extend(p->arena, &args, call->call->args);
     copy->call = sql_expr_with(p, call->call, args);
-    copy->distinct |= call->order.count > 0; /* either needs all rows */
+    /* Treat ORDER BY like DISTINCT: both need all input rows. */
+    copy->distinct |= call->order.count > 0;
     copy->order = (struct sql_list){0};
     return copy;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Plans the states of a query's groups: those of the stored buckets, and those of the other rows. */
+/* Plans the two sources of a query's aggregate states: a view's stored buckets, and the table rows
+ * that they do not cover. */
 #include "sql/states/state_views.h"
 #include "tsdb/catalog/time_unit.h"
 
@@ -10,7 +11,7 @@ struct sql_expr *sql_replace_parts(struct sql_program *p, struct sql_expr *e, st
         return e;
     }
     size_t index = sql_expr_find(from, e);
-    if (index != SIZE_MAX) { /* an expression may read a varchar column as text */
+    if (index != SIZE_MAX) { /* keep the type of 'e', which may read a varchar column as text */
         struct sql_expr *column = memcpy(sql_take(p->arena, sizeof *e), to.items[index], sizeof *e);
         column->type = e->type;
         column->modifier = e->modifier;
@@ -83,7 +84,8 @@ static struct sql_expr *add_field(struct sql_program *p, struct sql_plan *scan,
     return column;
 }
 
-/* Sets 'values' to the keys and the states of the query, over the returned plan. */
+/* Plans the scan of the stored buckets. Sets 'values' to the query's keys and aggregate states, as
+ * expressions over the returned plan. */
 static struct sql_plan *plan_stored(struct sql_program *p, const struct sql_table_groups *query,
                                     const struct sql_layout *layout, struct sql_state_read read,
                                     struct sql_list *values)
@@ -135,8 +137,9 @@ static struct sql_plan *plan_stored(struct sql_program *p, const struct sql_tabl
     return sql_plan_filter(p, scan, conditions);
 }
 
-/* A state of rows on both sides of a stored bucket would overlap it, so such states end with the
- * finest stored buckets. */
+/* Plans the partial aggregation of the rows that no stored bucket covers. An aggregate whose states
+ * must not overlap in time is also grouped by the finest stored bucket, or a state could span a
+ * stored bucket. */
 static struct sql_plan *plan_unstored(struct sql_program *p, const struct sql_table_groups *query,
                                       const struct sql_layout *layout, struct sql_state_read read,
                                       struct sql_list *values)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* State views: the materialized views whose buckets the executor computes
- * (docs/decisions/0048-sql-computes-the-buckets-of-views.md). This header joins their files.
+ * (docs/decisions/0048-sql-computes-the-buckets-of-views.md). They store mergeable aggregate
+ * states.
  *
  * An aggregation over such a view, or over its table, is planned in two steps:
  *
@@ -28,34 +29,39 @@ struct sql_table_groups {
     struct sql_list calls; /* struct sql_plan_call */
 };
 
-/* What a view stores. Its tags and its bucket are no stored keys, because a read has them from the
- * series and from the start. */
+/* The keys and aggregate states that a view stores. Tags and the time bucket are not stored keys,
+ * because a read gets them from the series and the bucket's start. */
 struct sql_layout {
-    const struct table *view; /* the lowest one of a stack; NULL while it is being created */
+    /* In a chain of views, the one defined directly on the table; NULL while it is being
+     * created. */
+    const struct table *view;
     struct sql_table_groups stored;
-    struct sql_list tag_conditions; /* that each read tests */
+    struct sql_list tag_conditions; /* conditions on tags, which are evaluated at each read */
 };
 
-/* False: its input is no scan below filters and projections. */
+/* Rewrites an aggregation over the columns of its scan. Returns false unless its input is a scan
+ * below only filters and projections. */
 bool sql_table_groups_of(struct sql_program *p, const struct sql_plan *aggregation,
                          struct sql_table_groups *out);
-/* Of the query of a view on a table. */
+/* Derives the stored layout from the query of a view that is defined directly on a table. */
 struct sql_layout sql_layout_of(struct sql_program *p, const struct sql_table_groups *query);
-/* Binds the lowest view beneath a materialized view, and gives its query. False: an error. */
+/* Binds the view at the bottom of the chain under 'view', and sets *out to its aggregation. Returns
+ * false after an error. */
 bool sql_bind_view_groups(struct sql_program *p, const struct table *view,
                           struct sql_table_groups *out);
-/* The layout of a state view's query. Fails unless it is the one that the view has stored. */
+/* Derives the layout from a view's query. Fails if it differs from the layout that the view has
+ * stored. */
 bool sql_stored_layout(struct sql_program *p, const struct table *view,
                        const struct sql_table_groups *query, struct sql_layout *out);
 const struct table *sql_lowest_view(const struct catalog *catalog, const struct table *view);
 uint64_t sql_layout_signature(const struct sql_layout *l);
-/* Visits all its expressions, but not their arguments. */
+/* Visits the top-level expressions of 'g', but not their arguments. */
 void sql_table_groups_visit(struct sql_table_groups *g, sql_expr_visitor *visit, void *context);
 bool sql_reads_changing_tag(const struct sql_program *p, const struct sql_plan *scan,
                             const struct sql_expr *e);
 
 struct sql_state_call sql_state_call_of(const struct sql_plan_call *call);
-/* The index of a call with the same state. SIZE_MAX: there is none. */
+/* Returns the index of a call that has the same aggregate state as 'wanted', or SIZE_MAX. */
 size_t sql_find_state(struct sql_list calls, const struct sql_plan_call *wanted);
 /* Whether the states of a call merge only if their times do not overlap. */
 bool sql_needs_disjoint_times(const struct sql_plan_call *call);
@@ -67,14 +73,17 @@ bool sql_groups_by_series(const struct sql_table_groups *g);
 /* The expression with to[i] in place of each part that equals from[i]. */
 struct sql_expr *sql_replace_parts(struct sql_program *p, struct sql_expr *e, struct sql_list from,
                                    struct sql_list to);
-/* The start of the view's stored bucket around a time. For a time that is no timestamp it is a bigint. */
+/* Returns an expression for the start of the stored bucket that contains 'time'. Its type is bigint
+ * if 'time' is not a timestamp. */
 struct sql_expr *sql_stored_bucket_of(struct sql_program *p, const struct table *view,
                                       struct sql_expr *time);
-/* Plans the append. It defines the keys of the query, and then a state for each of its calls. The
- * layout reads the columns of the query's scan, and has what the query needs. */
+/* Plans the union of stored and newly computed aggregate states. It outputs the query's keys, and
+ * then a state for each call. 'layout' must refer to the columns of the query's scan, and contain
+ * everything that the query needs. */
 struct sql_plan *sql_plan_states(struct sql_program *p, const struct sql_table_groups *query,
                                  const struct sql_layout *layout, struct sql_state_read read);
-/* A call that takes a column of states of 'call' through a step. */
+/* Returns an aggregate call that applies 'step' to 'states', a column of partial states of
+ * 'call'. */
 struct sql_plan_call *sql_merge_call(struct sql_program *p, const struct sql_plan_call *call,
                                      enum sql_state_step step, struct sql_expr *states);
 

@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the aggregations that read a state view, and those on a table that one can answer.
+/* Finds the aggregations that read a state view (state_views.h), and the aggregations on a table
+ * that such a view can answer.
  *
- * The plan names the lowest view of a stack. The scans choose the widest that fits when they run,
- * and read only rows if none does. Storage chooses among its own views in the same way, so for those
- * this file only says why they cannot serve. */
+ * The plan names the lowest view of a chain. At run time the scans choose the fitting view with the
+ * widest buckets, or read only table rows if none fits. The storage engine chooses among the views
+ * that it computes in the same way, so for those this file only explains why they cannot be
+ * used. */
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_strings.h"
 #include "sql/executor/scan/scans.h"
 #include "sql/states/state_views.h"
 #include "tsdb/rollup/rollup.h"
 
-enum { CONDITIONS_MAX = 32 }; /* so that both scans take the whole time range */
+enum { CONDITIONS_MAX = 32 }; /* few enough that both scans can push down every time bound */
 
 #define BUCKETS_DIFFER "the buckets of the query do not consist of its buckets"
 
@@ -18,10 +20,10 @@ struct choice {
     struct sql_program *program;
     struct sql_plan *aggregation;
     struct sql_table_groups query;
-    struct sql_scan pushed; /* what storage would take over */
-    bool pushes_conditions; /* all of them */
+    struct sql_scan pushed; /* the work that could be pushed down to the storage engine */
+    bool pushes_conditions; /* all conditions of the query can be pushed down */
     bool storage_has_view;
-    /* The best so far. Without a view there is none. */
+    /* The best candidate so far. layout.view is NULL if there is none. */
     struct sql_layout layout;
     struct sql_list buckets;
 };
@@ -63,7 +65,8 @@ static bool has_constant_arguments(const struct sql_expr *e)
     return has;
 }
 
-/* Buckets with other arguments are known only when the query runs. */
+/* Whether the query's buckets may consist of whole buckets of the view. Buckets with non-constant
+ * arguments pass, because they are known only at run time. */
 static bool may_divide(const struct choice *c, const struct table *view, struct sql_list buckets)
 {
     for (uint32_t i = 0; i < buckets.count; i++) {
@@ -85,7 +88,7 @@ static bool may_divide(const struct choice *c, const struct table *view, struct 
     return rollup_divides(&view->declared.rollup, scale.width, scale.origin);
 }
 
-/* --- the views of storage --- */
+/* --- views that the storage engine computes --- */
 
 static void try_push_down(struct choice *c)
 {
@@ -144,7 +147,8 @@ static void rename_columns(void *context, struct sql_expr **at)
     *at = sql_replace_parts(r->program, *at, r->from, r->to);
 }
 
-/* The first column that the stored groups cannot give, or NULL. Adds the buckets that it reads. */
+/* Returns the first column in 'e' that the view cannot supply, or NULL. Appends the time buckets in
+ * 'e' to 'buckets'. */
 static const struct sql_expr *find_lacking(const struct choice *c, const struct sql_layout *l,
                                            struct sql_expr *e, struct sql_list *buckets)
 {
@@ -235,7 +239,8 @@ static bool is_better(const struct sql_layout *a, const struct sql_layout *b)
     return a->stored.keys.count < b->stored.keys.count;
 }
 
-/* The query does not depend on a view that cannot be bound. */
+/* Returns why the view cannot answer the query, or NULL. An error while binding the view becomes
+ * that reason, and does not fail the query. */
 static const char *judge_state_view(struct choice *c, const struct table *view)
 {
     struct sql_program *p = c->program;
@@ -266,7 +271,7 @@ static void add_traits(void *traits, struct sql_expr **e)
     *(unsigned *)traits |= (*e)->traits;
 }
 
-/* Why no state view can serve it, or NULL. */
+/* Returns why no view with stored aggregate states can answer the query, or NULL. */
 static const char *judge_query(struct choice *c)
 {
     unsigned traits = 0;
@@ -309,7 +314,8 @@ static void judge_views(struct choice *c, struct sql_list views, bool has_states
     }
 }
 
-/* Those that are not stacked. None if there is nothing to choose or to explain. */
+/* Returns the materialized views defined directly on 't'. The list is empty unless one stores SQL
+ * aggregate states or the statement is an EXPLAIN. */
 static struct sql_list views_of(const struct sql_program *p, const struct table *t)
 {
     const struct catalog *catalog = p->arena->context->catalog;

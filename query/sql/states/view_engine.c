@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Runs a materialized view's aggregation in the SQL executor, and encodes the resulting groups as
+ * stored buckets. */
 #include "sql/states/view_engine.h"
 
 #include <stdlib.h>
@@ -16,12 +18,14 @@
 #include "tsdb/rollup/rollup_state.h"
 
 struct view_engine {
-    struct rollup_engine base; /* first */
+    struct rollup_engine base; /* must be the first member */
     struct sql_settings settings;
     struct rollup_task task;
 
-    /* The plan. Its outputs are the start, the stored keys, the states and the number of rows. */
-    const struct table *view; /* NULL: there is none, and no context */
+    /* The cached plan. It outputs the bucket's start, the stored keys, the aggregate states and the
+     * row count. */
+    /* The view that was planned; NULL: there is no plan, and 'context' is not initialized. */
+    const struct table *view;
     struct sql_context context;
     struct sql_arena arena;
     struct sql_program program;
@@ -112,7 +116,7 @@ static int64_t stored_start(struct view_engine *x, union sql_value start)
     return (int64_t)sql_stored_words_of(&x->results, &type, start).first;
 }
 
-/* As a bucket of its own. */
+/* Encodes one output row as a bucket with a single group. join_groups() combines them later. */
 static struct rollup_bucket *encode_group(struct view_engine *x, size_t row, struct buf *encoded)
 {
     struct sql_list outputs = x->program.outputs;
@@ -212,7 +216,8 @@ static enum err_code code_of(const struct sql_error *error)
     return ERR_INVALID;
 }
 
-/* The last task that fails has one bucket. */
+/* Converts the SQL error into 'e'. It names the task's last bucket, because the final failing
+ * attempt covers only one bucket. */
 static enum err_code report_failure(struct view_engine *x, struct err *e)
 {
     const struct rollup_definition *d = &x->view->declared.rollup;

@@ -15,7 +15,8 @@ static const char *subject_of(const struct table_action *a)
 
 /* --- the actions that drop --- */
 
-/* A tag first becomes a column, which a materialized view that reads it forbids. So those go first. */
+/* Drops the materialized views that read 'tag'. To be dropped, a tag first becomes a column, which
+ * such a view would prevent. */
 static void drop_rollups_of(struct sql_execution *x, const struct table *t, const char *tag)
 {
     const struct table *view = NULL;
@@ -52,7 +53,7 @@ static void drop_column(struct sql_removal *r, const struct table *t, const stru
     }
 }
 
-/* Returns the id of its sequence, or 0. */
+/* Removes a column's identity. Returns the id of its sequence, or 0. */
 static uint64_t drop_identity(struct table_draft *d, struct stored_index index,
                               const struct table_action *a)
 {
@@ -131,7 +132,8 @@ static void change_column(struct table_draft *d, const struct table_action *a)
     }
 }
 
-/* After a loss of data, keys and unique indexes are not valid either. */
+/* ALTER or VALIDATE CONSTRAINT. Keys and unique indexes can be validated too, because data loss
+ * marks them as not valid. */
 static void change_constraint(struct table_draft *d, const struct table_action *a)
 {
     const struct constraint *found = declarations_constraint_named(d->table, subject_of(a));
@@ -157,7 +159,8 @@ static void change_constraint(struct table_draft *d, const struct table_action *
     }
 }
 
-/* Appends the constraints of the column, unless it is skipped. */
+/* Adds a column to the draft and appends its constraints to 'constraints', unless IF NOT EXISTS
+ * skips it. */
 static void add_column(struct table_draft *d, const struct table_action *a,
                        struct sql_list *constraints)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ALTER COLUMN TYPE. */
+/* ALTER COLUMN TYPE: checks the conversion, and rechecks the constraints and indexes on the changed
+ * column. */
 #include "sql/catalog/sql_class.h"
 #include "sql/dml/row_changes.h"
 #include "sql/functions/sql_cast.h"
@@ -10,7 +11,8 @@ static bool is_text(const struct sql_stored_type *s)
     return s->type == SQL_TEXT || s->type == SQL_VARCHAR;
 }
 
-/* A limit in bytes allows as many characters. */
+/* Returns the most characters that a text type can hold. A limit of n bytes allows up to n
+ * characters. */
 static uint32_t characters_max(const struct sql_stored_type *s)
 {
     uint32_t count =
@@ -90,7 +92,7 @@ static bool check_conversion(const struct table_draft *d, struct stored_index in
     return false;
 }
 
-/* Whether USING does no more than the change of type would. */
+/* Whether the USING clause is absent or only casts the column to its new type. */
 static bool is_plain_transform(const struct table_action *a)
 {
     const struct sql_node *n = a->transform.node;
@@ -128,7 +130,8 @@ static void follow_identity(struct table_draft *d, struct table_field field, enu
     }
 }
 
-/* A replacing table gives some types of times another meaning, so the column would not get them. */
+/* Rejects a timestamp type that a replacing table would silently store as another: a different
+ * precision, or timestamp without time zone. */
 static bool check_time_type(struct sql_context *c, const struct table *t, struct stored_index index,
                             const struct sql_field *wanted, const struct sql_stored_type *to)
 {
@@ -218,7 +221,8 @@ static void follow_index(struct table_draft *d, struct constraint *k)
     }
 }
 
-/* With the new types, other rows may meet the condition. */
+/* Marks a partial unique index for revalidation, because with the new types other rows may meet its
+ * condition. */
 static void follow_partial_index(struct table_draft *d, const struct constraint *k)
 {
     struct sql_list fields = {0};
@@ -269,5 +273,6 @@ void draft_follow_types(struct table_draft *d)
         check_foreign_key_types(c, at.table->id == d->table->id ? d->table : at.table, at.key,
                                 d->table);
     }
-    c->error.position = 0; /* it counts in a stored text */
+    /* The position would refer to a stored expression, not to the statement. */
+    c->error.position = 0;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Adds fields to a draft, and changes their defaults, identities and NOT NULL. */
+/* Adds columns and tags to a table definition being edited (a draft), and changes their defaults,
+ * identities and NOT NULL. */
 #include "base/text/quote.h"
 #include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
@@ -67,7 +68,9 @@ static void warn_of_series(const struct table_draft *d, struct table_field field
     }
 }
 
-/* After lost log entries, release 0.3.0 raises a sequence only past the values of columns. */
+/* Rejects a sequence default on a replacing table's tag before cluster version 4. After log entries
+ * are lost, release 0.3.0 advances a sequence past the stored values of columns, but not of
+ * tags. */
 static bool check_sequence_field(const struct table_draft *d, struct table_field field)
 {
     struct sql_context *c = d->x->context;

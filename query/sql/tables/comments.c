@@ -12,7 +12,7 @@ struct comment {
     enum sql_relation_kind kind;
     struct sql_table_name name;
     const char *part; /* the column or constraint */
-    const char *text; /* NULL removes it */
+    const char *text; /* NULL removes the comment */
 };
 
 static void parse_subject(struct sql_parser *p, struct comment *s)
@@ -57,7 +57,7 @@ static void *parse_comment(struct sql_parser *p)
     return s;
 }
 
-/* Where the draft keeps the comment; NULL after an error. */
+/* Returns the address of the comment to change in the draft, or NULL after an error. */
 static const char **find_place(const struct table_draft *d, const struct comment *s,
                                struct sql_named named)
 {
@@ -77,7 +77,8 @@ static const char **find_place(const struct table_draft *d, const struct comment
     return k != NULL ? &table_edit_constraint(d->table, k->id)->comment : NULL;
 }
 
-/* pg_dump restores the comment by which the catalog marks a tag, and which is not stored. */
+/* Whether the new comment equals the implicit comment that marks a tag. pg_dump restores that
+ * comment, but it is never stored. */
 static bool has_already(const struct comment *s, const struct table *t)
 {
     struct stored_index index;
@@ -89,8 +90,9 @@ static bool has_already(const struct comment *s, const struct table *t)
            strcmp(shown, s->text) == 0;
 }
 
-/* NOT NULL has no stored name. It is recognised by the name that PostgreSQL 18 would choose. A dump
- * has comments only on constraints that it has created, so there any unknown name is one. */
+/* Whether the comment is on a NOT NULL constraint. These have no stored name, so they are
+ * recognized by the name that PostgreSQL 18 would choose. In a dump any unknown name qualifies,
+ * because a dump comments only on constraints that it has created. */
 static bool is_of_not_null(struct sql_execution *x, const struct comment *s, const struct table *t)
 {
     if (s->subject != OF_CONSTRAINT || declarations_constraint_named(t, s->part) != NULL) {
@@ -107,7 +109,8 @@ static bool is_of_not_null(struct sql_execution *x, const struct comment *s, con
     return false;
 }
 
-/* A tag without a stored comment shows the one that marks it. */
+/* Hides the implicit comment that marks a tag, which is shown whenever the tag has no stored
+ * comment. */
 static void unmark_tag(const struct table_draft *d, const char *column)
 {
     struct stored_index index;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Adds checks and unique keys to a draft. */
+/* Adds checks and unique keys to a table definition being edited. */
 #include "proto/cluster_version.h"
 #include "sql/hypertables/hypertables.h"
 
@@ -59,8 +59,9 @@ static bool lists_series_tag(const struct table *t, const struct constraint *k)
     return lists;
 }
 
-/* Rows of one series and time are merged field by field, and a series keeps its first tags. Nodes
- * of release 0.3.0 do not check merged rows (merge_checks.h). */
+/* Rejects the constraints that a replacing table cannot enforce. Rows of one series and time are
+ * merged field by field, and a series keeps its first tags. Nodes of release 0.3.0 do not check
+ * merged rows (merge_checks.h). */
 static bool check_replacing(struct sql_context *c, const struct table *t,
                             const struct constraint *k)
 {
@@ -289,7 +290,8 @@ static bool has_same_columns(const struct constraint_clause *a, const struct con
     return same;
 }
 
-/* In a new table, a key that repeats an earlier one only lends it its name. */
+/* Appends a key to 'keys'. In a new table, a unique key with the same columns as an earlier key is
+ * dropped, and gives that key its name if it has none. */
 static void list_key(const struct table_draft *d, struct sql_list *keys,
                      const struct constraint_clause *k)
 {

@@ -54,7 +54,8 @@ static bool has_time_in_key(const struct create_table *t, const struct constrain
     return false;
 }
 
-/* Each row would be a series of its own, so such a key asks for an ordinary table. */
+/* Whether the key has a serial or identity column. That implies an ordinary table, because each row
+ * would otherwise be its own series. */
 static bool has_numbered_key(const struct create_table *t, const struct constraint_clause *key)
 {
     for (uint32_t i = 0; key != NULL && i < t->columns.count; i++) {
@@ -200,7 +201,8 @@ static void explain_ordinary_key(struct sql_execution *x, const struct create_ta
     }
 }
 
-/* 'is_interactive': the session's settings count, and the user reads the notices. */
+/* Creates the table. With 'is_interactive', the session's settings apply and explanatory notices
+ * are sent. */
 static void create(struct sql_execution *x, const struct create_table *tree, const char *database,
                    bool is_interactive)
 {
@@ -265,7 +267,7 @@ void sql_create_table_in(struct sql_execution *x, const void *tree, const char *
     create(x, tree, database, false);
 }
 
-/* NULL after an error. */
+/* Returns the database for the new table, or NULL after an error. */
 static const char *choose_database(struct sql_execution *x, const struct create_table *t)
 {
     struct sql_context *c = x->context;
@@ -339,6 +341,6 @@ static const struct sql_statement_kind kinds[] = {
 };
 const struct sql_statement_set sql_create_table_statements = {kinds, SQL_COUNT(kinds)};
 
-/* It has the words, and so the rights, of the statement that it stands for. */
+/* SELECT INTO uses the keywords "create table", because they determine the rights that it needs. */
 const struct sql_statement_kind sql_select_into_kind = {
     "create table", "SELECT", SQL_STATEMENT_WRITES, NULL, NULL, run_select_into};

@@ -5,7 +5,7 @@
 
 struct time_series {
     struct sql_execution *x;
-    const struct create_table *tree; /* without its primary key */
+    const struct create_table *tree; /* the statement, with its primary key constraint removed */
     const char *database;
     struct column_clause *time;
 };
@@ -15,7 +15,8 @@ static struct column_clause *column_at(const struct create_table *t, size_t inde
     return t->columns.items[index];
 }
 
-/* The time is the first column, or the first timestamp in a primary key. */
+/* Chooses the time column: the first column with PRIMARY TAGS, and otherwise the first timestamp in
+ * the primary key. */
 static struct column_clause *choose_time(struct sql_context *c, const struct create_table *t)
 {
     for (uint32_t i = 0; i < t->columns.count; i++) {
@@ -104,7 +105,8 @@ static bool is_plain(const struct time_series *s)
     return is;
 }
 
-/* After a definition that waits for the commit, a plain table waits like any other. */
+/* Creates the table. A plain table (plain_definitions.c) is created at once, unless the transaction
+ * has already deferred a schema change to its commit. */
 static bool create(const struct time_series *s)
 {
     const struct create_table *t = s->tree;

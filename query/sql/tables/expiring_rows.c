@@ -51,7 +51,8 @@ static struct tally count_buckets(struct tsdb_view *v, const struct table *view,
     return (struct tally){stored.count, code == ERR_OK && stored.count < BUCKETS_MAX};
 }
 
-/* The count takes no snapshot for the transaction, and never waits for the object store. */
+/* Counts the rows or buckets before 'cutoff'. Takes no transaction snapshot, and never waits for
+ * the object store. */
 static struct tally count_before(struct sql_execution *x, uint64_t table_id, int64_t cutoff)
 {
     const struct sql_backend *b = x->backend;
@@ -75,7 +76,9 @@ static struct tally count_expiring(struct sql_execution *x, const struct table *
 {
     struct table shortened = *(table_is_rollup(before) ? before->store : before);
     if (table_has_row_ids(&shortened) || table_time_unit_ns(&shortened) == 0) {
-        return (struct tally){0}; /* only this statement gives the rows an age */
+        /* The rows cannot be counted by time, because only this statement defines their time or its
+         * unit. */
+        return (struct tally){0};
     }
     shortened.retention_ms = after->retention_ms;
     shortened.retention_start_ms = 0;

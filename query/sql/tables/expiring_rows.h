@@ -6,11 +6,11 @@
 
 #include "sql/session/sql_statement_kind.h"
 
-/* The warning for a change of a table or materialized view, in the statement's arena. NULL: no
- * further row expires. It never fails the statement. */
+/* Returns the warning for a retention change of a table or materialized view, in the statement's
+ * arena, or NULL if no additional rows expire. Never fails the statement. */
 const char *expiring_rows_describe(struct sql_execution *x, const struct table *before,
                                    const struct table *after);
-/* Sends that warning, unless the statement has failed. NULL is fine. */
+/* Sends the result of expiring_rows_describe(), unless it is NULL or the statement has failed. */
 void expiring_rows_report(struct sql_execution *x, const char *warning);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Adds foreign keys to a draft. */
+/* Adds foreign keys to a table definition being edited. */
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_temporary_names.h"
 #include "sql/functions/sql_cast.h"
@@ -35,7 +35,7 @@ static bool are_stored_alike(const struct sql_stored_type *a, const struct sql_s
            (a->stored != VALUE_TIMESTAMP || a->precision == b->precision);
 }
 
-/* As PostgreSQL decides it. */
+/* Whether PostgreSQL allows a foreign key between these two types. */
 static bool are_comparable(enum sql_type child, enum sql_type parent)
 {
     static const enum sql_type families[][2] = {{SQL_INT2, SQL_INT8},
@@ -80,9 +80,10 @@ bool check_foreign_key_types(struct sql_context *c, const struct table *child,
     return !sql_failed(c);
 }
 
-/* --- the parent --- */
+/* --- the referenced (parent) table --- */
 
-/* Also gives the schema to the name of a temporary parent. */
+/* Fails unless both tables are temporary or both are permanent. Also qualifies the name of a
+ * temporary parent with its schema. */
 static bool check_persistence(const struct table_draft *d, struct sql_table_name *name)
 {
     struct sql_context *c = d->x->context;
@@ -104,7 +105,8 @@ static bool check_persistence(const struct table_draft *d, struct sql_table_name
     return true;
 }
 
-/* No row may outlast its parent. */
+/* Rejects a foreign key to a table with ON COMMIT DELETE ROWS if the referencing rows would survive
+ * the commit. */
 static void check_on_commit(const struct table_draft *d, const struct table *parent)
 {
     const struct sql_transaction *t = d->x->transaction;
@@ -117,7 +119,8 @@ static void check_on_commit(const struct table_draft *d, const struct table *par
     }
 }
 
-/* The user needs the right to define the parent, because the key restricts its changes. */
+/* Finds the referenced table. The user needs the right to alter it, because the foreign key
+ * restricts changes to it. */
 static const struct table *need_parent(const struct table_draft *d, struct sql_table_name name)
 {
     struct sql_context *c = d->x->context;
@@ -209,7 +212,8 @@ static void follow_key_order(struct constraint *k, const struct constraint_claus
     }
 }
 
-/* No statement changes the time or a primary tag of a row that others can replace. */
+/* Rejects a referential action that would update the time or a primary tag of a replacing table,
+ * which can never change. */
 static bool check_actions(struct sql_context *c, const struct table *t, const struct constraint *k)
 {
     bool changes = table_traits(t)->replaces_duplicates &&

@@ -9,12 +9,13 @@
 #include "sql/hypertables/hypertables.h"
 
 struct index_statement {
-    struct sql_table_name name; /* of CREATE INDEX: of the table */
+    struct sql_table_name name; /* for CREATE INDEX, the name of the table */
     bool tolerant;              /* IF EXISTS or IF NOT EXISTS */
     bool is_concurrent;
     struct index_clause index;
-    const char *name_new;        /* of RENAME TO */
-    enum sql_relation_kind kind; /* of REINDEX; ANY: it names a schema or a database */
+    const char *name_new; /* the new name in RENAME TO */
+    /* The target of REINDEX; SQL_RELATION_ANY: a schema or a database. */
+    enum sql_relation_kind kind;
 };
 
 /* --- syntax --- */
@@ -94,7 +95,8 @@ static bool is_column(const struct index_element *e)
     return e->value.node->kind == SQL_NODE_NAME;
 }
 
-/* 'values' has the text of each element. NULL: it is a plain list of columns. */
+/* Returns the stored text of an index, or NULL if it is a plain list of columns. 'values' holds the
+ * text of each element. */
 static const char *print_index(struct sql_arena *a, const struct index_clause *index,
                                struct sql_list values, const char *predicate)
 {
@@ -150,9 +152,10 @@ const char *index_text_renamed(struct sql_arena *a, const struct constraint *k, 
         index->predicate.node != NULL ? sql_fragment_rename(a, index->predicate, from, to) : NULL);
 }
 
-/* --- adding one --- */
+/* --- adding an index --- */
 
-/* Returns the text, and adds the fields that it reads. */
+/* Returns the stored text of an index expression or predicate, and appends the columns that it
+ * reads to 'fields'. */
 static const char *store(struct table_draft *d, struct sql_fragment f, enum sql_expression_use use,
                          struct sql_list *fields)
 {

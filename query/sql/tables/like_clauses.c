@@ -8,7 +8,7 @@ struct likeness {
     const struct table *source;
     unsigned options;
     struct create_table *target;
-    const char *database; /* of the target */
+    const char *database; /* the database of the new table */
 };
 
 static const char *comment_of(const struct likeness *l, const char *comment)

@@ -6,7 +6,8 @@
 
 enum { ACTION_COUNT_MAX = LIMIT_COLUMNS_MAX };
 
-/* In ADD tag text, "tag" is the name of a column. The caller then needs ADD COLUMN. */
+/* Consumes COLUMN, TAG or ATTRIBUTE, and returns whether a tag is meant. A column that is itself
+ * named "tag" must be added with ADD COLUMN. */
 static bool accept_tag(struct sql_parser *p)
 {
     if (sql_accept(p, "column")) {

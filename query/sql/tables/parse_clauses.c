@@ -62,7 +62,7 @@ void parse_nulls_distinct(struct sql_parser *p)
     }
 }
 
-/* These only tune PostgreSQL's storage. */
+/* Whether 'name' is an option that only tunes PostgreSQL's storage. */
 static bool is_tuning_option(const char *name)
 {
     static const char *const prefixes[] = {
@@ -264,7 +264,8 @@ static void parse_reference(struct sql_parser *p, struct constraint_clause *k)
     }
 }
 
-/* A lookup reads the whole row, so an index has no use for included columns. */
+/* Parses the rest of PRIMARY KEY or UNIQUE. INCLUDE is ignored, because an index lookup always
+ * reads the whole row. */
 static void parse_key(struct sql_parser *p, struct constraint_clause *k, bool of_table)
 {
     if (k->declared.kind == CONSTRAINT_UNIQUE) {
@@ -318,7 +319,7 @@ void parse_constraint_attributes(struct sql_parser *p, struct constraint *k)
     }
 }
 
-/* NULL: none follows. */
+/* Parses a constraint. Returns NULL if none comes next. */
 static struct constraint_clause *parse_constraint(struct sql_parser *p, const char *name,
                                                   bool of_table)
 {
@@ -356,7 +357,7 @@ bool at_table_constraint(const struct sql_parser *p)
            sql_at(p, "unique") || sql_at(p, "foreign") || at_exclusion(p);
 }
 
-/* NOT NULL is a property of a column, so its name is dropped, and the rows are always checked. */
+/* NOT NULL is stored as a column property, so the constraint's name and NOT VALID are ignored. */
 const char *parse_table_not_null(struct sql_parser *p)
 {
     struct sql_parser ahead = *p;

@@ -204,7 +204,7 @@ static bool parse_clause(struct sql_parser *p, struct create_table *t)
     return true;
 }
 
-/* A list of names without types. */
+/* Whether a list of column names without types comes next, as in CREATE TABLE t (a, b) AS. */
 static bool at_labels(const struct sql_parser *p)
 {
     struct sql_parser ahead = *p;

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Definitions of plain tables: the replacing tables that gRPC and line protocol can define too.
  *
- * Those writers take no lock. So these definitions take none either, and their steps state a change
- * and not its result: two sessions that add different columns both succeed. All actions are tried
- * on a copy of the table first, which leaves out those that change nothing. If a rival makes the
- * state refuse the steps, none has taken effect, and the actions are tried on the newer table.
- * sql/transaction/definitions.c decides whether the steps wait for the commit. */
+ * Those writers take no lock. So these definitions take none either, and their commands describe
+ * the change rather than the resulting table: two sessions that add different columns both succeed.
+ * All actions are tried on a copy of the table first, which leaves out those that change nothing.
+ * If a concurrent change causes the commands to be rejected, none has taken effect, and the actions
+ * are tried on the newer table. sql/transaction/definitions.c decides whether the commands wait for
+ * the commit. */
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
@@ -36,7 +37,8 @@ bool create_plain_table(const struct table_draft *d, const struct create_table *
 
 /* --- ALTER TABLE --- */
 
-/* Below cluster version 3, the command explains why it refuses a type that is not wider. */
+/* Whether a type change keeps the stored values, so that it needs no rewrite. Before cluster
+ * version 3 this is assumed, and the command itself rejects a type that is not wider. */
 static bool only_widens(struct sql_context *c, const struct table *t, const struct table_action *a)
 {
     struct stored_index index;
@@ -97,7 +99,8 @@ static bool are_plain(struct sql_context *c, struct sql_named named, struct sql_
     return are;
 }
 
-/* Of the two limits of a text, a request has the one that was written. */
+/* The length limit of a text column in a request. Only the limit that the user wrote, bytes or
+ * characters, is set. */
 struct text_limit {
     uint32_t size_max;
     uint32_t characters_max;
@@ -160,7 +163,8 @@ static void encode(struct sql_context *c, const struct table *t, const struct ta
     }
 }
 
-/* The refusal that means that the table already is as the action wants it. */
+/* Returns the error code that means that the action has nothing to change, or ERR_OK if no error is
+ * tolerated. */
 static enum err_code tolerated_by(const struct table_action *a)
 {
     if (a->kind == ACTION_RETYPE || a->kind == ACTION_RETAIN ||
@@ -198,7 +202,8 @@ static void explain_refusal(struct sql_execution *x, const struct table *t,
     }
 }
 
-/* The table after the action, the caller's. NULL: the action changes nothing, or has failed. */
+/* Applies the action to a copy of 't', which the caller then owns. Returns NULL if the action
+ * changes nothing or fails. */
 static struct table *try_action(struct sql_execution *x, const struct table *t,
                                 const struct table_action *a)
 {
@@ -233,8 +238,8 @@ static bool loses_data(const struct table *t, const struct table_action *a)
             (t->retention_ms == 0 || a->retention_ms < t->retention_ms));
 }
 
-/* Leaves only the actions that change the table. Returns whether one of them loses data.
- * *expiring is as of expiring_rows_describe(). */
+/* Removes the actions that change nothing from 'actions'. Returns whether a remaining one discards
+ * data. Sets *expiring to the result of expiring_rows_describe(). */
 static bool try_actions(struct sql_execution *x, const struct table *t, struct sql_list *actions,
                         const char **expiring)
 {
@@ -256,8 +261,9 @@ static bool try_actions(struct sql_execution *x, const struct table *t, struct s
     return destructive;
 }
 
-/* False: the state has refused the steps. Below cluster version 3 there are none, so each action
- * is a command of its own, and a rival can make the statement fail after some of them. */
+/* Applies the actions atomically. Returns false if the state machine rejects them. Before cluster
+ * version 3 each action is a separate command, so a concurrent change can fail the statement
+ * partway. */
 static bool define_actions(struct sql_execution *x, const struct table *t, struct sql_list *actions,
                            struct err *refusal)
 {

@@ -8,7 +8,7 @@
 #include "sql/session/sql_drawn_values.h"
 #include "sql/tables/table_changes.h"
 
-/* Any one of the rights suffices. */
+/* Fails unless the user has at least one of 'rights' on the sequence. */
 static bool need_own_rights(struct sql_context *c, const struct table *sequence, unsigned rights)
 {
     if ((sql_rights_on(c->settings, sequence->database, sequence->name) & rights) != 0) {
@@ -22,7 +22,8 @@ static bool need_own_rights(struct sql_context *c, const struct table *sequence,
                                                     : "SELECT");
 }
 
-/* 'of_owner': the rights on the owning table that suffice too. */
+/* Finds a sequence and checks the user's rights. The rights 'of_owner' on the owning table are
+ * accepted instead of 'rights'. */
 static const struct table *need_sequence(struct sql_call *call, int64_t oid, unsigned rights,
                                          unsigned of_owner)
 {
@@ -52,8 +53,9 @@ static const struct table *need_sequence(struct sql_call *call, int64_t oid, uns
     return NULL;
 }
 
-/* A draw goes through the log. So nextval() also draws for the calls that are sure to follow, and
- * the statement keeps those values here. All its calls for one sequence share the stock. */
+/* Sequence values reserved for the running statement. Each reservation costs a log entry, so
+ * nextval() also reserves values for the calls that are sure to follow. All calls for one sequence
+ * share them. */
 struct stock {
     int64_t oid;
     struct sql_drawn values;
@@ -233,7 +235,7 @@ static const struct sql_function functions[] = {
      read_counter,
      SQL_READS_CATALOG,
      .variant = COUNTER_USED_VALUE},
-    /* The binder calls these for the columns of a sequence. */
+    /* Internal functions that supply the columns when a sequence is read like a table. */
     {"last_value of",
      SQL_INT8,
      {SQL_REGCLASS},

@@ -8,7 +8,7 @@ struct sequence_statement {
     struct sql_table_name name;
     bool tolerant; /* IF EXISTS or IF NOT EXISTS */
     struct sequence_clause clause;
-    const char *name_new; /* of RENAME TO */
+    const char *name_new; /* the new name in RENAME TO */
     bool names_owner;     /* OWNER TO */
 };
 
@@ -28,7 +28,8 @@ static int64_t number_or(const struct sequence_clause *clause, enum sequence_opt
     return clause->options[option].has_value ? clause->options[option].number : otherwise;
 }
 
-/* A bound that was the end of the old type becomes the end of the new one. */
+/* Sets MINVALUE and MAXVALUE. A bound that was the limit of the old type becomes the limit of the
+ * new type. */
 static void set_bounds(struct sequence_options *s, const struct sequence_clause *clause,
                        bool is_new)
 {
@@ -220,7 +221,7 @@ void sequence_alter(struct sql_execution *x, const struct table *sequence,
 static void parse_options(struct sql_parser *p, struct sequence_statement *s)
 {
     while (!sql_at(p, "sequence name") && parse_sequence_option(p, &s->clause)) {
-        /* Only an identity column names its sequence so. */
+        /* Stop at SEQUENCE NAME, which is valid only for an identity column. */
     }
 }
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements DROP with CASCADE or RESTRICT. It extends the list of named objects by their
+ * dependents, locks the affected tables, and removes everything on the list. */
 #include "sql/tables/sql_dependents.h"
 
 #include "proto/tidemark/v1/admin.fields.h"
@@ -11,9 +13,9 @@ enum object_kind { OBJECT_RELATION, OBJECT_COLUMN, OBJECT_DEFAULT, OBJECT_CONSTR
 struct object {
     enum object_kind kind;
     const struct table *table;
-    const char *field;                   /* of a column or a default */
-    const struct constraint *constraint; /* of a constraint */
-    const char *authority;               /* the relation on which the user has the right */
+    const char *field;                   /* for OBJECT_COLUMN and OBJECT_DEFAULT */
+    const struct constraint *constraint; /* for OBJECT_CONSTRAINT */
+    const char *authority;               /* the relation whose rights authorize this drop */
 };
 
 bool sql_parse_cascade(struct sql_parser *p)
@@ -48,14 +50,14 @@ const struct table *sql_dependent_rollup(const struct catalog *catalog, const st
     return view;
 }
 
-/* --- the list --- */
+/* --- the list of objects to drop --- */
 
 static struct object *object_at(const struct sql_removal *r, size_t index)
 {
     return r->objects.items[index];
 }
 
-/* Whether dropping 'whole' leaves nothing of 'part'. */
+/* Whether dropping 'whole' also drops 'part'. */
 static bool includes(const struct object *whole, const struct object *part)
 {
     if (whole->table->id != part->table->id || whole->kind > part->kind) {
@@ -202,7 +204,8 @@ static void add_users(struct sql_removal *r, const struct object *o)
     }
 }
 
-/* Returns the index of the first object that needs CASCADE. All after it need that too. */
+/* Adds all dependent objects to the list. Returns the index from which on the objects need
+ * CASCADE. */
 static uint32_t complete(struct sql_removal *r)
 {
     struct sql_context *c = r->x->context;
@@ -272,7 +275,8 @@ static void remove_part(struct table *t, const struct object *o)
     }
 }
 
-/* Removes all listed parts of a table, unless an earlier object belongs to that table too. */
+/* Removes all listed columns, defaults and constraints from the table of object 'first'. Does
+ * nothing if an earlier object has already handled that table. */
 static void change_table(const struct sql_removal *r, uint32_t first)
 {
     const struct object *o = object_at(r, first);
@@ -294,7 +298,8 @@ static void change_table(const struct sql_removal *r, uint32_t first)
     table_draft_put(&d);
 }
 
-/* A parent that loses a foreign key gets a new version, as when it gained that key. */
+/* Increments the version of each table that a dropped foreign key referenced, as adding the key
+ * did. */
 static void release_parents(const struct sql_removal *r, const struct object *o)
 {
     const struct declarations *d = &o->table->declared;
@@ -319,7 +324,8 @@ static bool lock_all(const struct sql_removal *r)
     return !sql_failed(r->x->context);
 }
 
-/* The named relations go last, because the rights on them end with them. */
+/* Drops all listed objects. The relations that the user named go last, because the rights that
+ * authorize the drops disappear with them. */
 static void remove_all(const struct sql_removal *r)
 {
     struct sql_context *c = r->x->context;

@@ -25,7 +25,7 @@ struct sql_removal {
     struct sql_list objects;
 };
 
-/* The tables are of the context's catalog. */
+/* 't' must belong to the context's catalog. */
 void sql_removal_add_relation(struct sql_removal *r, const struct table *t);
 void sql_removal_add_column(struct sql_removal *r, const struct table *t, const char *name);
 void sql_removal_add_constraint(struct sql_removal *r, const struct table *t,
@@ -36,11 +36,12 @@ bool sql_removal_run(struct sql_removal *r);
 /* Consumes CASCADE or RESTRICT, if there is one. */
 bool sql_parse_cascade(struct sql_parser *p);
 
-/* Steps through the views that read a relation and the sequences that it owns. With a 'field', only
- * through those of that field. *place starts at 0. NULL after the last. */
+/* Iterates over the views that read a relation and the sequences that it owns. If 'field' is set,
+ * only those that depend on that column. Start with *place at 0. Returns NULL after the last. */
 const struct table *sql_next_dependent(const struct catalog *catalog, uint64_t relation_id,
                                        const char *field, size_t *place);
-/* The first materialized view among those, or NULL. */
+/* Returns the first materialized view that depends on 't', or on its column 'field' if that is set.
+ * Returns NULL if there is none. */
 const struct table *sql_dependent_rollup(const struct catalog *catalog, const struct table *t,
                                          const char *field);
 

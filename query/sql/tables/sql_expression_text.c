@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts defaults, checks and index expressions to their stored text, and rewrites that text when
+ * a column or sequence is renamed. */
 #include "sql/tables/sql_expression_text.h"
 
 #include <inttypes.h>
@@ -46,10 +48,10 @@ bool sql_fragment_is_null(struct sql_fragment f)
 
 struct leaf {
     struct sql_node *node;
-    const struct sql_type_name *cast; /* that the text applies to it; may be NULL */
+    const struct sql_type_name *cast; /* the explicit cast applied to 'node', or NULL */
 };
 
-/* A tree that nobody else has, so that it can be changed in place. */
+/* A private copy of a syntax tree, which can be changed in place. */
 struct rewrite {
     struct sql_parser parser;
     struct sql_node *root;
@@ -164,7 +166,8 @@ static const char *const clauses[] = {
 
 struct storing {
     struct sql_arena *results;
-    struct sql_settings settings; /* the session's, in the table's database */
+    /* The session's settings, with the table's database as the current one. */
+    struct sql_settings settings;
     struct sql_context context;
     struct sql_arena arena;
     const struct table *table;
@@ -227,7 +230,8 @@ static void store_name(struct storing *s, const struct leaf *leaf)
     }
 }
 
-/* Only the one sequence of a default is followed through renames and drops. */
+/* Returns the stored name of a regclass literal. Only a single sequence in a default is allowed,
+ * because no other reference is tracked through renames and drops. */
 static const char *store_relation(struct storing *s, const struct sql_expr *value)
 {
     const struct table *t = NULL;
@@ -254,7 +258,8 @@ static void store_literal(struct storing *s, const struct leaf *leaf)
 {
     struct sql_note *note = sql_note_of(&s->normalizer.notes, leaf->node);
     const struct sql_expr *value = note->converted;
-    /* Such a literal stays as written, and each session reads it by its own settings. */
+    /* A literal that is used as several types stays as written, so its meaning depends on each
+     * session's settings. */
     s->out->is_immutable &= !note->has_several_types;
     if (value != NULL &&
         (value->type == SQL_REGCLASS || value->type == SQL_ARRAY_OF(SQL_REGCLASS))) {

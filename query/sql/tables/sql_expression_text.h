@@ -18,52 +18,55 @@
 #include "sql/parser/sql_parser.h"
 #include "tsdb/catalog/table.h"
 
-/* An expression and its tokens. */
+/* A parsed expression and its source text. */
 struct sql_fragment {
-    struct sql_node *node; /* NULL: there is none */
-    struct bytes text;     /* up to its end; the positions of the nodes count in it */
-    uint32_t start;        /* the offset of its first token */
+    struct sql_node *node; /* NULL: there is no expression */
+    struct bytes text; /* the source text up to the expression's end; node positions refer to it */
+    uint32_t start;    /* the offset of the expression's first token */
 };
 
 struct sql_fragment sql_parse_fragment(struct sql_parser *p);
-/* Of a stored text, which it borrows. NULL gives none. */
+/* Parses a stored expression, borrowing 'text'. NULL gives an empty fragment. */
 struct sql_fragment sql_fragment_of(struct sql_arena *a, const char *text);
-/* Of a stored default, for a table of that database. No temporary sequence can hide its own. A permanent
- * table of another database gets that database's sequence of the same name. */
+/* Parses a stored default for use by a table in 'database'. A temporary sequence cannot shadow the
+ * default's sequence. A permanent table in another database uses that database's sequence of the
+ * same name. */
 struct sql_fragment sql_fragment_of_default(struct sql_arena *a, const struct declared_field *field,
                                             const char *database);
-/* Whether it is missing, NULL, or a cast of NULL. */
+/* Whether the expression is absent, NULL, or a cast of NULL. */
 bool sql_fragment_is_null(struct sql_fragment f);
 
 enum sql_expression_use {
     SQL_USE_DEFAULT,
     SQL_USE_CHECK,
     SQL_USE_INDEX,
-    SQL_USE_PREDICATE, /* of an index */
-    SQL_USE_TRANSFORM, /* the USING of a change of type */
+    SQL_USE_PREDICATE, /* the WHERE clause of a partial index */
+    SQL_USE_TRANSFORM, /* the USING clause of ALTER COLUMN TYPE */
 };
 
 struct sql_stored_expression {
     const char *text;
     enum sql_type type; /* before any conversion */
     bool is_volatile;
-    bool is_immutable; /* it depends on the row alone: not on the clock, a setting or the catalog */
-    struct sql_list fields; /* the names of those that it reads, each once */
-    uint64_t sequence_id;   /* of the sequence that a default names; 0: none */
+    /* The result depends only on the row, not on the clock, a setting or the catalog. */
+    bool is_immutable;
+    struct sql_list fields; /* the distinct names of the columns that the expression reads */
+    uint64_t sequence_id;   /* the sequence that a default uses; 0: none */
 };
 
-/* Checks an expression over the fields of 't', which need not be finished. A literal that has no
- * type otherwise gets the type 'wanted', unless that is SQL_NONE. Results are in the arena. */
+/* Checks an expression over the fields of 't', which may be an unfinished draft, and produces its
+ * stored form. An untyped literal gets the type 'wanted', unless that is SQL_NONE. Results are in
+ * the arena. */
 bool sql_expression_store(struct sql_arena *a, const struct table *t, enum sql_expression_use use,
                           struct sql_fragment f, enum sql_type wanted,
                           struct sql_stored_expression *out);
 
-/* The text of a stored expression, with the column 'from' under the name 'to'. */
+/* Returns the text of a stored expression with the column 'from' renamed to 'to'. */
 const char *sql_fragment_rename(struct sql_arena *a, struct sql_fragment f, const char *from,
                                 const char *to);
-/* A stored default that names its sequence by another text. */
+/* Returns the stored default 'text' with its sequence reference replaced by 'sequence'. */
 const char *sql_default_with_sequence(struct sql_arena *a, const char *text, const char *sequence);
-/* That text for a sequence in a default of 't'. */
+/* Returns the text by which a default of 't' refers to 'sequence'. */
 const char *sql_sequence_text(struct sql_arena *a, const struct table *t,
                               const struct table *sequence);
 

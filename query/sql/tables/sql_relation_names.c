@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Resolves relation names for CREATE, ALTER and DROP, checks new names for conflicts, and generates
+ * default names. */
 #include "sql/tables/sql_relation_names.h"
 
 #include "sql/catalog/sql_class.h"
@@ -42,7 +44,8 @@ const char *sql_authority_of(const struct sql_context *c, const struct table *t)
 
 /* --- finding --- */
 
-/* NULL: the schema has no stored relations. */
+/* Returns the database that 'name' refers to, or NULL if its schema cannot hold stored
+ * relations. */
 static const char *database_of(const struct sql_context *c, struct sql_table_name name)
 {
     if (sql_is_temporary_schema(name.schema)) {
@@ -80,7 +83,8 @@ bool sql_named_is(struct sql_context *c, struct sql_named named, enum sql_relati
     return false;
 }
 
-/* A user who could have no right on the name does not learn that it is missing. */
+/* Reports a missing relation. A user who would have no right on it gets a permission error instead,
+ * which does not reveal whether it exists. */
 static void report_missing(struct sql_execution *x, struct sql_table_name name,
                            enum sql_relation_kind kind, bool if_exists)
 {
@@ -242,7 +246,8 @@ static int whole_characters(const char *text, size_t size)
     return (int)size;
 }
 
-/* The longer of the first two parts is shortened until the name fits. */
+/* Builds TABLE_COLUMNS_LABEL, shortening the longer of 'table' and 'columns' until the name
+ * fits. */
 static const char *join_name(struct sql_arena *a, const char *table, const char *columns,
                              const char *label)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the statements of this folder share. Each builds a draft of a relation and puts it.
+/* Helpers shared by the statements that define relations. Each statement edits a draft, which is a
+ * copy of a relation's definition, and then puts it, which adds it to the transaction.
  *
  *   table_draft_create() or table_draft_change() ──► draft_...() ──► table_draft_put()
  *
@@ -22,50 +23,56 @@
 
 /* --- table_draft.c --- */
 
-/* Sends a notice without an SQLSTATE of its own. */
+/* Sends a NOTICE with SQLSTATE 00000. */
 void sql_notify(const struct sql_execution *x, const char *format, ...) ERR_FORMAT(2, 3);
 
 /* The values that existing rows get in a field. */
 struct field_source {
     const char *field;
-    struct sql_node *value; /* over the earlier fields; NULL: null */
+    struct sql_node *value; /* an expression over the table's old columns; NULL gives nulls */
 };
 
 struct table_draft {
     struct sql_execution *x;
-    const struct table *before;           /* NULL: the relation is new */
-    struct table *table;                  /* not finished; valid until the statement ends */
-    const char *authority;                /* as of sql_relation_put() */
-    struct sql_list sources;              /* struct field_source */
-    bool changes_storage;                 /* the draft cannot read the stored rows */
-    struct sql_list retyped;              /* names of fields */
-    struct sql_list unproved_constraints; /* names */
-    struct sql_list unproved_not_null;    /* names of fields */
-    const char *notice;                   /* that a successful put sends; may be NULL */
+    const struct table *before; /* NULL: the relation is new */
+    struct table *table;        /* the definition being edited; valid until the statement ends */
+    /* The relation whose rights authorize the change: see sql_relation_put(). */
+    const char *authority;
+    struct sql_list sources; /* struct field_source */
+    bool changes_storage; /* the stored rows do not fit the new definition, and must be rewritten */
+    struct sql_list retyped; /* names of the columns whose type has changed */
+    /* Names of the constraints to validate against existing rows. */
+    struct sql_list unproved_constraints;
+    struct sql_list unproved_not_null; /* names of the columns whose NOT NULL must be validated */
+    const char *notice;                /* sent when table_draft_put() succeeds; may be NULL */
 };
 
-/* A new relation without an id, which only create_plain_table() takes. */
+/* Starts the draft of a new relation without an id. Only create_plain_table() accepts such a
+ * draft. */
 void table_draft_begin(struct table_draft *d, struct sql_execution *x, enum table_kind kind,
                        const char *database, const char *name);
-/* Both fail below cluster version 3. The second locks the relation. */
+/* Start the draft of a new or an existing relation. Both fail before cluster version 3.
+ * table_draft_change() locks the relation. */
 bool table_draft_create(struct table_draft *d, struct sql_execution *x, enum table_kind kind,
                         const char *database, const char *name);
 bool table_draft_change(struct table_draft *d, struct sql_execution *x, const struct table *t);
-/* Returns the relation as the new catalog has it; NULL after an error. */
+/* Adds the draft to the transaction, rewriting or validating rows as needed. Returns the relation
+ * in the new catalog, or NULL after an error. */
 const struct table *table_draft_put(struct table_draft *d);
 void draft_add_source(struct table_draft *d, const char *field, struct sql_node *value);
-/* Takes the exclusive lock, and gives the context a catalog from after that. */
+/* Locks the relation exclusively, and then refreshes the context's catalog. */
 bool sql_relation_hold(struct sql_execution *x, const struct table *t);
-/* Puts a new version that is otherwise the same, so that changes checked before are refused. */
+/* Increments the relation's version, so that writes checked against the old version are
+ * rejected. */
 bool sql_relation_renew(struct sql_execution *x, const struct table *t, const char *authority);
-/* The relation in the context's catalog, which must still have it. */
+/* Returns the current version of 't' from the context's catalog, which must still contain it. */
 const struct table *sql_relation_now(const struct sql_execution *x, const struct table *t);
 
 /* --- columns.c --- */
 
-/* Finds no hidden field. 't' need not be finished. */
+/* Finds a column or tag by name, ignoring hidden ones. 't' may be an unfinished draft. */
 bool find_column(const struct table *t, const char *name, struct stored_index *out);
-/* The same, and fails with 42703. */
+/* Like find_column(), but fails with 42703 if there is no such column. */
 bool need_column(struct sql_context *c, const struct table *t, const char *name,
                  struct stored_index *out);
 /* Fails with 42701 if the table cannot get a field of that name. */
@@ -73,7 +80,7 @@ bool check_new_column(struct sql_context *c, const struct table *t, const char *
 void set_stored_type(struct table *t, struct stored_index index, const struct sql_stored_type *s);
 void note_written_type(struct table *t, struct stored_index index, const struct sql_field *field);
 void draft_add_column(struct table_draft *d, const struct column_clause *column);
-/* Without a node it removes the default. */
+/* Removes the default if value.node is NULL. */
 void draft_set_default(struct table_draft *d, struct stored_index index, struct sql_fragment value);
 void draft_set_not_null(struct table_draft *d, struct stored_index index, bool not_null);
 void draft_add_identity(struct table_draft *d, struct stored_index index,
@@ -84,20 +91,22 @@ void draft_set_identity(struct table_draft *d, struct stored_index index,
 /* --- column_types.c --- */
 
 void draft_retype(struct table_draft *d, struct stored_index index, const struct table_action *a);
-/* After all changes of types: checks the constraints and foreign keys of those fields again. */
+/* Rechecks the constraints and foreign keys on the retyped columns. Call it after all type
+ * changes. */
 void draft_follow_types(struct table_draft *d);
-/* Whether the stored values of one type are the same values of the other. */
+/* Whether values stored as 'from' keep their meaning as 'to', so that no rewrite is needed. */
 bool type_keeps_values(const struct sql_stored_type *from, const struct sql_stored_type *to);
 
 /* --- constraints.c, foreign_keys.c --- */
 
-/* Made by CREATE INDEX, and so no constraint to SQL. */
+/* Whether 'k' comes from CREATE INDEX, and so is not a constraint in SQL's terms. */
 static inline bool constraint_is_index(const struct constraint *k)
 {
     return k->kind == CONSTRAINT_UNIQUE_INDEX || k->kind >= CONSTRAINT_INDEX;
 }
 
-/* Adds checks, then keys, then foreign keys, which gives PostgreSQL's names. */
+/* Adds checks, then keys, then foreign keys. This order generates the same default names as
+ * PostgreSQL. */
 void draft_add_constraints(struct table_draft *d, struct sql_list clauses);
 /* Adds a complete constraint or index, after a check of its name. NULL after an error. */
 const struct constraint *draft_declare(struct table_draft *d, const struct constraint *k);
@@ -106,15 +115,17 @@ bool set_constraint_fields(struct sql_context *c, struct constraint *k, struct s
 /* Fails with 0A000 unless the kind of the table and the types of the fields allow 'k'. */
 bool check_constraint_fields(struct sql_context *c, const struct table *t,
                              const struct constraint *k);
-/* Fails if the table cannot have 'k', or one of its kind, under that name. */
+/* Fails if 'name' is not available for a constraint or index of the kind of 'k'. */
 bool check_name_of(struct sql_execution *x, const struct table *t, const char *name,
                    const struct constraint *k);
-/* The same for a plain index. A sequence of the table follows the same rule. */
+/* Fails if 'name' is not available for an index or a sequence of the table. */
 bool check_index_name(struct sql_execution *x, const struct table *t, const char *name);
-/* Finds no index. If there is none, fails with 42704 or, with 'if_exists', gives a notice. */
+/* Finds a constraint by name, ignoring indexes. If there is none, fails with 42704, or sends a
+ * notice with 'if_exists'. */
 const struct constraint *need_constraint(struct sql_execution *x, const struct table *t,
                                          const char *name, bool if_exists);
-const struct constraint *primary_key_of(const struct table *t); /* NULL: it has none */
+/* NULL if there is no primary key. */
+const struct constraint *primary_key_of(const struct table *t);
 void draft_add_foreign_key(struct table_draft *d, const struct constraint_clause *clause);
 /* Fails unless equal values on both sides of a foreign key are stored alike. */
 bool check_foreign_key_types(struct sql_context *c, const struct table *child,
@@ -123,13 +134,14 @@ bool check_foreign_key_types(struct sql_context *c, const struct table *child,
 /* --- indexes.c --- */
 
 void draft_add_index(struct table_draft *d, const struct index_clause *index);
-bool index_has_only_columns(const struct index_clause *index); /* and no WHERE clause */
+/* No expressions and no WHERE clause. */
+bool index_has_only_columns(const struct index_clause *index);
 /* Checks the condition of a unique index. Returns its stored text, and sets the fields it reads. */
 const char *draft_store_key_condition(struct table_draft *d, struct sql_fragment condition,
                                       struct sql_list *fields);
-/* The clause that would make a stored index again, without its name. */
+/* Returns the clause that would recreate a stored index, without its name. */
 struct index_clause *index_clause_of(struct sql_arena *a, const struct constraint *k);
-/* The text of an index (struct constraint), with the column 'from' under the name 'to'. */
+/* Returns the stored text of index 'k' with the column 'from' renamed to 'to'. */
 const char *index_text_renamed(struct sql_arena *a, const struct constraint *k, const char *from,
                                const char *to);
 /* Fails with 25001 for CONCURRENTLY in a transaction block. The word changes nothing else. */
@@ -137,7 +149,7 @@ bool check_concurrent(struct sql_execution *x, bool is_concurrent);
 
 /* --- sequences.c --- */
 
-/* Puts the sequence of a serial or identity column. NULL after an error. */
+/* Creates the sequence of a serial or identity column. Returns NULL after an error. */
 const struct table *sequence_create_for(struct table_draft *owner, struct stored_index index,
                                         struct sequence_clause clause);
 void sequence_alter(struct sql_execution *x, const struct table *sequence,
@@ -145,22 +157,24 @@ void sequence_alter(struct sql_execution *x, const struct table *sequence,
 
 /* --- plain_definitions.c --- */
 
-/* Whether gRPC could define the column. */
+/* Whether the column uses only features that the gRPC API can also define. */
 bool is_plain_column(struct sql_context *c, const struct column_clause *column, uint32_t precision);
-/* In place of the put of a draft that has only plain columns. False: the table was not created. */
+/* Replaces table_draft_put() for a draft whose columns all satisfy is_plain_column(). Returns false
+ * if the table was not created. */
 bool create_plain_table(const struct table_draft *d, const struct create_table *tree);
-/* Runs the statement, and returns true, if all its actions are plain. Otherwise the caller runs
- * what it leaves in its last two arguments. */
+/* Runs ALTER TABLE and returns true if the gRPC API could express all its actions. Otherwise the
+ * caller runs the actions left in *alter on *named. */
 bool alter_plain_table(struct sql_execution *x, struct sql_named *named, struct alter_table *alter);
 
 /* --- the parts of statements --- */
 
-/* like_clauses.c: replaces the LIKE clauses of a copy of a tree by what they stand for. */
+/* like_clauses.c: expands the LIKE clauses in 't', which must be a copy of the syntax tree. */
 void expand_like_clauses(struct sql_execution *x, struct create_table *t, const char *database);
-/* create_time_series.c: changes 't', which is a copy of a tree. 'explains' sends a notice. */
+/* create_time_series.c: creates a replacing table. Modifies 't', which must be a copy of the syntax
+ * tree. With 'explains', sends a notice about that kind of table. */
 void create_time_series(struct sql_execution *x, struct create_table *t, const char *database,
                         bool explains);
-/* create_table.c: the PRIMARY KEY of the statement; NULL: it has none. Fails if it has several. */
+/* create_table.c: returns the statement's PRIMARY KEY, or NULL. Fails if there are several. */
 const struct constraint_clause *primary_key_clause(struct sql_context *c,
                                                    const struct create_table *t);
 /* renames.c */
@@ -179,18 +193,18 @@ void run_alter_actions(struct sql_execution *x, struct sql_named named, struct s
 /* --- views.c --- */
 
 struct view_query {
-    struct sql_parser at; /* its first token */
+    struct sql_parser at; /* a parser positioned at the query's first token */
     const struct sql_select *select;
 };
 
-struct view_query parse_view_query(struct sql_parser *p); /* AS query */
+struct view_query parse_view_query(struct sql_parser *p); /* parses "AS query" */
 /* Reads the newest catalog, and checks the rights and the cluster version. 'database' may be NULL. */
 bool view_may_create(struct sql_execution *x, const char *database, const char *what);
 void view_lock_sources(struct sql_execution *x, const struct sql_normal_query *query);
 /* Adds the columns that the draft lacks, and sets its text and its dependencies. */
 void draft_set_view_query(struct table_draft *d, const struct sql_normal_query *query);
-/* Before a draft or its field gets a new name, puts the views that read it with that name.
- * 'field' NULL: the relation itself. */
+/* Rewrites the dependent views for a rename of 'field' to 'name', or of the relation itself if
+ * 'field' is NULL. Call it before renaming in the draft. */
 void draft_rename_in_views(struct table_draft *d, const char *field, const char *name);
 
 #endif

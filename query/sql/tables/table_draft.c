@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Drafts of relations, and what their put does to the rows. */
+/* Creates editable copies (drafts) of relation definitions and applies them, rewriting or
+ * validating the existing rows as needed. */
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -52,7 +53,8 @@ bool table_draft_create(struct table_draft *d, struct sql_execution *x, enum tab
     return d->table->id != 0;
 }
 
-/* A view may have come to depend on the relation while the statement waited for the lock. */
+/* The catalog is read again, because a dependent view may have been created while the statement
+ * waited for the lock. */
 bool sql_relation_hold(struct sql_execution *x, const struct table *t)
 {
     if (sql_failed(x->context) || !sql_relation_lock(x, t, LOCK_ACCESS_EXCLUSIVE)) {
@@ -63,7 +65,9 @@ bool sql_relation_hold(struct sql_execution *x, const struct table *t)
     if (now != NULL && now->version == t->version) {
         sql_relation_use_catalog(x, newer);
     } else {
-        catalog_unref(newer); /* a command has changed it without a lock, so the put fails */
+        /* A lock-free command has changed the table; keep the old catalog, so that
+         * table_draft_put() fails. */
+        catalog_unref(newer);
     }
     return true;
 }
@@ -90,7 +94,7 @@ bool sql_relation_renew(struct sql_execution *x, const struct table *t, const ch
 const struct table *sql_relation_now(const struct sql_execution *x, const struct table *t)
 {
     const struct table *now = catalog_relation(x->context->catalog, table_relation_id(t));
-    return now != NULL ? now : t; /* the put then finds that it is gone */
+    return now != NULL ? now : t; /* if the relation is gone, table_draft_put() reports that */
 }
 
 /* --- rewriting --- */
@@ -137,7 +141,8 @@ static const struct table *rewrite(struct table_draft *d)
     return sql_relation_fill(d->x, d->before, table_ref(d->table), select, converted);
 }
 
-/* A materialized view keeps series that have no rows. Later rows would get their null in a new tag. */
+/* Whether a new tag must be filled in even if the table is empty. A materialized view keeps series
+ * without rows, and their later rows would otherwise get a null tag. */
 static bool fills_kept_series(const struct table_draft *d, const struct field_source *source)
 {
     const struct catalog *catalog = d->x->context->catalog;
@@ -148,7 +153,8 @@ static bool fills_kept_series(const struct table_draft *d, const struct field_so
            sql_dependent_rollup(catalog, d->before, NULL) != NULL;
 }
 
-/* A new field that may be null, and has no default, needs nothing of the rows. */
+/* Whether the existing rows must be rewritten. A new nullable column without a default needs no
+ * rewrite. */
 static bool needs_rewrite(const struct table_draft *d)
 {
     bool has_values = false;
@@ -190,7 +196,8 @@ static void validate_kinds(const struct table_draft *d, const struct table *t,
     }
 }
 
-/* In the order in which PostgreSQL finds violations. */
+/* Validates the new constraints against the existing rows, in the order in which PostgreSQL finds
+ * violations. */
 static void validate(const struct table_draft *d, const struct table *t)
 {
     validate_kinds(d, t, CONSTRAINT_PRIMARY_KEY, CONSTRAINT_UNIQUE_INDEX);
@@ -201,7 +208,8 @@ static void validate(const struct table_draft *d, const struct table *t)
     validate_kinds(d, t, CONSTRAINT_FOREIGN_KEY, CONSTRAINT_FOREIGN_KEY);
 }
 
-/* A key that has got other values may have lost some that other tables refer to. */
+/* Revalidates the foreign keys that reference a retyped key, because the conversion may have
+ * changed referenced values. */
 static void validate_referrers(const struct table_draft *d, const struct table *t)
 {
     const struct catalog *catalog = d->x->context->catalog;

@@ -131,7 +131,7 @@ static void mark_field(struct sql_parser *p, enum table_option option, struct sq
     }
 }
 
-/* Returns the names in the list. */
+/* Applies an option that lists columns to each of them, and returns their names. */
 static struct sql_list mark_fields(struct sql_arena *a, const struct create_table *t,
                                    enum table_option option)
 {
@@ -161,7 +161,7 @@ static void set_precision(struct sql_context *c, const char *text, struct sql_fi
     time->precision = digits;
 }
 
-/* Adds what the clause PRIMARY TAGS or PRIMARY KEY would. */
+/* Adds the key that a PRIMARY TAGS or PRIMARY KEY clause would declare. */
 static void add_key(struct sql_arena *a, struct create_table *t, const struct sql_field *time,
                     struct sql_list tags)
 {
@@ -184,7 +184,8 @@ static void add_key(struct sql_arena *a, struct create_table *t, const struct sq
     sql_list_add(a, &t->constraints, key);
 }
 
-/* A dump without a retention must not get that of the database into which it is restored. */
+/* Applies the options of a replacing table. A table dumped without a retention must not inherit the
+ * retention of the database that it is restored into. */
 static void apply_time_series(struct sql_arena *a, struct create_table *t)
 {
     struct sql_context *c = a->context;
@@ -205,7 +206,8 @@ static void apply_time_series(struct sql_arena *a, struct create_table *t)
     add_key(a, t, time, tags);
 }
 
-/* Its tags are only a way to store columns, and it has no key of its own. */
+/* Applies the options of a hypertable. Some tag options are rejected, because its tags are only a
+ * storage detail and it has no implicit key. */
 static void apply_hypertable(struct sql_arena *a, struct create_table *t)
 {
     static const enum table_option refused[] = {OPTION_TAGS, OPTION_NULLABLE_TAGS,
@@ -260,10 +262,11 @@ void apply_table_options(struct sql_arena *a, struct create_table *t)
             fail_option(c, (enum table_option)i, "it needs kind = replacing");
         }
     }
-    c->error.position = 0; /* it may count in the value of an option */
+    /* The position may refer to an option's value rather than to the statement. */
+    c->error.position = 0;
 }
 
-/* --- what pg_dump writes of the key --- */
+/* --- pg_dump's statements on the key of a replacing table --- */
 
 static bool lists_key(const struct sql_constraint *key, const struct constraint_clause *k)
 {
@@ -287,7 +290,7 @@ bool restates_key(struct sql_execution *x, const struct table *t, const struct t
     if (a->kind == ACTION_ADD_CONSTRAINT) {
         return lists_key(&key, a->constraints.items[0]);
     }
-    /* With --clean, the table is dropped a few statements later. */
+    /* pg_dump --clean drops the key, and the table itself a few statements later. */
     bool precedes_drop = a->kind == ACTION_DROP_CONSTRAINT && sql_is_dump_session(x->context) &&
                          strcmp(a->column.field.name, key.name) == 0;
     if (precedes_drop) {

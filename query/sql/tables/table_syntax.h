@@ -8,7 +8,7 @@
 #include "sql/tables/sql_expression_text.h"
 #include "sql/temporary/temporary_tables.h"
 
-/* The first ones have a number. */
+/* The options up to SEQUENCE_CACHE take a number. */
 enum sequence_option {
     SEQUENCE_INCREMENT,
     SEQUENCE_MINIMUM,
@@ -38,22 +38,22 @@ struct sequence_clause {
 struct column_clause {
     struct sql_field field;
     bool is_serial;
-    struct sql_fragment initial; /* its default */
+    struct sql_fragment initial; /* the DEFAULT expression */
     enum identity identity;
-    struct sequence_clause sequence; /* of an identity */
+    struct sequence_clause sequence; /* the sequence options of an identity column */
     const char *comment;
 };
 
-/* Also of a column's constraint, which lists that column. */
+/* A table constraint. A column constraint is stored the same way, with that column in 'columns'. */
 struct constraint_clause {
     struct constraint
-        declared; /* only kind, name, comment, flags and actions; the name may be NULL */
+        declared; /* only kind, name, comment, flags and actions are set; the name may be NULL */
     uint32_t position;
     struct sql_list columns; /* names */
     struct sql_fragment condition;
     struct sql_table_name parent;
-    struct sql_list parent_columns; /* none: its primary key */
-    const char *index;              /* of USING INDEX */
+    struct sql_list parent_columns; /* empty: the parent table's primary key */
+    const char *index;              /* the name after USING INDEX */
 };
 
 struct index_element {
@@ -84,10 +84,11 @@ enum like_option {
 struct like_clause {
     struct sql_table_name source;
     unsigned options;
-    uint32_t place; /* the number of columns that are written before it */
+    uint32_t place; /* the number of columns declared before this LIKE clause */
 };
 
-/* Of WITH. Those from the primary tags to the byte limits list columns. */
+/* The options of CREATE TABLE ... WITH. OPTION_PRIMARY_TAGS to OPTION_BYTE_LIMITS take lists of
+ * columns. */
 enum table_option {
     OPTION_KIND,
     OPTION_TIME,
@@ -105,22 +106,22 @@ enum table_option {
 
 /* The options tsdb.* and timescaledb.*, or those that follow kind = hypertable. */
 struct hypertable_options {
-    bool is_given; /* any of them */
+    bool is_given; /* at least one hypertable option was given */
     bool makes_one;
     const char *time; /* may be NULL */
     bool has_tags;
     struct sql_list tags; /* names */
     bool names_compression;
     bool has_unit;
-    int64_t unit_ns;    /* of an integer time; 0: none */
-    bool resets;        /* the options stand in RESET, and have no values */
-    uint32_t precision; /* of all times; 0: their types decide */
+    int64_t unit_ns;    /* the unit of an integer time column; 0: none */
+    bool resets;        /* the options appear in RESET (...), and have no values */
+    uint32_t precision; /* fractional digits of all timestamps; 0: derived from the column types */
 };
 
 struct create_table {
     struct sql_table_name name;
     bool if_not_exists;
-    bool is_temporary; /* as written; a name in pg_temp makes it so too */
+    bool is_temporary; /* TEMPORARY was written; a name in pg_temp also makes the table temporary */
     bool has_on_commit;
     enum sql_on_commit on_commit;
     struct sql_list columns;     /* struct column_clause, as declared */
@@ -131,13 +132,14 @@ struct create_table {
     bool has_retention;
     uint64_t retention_ms;
     bool joins_rows;
-    const char *options[OPTION_COUNT]; /* as written; the parser applies them to the rest */
+    /* The WITH options as written; the parser applies them to the other fields. */
+    const char *options[OPTION_COUNT];
     bool has_kind;
     enum table_kind kind;
     struct hypertable_options hypertable;
-    struct sql_list ignored; /* names of clauses */
+    struct sql_list ignored; /* names of the clauses that were accepted but have no effect */
 
-    struct sql_select *query; /* of CREATE TABLE AS, which has no columns */
+    struct sql_select *query; /* the query of CREATE TABLE AS, in which case 'columns' is empty */
     struct sql_list labels;
     bool skips_rows;
 };
@@ -164,14 +166,15 @@ enum action_kind {
     ACTION_ENABLE_TRIGGERS,
     ACTION_OWNER,
     ACTION_IGNORED,
-    ACTION_RENAME_COLUMN, /* these three stand alone */
+    ACTION_RENAME_COLUMN, /* the three renames cannot be combined with other actions */
     ACTION_RENAME_CONSTRAINT,
     ACTION_RENAME,
 };
 
 struct table_action {
     enum action_kind kind;
-    /* Its name is that of the column or constraint. The rest is what the action sets. */
+    /* column.field.name is the affected column or constraint. The other members hold the values
+     * that the action sets. */
     struct column_clause column;
     struct sql_list constraints;
     struct sql_fragment transform;
@@ -190,51 +193,56 @@ struct alter_table {
 
 /* --- parse_clauses.c --- */
 
-/* Name, type and constraints. Appends its checks and keys to 'constraints'. */
+/* Parses a column's name, type and constraints. Appends its checks and keys to 'constraints'. */
 void parse_column(struct sql_parser *p, struct column_clause *column, struct sql_list *constraints);
-/* What follows GENERATED. */
+/* Parses the text after GENERATED. */
 void parse_identity(struct sql_parser *p, struct column_clause *column);
 enum identity parse_identity_kind(struct sql_parser *p); /* ALWAYS or BY DEFAULT */
 bool at_table_constraint(const struct sql_parser *p);
-/* [CONSTRAINT name] NOT NULL column. Returns the column; NULL: something else follows. */
+/* Parses "[CONSTRAINT name] NOT NULL column" and returns the column. Returns NULL if something else
+ * comes next. */
 const char *parse_table_not_null(struct sql_parser *p);
 struct constraint_clause *parse_table_constraint(struct sql_parser *p);
-/* DEFERRABLE, INITIALLY DEFERRED, NOT VALID and their like. */
+/* Parses attributes such as DEFERRABLE, INITIALLY DEFERRED and NOT VALID. */
 void parse_constraint_attributes(struct sql_parser *p, struct constraint *k);
-/* False: the next token begins none. */
+/* Returns false if no sequence option comes next. */
 bool parse_sequence_option(struct sql_parser *p, struct sequence_clause *s);
-/* A list in parentheses. The results are NULL where those options are not allowed. */
+/* Parses a parenthesized option list. Pass NULL for 't' or 'hypertable' where their options are not
+ * allowed. */
 void parse_storage_options(struct sql_parser *p, struct create_table *t,
                            struct hypertable_options *hypertable);
-/* Each does nothing unless its clause follows. */
+/* Each parses an optional clause, and does nothing if it is absent. */
 void parse_column_collation(struct sql_parser *p);
 void parse_tablespace(struct sql_parser *p);
 void parse_nulls_distinct(struct sql_parser *p);
-/* TABLE.COLUMN. Returns the column. */
+/* Parses TABLE.COLUMN, and returns the column's name. */
 const char *parse_column_of_table(struct sql_parser *p, struct sql_table_name *table);
-struct sql_list parse_table_names(struct sql_parser *p); /* a, b: struct sql_table_name */
+/* Parses "a, b" into a list of struct sql_table_name. */
+struct sql_list parse_table_names(struct sql_parser *p);
 /* Fails with 0A000. */
 void refuse_clause(struct sql_parser *p, const char *what, const char *hint);
 
 /* --- table_options.c --- */
 
-/* What follows the name of an option. False: it is none of these. */
+/* Parses the value of option 'name'. Returns false if it is not in enum table_option. */
 bool parse_table_option(struct sql_parser *p, const char *name, struct create_table *t);
-const char *parse_option_value(struct sql_parser *p); /* "true" if it has none */
-struct sql_list read_option_names(struct sql_arena *a, const char *value); /* NULL has none */
+const char *parse_option_value(struct sql_parser *p); /* "true" if no value is given */
+/* NULL gives an empty list. */
+struct sql_list read_option_names(struct sql_arena *a, const char *value);
 void apply_table_options(struct sql_arena *a, struct create_table *t);
 
 /* --- parse_create_table.c, parse_alter_table.c, indexes.c --- */
 
 void *parse_create_table(struct sql_parser *p);
-struct sql_field *find_field_clause(const struct create_table *t, const char *name); /* or NULL */
-/* Fails if the name is there already, or the list is full. */
+/* NULL if not found. */
+struct sql_field *find_field_clause(const struct create_table *t, const char *name);
+/* Fails on a duplicate name or too many columns. */
 void add_column_clause(struct sql_arena *a, struct create_table *t, struct column_clause *column);
 /* Marks the fields of a key as primary. */
 void mark_primary_fields(struct sql_context *c, const struct create_table *t, struct sql_list names,
                          uint32_t position);
 void *parse_alter_table(struct sql_parser *p);
-/* What follows the name of the table in CREATE INDEX. */
+/* Parses the text after the table name in CREATE INDEX. */
 void parse_index(struct sql_parser *p, struct index_clause *index);
 
 #endif

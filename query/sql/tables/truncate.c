@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* TRUNCATE. */
+/* Parses and runs TRUNCATE, including CASCADE and RESTART IDENTITY. */
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/tables/table_changes.h"
 #include "tsdb/catalog/temporary_catalog.h"
@@ -74,8 +74,9 @@ static bool has_parent_among(const struct table *t, struct sql_list tables)
     return false;
 }
 
-/* A new version refuses the changes that were checked against the rows before. It takes the right
- * to define the table, and is indispensable only where a delayed row could lose its parent. */
+/* Truncates a table and increments its version, so that writes checked against the old rows are
+ * rejected. The increment needs ACCESS_DEFINE. Without that right it is skipped, unless a delayed
+ * row could lose its foreign key parent. */
 static void truncate_declared(struct sql_execution *x, const struct table *t,
                               struct sql_list tables)
 {

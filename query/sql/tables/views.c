@@ -92,7 +92,9 @@ static void set_query(struct table *view, const struct sql_normal_query *query)
 {
     view->declared.query = declarations_keep_text(view, query->text);
     if (table_is_rollup(view)) {
-        return; /* it is only renamed, and depends on more than its text names */
+        /* A materialized view gets here only for a rename, and keeps dependencies that its text
+         * does not name. */
+        return;
     }
     view->declared.dependency_count = 0;
     for (size_t i = 0; i < query->dependency_count; i++) {
@@ -108,7 +110,7 @@ static int32_t modifier_of(struct sql_column column)
                : -1;
 }
 
-/* The stored type is never used. */
+/* Adds a column to a view. Its storage type is a placeholder that is never used. */
 static void add_column(struct table_draft *d, struct sql_column column)
 {
     struct sql_context *c = d->x->context;
@@ -135,7 +137,8 @@ static void add_column(struct table_draft *d, struct sql_column column)
     }
 }
 
-/* Other views, and prepared statements, rely on the columns that it has. */
+/* Checks that CREATE OR REPLACE VIEW keeps the existing columns, on which other views and prepared
+ * statements rely. */
 static void check_replacement(struct sql_arena *a, const struct table *view,
                               const struct sql_normal_query *query)
 {
@@ -168,8 +171,8 @@ static void check_replacement(struct sql_arena *a, const struct table *view,
     }
 }
 
-/* Nothing that the text names may be renamed or dropped before the commit. The views further down
- * are locked too, so that two transactions cannot close a cycle. */
+/* Locks the relations that the query reads, so that none is renamed or dropped before the commit.
+ * Indirectly read views are locked too, so that two transactions cannot create a cycle. */
 void view_lock_sources(struct sql_execution *x, const struct sql_normal_query *query)
 {
     struct sql_list tables = {0};
@@ -207,7 +210,8 @@ void draft_set_view_query(struct table_draft *d, const struct sql_normal_query *
     set_query(d->table, query);
 }
 
-/* The view that the statement replaces. NULL: it creates one, or has failed. */
+/* Returns the existing view that the statement replaces, or NULL for a new view or after an
+ * error. */
 static const struct table *prepare(struct sql_execution *x, const struct create_view *v,
                                    const char *database)
 {
@@ -255,7 +259,8 @@ struct rewritten {
     struct sql_normal_query query;
 };
 
-/* A materialized view keeps its list, because it depends on more than its text names. */
+/* Renames a column in a materialized view's dependencies. The list cannot be rebuilt, because it
+ * has entries that the view's text does not name. */
 static void rename_in_dependencies(struct table *view, struct sql_renaming r)
 {
     for (size_t i = 0; r.field != NULL && i < view->declared.dependency_count; i++) {
@@ -276,7 +281,8 @@ void draft_rename_in_views(struct table_draft *d, const char *field, const char 
         sql_normal_query_renamed(x->arena, d->before, renaming, &own)) {
         set_query(d->table, &own);
     }
-    /* A view that reads another needs that one's old text, so nothing is put until all are known. */
+    /* Rewrite all dependent views before storing any, because binding one view may need the old
+     * text of another. */
     struct sql_list views = {0};
     const struct table *t = NULL;
     size_t place = 0;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds the readable view of a session's temporary tables, and copies its rows into write requests
+ * for compaction. */
 #include "sql/temporary/temporary_reading.h"
 
 #include "base/check.h"
@@ -55,8 +57,8 @@ enum err_code temporary_reading_extend(struct temporary_reading *r, struct bytes
 struct copy {
     const struct tsdb_view *view;
     const struct table *table;
-    struct request_builder *builder; /* NULL: no row waits */
-    size_t size;                     /* of the rows that wait */
+    struct request_builder *builder; /* NULL: no rows are buffered */
+    size_t size;                     /* bytes of the buffered rows */
     temporary_request_taker *take;
     void *self;
 };
@@ -74,7 +76,8 @@ static void end_request(struct copy *k)
     k->size = 0;
 }
 
-/* A large row gets a request of its own, because requests have a limit. */
+/* Buffers a row. Ends the current request first if the row would not fit, so a large row gets a
+ * request of its own. */
 static void add_row(struct copy *k, const struct write_series *series, const struct rows *rows,
                     size_t row)
 {

@@ -8,22 +8,24 @@
 #include "tsdb/transaction/overlay.h"
 #include "tsdb/view.h"
 
-/* That of the empty snapshot, at which all temporary tables count as created. */
+/* The log index of the empty snapshot, at which all temporary tables count as created. */
 enum { TEMPORARY_INDEX = 1 };
 
 struct temporary_reading {
     unsigned references;
     struct overlay *overlay;
-    size_t steps_size; /* that the overlay has */
+    size_t steps_size; /* bytes of steps that the overlay includes */
     struct tsdb_view empty;
     struct version version;
 };
 
-/* With the tables of 'catalog', which are empty. One reference, the caller's. */
+/* Creates a readable view in which all tables of 'catalog' are empty. The caller owns one
+ * reference. */
 struct temporary_reading *temporary_reading_open(struct catalog *catalog,
                                                  struct settings *settings);
 void temporary_reading_unref(struct temporary_reading *r); /* NULL is fine */
-/* 'steps' begin with those that it has. Nobody may be reading it. */
+/* Adds the new steps to the overlay. 'steps' must begin with the steps that it already has. No scan
+ * of the overlay may be open. */
 MUST_CHECK enum err_code temporary_reading_extend(struct temporary_reading *r, struct bytes steps,
                                                   struct err *e);
 

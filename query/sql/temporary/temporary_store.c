@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps a session's temporary tables as a list of steps, with rollback, garbage estimates and
+ * compaction. */
 #include "sql/temporary/temporary_store.h"
 
 #include "base/check.h"
@@ -9,42 +11,44 @@
 #include "tsdb/transaction/transaction_size.h"
 
 enum {
-    ROW_OVERHEAD_SIZE = 24, /* in a memory table and its journal */
+    ROW_OVERHEAD_SIZE = 24, /* extra bytes per row in a memory table and its journal */
     GARBAGE_SHARE = 4,
     COMPACTED_SIZE_MIN = 64 * LIMIT_KIB,
 };
 
-/* Of a step and all before it. */
+/* Running totals over a step and all earlier steps. */
 struct totals {
     size_t steps_size;
     size_t size;
     size_t garbage_size; /* an estimate of what a compaction would save */
-    size_t row_count;    /* that were written */
+    size_t row_count;    /* rows written */
 };
 
 struct record {
     struct totals totals;
-    uint64_t table_id;       /* whose rows the step changes or drops; 0: none */
-    bool clears;             /* no earlier row of that table is left */
-    struct catalog *catalog; /* after an open step; one reference */
+    uint64_t table_id; /* the table whose rows the step changes or drops; 0: none */
+    bool clears;       /* the step removes all earlier rows of the table */
+    /* For an uncommitted step: the catalog after it; holds one reference. */
+    struct catalog *catalog;
 };
 
-/* What a compaction replaces. */
+/* The steps since the last compaction, and the state derived from them. A compaction replaces all
+ * of it. */
 struct history {
-    struct catalog *base; /* before the first step; one reference */
+    struct catalog *base; /* the catalog before the first step; holds one reference */
     struct buf steps;
     struct record *records; /* one for each step */
     size_t count;
     size_t capacity;
-    struct temporary_reading *reading; /* one reference, or NULL */
+    struct temporary_reading *reading; /* holds one reference, or NULL */
 };
 
 struct temporary_store {
     struct settings *settings;
     struct history history;
     size_t committed_count;
-    struct catalog *committed; /* one reference */
-    size_t compacted_size;     /* after the last compaction */
+    struct catalog *committed; /* the catalog after the committed steps; holds one reference */
+    size_t compacted_size;     /* size of the store after the last compaction */
 };
 
 static void history_deinit(struct history *h)
@@ -110,7 +114,8 @@ bool temporary_store_has_written(const struct temporary_store *s, const struct t
 
 /* --- adding steps --- */
 
-/* 'table' is NULL for a definition. The record is valid until the next one is added. */
+/* Appends a step and returns its record, which is valid until the next append. 'table' is NULL for
+ * a DDL step. */
 static struct record *append(struct history *h, const struct catalog *catalog,
                              const struct table *table, const struct step *step)
 {
@@ -134,7 +139,8 @@ static size_t size_of_step(const struct history *h, size_t index)
     return h->records[index].totals.size - totals_before(h, index).size;
 }
 
-/* The last step leaves no row of the table. */
+/* Records that the last step removes all rows of the table, which makes the table's earlier steps
+ * garbage. */
 static void note_clearing(struct history *h, uint64_t table_id)
 {
     struct record *last = &h->records[h->count - 1];
@@ -188,7 +194,7 @@ void temporary_store_change(struct temporary_store *s, const struct table *table
     bool is_read = (step->kind == STEP_DELETE &&
                     transaction_read_change(step->body, &range, NULL) == ERR_OK) ||
                    (step->kind == STEP_REMOVE_ROWS && row_change_read(step, &rows, NULL) == ERR_OK);
-    size_t row_size = r->totals.size / (r->totals.row_count + 1); /* on average */
+    size_t row_size = r->totals.size / (r->totals.row_count + 1); /* average bytes per row */
     r->totals.garbage_size += size_of_step(h, h->count - 1) +
                               (is_read ? (range.row_count + rows.row_count) * row_size : 0);
     if (is_read && range.all_series && range.first == INT64_MIN && range.last == INT64_MAX) {
@@ -236,7 +242,7 @@ bool temporary_store_keeps(const struct temporary_store *s, const struct tempora
     return s->history.reading == r;
 }
 
-/* --- ending --- */
+/* --- rollback and commit --- */
 
 void temporary_store_rewind(struct temporary_store *s, size_t open_count)
 {
@@ -264,7 +270,8 @@ static void take_request(void *history, const struct table *table, struct bytes 
     (void)append(h, h->base, table, &(struct step){STEP_WRITE, request});
 }
 
-/* The new steps replace the old ones only once they have been read. So a failure loses nothing. */
+/* Rewrites the history as plain writes of the live rows. The new steps replace the old steps only
+ * after they have been read back, so a failure loses nothing. */
 static void compact(struct temporary_store *s)
 {
     struct history next = {.base = catalog_ref(s->committed)};
@@ -298,7 +305,8 @@ void temporary_store_commit(struct temporary_store *s)
         catalog_unref(r->catalog);
         r->catalog = NULL;
     }
-    /* The estimate of the garbage can be too low, so any removal counts once the size has doubled. */
+    /* The garbage estimate can be too low, so any removal triggers a compaction once the size has
+     * doubled. */
     struct totals now = totals_before(h, h->count);
     if (now.size >= COMPACTED_SIZE_MIN && (now.garbage_size >= now.size / GARBAGE_SHARE ||
                                            (has_removed && now.size >= 2 * s->compacted_size))) {

@@ -3,10 +3,10 @@
  *
  *   catalog of the last compaction | committed steps | open steps
  *
- * A rollback cuts off open steps. A reading catches up with the steps when a statement asks for
- * it, and is built anew if it has steps that were cut off. A commit compacts the steps into plain
- * writes once about a quarter of them is garbage, so a session can fill and empty a table for ever.
- * One thread. */
+ * A rollback discards open (uncommitted) steps. The readable view (temporary_reading.h) catches up
+ * with the steps when a statement asks for it, and is rebuilt if it has discarded steps. A commit
+ * compacts the steps into plain writes once about a quarter of them is garbage, so a session can
+ * fill and empty a table for ever. One thread. */
 #ifndef TIDEMARK_SQL_CHANGES_TEMPORARY_TEMPORARY_STORE_H
 #define TIDEMARK_SQL_CHANGES_TEMPORARY_TEMPORARY_STORE_H
 
@@ -15,33 +15,35 @@
 
 struct temporary_store;
 
-struct temporary_store *temporary_store_open(struct settings *settings); /* takes the reference */
-void temporary_store_close(struct temporary_store *s);                   /* NULL is fine */
+/* Takes over the reference to 'settings'. */
+struct temporary_store *temporary_store_open(struct settings *settings);
+void temporary_store_close(struct temporary_store *s); /* NULL is fine */
 
-/* The definitions after all steps. Its tables have no series. Borrowed until the next change. */
+/* Returns the catalog after all steps, borrowed until the next change. Its tables have no
+ * series. */
 struct catalog *temporary_store_catalog(const struct temporary_store *s);
-/* The bytes of its rows, with those that are not compacted away yet. The steps and the reading
- * each take about so much memory. */
+/* Returns the bytes of the stored rows, including dead rows that are not compacted away yet. The
+ * steps and the readable view each take about this much memory. */
 size_t temporary_store_size(const struct temporary_store *s);
 size_t temporary_store_open_count(const struct temporary_store *s);
-/* Whether an open step has added rows to the table. */
+/* Whether an uncommitted step has added rows to the table. */
 bool temporary_store_has_written(const struct temporary_store *s, const struct table *table);
 
-/* Both add an open step. The errors are those of table_exchange_apply(). */
+/* These two add an uncommitted step. The errors are those of table_exchange_apply(). */
 MUST_CHECK enum err_code temporary_store_define(struct temporary_store *s,
                                                 const struct definition_step *d, struct err *e);
 void temporary_store_change(struct temporary_store *s, const struct table *table,
                             const struct step *step);
 
-/* Keeps the first 'open_count' of the open steps. */
+/* Rolls back all uncommitted steps but the first 'open_count'. */
 void temporary_store_rewind(struct temporary_store *s, size_t open_count);
 void temporary_store_commit(struct temporary_store *s);
 
-/* With all steps. One reference, the caller's. It does not change while the caller has that, and
- * may outlive the store. */
+/* Gets a readable view that includes all steps. The caller owns one reference. The view does not
+ * change while the caller holds it, and may outlive the store. */
 MUST_CHECK enum err_code temporary_store_read(struct temporary_store *s,
                                               struct temporary_reading **out, struct err *e);
-/* Whether a reading is still its current one. */
+/* Whether 'r' is still the store's current readable view. */
 bool temporary_store_keeps(const struct temporary_store *s, const struct temporary_reading *r);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Connects a session's temporary tables to its transactions: ids, memory limits, ON COMMIT actions,
+ * and catalogs and views that combine them with the shared tables. */
 #include "sql/temporary/temporary_tables.h"
 
 #include "base/check.h"
@@ -8,24 +10,24 @@
 #include "tsdb/catalog/table_edit.h"
 
 enum {
-    COPY_COUNT = 2,                /* of each row: in the steps and in the reading */
-    RESERVE_SIZE = 16 * LIMIT_MIB, /* beyond the limit, for the steps that add no rows */
+    COPY_COUNT = 2, /* each row is held twice: in the steps and in the readable view */
+    RESERVE_SIZE = 16 * LIMIT_MIB, /* allowance above the size limit for steps that add no rows */
 };
 
-/* A relation that the session has created. It may be gone. */
+/* A temporary relation that the session has created, and may since have dropped. */
 struct sql_temporary_relation {
     uint64_t id;
     enum sql_on_commit on_commit;
-    struct sql_own_counter counter; /* zeros until a commit */
+    struct sql_own_counter counter; /* all zero until a commit sets it */
 };
 
 struct sql_joined_view {
     struct tsdb_view view;
     struct version version;            /* has a reference to its catalog, and borrows the rest */
-    struct temporary_reading *reading; /* one reference */
+    struct temporary_reading *reading; /* holds one reference */
 };
 
-/* Ids rise, so the list is sorted. */
+/* Finds a temporary relation by id, or returns NULL. The list is sorted, because ids only grow. */
 static struct sql_temporary_relation *find_relation(const struct sql_transaction *t, uint64_t id)
 {
     size_t i = id >= TEMPORARY_ID_FIRST ? t->temporary.relation_count : 0;
@@ -35,7 +37,8 @@ static struct sql_temporary_relation *find_relation(const struct sql_transaction
     return i > 0 && t->temporary.relations[i - 1].id == id ? &t->temporary.relations[i - 1] : NULL;
 }
 
-/* Of the earlier readings that only open cursors keep. Each cursor counts for its share. */
+/* Returns the bytes of outdated temporary views that only open cursors keep alive. A shared view's
+ * size is split among its cursors. */
 static size_t held_size(const struct sql_transaction *t)
 {
     size_t size = 0;
@@ -48,7 +51,8 @@ static size_t held_size(const struct sql_transaction *t)
     return size;
 }
 
-/* False: the node has no memory for it, and t->temporary.memory has the error. */
+/* Updates the memory account of the temporary tables. Returns false, with the error in
+ * t->temporary.memory, if the node lacks the memory. */
 static bool account(struct sql_transaction *t)
 {
     struct sql_temporary *p = &t->temporary;
@@ -56,8 +60,8 @@ static bool account(struct sql_transaction *t)
         p->store != NULL ? (COPY_COUNT * temporary_store_size(p->store)) + held_size(t) : 0;
     p->memory.error = (struct sql_error){0};
     sql_account(&p->memory, p->accounted, size);
-    if (sql_failed(
-            &p->memory)) { /* an overdrawn pool would refuse the statements that make space */
+    /* Undo the charge: an overdrawn pool would also refuse the statements that free space. */
+    if (sql_failed(&p->memory)) {
         sql_account(&p->memory, size, p->accounted);
         return false;
     }
@@ -82,7 +86,8 @@ uint64_t sql_temporary_new_id(struct sql_transaction *t, struct sql_context *c)
         p->store = temporary_store_open(t->backend->settings(t->backend->self));
         p->settings = (struct sql_settings){.pool = t->backend->pool, .memory_limit = SIZE_MAX / 2};
         sql_context_init(&p->memory, &p->settings, NULL);
-        /* An OID that a client has kept should not soon mean another table. */
+        /* Reuse ids only after half of them are spent, so that an OID that a client has cached does
+         * not soon mean another table. */
         if (p->id_next == 0 || p->id_next > (TEMPORARY_ID_FIRST + TEMPORARY_ID_END) / 2) {
             p->id_next = TEMPORARY_ID_FIRST;
         }
@@ -133,7 +138,8 @@ bool sql_temporary_has_space(const struct sql_transaction *t, struct sql_context
     return fits(t, c, size, SQL_TEMPORARY_SIZE_MAX);
 }
 
-/* Keeps the step that the store has just got, if it fits. A full session can still make space. */
+/* Keeps the step that was just added if it is within the limits, and rolls it back otherwise. Steps
+ * that add no rows get an allowance, so that a session at the limit can still free space. */
 static bool admit(struct sql_transaction *t, struct sql_context *c, bool adds_rows)
 {
     bool ok = fits(t, c, 0, SQL_TEMPORARY_SIZE_MAX + (adds_rows ? 0 : RESERVE_SIZE));
@@ -157,7 +163,8 @@ bool sql_temporary_fail_dropped(struct sql_context *c, const struct table *relat
                     table_traits(relation)->noun, relation->name);
 }
 
-/* A statement that commits in batches outlives a table with ON COMMIT DROP. */
+/* The table may be gone: a statement that commits in batches outlives a table with ON COMMIT
+ * DROP. */
 bool sql_temporary_change(struct sql_transaction *t, struct sql_context *c,
                           const struct table *table, const struct step *step)
 {
@@ -204,7 +211,8 @@ void sql_transaction_drop_temporary(struct sql_transaction *t)
     }
 }
 
-/* A sequence goes with the table that owns it. */
+/* Whether ON COMMIT DROP removes the relation. A sequence is dropped with the table that owns
+ * it. */
 static bool ends_now(const struct sql_transaction *t, const struct catalog *catalog, uint64_t id)
 {
     const struct table *table = id >= TEMPORARY_ID_FIRST ? catalog_relation(catalog, id) : NULL;
@@ -214,7 +222,8 @@ static bool ends_now(const struct sql_transaction *t, const struct catalog *cata
     return table != NULL && sql_temporary_on_commit(t, table) == SQL_DROP_TABLE;
 }
 
-/* As DROP ... CASCADE does, it removes the foreign keys and defaults that need an ending relation. */
+/* Removes the table's foreign keys and defaults that depend on a relation dropped by ON COMMIT
+ * DROP, as DROP ... CASCADE would. */
 static void detach(struct sql_transaction *t, const struct catalog *catalog,
                    const struct table *table)
 {
@@ -280,7 +289,7 @@ static void run_commit_actions(struct sql_transaction *t)
     catalog_unref(catalog);
 }
 
-/* --- ending --- */
+/* --- rollback and commit --- */
 
 void sql_temporary_rewind(struct sql_transaction *t, size_t step_count)
 {
@@ -341,7 +350,8 @@ void sql_temporary_end(struct sql_transaction *t)
     const struct catalog *catalog = temporary_store_catalog(p->store);
     if (catalog_table_count(catalog) == 0 && held_size(t) == 0) {
         sql_temporary_close(t);
-    } else if (p->relation_count > 2 * catalog_table_count(catalog)) { /* a rewritten one has two */
+    } else if (p->relation_count > 2 * catalog_table_count(catalog)) {
+        /* Prune dropped relations; a live table has two entries if it was rewritten. */
         size_t count = 0;
         for (size_t i = 0; i < p->relation_count; i++) {
             uint64_t id = p->relations[i].id;
@@ -355,7 +365,7 @@ void sql_temporary_end(struct sql_transaction *t)
 
 /* --- reading --- */
 
-/* The last result is kept, because a plan lasts only as long as its catalog stays the same. */
+/* The last result is cached, because each new catalog object invalidates the cached plans. */
 struct catalog *sql_temporary_join_catalog(struct sql_transaction *t, struct catalog *shared)
 {
     struct sql_temporary *p = &t->temporary;

@@ -14,7 +14,7 @@
 #include "sql/session/sql_transaction.h"
 #include "tsdb/catalog/temporary_catalog.h"
 
-enum { SQL_TEMPORARY_SIZE_MAX = 256 * LIMIT_MIB }; /* as of temporary_store_size() */
+enum { SQL_TEMPORARY_SIZE_MAX = 256 * LIMIT_MIB }; /* limit on temporary_store_size() */
 
 enum sql_on_commit { SQL_PRESERVE_ROWS, SQL_DELETE_ROWS, SQL_DROP_TABLE };
 
@@ -24,38 +24,41 @@ struct sql_own_counter;
 /* --- changing --- */
 
 uint64_t sql_temporary_new_id(struct sql_transaction *t, struct sql_context *c);
-/* For a relation with an id of that function. */
+/* Sets the ON COMMIT action of a table whose id came from sql_temporary_new_id(). */
 void sql_temporary_set_on_commit(struct sql_transaction *t, const struct table *table,
                                  enum sql_on_commit action);
 enum sql_on_commit sql_temporary_on_commit(const struct sql_transaction *t,
                                            const struct table *table);
-/* Whether that many more bytes of rows fit. Else it fails with 54000. */
+/* Checks that 'size' more bytes of temporary rows fit. Fails with SQLSTATE 54000 otherwise. */
 bool sql_temporary_has_space(const struct sql_transaction *t, struct sql_context *c, size_t size);
-/* As sql_transaction_add_definition(). */
+/* Like sql_transaction_add_definition(), for a temporary relation. */
 bool sql_temporary_define(struct sql_transaction *t, struct sql_context *c,
                           const struct definition_step *d, struct err *refusal);
 bool sql_temporary_change(struct sql_transaction *t, struct sql_context *c,
                           const struct table *table, const struct step *step);
 bool sql_temporary_fail_dropped(struct sql_context *c, const struct table *relation);
-/* Of a relation that an earlier transaction has created; else NULL, without an error. */
+/* Returns the counter of a temporary relation that an earlier transaction created. Otherwise
+ * returns NULL without setting an error. */
 struct sql_own_counter *sql_temporary_counter(const struct sql_transaction *t, uint64_t id);
 
-/* --- ending --- */
+/* --- rollback and commit --- */
 
-/* Keeps that many of the transaction's steps. */
+/* Rolls back the transaction's temporary steps, except the first 'step_count'. */
 void sql_temporary_rewind(struct sql_transaction *t, size_t step_count);
-/* After all else has committed. It runs the actions of ON COMMIT, and cannot fail. */
+/* Commits the temporary steps and runs the ON COMMIT actions. Call it after everything else has
+ * committed. It cannot fail. */
 void sql_temporary_commit(struct sql_transaction *t);
-/* After each transaction. It undoes what is not committed. */
+/* Undoes any uncommitted temporary steps. Call it after each transaction. */
 void sql_temporary_end(struct sql_transaction *t);
 void sql_temporary_close(struct sql_transaction *t);
 
 /* --- reading --- */
 
-/* 'shared' with the temporary relations. Takes the reference, and returns one. */
+/* Returns the catalog 'shared' extended by the temporary relations. Takes over the reference to
+ * 'shared', and returns a new reference. */
 struct catalog *sql_temporary_join_catalog(struct sql_transaction *t, struct catalog *shared);
-/* A view that has the temporary relations as they are now, and borrows 'shared'. Only for a session
- * that has a store. */
+/* Opens a read view that combines 'shared', which it borrows, with the current temporary relations.
+ * The session must have a temporary store. */
 struct sql_joined_view *sql_joined_view_open(struct sql_transaction *t, struct sql_context *c,
                                              const struct tsdb_view *shared);
 struct tsdb_view *sql_joined_view_get(struct sql_joined_view *j);

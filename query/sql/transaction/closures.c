@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The tables that a transaction closes to validate, copy or lock their rows, and the hidden
- * tables that it fills (tsdb/apply/definitions.h).
+/* Closes tables to other sessions' writes while a transaction validates, copies or locks their
+ * rows. Such a ban is called a closure. Also tracks the hidden tables that the transaction fills
+ * (tsdb/apply/definitions.h).
  *
- * The commit is refused unless each closure has stood since it began. So no row can arrive between
- * the view of a validation and the constraint that it proves. */
+ * The commit is refused unless each closure has been in force without interruption. So no row can
+ * arrive between the validation of a constraint and its commit. */
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "sql/session/sql_trial.h"
@@ -26,7 +27,7 @@ static bool is_own(const struct sql_transaction *t, const struct table *table)
     return false;
 }
 
-/* 0: it is open or gone. */
+/* Returns the log index at which the table was closed to writes, or 0 if it is open or dropped. */
 static uint64_t closed_index_of(const struct sql_transaction *t, uint64_t table_id)
 {
     struct catalog *applied = t->backend->catalog(t->backend->self);
@@ -36,7 +37,8 @@ static uint64_t closed_index_of(const struct sql_transaction *t, uint64_t table_
     return index;
 }
 
-/* Returns the index of the closure; 0 after an error. */
+/* Proposes a command that closes a table to other writers. Returns its log index, or 0 after an
+ * error. */
 static uint64_t propose(struct sql_transaction *t, struct sql_context *c, struct table_control k,
                         const struct table *authority)
 {
@@ -65,8 +67,9 @@ static uint64_t propose(struct sql_transaction *t, struct sql_context *c, struct
     return result.index;
 }
 
-/* The last time whose rows a rewrite copies. The other buckets of a view are computed again, so the
- * refresher may store them meanwhile. INT64_MIN: there is none. */
+/* Returns the latest time whose rows a table rewrite copies, or INT64_MIN if it copies none. For a
+ * materialized view, only frozen buckets are copied. The others are recomputed, so a refresh may
+ * store them meanwhile. */
 static int64_t last_copied_time(const struct sql_transaction *t, const struct tsdb_view *now,
                                 const struct table *table)
 {
@@ -79,7 +82,8 @@ static int64_t last_copied_time(const struct sql_transaction *t, const struct ts
     return frozen > INT64_MIN ? frozen - 1 : INT64_MIN;
 }
 
-/* A delete of nearly all those times conflicts with every change of them. */
+/* Fails if the rows to be copied have changed since the snapshot. It runs the conflict check on a
+ * made-up delete of their time range, which conflicts with any change in that range. */
 static bool check_unchanged(struct sql_transaction *t, struct sql_context *c,
                             const struct tsdb_view *now, const struct table *table)
 {
@@ -155,7 +159,7 @@ uint64_t sql_transaction_begin_filling(struct sql_transaction *t, struct sql_con
     return index;
 }
 
-/* --- ending --- */
+/* --- reopening tables --- */
 
 static struct table_control reopening(const struct sql_closure *k)
 {
@@ -177,7 +181,8 @@ void sql_transaction_put_reopenings(const struct sql_transaction *t, struct buf 
     buf_deinit(&body);
 }
 
-/* It also follows a cancelled statement, which must not cancel this. */
+/* This also runs after a cancelled statement, so it ignores interruptions while it reopens the
+ * tables. */
 void sql_transaction_keep_closures(struct sql_transaction *t, size_t count)
 {
     bool has_failed = false;
@@ -199,15 +204,16 @@ void sql_transaction_keep_closures(struct sql_transaction *t, size_t count)
     t->closures.count = count < t->closures.count ? count : t->closures.count;
 }
 
-/* --- writers of time-series tables and users of sequences, which take no lock as a rule --- */
+/* --- writers of time-series tables and users of sequences, which normally take no lock --- */
 
 static bool is_closed_by_other(const struct sql_transaction *t, const struct table *table)
 {
     return table->declared.closed_index != 0 && !is_own(t, table) && t->backend->pause != NULL;
 }
 
-/* The closer has the table's lock, so this wait joins the search for deadlocks. A closure outlasts
- * that lock until the end of its lease is applied. */
+/* Waits until another session reopens the table. That session holds the table's lock, so waiting
+ * for the lock first lets deadlock detection see the wait. Polling follows, because the table can
+ * stay closed until the end of that session's lease is applied. */
 static bool await_reopening(struct sql_transaction *t, struct sql_context *c,
                             const struct table *table)
 {
@@ -286,7 +292,8 @@ static bool await_closed(struct sql_transaction *t, struct sql_context *c,
     return false;
 }
 
-/* A rewrite gives the table a new id. */
+/* Replaces the current error with a conflict if a table that was written without a lock has been
+ * altered or dropped. A rewritten table has a new id, so it counts as dropped. */
 static void report_altered(struct sql_transaction *t, struct sql_context *c,
                            const struct catalog *catalog)
 {
@@ -303,7 +310,8 @@ static void report_altered(struct sql_transaction *t, struct sql_context *c,
     }
 }
 
-/* With all acknowledged definitions; the caller's. NULL: the node cannot tell. */
+/* Returns a catalog that includes all acknowledged DDL, or NULL if the node cannot get one. The
+ * caller owns the reference. */
 static struct catalog *newest_catalog(const struct sql_transaction *t)
 {
     const struct sql_backend *b = t->backend;
@@ -317,8 +325,9 @@ static struct catalog *newest_catalog(const struct sql_transaction *t)
     return catalog;
 }
 
-/* Outside a block no statement has validated its rows, so they may have been invalid all along. The
- * next run finds that, unless the transaction alters the table itself each time. */
+/* Outside a transaction block no statement has validated its rows, so they may have been invalid
+ * from the start. A retry reveals that, unless the transaction itself alters the table on every
+ * run. Such a transaction is therefore never reported as outdated. */
 bool sql_transaction_has_outdated_steps(struct sql_transaction *t)
 {
     bool may_be_own =

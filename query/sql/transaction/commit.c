@@ -3,9 +3,9 @@
  * definition. Cluster version 1 has no TRANSACTION command, so there the rows must fit in one WRITE
  * or one DELETE, and conflicts are not detected.
  *
- * The state refuses a transaction whose snapshot is older than the last checkpoint. The commit then
- * looks for conflicts itself, and proposes the steps again with a new snapshot (conflicts.h). It
- * does the same if a reservation on a key is contested (key_checks.h). */
+ * The state machine refuses a transaction whose snapshot is older than the last checkpoint. The
+ * commit then looks for conflicts itself, and proposes the steps again with a new snapshot
+ * (conflicts.h). It does the same if a reservation on a key is contested (key_checks.h). */
 #include "proto/cluster_version.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/constraints/key_checks.h"
@@ -15,14 +15,16 @@
 #include "tsdb/transaction/transaction_apply.h"
 
 enum {
-    ATTEMPTS_MAX = 16,                 /* each but the last has met a checkpoint */
-    PRECHECKED_SIZE = 256 * LIMIT_KIB, /* a larger transaction is not logged in vain, as a rule */
+    ATTEMPTS_MAX = 16, /* commit attempts; a checkpoint since the snapshot forces another attempt */
+    /* A larger transaction is checked for conflicts before it is logged. */
+    PRECHECKED_SIZE = 256 * LIMIT_KIB,
 };
 
 bool sql_transaction_fail_commit(struct sql_transaction *t, struct sql_context *c,
                                  const struct err *e)
 {
-    /* A column that is missing may be one that only its default has filled. */
+    /* ERR_NOT_FOUND can also result from concurrent DDL: the missing column may have been filled
+     * only by its default. */
     bool is_outdated =
         (e->code == ERR_INVALID || (e->code == ERR_NOT_FOUND && t->now.has_versions)) &&
         sql_transaction_has_outdated_steps(t);
@@ -37,7 +39,8 @@ bool sql_transaction_fail_commit(struct sql_transaction *t, struct sql_context *
                                 : sql_fail_with(c, e);
 }
 
-/* Every command of a commit goes through here, so that no loss is missed. */
+/* Proposes a command and adds its write losses, such as expired rows, to t->losses. Every command
+ * of a commit goes through here, so that none is missed. */
 static enum err_code propose_for(struct sql_transaction *t, enum command_kind kind,
                                  struct bytes body, struct tsdb_result *result, struct err *e)
 {
@@ -128,8 +131,9 @@ static bool has_read(const struct sql_transaction *t)
     return t->reads.snapshot != NULL && t->steps.size > 0;
 }
 
-/* Moves the snapshot to the present, if the steps have no conflict up to there. The rows may be the
- * same while a rival has taken a key under another row id, so 'rechecks' repeats the key checks. */
+/* Advances the snapshot to the present, and fails if the steps conflict with a change up to there.
+ * 'rechecks' also repeats the key checks, because a concurrent transaction may have taken a unique
+ * key in a different row. */
 static bool renew_snapshot(struct sql_transaction *t, struct sql_context *c, bool rechecks)
 {
     struct tsdb_view *now = sql_transaction_pin_newer(t, c, SQL_ALL_COMMITS);
@@ -147,15 +151,16 @@ static bool renew_snapshot(struct sql_transaction *t, struct sql_context *c, boo
     return ok;
 }
 
-/* Whether definitions follow the rows, and the log can say so. A restore to the transaction's id
- * then goes on until propose_end(). */
+/* Whether deferred DDL follows the transaction's rows, and the cluster version can record that in
+ * the log. A restore to the transaction's id then continues up to the entry from propose_end(). */
 static bool continues(const struct sql_transaction *t)
 {
     return t->now.deferred_count > 0 && t->now.rows_first &&
            catalog_cluster_version(t->deferred.items[0].catalog) >= CLUSTER_VERSION_3;
 }
 
-/* The changes are committed whether or not this succeeds. */
+/* Logs the end marker of a commit that spans several entries. The changes are committed whether or
+ * not this succeeds. */
 static void propose_end(struct sql_transaction *t)
 {
     struct buf body = {0};
@@ -175,7 +180,8 @@ static enum err_code propose_with_stamp(struct sql_transaction *t, struct err *e
     sql_transaction_put_counters(t, &t->steps);
     sql_key_checks_put_reservations(t, &t->steps);
     sql_transaction_put_reopenings(t, &joined);
-    /* Without a stamp, plain appends can share a log entry with those of other sessions. */
+    /* Add the stamp (transaction id and snapshot) only if needed. Without it, plain appends can
+     * share a log entry with those of other sessions. */
     if (stamp.id != 0 || stamp.snapshot != 0 || stamp.continues || t->now.has_changes ||
         t->now.has_ordinary_rows || t->steps.size > size || joined.size > 0) {
         transaction_put_stamp(&t->steps, &stamp);
@@ -208,7 +214,8 @@ static bool propose_checked(struct sql_transaction *t, struct sql_context *c)
                                                 : sql_transaction_fail_commit(t, c, &e));
 }
 
-/* Only a definition can have changed. */
+/* Proposes steps that need no check for row conflicts. Only a changed table definition can cause a
+ * conflict. */
 static bool propose_unchecked(struct sql_transaction *t, struct sql_context *c)
 {
     struct err e;
@@ -262,7 +269,8 @@ static bool creates_materialized_view(struct sql_transaction *t)
     return found;
 }
 
-/* A dump creates a view before it adds the old rows, in one transaction or in several. */
+/* Whether the transaction appears to restore a pg_dump script. A dump creates a materialized view
+ * before it adds the old rows, in one transaction or in several. */
 static bool restores_dump(struct sql_transaction *t, const struct sql_context *c)
 {
     return t->steps.size > 0 && sql_is_dump_session(c) &&
@@ -318,7 +326,8 @@ static bool propose_definition(struct sql_transaction *t, struct sql_context *c,
            sql_transaction_fail_commit(t, c, &e);
 }
 
-/* What is known to fail must fail before a definition takes effect. */
+/* Validates the row changes before any deferred DDL is proposed, so that a predictable failure does
+ * not leave a partial commit. */
 static bool check_rows(struct sql_transaction *t, struct sql_context *c)
 {
     const struct catalog *catalog = t->deferred.items[t->now.deferred_count - 1].catalog;
@@ -334,7 +343,8 @@ static bool check_rows(struct sql_transaction *t, struct sql_context *c)
            (code == ERR_UNSUPPORTED ? refuse_version_1(c) : sql_transaction_fail_commit(t, c, &e));
 }
 
-/* 40001 would invite the client to repeat what has taken effect. */
+/* If part of the commit has taken effect, replaces the error with one that says so. A serialization
+ * failure (40001) would invite the client to repeat that part. */
 static bool fail_in_part(struct sql_context *c, bool has_rows, size_t definition_count)
 {
     if (has_rows || definition_count > 0) {
@@ -369,10 +379,11 @@ static bool propose_all(struct sql_transaction *t, struct sql_context *c)
     return rows_first || propose_rows(t, c) || fail_in_part(c, false, count);
 }
 
-/* A standalone node keeps definitions at every WAL level, but it takes a transaction for rows.
+/* Syncs the log, because a standalone node must keep DDL durable at every WAL level, but treats a
+ * TRANSACTION command as row data.
  *
- * The next statement binds to the catalog that this node has applied. With an outdated one it would
- * run twice, and skip values of its sequences. */
+ * Then waits until this node has applied the DDL. With an outdated catalog, the next statement
+ * would run twice and skip sequence values. */
 void sql_transaction_finish_definitions(struct sql_transaction *t)
 {
     const struct sql_backend *b = t->backend;

@@ -8,7 +8,7 @@ struct control {
     enum sql_access access;
     bool chain;
     const char *savepoint;
-    uint32_t position; /* of the savepoint's name */
+    uint32_t position; /* text position of the savepoint's name */
 };
 
 /* --- parsing --- */
@@ -149,7 +149,8 @@ static void run_begin(struct sql_execution *x)
         sql_session_notice(x->session, "WARNING", SQLSTATE_ACTIVE_SQL_TRANSACTION,
                            "there is already a transaction in progress");
     }
-    /* A later change of the default is for later transactions. */
+    /* Fix the access mode now, so that changing the session default affects only later
+     * transactions. */
     t->now.access = sql_transaction_is_read_only(t) ? SQL_ACCESS_READ_ONLY : SQL_ACCESS_READ_WRITE;
     sql_transaction_set_state(t, SQL_BLOCK);
     set_isolation(t, k->isolation != NULL ? k->isolation : sql_transaction_isolation(t));
@@ -177,7 +178,7 @@ static void run_set_defaults(struct sql_execution *x)
     }
 }
 
-/* --- ending --- */
+/* --- ending a transaction --- */
 
 static bool need_block(struct sql_execution *x, const char *statement)
 {
@@ -239,7 +240,8 @@ static void run_savepoint(struct sql_execution *x)
                                sql_locks_savepoint(t->locks), t->closures.count};
 }
 
-/* The number of savepoints up to the newest one of that name; 0 after an error. */
+/* Returns the 1-based position of the newest savepoint with the statement's savepoint name, or 0
+ * after an error. */
 static size_t find_savepoint(struct sql_execution *x, const char *statement)
 {
     const struct control *k = x->tree;
@@ -260,7 +262,8 @@ static void run_release(struct sql_execution *x)
     size_t count = find_savepoint(x, "RELEASE SAVEPOINT");
     struct sql_transaction *t = x->transaction;
     if (count > 0) {
-        t->now.access = t->savepoints.items[count - 1].progress.access; /* as in PostgreSQL */
+        /* As in PostgreSQL, RELEASE restores the access mode. */
+        t->now.access = t->savepoints.items[count - 1].progress.access;
         sql_transaction_keep_savepoints(t, count - 1);
     }
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Definitions as steps of a transaction (cluster version 3), and the catalog that they leave.
+/* Records DDL as steps of a transaction (cluster version 3), and computes the catalog that results
+ * from them.
  *
- * The catalog below them changes when the snapshot moves, so they are applied to it again. The last
- * result is kept, and a new definition only extends it. */
+ * The underlying catalog changes when the snapshot advances, so the steps are then replayed on it.
+ * The last result is cached, and a new step only extends it. */
 #include "sql/transaction/transaction_state.h"
 
 enum { RESERVED_IDS_MAX = 64 };
@@ -29,7 +30,7 @@ static void replay_on(struct sql_transaction *t, struct catalog *base)
     struct cursor steps = cursor_of(buf_bytes(&t->definitions.steps));
     struct step step;
     while (steps.size > 0 && step_walk_next(&t->definitions.walk, &steps, &step, NULL) == ERR_OK) {
-        /* After an error the commit fails in the same way. */
+        /* Stop at the first failing step. The commit will report the same error. */
     }
 }
 
@@ -42,8 +43,9 @@ struct catalog *sql_transaction_defined_on(struct sql_transaction *t, struct cat
     return t->definitions.walk.catalog;
 }
 
-/* An overlay needs a catalog that is at least as new as its snapshot, and has what the definitions
- * rely on. Returns that catalog, borrowed, or NULL. */
+/* Switches the transaction to the node's latest applied catalog, and returns it (borrowed), or NULL
+ * on error. An overlay needs a catalog that is at least as new as its snapshot and has the objects
+ * that the DDL relies on. */
 static struct catalog *catch_up(struct sql_transaction *t, struct sql_context *c)
 {
     if (t->reads.snapshot == NULL && !sql_transaction_pin(t, c, false)) {
@@ -95,7 +97,8 @@ bool sql_transaction_add_definition(struct sql_transaction *t, struct sql_contex
     return true;
 }
 
-/* Each reservation changes the catalog, so a transaction reserves more ids each time. */
+/* Each reservation of table ids changes the catalog, so a transaction reserves them in growing
+ * batches. */
 uint64_t sql_transaction_new_table_id(struct sql_transaction *t, struct sql_context *c)
 {
     if (t->definitions.id_next == t->definitions.id_end) {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decides when a definition takes effect that gRPC has too, and that is therefore encoded as a
- * command. Every other definition is a step that waits for the commit (definition_steps.c).
+/* Decides when a definition (DDL) takes effect, for the definitions that gRPC also offers and that
+ * are therefore encoded as commands. Every other definition is a step that waits for the commit
+ * (definition_steps.c).
  *
  *   the definition                          takes effect
  *   loses data, or follows one that waits   as a step of the transaction
- *   would make earlier steps invalid        the same
+ *   would make earlier steps invalid        as a step of the transaction
  *   any other                               at once, as a transaction of its own
  *
  * DROP DATABASE cannot be a step, and nothing can below cluster version 3. Such a definition is
@@ -43,7 +44,8 @@ struct catalog *sql_transaction_definitions(struct sql_transaction *t)
     return sql_temporary_join_catalog(t, sql_transaction_shared_definitions(t));
 }
 
-/* The catalog after the commands before 'end', the caller's; NULL: the state would refuse one. */
+/* Returns the catalog that the commands from 'd' up to, but excluding, 'end' would produce. The
+ * caller owns it. Returns NULL and sets 'refusal' if a command would be refused. */
 static struct catalog *predict(struct sql_transaction *t, const struct sql_definition *d,
                                const struct sql_definition *end, struct err *refusal)
 {
@@ -61,7 +63,7 @@ static struct catalog *predict(struct sql_transaction *t, const struct sql_defin
     return catalog;
 }
 
-/* --- deferred --- */
+/* --- DDL that is deferred until the commit --- */
 
 static bool check_deferral(const struct sql_transaction *t, struct sql_context *c,
                            const struct sql_definition *d)
@@ -78,7 +80,8 @@ static bool check_deferral(const struct sql_transaction *t, struct sql_context *
                     "at most %d definitions may wait for one commit", SQL_DEFERRED_DEFINITIONS_MAX);
 }
 
-/* The snapshot comes first, because an overlay needs a catalog that is at least as new. */
+/* Queues a DDL command for the commit. The snapshot is pinned first, because an overlay needs a
+ * catalog that is at least as new as its snapshot. */
 static bool defer(struct sql_transaction *t, struct sql_context *c, const struct sql_definition *d,
                   struct err *refusal)
 {
@@ -98,7 +101,7 @@ static bool defer(struct sql_transaction *t, struct sql_context *c, const struct
     return true;
 }
 
-/* --- at once --- */
+/* --- DDL that takes effect at once --- */
 
 /* Whether the steps so far would be refused after the definition, as after renaming a column. */
 static bool breaks_steps(struct sql_transaction *t, const struct sql_definition *d)
@@ -113,7 +116,8 @@ static bool breaks_steps(struct sql_transaction *t, const struct sql_definition 
     return breaks;
 }
 
-/* The backend cannot tell such a limit from a full queue, so it would retry for a while. */
+/* Whether the DDL would exceed a limit of the catalog. This is checked before proposing, because
+ * the backend cannot distinguish that ERR_FULL from a full queue and would keep retrying. */
 static bool exceeds_catalog(struct sql_transaction *t, const struct sql_definition *d,
                             struct err *refusal)
 {
@@ -134,8 +138,9 @@ static struct definition_step step_of(const struct sql_definition *d)
         .database = o.database, .table = o.table, .command = d->kind, .body = d->body};
 }
 
-/* A single step goes as its bare command, as a single write does (commit.c). The node then treats
- * it as metadata, which it takes on a full disk and keeps at every WAL level. */
+/* Commits DDL separately from the open transaction. A single command is proposed as it is, like a
+ * single write (commit.c). The node then treats it as metadata, which is accepted on a full disk
+ * and is durable at every WAL level. */
 static enum err_code commit_apart(struct sql_transaction *t, const struct sql_definition *d,
                                   struct err *e)
 {
@@ -185,7 +190,7 @@ static bool define_now(struct sql_transaction *t, struct sql_context *c,
     return true;
 }
 
-/* --- choosing --- */
+/* --- choosing when DDL takes effect --- */
 
 static bool can_be_step(struct sql_transaction *t, enum command_kind kind)
 {

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The views of a transaction: one snapshot, and an overlay with its own changes.
  *
- * Under READ COMMITTED each statement gets a new snapshot, until one reads a replacing table. Those
- * take no locks, so a transaction that copies their rows and then deletes them needs one snapshot.
+ * Under READ COMMITTED each statement gets a new snapshot, until one reads a replacing table.
+ * Changes of such tables take no locks, so a transaction that copies their rows and then deletes
+ * them needs one snapshot.
  *
- * Keys must hold among the rows of now. So a transaction whose snapshot has to stay also keeps a
- * newer view, the present, with an overlay of its own. No query reads it.
+ * Key constraints must hold for the latest committed rows. So a transaction whose snapshot cannot
+ * advance also keeps a newer view, the present, with an overlay of its own. No query reads it.
  *
  * An overlay catches up only when a statement asks for a view, so a transaction that only writes
  * has none. An overlay that a suspended portal still reads must not change. The next statement then
@@ -96,7 +97,7 @@ static struct catalog *catalog_of(const struct sql_reading *r)
     return (struct catalog *)(uintptr_t)sql_view_catalog(r->view);
 }
 
-/* --- moving --- */
+/* --- advancing the snapshot --- */
 
 bool sql_transaction_pin(struct sql_transaction *t, struct sql_context *c, bool stale)
 {
@@ -144,7 +145,8 @@ bool sql_transaction_may_move(struct sql_transaction *t)
             return false;
         }
     }
-    /* The only statement of a transaction has not yet shown its snapshot to anyone. */
+    /* Even under REPEATABLE READ, the first statement of an implicit transaction may take a new
+     * snapshot, because nothing has seen the old one yet. */
     bool is_first = t->statement != NULL && t->statement->has_new_snapshot &&
                     t->state == SQL_IMPLICIT && t->statement->start.steps_size == 0;
     return !t->reads.is_fixed && t->now.deferred_count == 0 &&
@@ -179,7 +181,8 @@ bool sql_transaction_check_conflicts(struct sql_transaction *t, struct sql_conte
                      : sql_transaction_fail_commit(t, c, &e);
 }
 
-/* False: there is no overlay, or it cannot move. */
+/* Rebases the overlay 'own' onto the view 'to'. Returns false if there is no overlay, or it is in
+ * use or cannot be rebased. */
 static bool move_overlay(struct sql_transaction *t, struct sql_reading *own, struct sql_reading *to)
 {
     if (own == NULL || own->references > 1 || !overlay_move(own->overlay, to->view)) {
@@ -191,7 +194,8 @@ static bool move_overlay(struct sql_transaction *t, struct sql_reading *own, str
     return true;
 }
 
-/* The state forgets who changed a row at each checkpoint, so the steps are checked up to there. */
+/* A checkpoint discards the log index of each row change. So before the snapshot moves past a
+ * checkpoint, the steps are checked for conflicts up to the new view. */
 bool sql_transaction_move_snapshot(struct sql_transaction *t, struct sql_context *c,
                                    struct tsdb_view *view, bool is_checked)
 {
@@ -236,7 +240,8 @@ bool sql_transaction_refresh(struct sql_transaction *t, struct sql_context *c)
     return renew(t, c, false);
 }
 
-/* Deferred definitions have made their catalog from the snapshot's, so it fits no newer view. */
+/* No newer view is taken while DDL is deferred, because its private catalog derives from the
+ * snapshot's and fits no other view. */
 bool sql_transaction_see_present(struct sql_transaction *t, struct sql_context *c, uint64_t index)
 {
     if (t->now.deferred_count > 0) {
@@ -272,7 +277,8 @@ uint64_t sql_transaction_snapshot_index(struct sql_transaction *t, struct sql_co
 
 /* --- reading --- */
 
-/* That of the overlay where there is one, so that a plan need not be bound twice for each run. */
+/* Returns the transaction's catalog without temporary relations. Prefers the overlay's catalog, so
+ * that a plan need not be bound twice for each run. */
 static struct catalog *shared_catalog(struct sql_transaction *t)
 {
     if (t->reads.own != NULL && t->reads.own->steps_size >= t->now.definitions_end) {
@@ -320,7 +326,8 @@ static bool fail_outdated(struct sql_transaction *t, struct sql_context *c, cons
     return false;
 }
 
-/* Gives *own, the overlay on 'base', all steps. 'catalog' NULL: that of 'base'. */
+/* Brings *own, the overlay on 'base', up to date with all steps. If 'catalog' is NULL, the catalog
+ * of 'base' is used. */
 static bool update_overlay(struct sql_transaction *t, struct sql_context *c,
                            struct sql_reading **own, struct sql_reading *base,
                            struct catalog *catalog)

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the statements that define relations need from the transaction (cluster version 3).
+/* The transaction's interface for statements that create, alter or drop relations (cluster version
+ * 3).
  *
  * A statement reads the catalog of sql_execution_newest_catalog(), builds each new definition with
- * tsdb/catalog/table_edit.h, and puts it. A put takes the relation's exclusive lock and becomes a
- * step of the transaction, so it rolls back and commits with the rows. Afterwards the context has
- * the new catalog. Tables of the earlier catalogs stay valid until the statement ends.
+ * tsdb/catalog/table_edit.h, and installs it with sql_relation_put(). Such a put takes the
+ * relation's exclusive lock and becomes a step of the transaction, so it rolls back and commits
+ * with the rows. Afterwards the context has the new catalog. Tables of the earlier catalogs stay
+ * valid until the statement ends.
  *
  * If a relation has changed while a call waited for its lock, the call fails, and the session runs
  * the statement again. A statement must therefore stop at the first failure. References may be
@@ -18,21 +20,24 @@
 #include "sql/session/sql_statement_kind.h"
 #include "tsdb/catalog/counters.h"
 
-/* Fails below cluster version 3. 'what' is for the message: "CREATE INDEX". */
+/* Fails below cluster version 3. 'what' names the feature in the error message, such as "CREATE
+ * INDEX". */
 bool sql_relations_are_available(struct sql_context *c, const char *what);
 
-/* An id for a new relation. It is its relation id too, so others can refer to it before its put. */
+/* Reserves a table id for a new relation. It is also the relation id, so other definitions can
+ * refer to the relation before it is created. */
 uint64_t sql_relation_new_id(struct sql_execution *x, const char *database);
-/* For a relation that the statement relies on without changing it. After an exclusive lock, the
- * context's catalog has all that depends on the relation. */
+/* Locks a relation that the statement relies on without changing it. After an exclusive lock, the
+ * context's catalog includes everything that depends on the relation. */
 bool sql_relation_lock(struct sql_execution *x, const struct table *t, enum lock_mode mode);
 
 /* Replaces 'removed' by 'added', and returns 'added' as the new catalog has it.
  *
- * Takes 'added', which is not finished yet. With 'removed' NULL it is a new relation, and its id is
- * 0 or one of sql_relation_new_id(). Otherwise it is a table_copy() of 'removed' that can read the
- * same rows. The function sets the version. The user must have the right to define the relation of
- * the name 'authority' in its database. NULL: the relation itself. */
+ * Takes ownership of 'added', which is not finished yet. With 'removed' NULL it is a new relation,
+ * and its id is 0 or one of sql_relation_new_id(). Otherwise it is a table_copy() of 'removed' that
+ * can read the same rows. The function sets the version. The user must have the right to define the
+ * relation of the name 'authority' in its database. If 'authority' is NULL, the right is needed on
+ * the relation itself. */
 const struct table *sql_relation_put(struct sql_execution *x, const struct table *removed,
                                      struct table *added, const char *authority);
 bool sql_relation_drop(struct sql_execution *x, const struct table *removed, const char *authority);
@@ -42,52 +47,60 @@ bool sql_relation_drop(struct sql_execution *x, const struct table *removed, con
 const struct sql_query *sql_relation_bind(struct sql_execution *x, struct sql_select *select,
                                           const struct sql_column *targets, size_t target_count);
 
-/* The same as a put, but 'added' may have any fields and any kind, and gets the rows of a query.
- * That yields its declared fields in order, and may read 'removed'. A rewrite keeps the relation
- * id, and keeps others from changing 'removed'. Every constraint of 'added' that is not marked as
- * unvalidated is validated. The foreign keys that refer to it are the caller's. Its materialized
- * views follow. 'converted' names the fields that get other values. Sets x->row_count. */
+/* Like sql_relation_put(), but 'added' may have any fields and any kind, and is filled from the
+ * query 'rows'. The query yields the declared fields in order, and may read 'removed'. A rewrite
+ * keeps the relation id, and blocks other sessions' changes of 'removed'.
+ *
+ * Validates every constraint of 'added' that is not marked as unvalidated. The caller handles the
+ * foreign keys that refer to the table. Its materialized views are carried over. 'converted' names
+ * the fields whose values change. Sets x->row_count. */
 const struct table *sql_relation_fill(struct sql_execution *x, const struct table *removed,
                                       struct table *added, struct sql_select *rows,
                                       struct sql_list converted);
 
 /* Whether one of these names is a field of the constraint. */
 bool constraint_lists_any(const struct constraint *k, struct sql_list fields);
-/* After the put that has added it: fails with 23505, 23503 or 23514 if a row violates the
- * constraint. Others cannot change the table from then on. */
+/* Checks the table's rows against a constraint that sql_relation_put() has just added. A violation
+ * fails with SQLSTATE 23505, 23503 or 23514. From then on, other sessions cannot change the
+ * table. */
 bool sql_relation_validate(struct sql_execution *x, const struct table *t,
                            const struct constraint *k);
-/* The same for NOT NULL, with 23502. */
+/* Like sql_relation_validate(), for NOT NULL. Fails with SQLSTATE 23502. */
 bool sql_relation_validate_not_null(struct sql_execution *x, const struct table *t,
                                     const char *field);
-/* The same for the constraints of a table that sql_relation_fill() has put. A foreign key whose
- * values have stayed is left to the deferred checks, if the transaction has any. */
+/* Like sql_relation_validate(), for all constraints of a table that sql_relation_fill() has
+ * created. A foreign key whose values are unchanged is left to the deferred checks, if the
+ * transaction has any. */
 bool sql_relation_validate_fill(struct sql_execution *x, const struct table *removed,
                                 const struct table *t, struct sql_list converted);
-/* Whether the table has no row. Others cannot change it from then on. */
+/* Sets *is_empty if the table has no rows. From then on, other sessions cannot change the table. */
 bool sql_relation_is_empty(struct sql_execution *x, const struct table *t, bool *is_empty);
 /* Deletes all rows, and does not look at foreign keys that refer to them. */
 bool sql_relation_truncate(struct sql_execution *x, const struct table *t);
 
-/* --- sequences. These may be called under a guard. --- */
+/* --- sequences; these may be called inside sql_guard_run() --- */
 
 struct sql_drawn {
     int64_t first;
-    int64_t increment; /* another session may have altered that of the caller's definition */
+    /* May differ from the caller's definition, if another session has altered the sequence. */
+    int64_t increment;
     uint64_t count;
 };
 
-/* Draws from 1 to 'count' values. 2200H: the sequence has reached its end. This call and the next
- * wait for a transaction that has restarted the sequence or changed its options. */
+/* Allocates between 1 and 'count' values. Fails with SQLSTATE 2200H if the sequence is exhausted.
+ * This function and sql_sequence_set() wait for any transaction that has restarted the sequence or
+ * changed its options. */
 bool sql_sequence_draw(struct sql_transaction *t, struct sql_context *c,
                        const struct table *sequence, uint64_t count, struct sql_drawn *out);
-/* As setval(). With 'restarts' as ALTER SEQUENCE RESTART: only the commit makes it public. */
+/* Sets the counter, like setval(). With 'restarts' it works like ALTER SEQUENCE RESTART, which
+ * other sessions see only after the commit. */
 bool sql_sequence_set(struct sql_transaction *t, struct sql_context *c,
                       const struct table *sequence, struct counter counter, bool restarts);
-/* As the transaction sees it in that view. */
+/* Returns the sequence's counter as the transaction sees it in 'view'. */
 struct counter sql_sequence_get(const struct sql_transaction *t, const struct tsdb_view *view,
                                 const struct table *sequence);
-/* With the draws since that view, because a sequence is not part of a snapshot. 't' may be NULL. */
+/* Like sql_sequence_get(), but includes values allocated after 'view', because sequences ignore
+ * snapshots. 't' may be NULL. */
 struct counter sql_sequence_get_newest(struct sql_transaction *t, struct sql_context *c,
                                        const struct tsdb_view *view, const struct table *sequence);
 

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The life cycle of a session's transaction: collecting steps, accounting for their memory,
+ * committing with retries, and rolling back. */
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/row_change.h"
@@ -15,9 +17,10 @@
 #include "tsdb/settings/settings.h"
 
 enum {
-    STEP_OVERHEAD_SIZE = 640, /* with its basis and the stamp */
+    /* Bytes reserved for a step's overhead, including its basis and the transaction's stamp. */
+    STEP_OVERHEAD_SIZE = 640,
     RETRY_PAUSE_MS_MAX = 16,
-    KEPT_SIZE_MAX = 16 * LIMIT_KIB, /* of the buffer of an idle session */
+    KEPT_SIZE_MAX = 16 * LIMIT_KIB, /* largest step buffer that an idle session keeps */
 };
 
 struct sql_transaction *sql_transaction_open(struct sql_session *session,
@@ -84,7 +87,8 @@ void sql_transaction_keep_savepoints(struct sql_transaction *t, size_t count)
 
 static void discard(struct sql_transaction *t)
 {
-    sql_transaction_keep_closures(t, 0); /* first, because it may give up the lease of the locks */
+    /* Must come first, because it may give up the node's lock lease. */
+    sql_transaction_keep_closures(t, 0);
     sql_transaction_end_attempts(t);
     sql_locks_end_transaction(t->locks);
     sql_transaction_keep_savepoints(t, 0);
@@ -100,7 +104,7 @@ static void discard(struct sql_transaction *t)
         s->start = (struct sql_progress){0};
         s->is_final = true;
         s->has_new_snapshot = false;
-        index_map_deinit(&s->checks); /* it has offsets in the checks that are gone */
+        index_map_deinit(&s->checks); /* its offsets point into the discarded key checks */
     }
     sql_transaction_drop_snapshot(t);
     if (t->steps.size > KEPT_SIZE_MAX) {
@@ -264,7 +268,8 @@ bool sql_transaction_add_step(struct sql_transaction *t, struct sql_context *c,
     return ok;
 }
 
-/* A table that the commit creates may get another id than it has now. */
+/* Whether the table's id is final. A table that deferred DDL creates may get another id at
+ * commit. */
 static bool has_final_id(const struct sql_transaction *t, const struct table *table)
 {
     return t->now.deferred_count == 0 || table->id <= t->deferred.table_id_seen;
@@ -274,7 +279,8 @@ static void correct_id(const struct sql_transaction *t, const struct table *tabl
                        struct buf *request)
 {
     if (request->size > 0 && !has_final_id(t, table)) {
-        wire_put_tag(request, PB_WRITE_REQUEST_TABLE_ID, WIRE_FIXED64); /* the last one counts */
+        /* Overrides the earlier id: in protobuf, the last occurrence wins. */
+        wire_put_tag(request, PB_WRITE_REQUEST_TABLE_ID, WIRE_FIXED64);
         buf_put_u64(request, 0);
     }
 }
@@ -294,7 +300,8 @@ bool sql_transaction_write(struct sql_transaction *t, struct sql_context *c,
     }
     correct_id(t, table, request);
     sql_part_note_rows(t, table, buf_bytes(request));
-    /* In a block, an error must belong to its statement, so that a savepoint can undo it. */
+    /* In a transaction block, validate the rows now and not at commit, so that ROLLBACK TO can undo
+     * the failing statement. */
     struct err e;
     if (t->state == SQL_BLOCK && c->catalog != NULL &&
         write_batch_read(&t->batch, c->catalog, buf_bytes(request), &e) != ERR_OK) {
@@ -323,7 +330,8 @@ bool sql_transaction_change(struct sql_transaction *t, struct sql_context *c,
     }
     add_undo(t, change.row_count, change.row_count * table->row_size);
     (void)sql_transaction_await_open(t, c, table);
-    if (table_traits(table)->keeps_equal_times) { /* in place of a lock for each time */
+    /* Lock the whole table instead of each row's time. */
+    if (table_traits(table)->keeps_equal_times) {
         sql_transaction_want_table(t, table, LOCK_EXCLUSIVE);
         t->statement->changes_rows = true;
     }
@@ -350,7 +358,7 @@ bool sql_transaction_change_rows(struct sql_transaction *t, struct sql_context *
         t, c, table, new_rows->size > 0 ? STEP_UPDATE_ROWS : STEP_REMOVE_ROWS, &body);
 }
 
-/* --- ending --- */
+/* --- commit and rollback --- */
 
 void sql_transaction_rewind(struct sql_transaction *t, const struct sql_progress *to)
 {
@@ -388,7 +396,7 @@ void sql_transaction_roll_back(struct sql_transaction *t)
     sql_session_transaction_ended(t->session, false);
 }
 
-/* Rivals that wait for different times do not meet again. */
+/* Sleeps for a short pseudo-random time, so that conflicting transactions do not collide again. */
 static void pause_before_retry(const struct sql_transaction *t, uint64_t retry_count)
 {
     const struct sql_backend *b = t->backend;
@@ -459,7 +467,7 @@ void sql_transaction_fail(struct sql_transaction *t)
         t->savepoints.count > 0 ? &t->savepoints.items[t->savepoints.count - 1] : NULL;
     sql_transaction_keep_closures(t, last != NULL ? last->closure_count : 0);
     sql_locks_release_to(t->locks, last != NULL ? last->lock_savepoint : 0);
-    if (last == NULL) { /* only ROLLBACK can follow */
+    if (last == NULL) { /* without a savepoint, only ROLLBACK can follow */
         sql_transaction_drop_snapshot(t);
     }
 }

@@ -2,8 +2,8 @@
 /* The life of a statement inside its transaction (sql_transaction.h).
  *
  * A statement notes the locks that its changes need, and takes them all in one request when it has
- * run. A rival may have committed between its snapshot and the grant. So its rows and definitions
- * are then compared with a newer view, and its keys are checked on that view. */
+ * run. A concurrent transaction may have committed between its snapshot and the grant. So its rows
+ * and definitions are then compared with a newer view, and its keys are checked on that view. */
 #include <stdlib.h>
 
 #include "base/mem.h"
@@ -14,17 +14,19 @@
 #include "tsdb/catalog/references.h"
 
 enum {
-    ATTEMPTS_MAX = 1000, /* each but the first follows a change by another transaction */
-    /* Beyond it a transaction locks tables in place of rows, and leaves keys to their reservations. */
+    /* Limit on the runs of one statement; each rerun follows a change by another transaction. */
+    ATTEMPTS_MAX = 1000,
+    /* Beyond this many locks, a transaction locks whole tables instead of rows, and relies on
+     * commit-time reservations instead of key locks. */
     FINE_LOCKS_MAX = 10000,
 };
 
 /* --- effects on the session ---
  *
- * Only the last attempt of a statement leaves its mark on advisory locks and settings. A referential
- * action counts as a part of the statement that has caused it. The first statement that changes
- * something outside a block may be run again by its commit, so its effects stay open until the
- * next statement or the end of the transaction. */
+ * Only the last attempt of a statement affects advisory locks and settings. A referential action
+ * counts as a part of the statement that has caused it. The first statement that changes something
+ * outside a block may be run again by its commit, so its effects can be undone until the next
+ * statement or the end of the transaction. */
 
 static void begin_attempts(struct sql_transaction *t)
 {
@@ -87,7 +89,8 @@ void sql_transaction_end_statement(struct sql_transaction *t)
 {
     struct sql_statement_run *s = t->statement;
     t->statement = s->outer;
-    if (s->is_action) { /* its cause can still run again, on a newer snapshot */
+    /* The statement that caused the referential action can still be rerun on a newer snapshot. */
+    if (s->is_action) {
         s->outer->reads_replacing |= s->reads_replacing;
         s->outer->wants_rerun |= s->wants_rerun;
     } else {
@@ -118,14 +121,15 @@ bool sql_transaction_ask_rerun(struct sql_transaction *t, struct sql_context *c,
     return false;
 }
 
-/* --- parts --- */
+/* --- the parts of a statement with WITH --- */
 
 void sql_transaction_begin_part(struct sql_transaction *t, bool has_several_changes)
 {
     struct sql_statement_run *s = t->statement;
     s->has_parts = true;
     s->earlier_table_count = s->part_tables.count;
-    s->has_several_changes |= has_several_changes; /* a part may have a WITH of its own */
+    /* Never cleared, because a part may have a nested WITH. */
+    s->has_several_changes |= has_several_changes;
     s->earlier_change_count = s->part_changes.count;
     s->returning = NULL;
 }
@@ -152,7 +156,7 @@ void sql_transaction_note_table(struct sql_transaction *t, const struct table *t
     }
 }
 
-/* --- wanting locks --- */
+/* --- collecting the locks to request --- */
 
 static void add_lock(struct sql_statement_run *s, struct lock lock)
 {
@@ -166,7 +170,7 @@ static struct lock table_lock(uint64_t relation_id, enum lock_mode mode)
     return (struct lock){.key = relation_id, .space = LOCK_SPACE_TABLE, .mode = (uint8_t)mode};
 }
 
-/* A stronger lock on the table makes the one on a row or key needless. */
+/* Whether the transaction already holds this row or key lock, or an exclusive lock on its table. */
 static bool is_covered(const struct sql_transaction *t, struct lock lock)
 {
     return sql_locks_holds(t->locks, table_lock(lock.scope, LOCK_EXCLUSIVE)) ||
@@ -220,10 +224,10 @@ void sql_transaction_want_table(struct sql_transaction *t, const struct table *t
     sql_list_add(s->execution->arena, &s->wanted.tables, relied);
 }
 
-/* --- taking them --- */
+/* --- acquiring the locks --- */
 
-/* One order for all makes deadlocks between single statements impossible. A stronger mode comes
- * first, because two holders of the weaker one could not both get it. */
+/* Defines one global lock order, which rules out deadlocks between single statements. A stronger
+ * mode sorts first, because two holders of the weaker mode could not both upgrade. */
 static int compare_locks(const void *a, const void *b)
 {
     const struct lock *x = a;
@@ -287,7 +291,8 @@ static bool check_rows(struct sql_transaction *t, struct sql_context *c,
     return false;
 }
 
-/* After a grant with that index. */
+/* After locks were granted at log index 'index', checks that the definitions and rows that the
+ * statement used have not changed since its snapshot. */
 static bool check_granted(struct sql_transaction *t, struct sql_context *c, uint64_t index)
 {
     if (t->reads.snapshot != NULL && tsdb_view_index(t->reads.snapshot->view) >= index) {
@@ -319,7 +324,8 @@ bool sql_transaction_take_locks(struct sql_transaction *t, struct sql_context *c
         !sql_row_locks_try(t, c, &index)) {
         return !sql_failed(c);
     }
-    if (s->has_skipped) { /* it must not wait for the rows that it is going to skip */
+    /* SKIP LOCKED: rerun now instead of waiting for rows that will be skipped. */
+    if (s->has_skipped) {
         s->only_skips = check_granted(t, c, index);
         return s->only_skips && sql_transaction_ask_rerun(t, c, "a selected row is locked");
     }
@@ -337,7 +343,7 @@ bool sql_transaction_forbid_rerun(struct sql_transaction *t, struct sql_context 
     return true;
 }
 
-/* --- the end of a run --- */
+/* --- the end of an attempt --- */
 
 static bool check_references(struct sql_transaction *t, struct sql_context *c)
 {
@@ -406,6 +412,6 @@ bool sql_transaction_end_attempt(struct sql_transaction *t)
     if (!s->wants_rerun || s->is_final || s->attempt == ATTEMPTS_MAX) {
         return false;
     }
-    s->reads_replacing = false; /* nothing that it has read stays */
+    s->reads_replacing = false; /* everything that this attempt has read is discarded */
     return (s->only_skips || sql_transaction_may_move(t)) && prepare_rerun(t, c);
 }

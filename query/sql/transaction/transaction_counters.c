@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Row ids and the values of sequences. They are drawn through the log, so no two nodes get the same,
- * and a rollback does not return them. The transaction itself counts for a relation that it has
- * created or restarted, and its commit publishes those counters. It closes a sequence of others
- * first, so their draws wait for its end. */
+/* Allocates row ids and sequence values. Allocation goes through the log, so no two nodes get the
+ * same value, and a rollback does not return values. For a relation that it has created or
+ * restarted, the transaction keeps a private counter, which its commit publishes. It first closes a
+ * shared sequence to other sessions, which then wait until the transaction ends. */
 #include <inttypes.h>
 
 #include "base/mem.h"
@@ -14,7 +14,8 @@
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/view.h"
 
-enum { ATTEMPTS_MAX = 1000 }; /* each but the first follows an ALTER SEQUENCE of another session */
+/* Limit on attempts; each retry follows an ALTER SEQUENCE by another session. */
+enum { ATTEMPTS_MAX = 1000 };
 
 static struct sql_own_counter *find_own(const struct sql_transaction *t, uint64_t table_id)
 {
@@ -64,7 +65,8 @@ static const struct table *owner_of(const struct sql_context *c, const struct ta
                                    : NULL;
 }
 
-/* The right on the owning table admits it too. */
+/* Closes the sequence to other sessions. The right to define its owning table is also
+ * sufficient. */
 static bool close_sequence(struct sql_transaction *t, struct sql_context *c,
                            const struct table *sequence)
 {
@@ -95,7 +97,7 @@ bool sql_transaction_follow_sequence(struct sql_transaction *t, struct sql_conte
     return now != NULL;
 }
 
-/* Applying raises a counter of row ids by itself. */
+/* Only sequences need a step. A row id counter advances automatically when the rows are applied. */
 void sql_transaction_put_counters(const struct sql_transaction *t, struct buf *steps)
 {
     struct buf body = {0};
@@ -177,7 +179,8 @@ struct sequence_call {
     struct sql_drawn *drawn; /* the result of a draw */
 };
 
-/* For the sequence as others know it. False without an error: that has changed, or was closed. */
+/* Proposes the counter command against the committed definition 'shared'. Returns false without
+ * failing the statement if the sequence has been altered or closed. */
 static bool try_control(struct sql_transaction *t, struct sql_context *c,
                         const struct table *shared, struct sequence_call *call, struct err *e)
 {
@@ -210,13 +213,13 @@ static bool catch_up(struct sql_transaction *t, struct sql_context *c)
     return view != NULL;
 }
 
-/* A sequence is not part of a snapshot, so the command follows the definition that this node has
- * applied, and takes no lock. Only a refusal costs more. The node then catches up, waits for the
- * session that has closed the sequence, and tries again with what that one has left. */
+/* Runs a counter command, with retries. Sequences ignore snapshots, so the command uses the
+ * definition that this node has applied, and takes no lock. If it is refused, the node catches up,
+ * waits for any session that has closed the sequence, and retries with the new definition. */
 static bool repeat_control(struct sql_transaction *t, struct sql_context *c,
                            struct sequence_call *call)
 {
-    struct catalog *refused = NULL; /* under which the last command was made */
+    struct catalog *refused = NULL; /* the catalog under which the last attempt was made */
     struct err e = {0};
     bool is_done = false;
     for (unsigned attempt = 0; !is_done && !sql_failed(c); attempt++) {
@@ -243,7 +246,8 @@ static bool repeat_control(struct sql_transaction *t, struct sql_context *c,
 static bool control_sequence(struct sql_transaction *t, struct sql_context *c,
                              const struct table *sequence, struct sequence_call *call)
 {
-    if (table_is_temporary(sequence)) { /* a cursor has outlived it */
+    /* The temporary sequence was dropped while a cursor still used it. */
+    if (table_is_temporary(sequence)) {
         return sql_temporary_fail_dropped(c, sequence);
     }
     const struct table *owner = owner_of(c, sequence);

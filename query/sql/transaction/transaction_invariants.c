@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The valid states of a transaction. Each row of a table says what one flag or part requires. */
+/* Checks the invariants of a transaction: the allowed state transitions, and tables of rules of the
+ * form "if this holds, that must hold". */
 #include "base/check.h"
 #include "sql/core/sql_check.h"
 #include "sql/transaction/transaction_state.h"
@@ -33,7 +34,8 @@ static void check_rules(struct sql_context *c, const struct rule *rules, size_t 
     }
 }
 
-/* A savepoint copies only the progress, so that must describe every part. */
+/* Checks that t->now matches the transaction's buffers. A savepoint copies only t->now, so it must
+ * describe all of them. */
 static void check_progress(const struct sql_transaction *t, struct sql_context *c)
 {
     const struct sql_progress *now = &t->now;
@@ -72,7 +74,8 @@ static void check_reads(const struct sql_transaction *t, struct sql_context *c)
     check_rules(c, rules, SQL_COUNT(rules));
 }
 
-/* The first four flags last only until the attempt has failed, or its step is added. */
+/* Checks the flags of a successful statement. The first four are transient: they are set only until
+ * the attempt fails or the step is added. */
 static void check_statement(const struct sql_transaction *t, struct sql_context *c)
 {
     const struct sql_statement_run *s = t->statement;

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The parts of a transaction (transaction_state.h), each under the name of the source that owns it.
+/* The substructures of a transaction (transaction_state.h), grouped by the source file that owns
+ * them.
  *
- * A list without a count has it in struct sql_progress, so that a savepoint restores it. */
+ * If a list here has no count, its count is in struct sql_progress, so that a savepoint restores
+ * it. */
 #ifndef TIDEMARK_SQL_CHANGES_TRANSACTION_PARTS_H
 #define TIDEMARK_SQL_CHANGES_TRANSACTION_PARTS_H
 
@@ -18,44 +20,48 @@ struct sql_reading {
     struct sql_reading *next;
     unsigned references;
     struct tsdb_view *view;
-    struct sql_reading *snapshot; /* what the overlay or the joined view rests on; one reference */
+    /* The view underneath the overlay or the joined view; holds one reference. */
+    struct sql_reading *snapshot;
     struct overlay *overlay;
     struct sql_joined_view *joined;
-    size_t steps_size; /* that the overlay has */
+    size_t steps_size; /* bytes of the transaction's steps that the overlay includes */
     size_t accounted;
 };
 
 struct sql_reads {
-    struct sql_reading *all; /* also those that outlive their transaction */
+    /* List of all open views, including those that outlive their transaction. */
+    struct sql_reading *all;
     /* These four have one reference each, or are NULL. */
     struct sql_reading *snapshot;
     struct sql_reading *own;     /* the snapshot with the transaction's changes */
-    struct sql_reading *present; /* newer than a snapshot that has to stay; for checks of keys */
+    struct sql_reading *present; /* a newer view for key checks, if the snapshot cannot advance */
     struct sql_reading *present_own;
-    struct catalog *catalog; /* one reference; NULL: that of the snapshot */
-    uint64_t floor;          /* the snapshot of the steps that name no later one */
+    struct catalog *catalog; /* holds one reference; NULL: use the snapshot's catalog */
+    uint64_t floor;          /* snapshot index of the steps that name no later snapshot */
     bool is_fixed;           /* the snapshot no longer moves */
-    bool is_blind;           /* it lacks rows that the transaction has put into a hidden table */
+    /* The snapshot lacks rows that the transaction has committed to a hidden table. */
+    bool is_blind;
 };
 
 /* --- definition_steps.c --- */
 
 struct sql_definition_steps {
     struct buf steps;      /* a copy of the steps that are definitions */
-    struct step_walk walk; /* their result; its catalog may be NULL */
-    struct catalog *base;  /* what they were applied to; one reference */
-    uint64_t id_next;      /* the table ids that the transaction has reserved */
+    struct step_walk walk; /* the result of applying 'steps' to 'base'; walk.catalog may be NULL */
+    struct catalog *base;  /* the catalog that 'steps' were applied to; holds one reference */
+    /* [id_next, id_end): table ids that the transaction has reserved but not used. */
+    uint64_t id_next;
     uint64_t id_end;
     uint64_t id_total;
 };
 
 /* --- definitions.c --- */
 
-/* A definition that waits for the commit, and is a command of its own then. */
+/* DDL that is postponed until the commit, which proposes it as a separate command. */
 struct sql_deferred {
     enum command_kind kind;
     struct buf body;
-    struct catalog *catalog; /* as it will be afterwards; one reference */
+    struct catalog *catalog; /* the catalog after this command; holds one reference */
     char statement[32];
 };
 
@@ -83,13 +89,16 @@ struct sql_own_counters {
 
 /* --- closures.c --- */
 
-/* A table that the transaction has closed, or a hidden one that it fills. */
+/* A table that the transaction has closed to other writers, or a hidden table that it is
+ * filling. */
 struct sql_closure {
     uint64_t table_id;
     uint64_t index;
     bool is_filling;
-    bool was_seen; /* this node has applied it, so its catalog tells whether it has ended */
-    char database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1]; /* with the table whose rights count */
+    /* This node has applied the closure, so its catalog shows whether the closure has ended. */
+    bool was_seen;
+    /* 'database' and 'table' name the table on which rights are checked. */
+    char database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
     char table[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
 };
 
@@ -104,11 +113,12 @@ struct sql_closures {
     struct sql_closure *items;
     size_t count;
     size_t capacity;
-    struct sql_table_version *unlocked; /* the tables that it changes without locks; no names */
+    /* Tables that the transaction changes without locks; 'name' is not set. */
+    struct sql_table_version *unlocked;
     size_t unlocked_capacity;
 };
 
-/* --- temporary/. Unlike the other parts, it lasts from one transaction to the next. --- */
+/* --- temporary/; unlike the others, this state outlives a transaction --- */
 
 struct sql_temporary {
     struct temporary_store *store; /* NULL: the session has no temporary relation */
@@ -116,11 +126,12 @@ struct sql_temporary {
     size_t relation_count;
     size_t relation_capacity;
     uint64_t id_next;
-    struct catalog *joined; /* of the next two; one reference each, or NULL */
+    /* Cached union of joined_shared and joined_own; each holds one reference or is NULL. */
+    struct catalog *joined;
     struct catalog *joined_shared;
     struct catalog *joined_own;
     struct sql_settings settings;
-    struct sql_context memory; /* accounts for the store */
+    struct sql_context memory; /* memory accounting for 'store' */
     size_t accounted;
 };
 
@@ -128,9 +139,9 @@ struct sql_temporary {
 
 struct sql_key_checks {
     struct buf checks;
-    uint64_t checked_index; /* of the oldest view on which one of them has passed */
+    uint64_t checked_index; /* log index of the oldest view on which a check has passed */
     size_t accounted;
-    struct buf deferrals; /* of SET CONSTRAINTS, DISABLE TRIGGER and ENABLE TRIGGER */
+    struct buf deferrals; /* choices made by SET CONSTRAINTS, DISABLE TRIGGER and ENABLE TRIGGER */
     struct buf disabled;  /* u64: the relations whose triggers earlier transactions have disabled */
 };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A transaction, as the sources of this folder share it. transaction_invariants.c lists its valid
- * states.
+/* The internal state of a transaction, and the functions that its source files share.
+ * transaction_invariants.c lists its valid states.
  *
  *   IMPLICIT ── BEGIN ──► BLOCK ── error ──► FAILED ── ROLLBACK TO ──► BLOCK
  *      ▲                    │                  │
@@ -27,19 +27,19 @@ enum sql_isolation { SQL_ISOLATION_DEFAULT, SQL_READ_COMMITTED, SQL_REPEATABLE_R
 /* How far a transaction has got. A savepoint is a copy of this. */
 struct sql_progress {
     size_t steps_size;
-    size_t delete_count; /* of all series of a table */
-    bool has_changes;    /* a step is no write */
-    uint64_t undo_rows;  /* updated and deleted */
-    uint64_t undo_size;  /* of their old values */
+    size_t delete_count; /* number of deletes that cover all series of a table */
+    bool has_changes;    /* some step is not a plain write */
+    uint64_t undo_rows;  /* rows updated or deleted */
+    uint64_t undo_size;  /* bytes of the old values of updated and deleted rows */
     size_t deferred_count;
-    size_t defined_count; /* definitions that have taken effect */
+    size_t defined_count; /* DDL statements that took effect at once and cannot be rolled back */
     bool rows_first;      /* the steps come before the deferred definitions */
     enum sql_access access;
     bool has_versions;       /* a step names the version of its table */
     bool has_ordinary_rows;  /* a step changes an ordinary table */
-    size_t definition_count; /* of those that are steps */
+    size_t definition_count; /* number of DDL steps */
     size_t definitions_size;
-    size_t definitions_end; /* in the steps, of the last definition */
+    size_t definitions_end; /* offset in the steps at which the last DDL step ends */
     size_t checks_size;
     size_t check_count;
     bool has_deferred_checks;
@@ -47,62 +47,69 @@ struct sql_progress {
     size_t deferrals_size;
     size_t counter_count;
     size_t unlocked_count;
-    size_t temporary_count; /* steps for temporary relations, which are not among the others */
+    /* Number of steps for temporary relations, which are stored separately. */
+    size_t temporary_count;
 };
 
-/* statement_run.c: what an attempt still has to lock. */
+/* The locks that the current attempt of a statement still has to take (statement_run.c). */
 struct sql_wanted_locks {
     struct lock *locks;
     size_t count;
     size_t capacity;
     size_t row_count;
     size_t key_count;
-    uint32_t escalated_id;  /* of the last table whose lock has replaced those of its rows */
+    uint32_t escalated_id;  /* the last table whose row locks were escalated to a table lock */
     struct sql_list tables; /* struct sql_table_version, in the execution's arena */
 };
 
-/* A statement that is running. It may run others. */
+/* A running statement. It may run nested statements. */
 struct sql_statement_run {
     struct sql_statement_run *outer;
     struct sql_execution *execution;
     struct sql_progress start;
     unsigned attempt;
-    bool has_new_snapshot; /* it has renewed the snapshot, or was given a current one */
-    bool has_moved;        /* it has moved the snapshot at least to what this node had applied */
-    bool reads_replacing;  /* the snapshot is fixed from its end on */
-    bool is_final;         /* it cannot run again */
+    bool has_new_snapshot; /* the statement has renewed the snapshot, or was given a current one */
+    /* The statement has advanced the snapshot at least to this node's applied index. */
+    bool has_moved;
+    /* Reads a replacing table, so the snapshot is fixed once the statement ends. */
+    bool reads_replacing;
+    bool is_final; /* the statement can no longer be rerun */
     bool wants_rerun;
     bool has_skipped; /* SKIP LOCKED has met a locked row */
-    bool only_skips;  /* that is the only reason for a rerun, so it needs no newer snapshot */
-    const struct sql_conflict_plan *upsert; /* NULL: it has no ON CONFLICT */
-    uint64_t upsert_index;                  /* of the view in which it has looked for keys */
-    uint64_t actions_index;                 /* of the view of its first referential action */
-    bool copies_rows;                       /* its steps store rows again that do not change */
-    bool is_action;                         /* a referential action */
-    bool changes_rows;                      /* it has updated or deleted single rows */
-    const struct table *changed; /* the last table whose rows it has changed or removed */
-    const struct table *parent;  /* if set, the right on this table admits its changes */
+    /* SKIP LOCKED is the only reason for the rerun, so no newer snapshot is needed. */
+    bool only_skips;
+    const struct sql_conflict_plan *upsert; /* NULL without ON CONFLICT */
+    uint64_t upsert_index;       /* log index of the view in which ON CONFLICT looked up keys */
+    uint64_t actions_index;      /* log index of the view of the first referential action */
+    bool copies_rows;            /* the steps being added only rewrite unchanged rows */
+    bool is_action;              /* the statement is a referential action of a foreign key */
+    bool changes_rows;           /* the statement has updated or deleted single rows */
+    const struct table *changed; /* the last table in which the statement updated or deleted rows */
+    /* If set, the user's right on this table authorizes the statement's changes. */
+    const struct table *parent;
 
     struct sql_wanted_locks wanted;
-    struct sql_row_locks *row_locks; /* of FOR UPDATE; NULL: none so far */
-    struct index_map checks;         /* offsets of its key checks, to note each once */
-    struct sql_row_rules *row_rules; /* in the execution's arena */
+    /* State of FOR UPDATE and similar clauses; NULL until needed. */
+    struct sql_row_locks *row_locks;
+    struct index_map checks; /* offsets of the statement's key checks, to avoid duplicates */
+    struct sql_row_rules *row_rules; /* cached CHECK constraints, in the execution's arena */
     const struct sql_query *returning;
-    const struct sql_rows *joined; /* the further columns that it reads; may be NULL */
-    const uint32_t *joined_rows;   /* of those, the row for each one that the rules get */
+    const struct sql_rows *joined; /* columns of joined tables that RETURNING reads; may be NULL */
+    /* For each row given to the row rules: its row number in 'joined'. */
+    const uint32_t *joined_rows;
 
-    bool has_parts;               /* see sql_transaction_begin_part() */
-    struct sql_list part_tables;  /* struct table: those that its parts have changed */
-    uint32_t earlier_table_count; /* of them, before the running part */
+    bool has_parts; /* the statement runs as several WITH parts; see sql_transaction_begin_part() */
+    struct sql_list part_tables;  /* struct table: the tables that the WITH parts have changed */
+    uint32_t earlier_table_count; /* entries of part_tables from before the running part */
     bool has_several_changes;
-    struct sql_list part_changes;  /* parts/earlier_changes.h */
-    uint32_t earlier_change_count; /* of them, before the running part */
+    struct sql_list part_changes; /* rows that the WITH parts have written; see earlier_changes.h */
+    uint32_t earlier_change_count; /* entries of part_changes from before the running part */
 };
 
 /* What a rerun of the latest statement restores in the session. */
 struct sql_attempts {
     bool is_open;     /* the statement may still run again */
-    bool is_retrying; /* its commit is running it again */
+    bool is_retrying; /* the commit is rerunning the statement */
     struct sql_variables_savepoint *variables;
 };
 
@@ -114,7 +121,7 @@ struct sql_savepoint {
     size_t closure_count;
 };
 
-/* control.c */
+/* The stack of savepoints, managed by control.c. */
 struct sql_savepoints {
     struct sql_savepoint *items;
     size_t count;
@@ -127,11 +134,11 @@ struct sql_transaction {
     struct sql_locks *locks;
     enum sql_transaction_state state;
     enum sql_isolation isolation;
-    uint64_t id;     /* 0: it has reserved none */
+    uint64_t id;     /* transaction id; 0: none reserved yet */
     bool conflicted; /* the last commit has failed with a write conflict */
-    bool shown;      /* in pg_stat_activity */
+    bool shown;      /* the transaction is listed in pg_stat_activity */
 
-    struct buf steps; /* proto/transaction.h */
+    struct buf steps; /* the encoded changes; see proto/transaction.h */
     struct sql_progress now;
     struct sql_savepoints savepoints;
     struct sql_statement_run *statement; /* the innermost; NULL: none is running */
@@ -145,47 +152,54 @@ struct sql_transaction {
     struct sql_key_checks keys;
     struct sql_temporary temporary;
 
-    struct write_losses losses; /* of commits that the client has not been warned of */
-    struct write_batch batch;   /* to check writes */
+    /* Losses of committed writes, such as expired rows, not yet reported to the client. */
+    struct write_losses losses;
+    struct write_batch batch; /* scratch space for validating writes */
     struct sql_settings settings;
-    struct sql_context memory; /* accounts for the steps and the overlays */
+    struct sql_context memory; /* memory accounting for the steps and the overlays */
     size_t steps_accounted;
 };
 
 /* --- transaction_invariants.c --- */
 
 void sql_transaction_set_state(struct sql_transaction *t, enum sql_transaction_state next);
-/* After the running statement has succeeded. A broken invariant fails it with XX000. */
+/* Call after the running statement has succeeded. A broken invariant fails the statement with
+ * SQLSTATE XX000. */
 void sql_transaction_check_invariants(const struct sql_transaction *t, struct sql_context *c);
 
 /* --- sql_transaction.c --- */
 
-/* Records a change of size. False: a memory limit is passed, and 'c' has the error. */
+/* Changes an accounted memory size from *accounted to 'size'. Returns false, with the error in 'c',
+ * if a memory limit is exceeded. */
 bool sql_transaction_account(struct sql_transaction *t, struct sql_context *c, size_t *accounted,
                              size_t size);
-/* Makes the error that was just set one of a transaction that is too large, and names the cure. */
+/* Marks the error that was just set as caused by an oversized transaction, and adds a hint on what
+ * to do. */
 void sql_transaction_blame_size(struct sql_context *c);
-/* Whether that many more bytes of steps fit in the transaction. Else it fails with 54000. */
+/* Checks that 'size' more bytes of steps fit in the transaction. Fails with SQLSTATE 54000
+ * otherwise. */
 bool sql_transaction_has_space(struct sql_transaction *t, struct sql_context *c, size_t size);
-/* Tells pg_stat_activity and pg_stat_undo its id, its snapshot and its undo. */
+/* Publishes the transaction's id, snapshot and undo size for pg_stat_activity and pg_stat_undo. */
 void sql_transaction_show(struct sql_transaction *t);
-/* Adds a step, and takes 'body'. 'table' is that of a step that changes rows, else NULL. */
+/* Adds a step, and takes ownership of 'body'. 'table' is the table whose rows the step changes, or
+ * NULL for other steps. */
 bool sql_transaction_add_step(struct sql_transaction *t, struct sql_context *c,
                               const struct table *table, enum step_kind kind, struct buf *body);
 /* Proposes a TABLE_CONTROL command. 'result' may be NULL. */
 enum err_code sql_transaction_control(struct sql_transaction *t, const struct table_control *k,
                                       struct tsdb_result *result, struct err *e);
-/* Undoes all after 'to', and warns of the definitions that stay. */
+/* Undoes everything after the point 'to', and warns about DDL that has already taken effect and
+ * stays. */
 void sql_transaction_rewind(struct sql_transaction *t, const struct sql_progress *to);
 void sql_transaction_keep_savepoints(struct sql_transaction *t, size_t count);
-/* Both end the transaction, also if the commit fails. */
+/* Commits the transaction. The transaction ends even if the commit fails. */
 bool sql_transaction_commit(struct sql_transaction *t, struct sql_context *c,
                             const struct sql_rerun *rerun);
 /* As sql_transaction_begin_statement(), for a referential action of the running statement. */
 void sql_transaction_begin_action(struct sql_transaction *t, struct sql_execution *x);
 /* Undoes what the latest statement has done to advisory locks and settings, before its rerun. */
 void sql_transaction_undo_attempt(struct sql_transaction *t);
-/* Makes those effects final. */
+/* Makes the latest statement's changes to advisory locks and settings final. */
 void sql_transaction_end_attempts(struct sql_transaction *t);
 void sql_transaction_roll_back(struct sql_transaction *t);
 
@@ -194,23 +208,26 @@ void sql_transaction_roll_back(struct sql_transaction *t);
 bool sql_transaction_pin(struct sql_transaction *t, struct sql_context *c, bool stale);
 /* Whether a newer view may become the snapshot now. */
 bool sql_transaction_may_move(struct sql_transaction *t);
-/* A view that has the entry 'index'. With SQL_ALL_COMMITS it has every acknowledged change. */
+/* sql_transaction_pin_newer() pins a view that includes log entry 'index'. With SQL_ALL_COMMITS,
+ * the view includes every acknowledged change. */
 #define SQL_ALL_COMMITS UINT64_MAX
 struct tsdb_view *sql_transaction_pin_newer(struct sql_transaction *t, struct sql_context *c,
                                             uint64_t index);
-/* Whether the steps from that offset on have no conflict up to the view. Else it fails with 40001. */
+/* Checks the steps from byte 'offset' on for conflicts with changes up to the view 'now'. A
+ * conflict fails with SQLSTATE 40001. */
 bool sql_transaction_check_conflicts(struct sql_transaction *t, struct sql_context *c,
                                      const struct tsdb_view *now, size_t offset);
-/* Makes a pinned view the snapshot, and takes it, also on failure. 'is_checked': no step has a
- * conflict up to it. */
+/* Makes a pinned view the snapshot. Takes ownership of the view, even on failure. 'is_checked'
+ * means that the steps are known to have no conflict up to that view. */
 bool sql_transaction_move_snapshot(struct sql_transaction *t, struct sql_context *c,
                                    struct tsdb_view *view, bool is_checked);
-/* The snapshot as it is, with the transaction's changes. Release it as any other view. */
+/* Returns the current snapshot, without advancing it, overlaid with the transaction's changes.
+ * Release it like any other view. */
 struct tsdb_view *sql_transaction_own_view(struct sql_transaction *t, struct sql_context *c);
-/* Takes a view as sql_transaction_pin_newer() does. It becomes the snapshot, or the present if the
- * snapshot has to stay. */
+/* Pins a view as sql_transaction_pin_newer() does. The view becomes the snapshot, or
+ * t->reads.present if the snapshot cannot advance. */
 bool sql_transaction_see_present(struct sql_transaction *t, struct sql_context *c, uint64_t index);
-/* As sql_transaction_own_view(), for the present. There must be one. */
+/* Like sql_transaction_own_view(), but based on t->reads.present, which must be set. */
 struct tsdb_view *sql_transaction_present_view(struct sql_transaction *t, struct sql_context *c);
 /* Later views and plans use this catalog. Takes the reference. */
 void sql_transaction_use_catalog(struct sql_transaction *t, struct catalog *catalog);
@@ -228,8 +245,8 @@ void sql_transaction_keep_deferred(struct sql_transaction *t, size_t count);
 
 /* --- definition_steps.c --- */
 
-/* 'base' with the transaction's definition steps, as far as they fit it. Borrowed until the next
- * call of this file. */
+/* Returns 'base' with the transaction's DDL steps applied, up to the first that fails. The result
+ * is borrowed until the next call into definition_steps.c. */
 struct catalog *sql_transaction_defined_on(struct sql_transaction *t, struct catalog *base);
 /* Adds a definition. If the catalog refuses it, returns false with that error in 'refusal' and
  * none in the context. */
@@ -243,12 +260,15 @@ uint64_t sql_transaction_new_table_id(struct sql_transaction *t, struct sql_cont
 /* Keeps others from changing the table, and makes the snapshot show all its rows. */
 bool sql_transaction_close_table(struct sql_transaction *t, struct sql_context *c,
                                  const struct table *table);
-/* Creates 'hidden' to take the rows of 'table'. Returns the index of its closure, or 0. */
+/* Creates the table 'hidden', closed to other sessions, to receive the rows of 'table'. Returns the
+ * log index of that closure, or 0 on error. */
 uint64_t sql_transaction_begin_filling(struct sql_transaction *t, struct sql_context *c,
                                        const struct table *hidden, const struct table *table);
-/* Appends the steps that end its closures, which must precede all others. */
+/* Appends the steps that reopen the tables that the transaction has closed. They must precede all
+ * other steps. */
 void sql_transaction_put_reopenings(const struct sql_transaction *t, struct buf *steps);
-/* Ends those from number 'count' on, unless a commit has ended them. */
+/* Keeps the first 'count' closures and reopens the tables of the rest, unless a commit has already
+ * reopened them. */
 void sql_transaction_keep_closures(struct sql_transaction *t, size_t count);
 /* If another session has closed the table, waits until it is open and asks for a rerun. */
 bool sql_transaction_await_open(struct sql_transaction *t, struct sql_context *c,
@@ -257,35 +277,38 @@ bool sql_transaction_await_open(struct sql_transaction *t, struct sql_context *c
  * to wait, or there is an error. */
 bool sql_transaction_await_closure(struct sql_transaction *t, struct sql_context *c,
                                    const struct table *relation);
-/* Whether steps that are invalid now are so because another session has altered their table. */
+/* Whether the steps have become invalid because another session has altered their table. */
 bool sql_transaction_has_outdated_steps(struct sql_transaction *t);
-/* After the state has refused the steps, with the error in 'c'. If one of their tables is closed, it
- * waits and returns true: propose them again. If one was altered, the error becomes a conflict. */
+/* Call after the steps were refused, with the error in 'c'. If another session has closed one of
+ * their tables, waits and returns true, and the caller proposes them again. If a table was altered,
+ * turns the error into a conflict. */
 bool sql_transaction_await_refused(struct sql_transaction *t, struct sql_context *c);
 
 /* --- transaction_counters.c --- */
 
-/* The relation is new, so the transaction counts for it. */
+/* Starts a private counter for a relation that the transaction has just created. */
 void sql_transaction_own_counter(struct sql_transaction *t, const struct table *relation);
-/* If the options of a sequence change, the transaction counts on from where others have left it.
- * Their draws wait until it ends. */
+/* If the options of a sequence change, the transaction takes over its counter at the current value.
+ * Other sessions that need values wait until the transaction ends. */
 bool sql_transaction_follow_sequence(struct sql_transaction *t, struct sql_context *c,
                                      const struct table *before, const struct table *after);
-/* Whether no other session knows the relation. */
+/* Whether this transaction has created the relation, so that no other session knows it. */
 bool sql_transaction_has_created(const struct sql_transaction *t, uint64_t relation_id);
-/* Returns from 1 to 'count' row ids, from *first on; 0 after an error. */
+/* Allocates between 1 and 'count' consecutive row ids, starting at *first. Returns their number, or
+ * 0 after an error. */
 uint64_t sql_transaction_take_row_ids(struct sql_transaction *t, struct sql_context *c,
                                       const struct table *table, uint64_t count, int64_t *first);
-/* Appends the steps that publish its counters. */
+/* Appends the steps that publish the transaction's private counters. */
 void sql_transaction_put_counters(const struct sql_transaction *t, struct buf *steps);
 
 /* --- statement_run.c --- */
 
-/* Takes the wanted locks, and makes sure that the statement's steps still hold. */
+/* Acquires the locks that the statement has asked for, and checks that its steps are still
+ * valid. */
 bool sql_transaction_take_locks(struct sql_transaction *t, struct sql_context *c);
-/* Whether an earlier part of the running statement has changed the table. */
+/* Whether an earlier WITH item of the running statement has changed the table. */
 bool sql_transaction_revisits(const struct sql_transaction *t, const struct table *table);
-/* The running statement adds a step that changes rows of the table. */
+/* Records that the running statement changes rows of the table. */
 void sql_transaction_note_table(struct sql_transaction *t, const struct table *table);
 /* Takes the locks, runs the referential actions and checks the keys of the running statement. */
 bool sql_transaction_settle(struct sql_transaction *t, struct sql_context *c);
@@ -295,12 +318,14 @@ bool sql_transaction_settle(struct sql_transaction *t, struct sql_context *c);
 /* The key of a row's lock. 'time' is the stored time or the row id. */
 uint64_t sql_row_lock_key(const struct table *table, int64_t time, uint64_t series_hash);
 
-/* Requests the locks of NOWAIT and SKIP LOCKED, and raises *index to their grant's. */
+/* Requests the row locks of NOWAIT and SKIP LOCKED, and raises *index to the log index of the
+ * grant. */
 bool sql_row_locks_try(struct sql_transaction *t, struct sql_context *c, uint64_t *index);
 /* Whether the rows that the statement has selected are the same in that view. */
 bool sql_row_locks_check(struct sql_transaction *t, struct sql_context *c,
                          const struct tsdb_view *now);
-/* Before another run. The skipped rows stay. Both take NULL. */
+/* sql_row_locks_reset() prepares for a rerun, and keeps the set of skipped rows. Both functions
+ * accept NULL. */
 void sql_row_locks_reset(struct sql_row_locks *r);
 void sql_row_locks_close(struct sql_row_locks *r);
 
@@ -309,7 +334,7 @@ void sql_row_locks_close(struct sql_row_locks *r);
 /* Fails with 40001, for a concurrent change of rows. */
 bool sql_transaction_fail_conflict(struct sql_transaction *t, struct sql_context *c,
                                    const struct err *e);
-/* For steps that were refused. A concurrent change of definitions gives 40001. */
+/* Sets the error for refused steps. If concurrent DDL is the cause, the SQLSTATE is 40001. */
 bool sql_transaction_fail_commit(struct sql_transaction *t, struct sql_context *c,
                                  const struct err *e);
 /* After a commit with definition steps: waits until they are durable, and applied on this node. */

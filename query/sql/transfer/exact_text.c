@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Prints and parses stored numbers and times without losing a bit, for EXPORT and IMPORT. */
 #include "sql/transfer/exact_text.h"
 
 #include <float.h>
@@ -64,7 +65,7 @@ static void set_date(struct exact_printer *p, int64_t day)
     p->day = day;
 }
 
-/* 2024-01-02 03:04:05.678+00:00. Inlined, so that the divisors are constants. */
+/* Prints a time as 2024-01-02 03:04:05.678+00:00. Inlined, so that the divisors are constants. */
 static inline size_t print_time(struct exact_printer *p, int64_t time, uint32_t precision,
                                 int64_t per_second, uint8_t *out)
 {
@@ -134,7 +135,7 @@ static bool read_float(struct bytes text, uint64_t *word)
     return true;
 }
 
-/* A time in another unit than the table's must convert without a rest. */
+/* Parses a time such as 1700000000000ms. It must convert to the table's unit exactly. */
 static bool read_counted_time(uint32_t precision, struct bytes text, uint64_t *word)
 {
     int64_t count = 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Text forms of stored words (tsdb/query/scan_batch.h) from which every bit can be read back.
+/* Lossless text forms of stored 64-bit values (tsdb/query/scan_batch.h).
  *
  * Most values have the form that SQL reads. SQL has no exact form for these two:
  *
@@ -14,18 +14,18 @@
 
 enum { EXACT_TEXT_SIZE = 48, EXACT_DATE_SIZE = 11 };
 
-/* Starts with only the precision set. */
+/* Initialize it with only 'precision' set. */
 struct exact_printer {
-    uint32_t precision; /* of times: 3, 6 or 9 */
-    int64_t day;        /* that 'date' shows, if it is not empty */
+    uint32_t precision; /* fractional digits of times: 3, 6 or 9 */
+    int64_t day;        /* the day whose text is cached in 'date', unless 'date' is empty */
     uint8_t date[EXACT_DATE_SIZE];
 };
 
 /* Returns the size of the text, which has no terminator. The type is not a string or bytes. */
 size_t exact_text_print(struct exact_printer *p, enum value_type type, uint64_t word,
                         uint8_t out[EXACT_TEXT_SIZE]);
-/* Reads the two forms above, and the usual forms of uint64 and float32. False: the text is for
- * SQL's input function to judge. */
+/* Parses NaN(0x...), a time with a unit suffix, and the usual forms of uint64 and float32. Returns
+ * false for any other text, which is left to SQL's input function. */
 bool exact_text_read(enum value_type type, uint32_t precision, struct bytes text, uint64_t *word);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* EXPORT. All tables come from the statement's one view, and so do their definitions. */
+/* Parses and runs EXPORT. All rows and definitions come from one snapshot. */
 #include <inttypes.h>
 
 #include "sql/access/sql_rights.h"
@@ -16,7 +16,7 @@
 #include "tsdb/catalog/temporary_catalog.h"
 
 struct export_tree {
-    const char *path; /* NULL: to the client */
+    const char *path; /* NULL: the export is sent to the client */
     bool is_parquet;
     const char *database;
     struct sql_table_name table;
@@ -76,7 +76,8 @@ static void *parse_parquet_to_client(struct sql_parser *p)
     return parse_source(p, NULL, true);
 }
 
-/* An export has all tables or none. A refusal names no table that the user may not see. */
+/* Lists the database's tables, and fails unless the user may export them all. The error names no
+ * table that the user may not see. */
 static void bind_database(struct sql_arena *a, const char *name, struct sql_list *tables)
 {
     struct sql_context *c = a->context;
@@ -204,7 +205,7 @@ static void print_head(struct sql_execution *x, struct buf *out)
     }
 }
 
-/* Frees the text. An empty one makes no file. */
+/* Writes 'text' as the file 'name' unless it is empty, and frees 'text'. */
 static void put_file(struct exporter *e, const char *name, struct buf *text)
 {
     if (text->size > 0 && !sql_failed(e->x->context) &&
@@ -221,7 +222,8 @@ static void print_count(const struct table *t, uint64_t rows, struct buf *meta)
     buf_put_u8(meta, '\n');
 }
 
-/* The counts are in the order of the statements. */
+/* Exports the buckets of all materialized views. Their counts go into 'meta' in the order of the
+ * CREATE statements. */
 static void export_buckets(struct exporter *e, struct buf *meta)
 {
     struct sql_arena *a = e->x->arena;

@@ -51,7 +51,8 @@ static void print_value(const struct sql_execution *x, const struct table *t, st
 
 /* --- statements --- */
 
-/* Other tables may use it, so it may exist where the table is imported. */
+/* Prints CREATE SEQUENCE IF NOT EXISTS, because a sequence that other tables also use may already
+ * exist at import. */
 static void print_shared_sequence(struct sql_arena *a, const struct table *t, struct buf *out)
 {
     struct buf text = {0};
@@ -115,7 +116,8 @@ static bool has_parent_among(const struct table *t, struct sql_list tables)
     return false;
 }
 
-/* Each round takes the tables whose parents are taken. Those of a cycle stay unlisted. */
+/* Lists the tables with foreign key parents before their children. Tables in a cycle are not
+ * listed. */
 void export_print_order(struct sql_arena *a, struct sql_list relations, struct buf *out)
 {
     struct sql_list left = relations;

@@ -18,11 +18,12 @@
 enum {
     GROUP_ROWS_MAX = 128 * 1024,
     GROUP_SIZE_MAX = 32 * LIMIT_MIB,
-    GROUP_SHARE = 8, /* a row group may take this part of the statement's memory */
+    GROUP_SHARE = 8, /* a row group may use 1/GROUP_SHARE of the statement's memory */
     FILE_SIZE_MAX = 256 * LIMIT_MIB,
     FOOTER_SIZE_MAX = 8 * LIMIT_MIB,
     QUERY_STEP_ROWS = 16,
-    FIELD_ID_STEP = 10, /* between two columns; the tags lie halfway */
+    /* The gap between the Parquet field ids of two columns; tag ids lie halfway between. */
+    FIELD_ID_STEP = 10,
     NAME_SIZE = SQL_LIMIT_NAME_SIZE + 32,
 };
 
@@ -32,7 +33,7 @@ _Static_assert(2 * PARQUET_FIELD_IDS <= FIELD_ID_STEP, "the ids of two fields do
 struct files {
     struct exporter *exporter;
     struct sql_context *context;
-    struct sql_arena arena; /* of the columns and fields */
+    struct sql_arena arena; /* holds the columns and fields */
     struct sql_arena values;
     struct buf scratch;
     struct export_column *columns;
@@ -40,14 +41,14 @@ struct files {
     struct parquet_writer *writer;
     size_t accounted_size;
     bool for_hive;
-    bool has_day_keys; /* in the names of its directories */
+    bool has_day_keys; /* the directory names contain first_day= and last_day= */
 
     const char *dir;
-    const char *period; /* the directory below it; may be empty */
-    bool has_file;      /* that is begun and not ended */
+    const char *period; /* the subdirectory of 'dir'; may be empty */
+    bool has_file;      /* a file is open */
     uint64_t file_count;
-    uint64_t rows_max;  /* of one file */
-    uint64_t rows_left; /* in the current file */
+    uint64_t rows_max;  /* maximum rows per file */
+    uint64_t rows_left; /* rows that still fit in the current file */
     uint64_t row_count;
 };
 
@@ -67,7 +68,7 @@ static bool differ_only_in_case(const char *one, const char *other)
     return at_a == a.size && at_b == b.size;
 }
 
-/* Spark and Trino ignore the case of a name. */
+/* Whether a field name is already used. For Hive, case is ignored, as Spark and Trino do. */
 static bool is_taken(const struct files *f, const struct parquet_field *fields, size_t count,
                      const char *name)
 {
@@ -80,7 +81,7 @@ static bool is_taken(const struct files *f, const struct parquet_field *fields, 
     return taken;
 }
 
-/* The name, or if an earlier field has it, the name with the place of the next field. */
+/* Returns 'name', with the field's position as a suffix if an earlier field has the same name. */
 static const char *free_name(struct files *f, const struct parquet_field *fields, size_t count,
                              const char *name)
 {
@@ -97,7 +98,8 @@ static const char *free_name(struct files *f, const struct parquet_field *fields
     return sql_string(&f->arena, bytes_str(other));
 }
 
-/* The fields of nanoseconds come last, so that the others keep their places. Returns the count. */
+/* Fills 'fields' and returns their number. The extra nanosecond fields come last, so that the
+ * columns keep their positions. */
 static size_t list_fields(struct files *f, struct parquet_field *fields)
 {
     size_t count = 0;
@@ -128,7 +130,7 @@ static bool write_bytes(void *owner, struct bytes bytes)
     return export_put_data(f->exporter, bytes);
 }
 
-/* The caller then sets the form of each column, and its field's name and id. */
+/* The caller must then set 'form', field.name and field.id of each column. */
 static void init_files(struct files *f, struct exporter *e, const char *dir, size_t column_count)
 {
     struct sql_context *c = e->x->context;
@@ -184,7 +186,7 @@ static void end_file(struct files *f)
     f->has_file = false;
 }
 
-/* How many of 'count' rows the caller adds next. */
+/* Opens a file if necessary, and returns how many of 'count' rows fit in it. */
 static size_t begin_rows(struct files *f, size_t count)
 {
     if (!f->has_file) {
@@ -193,7 +195,8 @@ static size_t begin_rows(struct files *f, size_t count)
     return count < f->rows_left ? count : (size_t)f->rows_left;
 }
 
-/* After a failure the columns may differ in length, so nothing more is written. */
+/* Completes 'count' rows, and ends the file if it is full. After a failure nothing is written,
+ * because the columns may differ in length. */
 static void end_rows(struct files *f, size_t count)
 {
     sql_arena_reset(&f->values);
@@ -214,7 +217,8 @@ static void account(struct files *f, size_t size)
     f->accounted_size = size;
 }
 
-/* Without rows, there is one file that has only the schema. */
+/* Finishes the output and returns the row count. An empty result still gets one file with the
+ * schema. */
 static uint64_t close_files(struct files *f)
 {
     if (f->file_count == 0) {
@@ -360,7 +364,8 @@ uint64_t export_parquet_table(struct exporter *e, const struct table *t, const c
 
 /* --- queries --- */
 
-/* That of the table whose column a result repeats. 0: it is computed. */
+/* Returns the time precision of the table that result column i comes from, or 0 for a computed
+ * column. */
 static uint32_t precision_of(const struct sql_context *c, const struct sql_query *query, size_t i)
 {
     const struct table *t =
@@ -407,7 +412,8 @@ static uint64_t put_query(struct exporter *e, const struct sql_query *query,
             (struct sql_stored_type){.type = column->type,
                                      .modifier = column->modifier,
                                      .precision = precision_of(f.context, query, i)};
-        if (view != NULL) { /* the user cannot cast its computed times */
+        /* Use the view's precision, because the user cannot add a cast to its computed times. */
+        if (view != NULL) {
             f.columns[i].table = view->name;
             f.columns[i].form.precision = view->declared.rollup.precision;
             f.columns[i].has_nanos =
@@ -416,7 +422,8 @@ static uint64_t put_query(struct exporter *e, const struct sql_query *query,
         f.columns[i].field.name = column->name;
         f.columns[i].field.id = (uint32_t)(i + 1) * FIELD_ID_STEP;
         if (column->type >= SQL_ARRAY) {
-            step = 1; /* each item needs a word of its own */
+            /* Add one row at a time, because each array item takes its own buffer entry. */
+            step = 1;
         }
     }
     open_writer(&f);
@@ -434,7 +441,8 @@ uint64_t export_parquet_query(struct exporter *e, const struct sql_query *query)
     return put_query(e, query, NULL, "");
 }
 
-/* Moves an error that the values of a row have caused out of the context. False: there is none. */
+/* Moves a data exception from the context to *out. Returns false if the context has no such
+ * error. */
 static bool take_data_error(struct sql_context *c, struct sql_error *out)
 {
     if (!sqlstate_is(c->error.state, SQLSTATE_CLASS_DATA_EXCEPTION)) {
@@ -458,7 +466,8 @@ static bool has_frozen_buckets(const struct tsdb_view *v, const struct table *vi
     return has;
 }
 
-/* Reads the view once, because a file that is begun cannot be taken back. */
+/* Runs the view's query once to see whether it fails, because a file that has been started cannot
+ * be withdrawn. */
 static bool is_computable(struct sql_execution *x, const struct sql_query *query,
                           const struct table *view)
 {
@@ -479,7 +488,8 @@ static bool is_computable(struct sql_execution *x, const struct sql_query *query
     return false;
 }
 
-/* Its old buckets may be all that is left of expired rows, and then it is never left out. */
+/* A view whose query fails is skipped with a warning. A view with frozen buckets is never skipped,
+ * because they may be all that remains of expired rows. */
 uint64_t export_parquet_view(struct exporter *e, const struct table *view, const char *dir)
 {
     struct sql_arena *a = e->x->arena;

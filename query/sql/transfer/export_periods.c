@@ -20,12 +20,12 @@ struct division {
     bool for_hive;
     int64_t day_width;
     uint64_t rows_min;
-    uint64_t row_count; /* of the last period */
+    uint64_t row_count; /* rows in the last period */
 };
 
 static void print_date(const struct division *d, int64_t day, char out[DATE_SIZE])
 {
-    if (d->for_hive) { /* a reader takes no other year for a date */
+    if (d->for_hive) { /* Hive readers accept only the years 1 to 9999 */
         day = day < HIVE_DAY_MIN ? HIVE_DAY_MIN : day;
         day = day > HIVE_DAY_MAX ? HIVE_DAY_MAX : day;
     }
@@ -86,7 +86,7 @@ static void divide(struct sql_execution *x, const struct table *t, struct divisi
         more = code == ERR_OK && !b->done;
     }
     tsdb_scan_close(scan);
-    if (code == ERR_FULL) { /* millions of days: the table stays whole */
+    if (code == ERR_FULL) { /* too many days to count, so the table is not divided */
         d->periods = (struct sql_list){0};
     } else if (code != ERR_OK) {
         sql_fail_with(x->context, &failure);

@@ -25,17 +25,19 @@ struct chunks {
     struct sql_copy_format format;
     const char *dir;
     struct csv_charset *charset; /* NULL: UTF-8 */
-    uint64_t rows_max;           /* of one file */
-    uint64_t rows_left;          /* in the current file */
+    uint64_t rows_max;           /* maximum rows per file */
+    uint64_t rows_left;          /* rows that still fit in the current file */
     uint64_t row_count;
     uint64_t file_count;
     struct buf header;
-    struct buf text; /* not yet passed on */
+    struct buf text; /* buffered output */
     struct buf scratch;
     struct exact_printer printer;
-    struct sql_stored_type *forms; /* of a table's fields, in storage order */
-    struct sql_arena values;       /* its context prints declared types */
-    bool checks_words; /* a number or a time can hold the delimiter, or look like a null */
+    struct sql_stored_type *forms; /* the types of the table's fields, in storage order */
+    /* For decoding values of declared SQL types; its context formats them. */
+    struct sql_arena values;
+    /* A printed number or time could contain the delimiter or equal the null marker. */
+    bool checks_words;
     bool special[256]; /* the bytes that need quotes */
 };
 
@@ -143,8 +145,8 @@ static void put_plain(const struct chunks *k, struct bytes text, struct buf *out
     out->size += text.size + 1;
 }
 
-/* At the start of a file, a reader would take some texts for a byte order mark or for the signature
- * of another format. All of those begin with one of these bytes. */
+/* Whether 'text' at the start of a file could be mistaken for a byte order mark or the magic number
+ * of another format. */
 static bool may_look_like_signature(struct bytes text)
 {
     return text.size >= 3 && (text.data[0] == 0xef || memcmp(text.data, "PK\3", 3) == 0 ||
@@ -197,7 +199,8 @@ static void put_name(struct chunks *k, const char *name, bool last)
 
 /* --- tables --- */
 
-/* Whether only the declared type can print the values. A timestamptz needs every stored digit. */
+/* Whether values must be decoded and printed by their SQL type. A timestamptz is printed directly,
+ * to keep every stored digit. */
 static inline bool is_encoded(const struct sql_stored_type *form)
 {
     return form->is_declared && form->type != SQL_VARCHAR && form->type != SQL_TIMESTAMPTZ;
@@ -213,7 +216,7 @@ static void put_encoded(struct chunks *k, const struct sql_stored_type *form,
     put_text(k, buf_bytes(&k->scratch), out);
 }
 
-/* 'tags' gets the field of each tag. */
+/* Formats each tag of a series as a CSV field in 'tags'. */
 static void print_tags(struct chunks *k, const struct scan_batch *b, size_t series,
                        struct buf *tags)
 {
@@ -236,7 +239,8 @@ static void print_tags(struct chunks *k, const struct scan_batch *b, size_t seri
     }
 }
 
-/* An import takes a first row that has only names of columns for a header. A time is no name. */
+/* Whether an import could mistake this row for a header, which is a first row of only column names.
+ * A time-series row cannot be, because it has a time. */
 static bool may_look_like_header(const struct scan_batch *b, size_t row)
 {
     const struct table *t = b->table;
@@ -398,7 +402,8 @@ static void put_datum(struct chunks *k, const struct sql_context *printing, enum
 uint64_t export_query_rows(struct exporter *e, const struct sql_query *query, const char *dir)
 {
     struct chunks k;
-    struct sql_context printing; /* casts in the query must not get all digits */
+    /* Prints times with full precision, without affecting casts inside the query. */
+    struct sql_context printing;
     open_chunks(&k, e, dir);
     sql_context_init(&printing, k.context->settings, k.context->catalog);
     printing.all_digits = true;

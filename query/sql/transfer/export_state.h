@@ -17,19 +17,22 @@ struct exporter {
 
 /* --- export_definitions.c. The lists are of struct table. --- */
 
-/* Appends the sequences that a table owns or draws from, and needs the right to read the others'. */
+/* Appends the sequences that a table owns or uses in defaults. The user needs the right to read
+ * those that it does not own. */
 void export_add_sequences(struct sql_arena *a, const struct table *t, struct sql_list *relations);
-/* 'of_table': the first relation is the only table. */
+/* Appends the statements that create 'relations'. 'of_table' means a single-table export, with that
+ * table first in the list. */
 void export_print_relations(const struct exporter *e, struct sql_list relations, bool of_table,
                             struct buf *out);
-/* The text of order.txt. It is empty if no table has a foreign key. */
+/* Appends the text of order.txt, the order in which to import the tables. It is empty if no table
+ * has a foreign key. */
 void export_print_order(struct sql_arena *a, struct sql_list relations, struct buf *out);
 
 /* --- export_rows.c --- */
 
 /* Appends bytes of any size to the current file. False: the statement has failed. */
 bool export_put_data(struct exporter *e, struct bytes bytes);
-/* The 32 bits of a value of type real. */
+/* Returns the IEEE 754 bits of a float4 value. */
 uint64_t export_float_bits(union sql_value value);
 
 /* Both return the number of rows. 'dir' is empty for the export's own directory. */

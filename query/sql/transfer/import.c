@@ -19,7 +19,7 @@
 struct import_tree {
     enum import_scope scope;
     bool from_client;
-    const char *meta_path; /* of IMPORT TABLE */
+    const char *meta_path; /* the path of the definitions file, for IMPORT TABLE */
     struct sql_list paths; /* strings */
     struct import_table into;
     struct transfer_options options;
@@ -110,7 +110,7 @@ static void bind_import(struct sql_binding *b)
     b->column_count = SQL_COUNT(columns);
 }
 
-/* --- pieces --- */
+/* --- pieces of the input files --- */
 
 static void end_file(struct importer *im)
 {
@@ -172,7 +172,8 @@ static bool has_rows(struct sql_execution *x, const struct table *t)
     return code == ERR_OK ? found : sql_fail_with(x->context, &e);
 }
 
-/* Only in a replacing table does a row that is imported again replace itself. */
+/* Guards against importing into a table that already has rows. Except in a replacing table, a
+ * repeated import would duplicate them. */
 static bool check_repeat(const struct importer *im, struct import_table *table)
 {
     struct sql_execution *x = im->x;
@@ -280,7 +281,8 @@ static struct export_reader *open_reader(struct sql_execution *x, const char *pa
     return reader;
 }
 
-/* With 'as_meta', the first file holds the definitions whatever its name, and is the only one. */
+/* Imports the reader's files. With 'as_meta', only the first file is read, as meta.sql whatever its
+ * name. */
 static void read_files(struct importer *im, struct export_reader *reader, bool as_meta)
 {
     struct export_piece piece;
@@ -315,7 +317,8 @@ static void read_urls(struct importer *im, const struct import_tree *tree)
         read_files(im, meta, true);
     }
     for (uint32_t i = 0; i < readers.count && !sql_failed(x->context); i++) {
-        struct transfer_options before = im->options; /* each export has its own dialect */
+        /* Restored afterwards, because each export has its own CSV dialect. */
+        struct transfer_options before = im->options;
         read_files(im, readers.items[i], false);
         im->options = before;
     }
@@ -342,7 +345,7 @@ static void choose_table(struct importer *im, const struct import_table *into)
     }
 }
 
-/* Appends to the note of the result, and sends the same text as a warning. */
+/* Sends 'text' as a warning, appends it to the result's note, and frees it. */
 static void warn(const struct importer *im, struct buf *note, struct buf *text)
 {
     sql_session_notice(im->x->session, "WARNING", SQLSTATE_WARNING, "%.*s", (int)text->size,
@@ -352,8 +355,8 @@ static void warn(const struct importer *im, struct buf *note, struct buf *text)
     buf_deinit(text);
 }
 
-/* Only the rule 'discard' abandons rows. It does so when they are read or compacted, so an import
- * cannot count them. */
+/* Whether the deduplication rule is 'discard', the only one that drops new rows. It does so at read
+ * or compaction time, so an import cannot count them. */
 static bool may_discard_rows(const struct sql_execution *x)
 {
     struct settings *settings = x->backend->settings(x->backend->self);

@@ -14,11 +14,11 @@ struct meta {
     struct sql_arena *arena;
     struct bytes text;
     const struct import_statement *create_database; /* NULL: the file has none */
-    const char *database;                           /* that the file names; may be NULL */
+    const char *database; /* the database named in meta.sql; may be NULL */
     struct sql_list create_tables;
 };
 
-/* An editor may have added a byte order mark, or saved the file as UTF-16. */
+/* Converts meta.sql to UTF-8. An editor may have added a byte order mark, or saved it as UTF-16. */
 static struct bytes decode(struct sql_arena *a, struct bytes file)
 {
     struct csv_decoder *decoder = csv_decoder_open(CSV_COMPRESSION_NONE, CSV_ENCODING_AUTO);
@@ -41,7 +41,8 @@ static struct bytes decode(struct sql_arena *a, struct bytes file)
     return copy;
 }
 
-/* An error's position counts in the statement's own text, so it becomes a line of the file. */
+/* Replaces the error position by a line number of meta.sql, because the client would apply a
+ * position to the IMPORT statement's text. */
 static void locate_error(struct sql_execution *x, struct bytes text)
 {
     struct sql_error *error = &x->context->error;
@@ -118,7 +119,8 @@ static void read_settings(struct meta *m)
     m->arena->context->error.position = 0;
 }
 
-/* The lines have the order of the tables. The user may have removed some of either. */
+/* Reads the exported row counts from the comments of meta.sql. They are in table order, but the
+ * user may have removed counts or tables. */
 static void read_counts(const struct meta *m)
 {
     const struct sql_list *tables = &m->importer->tables;
@@ -184,7 +186,7 @@ static void add_buckets(struct meta *m, const char *database, const char *view)
     add_table(m, database, view, columns);
 }
 
-/* NULL: there is none. */
+/* Returns the relation 'name' in the import's database, or NULL. */
 static const struct table *find_relation(const struct importer *im, const char *name)
 {
     struct table *t = NULL;
@@ -197,7 +199,8 @@ static const struct table *find_relation(const struct importer *im, const char *
 static void refuse_existing(const struct importer *im)
 {
     struct sql_context *c = im->x->context;
-    if (sql_has_temporary(c)) { /* the definitions name their tables without a schema */
+    /* A temporary table could shadow the unqualified names in meta.sql. */
+    if (sql_has_temporary(c)) {
         sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                  "IMPORT cannot create tables in a session that has temporary tables");
         sql_hint(c, "Run DISCARD TEMP first, or use another connection.");
@@ -214,7 +217,8 @@ static void refuse_existing(const struct importer *im)
     }
 }
 
-/* Refuses all that it can foresee before anything is created. */
+/* Lists the tables to import. Name conflicts and missing rights are reported here, before anything
+ * is created. */
 static void list_tables(struct meta *m, const char *database, bool creates)
 {
     struct sql_context *c = m->arena->context;
@@ -265,7 +269,8 @@ static void define_tables(struct meta *m)
 {
     struct importer *im = m->importer;
     struct sql_context *c = m->arena->context;
-    /* IMPORT TABLE fills the session's database. A client has none that it cares about. */
+    /* IMPORT TABLE uses the session's database. Other imports, including those from the
+     * command-line client, use the exported database's name. */
     bool keeps_name = m->database != NULL && im->scope != IMPORT_TABLE;
     const char *database = im->options.values[TRANSFER_INTO_DB];
     if (database == NULL) {
@@ -277,7 +282,7 @@ static void define_tables(struct meta *m)
     if (!settle_scope(m) || sql_execution_newest_catalog(im->x, false) == NULL) {
         return;
     }
-    /* The rights come first, so that a refusal does not show what exists. */
+    /* Check the rights first, so that the error does not reveal what exists. */
     if ((creates || !sql_may_see(c->settings, database, "")) &&
         !sql_need_rights(c, creates ? ACCESS_DEFINE : ACCESS_INSERT, database, "")) {
         return;
@@ -328,8 +333,8 @@ static void warn_if_missing(const struct importer *im, const struct import_state
     }
 }
 
-/* A database that existed has its own settings. One that this cluster refuses, such as a time zone
- * that it lacks, does not fail an import whose rows are stored. */
+/* Applies an exported database setting, but only if the import created the database. A rejected
+ * setting, such as an unknown time zone, is only a warning, because the rows are already stored. */
 static void set_database(struct importer *im, const struct import_statement *s)
 {
     struct sql_context *c = im->x->context;

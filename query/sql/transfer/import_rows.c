@@ -4,8 +4,8 @@
  *   bytes ──► decoder ──► charset ──► reader ──► row writer ──► commit
  *                                                    └──► file of rejected rows
  *
- * The reader and the row writer have a context of their own. An error of the data in it rejects
- * one row, and is then forgotten. */
+ * The reader and the row writer have a context of their own. A data error in that context rejects
+ * one row, and is then cleared. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -21,13 +21,17 @@
 #include "sql/types/sql_skipped_times.h"
 
 enum {
-    HOPELESS_ROW_COUNT = 1000, /* if so many rows come before a good one, the dialect is wrong */
-    LARGE_ROW_SIZE = LIMIT_MESSAGE_SIZE_MAX / 4, /* gets a request of its own */
+    /* This many rejected rows before the first good one mean that the CSV dialect is wrong. */
+    HOPELESS_ROW_COUNT = 1000,
+    /* A row of this many bytes gets its own write request. */
+    LARGE_ROW_SIZE = LIMIT_MESSAGE_SIZE_MAX / 4,
 };
 
-/* A target that has a sequence, and the value of the current request that is furthest along it. */
+/* A target column's sequence, and the value in the current write request that the sequence would
+ * generate last. */
 struct numbered_target {
-    const struct table *sequence; /* NULL: it has none, or meta.sql has set it */
+    /* NULL if the column has no sequence, or meta.sql has already set its value. */
+    const struct table *sequence;
     int64_t value;
     bool has_value;
 };
@@ -41,21 +45,23 @@ struct import_file {
     struct csv_decoder *decoder;
     struct csv_charset *charset; /* NULL: UTF-8 */
     struct sql_copy_reader reader;
-    struct import_row row; /* the current one, of the reader or of 'dates' */
+    struct import_row row; /* the current row, from 'reader' or from the rows held in 'dates' */
     struct import_dates dates;
     uint64_t skip_count; /* rows at the start that are skipped, empty ones included */
     uint64_t seen_count; /* rows so far, without empty lines */
     bool awaits_header;
     struct sql_targets targets;
-    enum value_type *exact_types; /* for each target that exact_text_read() serves; else 0 */
+    /* Per target: the storage type if exact_text_read() applies, otherwise 0. */
+    enum value_type *exact_types;
     struct numbered_target *numbered;
     bool keeps_blank_rows; /* a row of only nulls or blanks is data */
-    uint64_t request_line; /* of the first row of the current request; 0: it has none */
-    uint64_t line_stored;  /* of its last row */
+    /* Line of the first row in the current write request; 0 if it is empty. */
+    uint64_t request_line;
+    uint64_t line_stored; /* line of the last row in the current write request */
     bool request_has_failed;
     struct sql_row_writer *writer;
     uint64_t committed_count;
-    struct buf rejects; /* not yet passed on */
+    struct buf rejects; /* buffered output for the file of rejected rows */
 };
 
 static bool is_running(const struct import_file *f)
@@ -63,7 +69,8 @@ static bool is_running(const struct import_file *f)
     return !sql_failed(&f->context) && !sql_failed(f->importer->x->context);
 }
 
-/* Each attempt is a statement, which takes its locks and checks anew. */
+/* Commits one write request, with retries. Each attempt is a separate statement, which takes its
+ * locks and runs its checks again. */
 static bool commit_rows(struct sql_execution *x, const struct table *table, struct bytes request)
 {
     struct sql_context *c = x->context;
@@ -97,17 +104,21 @@ static bool commit_request(void *self, struct bytes request)
     }
     f->request_line = 0;
     f->importer->has_added_rows |= !table_traits(f->targets.table)->replaces_duplicates;
-    if (f->importer->creates) { /* its new views are meant to count the old rows */
+    /* No warning is needed: materialized views that the import created should include its old
+     * rows. */
+    if (f->importer->creates) {
         x->transaction->losses.of[WRITE_LOSS_FOLLOWED] = (struct write_loss){0};
     }
-    if (!table_is_rollup(f->targets.table)) { /* records of buckets are no rows to the user */
+    /* A materialized view's bucket records are not reported as rows. */
+    if (!table_is_rollup(f->targets.table)) {
         f->importer->row_count += sql_row_writer_row_count(f->writer) - f->committed_count;
     }
     f->committed_count = sql_row_writer_row_count(f->writer);
     return sql_continue(x->context);
 }
 
-/* An export of only the rows has no meta.sql, but its files have these names. */
+/* Whether EXPORT wrote this file. A data-only export has no meta.sql, but its file names start with
+ * "n1.". */
 static bool is_exported(const struct import_file *f)
 {
     const char *slash = strrchr(f->name, '/');
@@ -160,7 +171,8 @@ struct import_file *import_file_open(struct importer *im, struct import_table *t
     f->skip_count = transfer_number(&im->options, TRANSFER_SKIP, 0);
     f->awaits_header = true;
     const char *charset = transfer_charset(&im->options);
-    /* A text with zero bytes at the start of a file would look like UTF-16. */
+    /* Do not detect the encoding if it is known, because zero bytes near the start of a file would
+     * look like UTF-16. */
     f->decoder = csv_decoder_open(CSV_COMPRESSION_AUTO, im->is_own_export || charset != NULL
                                                             ? CSV_ENCODING_UTF8
                                                             : CSV_ENCODING_AUTO);
@@ -182,7 +194,7 @@ struct import_file *import_file_open(struct importer *im, struct import_table *t
 
 /* --- rejected rows --- */
 
-/* Each directory with rejected rows gets one file. */
+/* Opens the file for rejected rows. There is one for each input directory that has any. */
 static bool begin_rejects(const struct import_file *f)
 {
     struct importer *im = f->importer;
@@ -233,7 +245,8 @@ static void note_reject(struct import_file *f, const char *column)
     }
 }
 
-/* The context has the reason. */
+/* Rejects the current row because of the error in f->context, if that is a data or constraint
+ * error. */
 static void reject(struct import_file *f, const char *column)
 {
     struct importer *im = f->importer;
@@ -407,7 +420,8 @@ static void store_held_rows(struct import_file *f)
     if (d->state != IMPORT_DATES_HOLDING) {
         return;
     }
-    f->row = *(const struct import_row *)d->held.items[0]; /* for the place of an error */
+    /* So that an error reports the line of the first held row. */
+    f->row = *(const struct import_row *)d->held.items[0];
     bool decided = import_dates_decide(d);
     for (uint32_t i = 0; decided && i < d->held.count && is_running(f); i++) {
         f->row = *(const struct import_row *)d->held.items[i];
@@ -435,12 +449,13 @@ static void read_rows(struct import_file *f)
     }
 }
 
-/* An empty text ends the file. */
+/* Parses a piece of decoded text. An empty 'text' marks the end of the file. */
 static void take_text(struct import_file *f, struct bytes text)
 {
     bool last = text.size == 0;
     if (f->charset != NULL) {
-        (void)csv_charset_convert(f->charset, text, &text); /* a bad byte rejects its row */
+        /* An invalid byte is caught later, and rejects only its row. */
+        (void)csv_charset_convert(f->charset, text, &text);
     }
     sql_copy_reader_feed(&f->reader, text);
     if (last) {
@@ -492,7 +507,8 @@ static void explain_error(const struct import_file *f)
     struct sql_execution *x = f->importer->x;
     struct buf where = {0};
     buf_printf(&where, "IMPORT %s", f->name);
-    /* Constraints are checked for a whole request. */
+    /* Constraints are checked per write request, so such an error can only name a range of
+     * lines. */
     uint64_t first = f->request_has_failed ? f->request_line : f->row.line;
     uint64_t last = f->request_has_failed ? f->line_stored : f->row.line;
     if (first < last) {

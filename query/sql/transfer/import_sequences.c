@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps a sequence from giving out a value again that an import has stored. */
+/* Advances sequences past imported values, so that they do not generate those values again. */
 #include "sql/transaction/sql_relations.h"
 #include "sql/transfer/import_state.h"
 #include "sql/types/sql_numeric.h"
@@ -11,7 +11,8 @@ bool import_sequence_is_beyond(const struct table *sequence, int64_t value, int6
     return sequence->declared.sequence.increment > 0 ? value > other : value < other;
 }
 
-/* Drawing values, unlike setval(), cannot undo the nextval() of another session. */
+/* Advances the sequence by consuming values. setval() could undo another session's concurrent
+ * nextval(). */
 bool import_sequence_pass(struct sql_execution *x, const struct table *sequence, int64_t value)
 {
     const struct sequence_options *s = &sequence->declared.sequence;

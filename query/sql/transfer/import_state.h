@@ -8,8 +8,8 @@
  *   import_rows.c          stores the rows of one CSV file, and rejects the bad ones
  *   import_dates.c         finds out whether the dates of a file may be read month first
  *
- * Each write request is committed by itself, so an import needs no memory for its size. An import
- * that fails keeps its tables and the rows that it has stored. */
+ * Each write request is committed by itself, so memory use does not grow with the size of the
+ * import. An import that fails keeps its tables and the rows that it has stored. */
 #ifndef TIDEMARK_SQL_TRANSFER_IMPORT_STATE_H
 #define TIDEMARK_SQL_TRANSFER_IMPORT_STATE_H
 
@@ -23,9 +23,9 @@ struct import_table {
     struct sql_table_name name;
     struct sql_list columns; /* strings, in the order of the fields; empty: as in SELECT * */
     bool has_count;
-    uint64_t rows_exported; /* as meta.sql says */
+    uint64_t rows_exported; /* the row count recorded in meta.sql */
     uint64_t rows_read;
-    bool is_begun; /* one of its files was opened */
+    bool is_begun; /* a file of this table has been opened */
 };
 
 /* A statement of meta.sql. */
@@ -36,16 +36,18 @@ struct import_statement {
         IMPORT_CREATES_RELATION, /* a sequence or a view */
         IMPORT_DESCRIBES,        /* an index, or the owner of a sequence */
         IMPORT_SETS_SEQUENCE,
-        IMPORT_ADDS_CONSTRAINT, /* this and the following run after the rows */
+        /* Statements with this role or a later one run after the rows are loaded. */
+        IMPORT_ADDS_CONSTRAINT,
         IMPORT_COMMENTS,
         IMPORT_SETS_DATABASE,
     } role;
-    const struct sql_parsed *parsed; /* NULL if it sets a sequence or a setting */
+    /* NULL for a statement that sets a sequence or a database setting. */
+    const struct sql_parsed *parsed;
     uint32_t position;
-    const char *relation; /* that it creates or changes; may be NULL */
+    const char *relation; /* the relation that the statement creates or changes; may be NULL */
     const char *constraint;
     bool may_exist;   /* IF NOT EXISTS */
-    bool has_buckets; /* it creates a materialized view */
+    bool has_buckets; /* the statement creates a materialized view */
     struct counter counter;
     struct sql_assignment setting;
 };
@@ -55,55 +57,58 @@ struct import_file;
 struct importer {
     struct sql_execution *x;
     enum import_scope scope;
-    struct transfer_options options; /* those of the statement, completed by meta.sql */
+    struct transfer_options options; /* the IMPORT statement's options, completed from meta.sql */
     bool is_own_export;              /* meta.sql has the comments that EXPORT writes */
     bool defined;                    /* 'tables' is complete */
     struct sql_list tables;          /* struct import_table */
-    bool creates;                    /* the tables are new */
-    bool creates_database;           /* so is their database */
-    bool awaits_rows;                /* the statements before the rows have run */
-    const char *database;            /* that the statements run in */
-    struct bytes definitions;        /* the text of meta.sql that has the statements */
+    bool creates;                    /* the import creates the tables */
+    bool creates_database;           /* the import also creates the database */
+    bool awaits_rows;                /* the statements that precede the rows have run */
+    const char *database;            /* the database in which the statements of meta.sql run */
+    struct bytes definitions;        /* the text of meta.sql, from which 'statements' were parsed */
     struct sql_list statements;      /* struct import_statement */
 
-    bool in_meta; /* the pieces belong to meta.sql */
+    bool in_meta; /* incoming data belongs to meta.sql */
     struct buf meta;
-    struct import_file *file; /* to which the pieces belong; else NULL */
+    struct import_file *file; /* the CSV file that incoming data belongs to, or NULL */
 
-    const char *dir; /* of the current URL in the external directory; NULL: the client's */
+    /* The current URL's path in the external directory; NULL if the client sends the data. */
+    const char *dir;
     struct transfer_output rejects;
-    const char *reject_name; /* of the file that 'rejects' writes; NULL: none yet */
+    const char *reject_name; /* the name of the file that 'rejects' writes; NULL: none yet */
     const char *first_reject;
     size_t reject_file_count;
-    uint64_t row_count;  /* committed */
-    bool has_added_rows; /* some went to a table that would keep them twice */
+    uint64_t row_count; /* rows committed so far */
+    /* Rows were stored in a table where a repeated import would duplicate them. */
+    bool has_added_rows;
     uint64_t accepted_count;
     uint64_t reject_count;
-    struct sql_error first_cause; /* of a rejected row */
+    struct sql_error first_cause; /* the error of the first rejected row */
 };
 
 /* --- import_definitions.c --- */
 
-/* Takes the dialect from the comments of meta.sql. Unless the tables are known already, it also
- * completes the scope and the tables, and creates them. 'text' is empty if there is no meta.sql. */
+/* Processes meta.sql, whose comments give the CSV dialect. Unless the tables are already known, it
+ * also determines the scope and the tables, and creates them. 'text' is empty if there is no
+ * meta.sql. */
 bool import_define(struct importer *im, struct bytes text);
 
-/* Runs the statements that wait for the rows. Warns of constraints that are missing. */
+/* Runs the statements that come after the rows. Warns of constraints that could not be added. */
 void import_finish_definitions(struct importer *im);
 
 /* --- import_statements.c --- */
 
 /* Fills im->statements from im->definitions. */
 void import_parse_statements(struct importer *im);
-/* After attempt number 'attempt' of a transaction has failed. True: it has surely not committed, and
- * is rolled back for another attempt, without its error. */
+/* Decides whether to retry a transaction whose attempt number 'attempt' failed. Returns true, after
+ * rolling back and clearing the error, only if it certainly did not commit. */
 bool import_may_repeat(struct sql_execution *x, unsigned attempt);
-/* Runs one in im->database, as a transaction of its own. */
+/* Runs a statement of meta.sql in im->database, in its own transaction. */
 bool import_run_statement(struct importer *im, const struct import_statement *s);
 
 /* --- import_sequences.c --- */
 
-/* Whether the sequence gives 'value' after 'other'. */
+/* Whether the sequence generates 'value' later than 'other'. */
 bool import_sequence_is_beyond(const struct table *sequence, int64_t value, int64_t other);
 /* Moves the sequence past the value, and never back. */
 bool import_sequence_pass(struct sql_execution *x, const struct table *sequence, int64_t value);
@@ -112,14 +117,14 @@ bool import_sequence_pass(struct sql_execution *x, const struct table *sequence,
 
 /* A row of a file. */
 struct import_row {
-    struct csv_field *fields; /* as many as the row has, or as the table takes */
+    struct csv_field *fields; /* the row's fields, up to the number of target columns */
     size_t field_count;
     uint64_t line;
     struct bytes raw;
     bool is_ascii;
 };
 
-/* Unless the session states the order of day and month, 03/02/2025 proves nothing. From the first
+/* Unless the session states the order of day and month, 03/02/2025 is ambiguous. From the first
  * date that depends on the order, the rows of a file are held back. They are stored if some dates
  * can only be month first, and none can only be day first. Otherwise the import fails.
  *
@@ -131,9 +136,9 @@ struct import_dates {
         IMPORT_DATES_HOLDING,
         IMPORT_DATES_MONTH_FIRST
     } state;
-    struct sql_context *context; /* takes the error */
+    struct sql_context *context; /* receives the error */
     struct sql_date_trial trial;
-    bool has_proof;     /* of month first */
+    bool has_proof;     /* some date can only be read month first */
     struct bytes first; /* the date of the first held row */
     struct sql_arena arena;
     struct sql_list held; /* struct import_row */
@@ -146,7 +151,8 @@ void import_dates_deinit(struct import_dates *d);
 bool import_dates_hold(struct import_dates *d, const struct sql_targets *targets,
                        const struct import_row *row);
 bool import_dates_are_full(const struct import_dates *d);
-/* Ends the holding. True: the caller stores the held rows. False: the import has failed. */
+/* Decides the order of day and month. Returns true if the caller should store the held rows, or
+ * false if the import has failed. */
 bool import_dates_decide(struct import_dates *d);
 /* Fails the import if a rejected row has a date that can only be day first. */
 bool import_dates_check_reject(struct import_dates *d, const struct sql_targets *targets,

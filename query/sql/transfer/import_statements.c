@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Parses and runs the statements of meta.sql. The file may come from anybody, so it can only create
- * things, and change what it has created. */
+/* Parses and runs the statements of meta.sql. The file is untrusted, so it may only create objects
+ * and change those that it has created. */
 #include "csv/value_text.h"
 #include "sql/access/rights_table.h"
 #include "sql/access/sql_rights.h"
@@ -12,7 +12,8 @@ enum { ATTEMPTS_MAX = 5 };
 
 /* --- parsing --- */
 
-/* KWDB writes these in its own dialect, or for objects that do not exist here. */
+/* Skips, with a notice, the statements that KWDB exports in its own dialect or for objects that
+ * Tidemark lacks. */
 static bool skip_statement(const struct importer *im, struct sql_parser *p)
 {
     static const char *const skipped[] = {"grant", "use", "comment on", "create index"};
@@ -74,7 +75,8 @@ static bool is_created(const struct importer *im, const char *name)
     return false;
 }
 
-/* 'p' is a copy, which looks ahead. False: an import does not run such a statement. */
+/* Sets the statement's role by looking ahead with 'p', a copy of the parser. Returns false if an
+ * import must not run the statement. */
 static bool classify(const struct importer *im, struct sql_parser p, struct import_statement *s)
 {
     if (sql_at(&p, "create database") || sql_at(&p, "create ts database")) {
@@ -140,7 +142,7 @@ void import_parse_statements(struct importer *im)
 
 /* --- running --- */
 
-/* A sequence that others may use only moves forward. */
+/* Applies a setval() from meta.sql. A sequence that other tables may use is only moved forward. */
 static void set_sequence(struct importer *im, const struct import_statement *s)
 {
     struct sql_execution *x = im->x;
@@ -202,7 +204,7 @@ static void attempt(struct importer *im, const struct import_statement *s)
     }
 }
 
-/* A change of leader ends the locks, which causes 40001. */
+/* Only 40001 is retried. A leader change causes it, because the locks are lost. */
 bool import_may_repeat(struct sql_execution *x, unsigned attempt)
 {
     if (attempt == ATTEMPTS_MAX ||
@@ -214,8 +216,9 @@ bool import_may_repeat(struct sql_execution *x, unsigned attempt)
     return true;
 }
 
-/* A database and a plain time-series table are created at once, and not by the commit. Locks that
- * are lost afterwards do not matter, and a repetition would find the name taken. */
+/* Runs and commits one statement. A database or plain time-series table is created before the
+ * commit. Losing the locks afterwards is therefore ignored, since a retry would find the name
+ * taken. */
 static bool commit_statement(struct importer *im, const struct import_statement *s)
 {
     struct sql_execution *x = im->x;
@@ -235,7 +238,8 @@ static bool commit_statement(struct importer *im, const struct import_statement 
     return !sql_failed(c);
 }
 
-/* Each statement gets a context of its own, which releases the catalogs that it has seen. */
+/* Each statement gets its own context, so that the catalog versions that it used are released when
+ * it ends. */
 bool import_run_statement(struct importer *im, const struct import_statement *s)
 {
     struct sql_execution *x = im->x;

@@ -17,7 +17,7 @@ enum { MICROSECOND = 1000, UINT64_DIGITS = 20, LIMB_BASE = 1000000000 };
 
 /* --- types --- */
 
-/* Every other type is written as its text. */
+/* The SQL types that have a Parquet equivalent. Every other type is written as text. */
 static const struct {
     enum sql_type sql;
     enum parquet_type parquet;
@@ -45,7 +45,8 @@ static enum sql_type item_type_of(const struct export_column *k)
     return k->form.type >= SQL_ARRAY ? sql_type_element(k->form.type) : k->form.type;
 }
 
-/* A decimal's scale is from 0 to its precision. Readers round one of more than 38 digits. */
+/* Chooses a Parquet decimal, whose scale must be between 0 and its precision. A numeric with more
+ * than 38 digits stays text, because readers would round it. */
 static void choose_decimal(struct parquet_field *field, struct sql_numeric_limit limit)
 {
     int32_t scale = limit.scale > 0 ? limit.scale : 0;
@@ -139,7 +140,8 @@ static uint64_t word_of_decimal(struct export_column *k, const struct sql_numeri
     return k->field.type == PARQUET_DECIMAL ? (uint64_t)scaled : word_of_wide(k, scaled);
 }
 
-/* Parquet has no infinity. DuckDB takes the greatest number and its negative for it. */
+/* Parquet has no infinity. Use the type's greatest value or its negative, which DuckDB reads as
+ * infinity. */
 static uint64_t word_of_infinity(struct export_column *k, int64_t sign, size_t count)
 {
     int64_t greatest = k->field.type == PARQUET_DATE ? INT32_MAX : INT64_MAX;
@@ -185,7 +187,7 @@ static uint64_t word_of_text(struct export_column *k, union sql_value value)
     struct sql_context *c = k->values->context;
     bool had_all_digits = c->all_digits;
     buf_reset(k->scratch);
-    c->all_digits = true; /* for the times in a record */
+    c->all_digits = true; /* print the times inside a record with full precision */
     sql_format(c, type, value, k->scratch);
     c->all_digits = had_all_digits;
     return parquet_column_word_of(k->out, buf_bytes(k->scratch));
@@ -259,7 +261,7 @@ void export_column_add_value(struct export_column *k, union sql_value value, siz
     }
 }
 
-/* SQL's timestamps cannot hold every stored time, so they are not used. */
+/* Converts a stored time directly, because a SQL timestamp cannot hold every stored time. */
 static uint64_t word_of_stored_time(struct export_column *k, int64_t word, size_t count)
 {
     if (k->has_nanos) {

@@ -21,7 +21,7 @@
 enum transfer_direction { TRANSFER_EXPORT = 1, TRANSFER_IMPORT = 2, TRANSFER_PARQUET = 4 };
 
 enum transfer_option {
-    TRANSFER_DELIMITER, /* from here to TRANSFER_CHARSET: the dialect */
+    TRANSFER_DELIMITER, /* from here to TRANSFER_CHARSET: the CSV dialect */
     TRANSFER_ENCLOSED,
     TRANSFER_ESCAPED,
     TRANSFER_NULL,
@@ -47,13 +47,14 @@ enum transfer_option {
 };
 
 struct transfer_options {
-    const char *values[TRANSFER_OPTION_COUNT]; /* checked; NULL: not given; "": it takes none */
+    /* Validated values; NULL: not given; "": given, and the option takes no value. */
+    const char *values[TRANSFER_OPTION_COUNT];
 };
 
-/* name [= value], ... */
+/* Parses a list of the form "name [= value], ...". */
 void transfer_parse_options(struct sql_parser *p, enum transfer_direction direction,
                             struct transfer_options *out);
-/* Appends the dialect's options that are given, as an import spells them. */
+/* Appends the CSV dialect options that were given, under their IMPORT names. */
 void transfer_print_dialect(const struct transfer_options *o, struct buf *out);
 void transfer_notice_ignored(struct sql_execution *x, const struct transfer_options *o);
 
@@ -64,7 +65,7 @@ static inline bool transfer_has(const struct transfer_options *o, enum transfer_
 
 uint64_t transfer_number(const struct transfer_options *o, enum transfer_option option,
                          uint64_t otherwise);
-/* Fails if the characters of the dialect conflict. */
+/* Builds the CSV format from the options. Fails if its special characters conflict. */
 bool transfer_format(struct sql_context *c, const struct transfer_options *o,
                      struct sql_copy_format *out);
 const char *transfer_charset(const struct transfer_options *o); /* NULL: UTF-8 */
@@ -76,20 +77,23 @@ bool transfer_compresses(const struct transfer_options *o);
 const char *transfer_parse_text(struct sql_parser *p);
 /* Returns the path of "nodelocal://1/path", or all of "s3://bucket/prefix". */
 const char *transfer_parse_url(struct sql_parser *p);
-/* Fails inside a transaction block, and else forbids a rerun. 'verb' is for the message. */
+/* Fails inside a transaction block. Otherwise marks the statement as not retryable. 'verb' is for
+ * the message. */
 bool transfer_may_run(struct sql_execution *x, const char *verb);
-/* Where a result of transfer_parse_url() is. It is valid until the statement ends. */
+/* Sets *out to the directory or object store that holds 'path', a result of transfer_parse_url().
+ * It is valid until the statement ends. */
 bool transfer_external_dir(struct sql_execution *x, const char *path, struct confined_dir *out);
 bool transfer_fail_file(struct sql_context *c, const struct err *e);
 
-/* Starts with only 'x' set, and then sends its pieces to the client. */
+/* The destination of exported files. Initialized with only 'x', it sends them to the client. */
 struct transfer_output {
     struct sql_execution *x;
     struct export_writer *writer;
     struct buf message;
 };
 
-/* Redirects the output to a directory below the external one. 'adds' is as for the writer. */
+/* Redirects the output to 'path' below the external directory. 'adds' is passed on to the
+ * export_writer. */
 bool transfer_output_open(struct transfer_output *o, const char *path, bool adds);
 bool transfer_output_put(struct transfer_output *o, enum export_piece_kind kind,
                          struct bytes bytes);

@@ -9,7 +9,8 @@
 
 #define SCHEME "nodelocal://"
 
-/* The external directory often shares its disk with the node's logs. */
+/* Disk space that an export leaves free, because the external directory often shares a disk with
+ * the node's logs. */
 enum { FREE_SIZE_MIN = 256 * LIMIT_MIB };
 enum { STORE_RETRY_MS = 60 * 1000 };
 
@@ -18,7 +19,8 @@ const char *transfer_parse_text(struct sql_parser *p)
     if (p->token.kind != SQL_TOKEN_QUOTED) {
         return sql_parse_string(p);
     }
-    if (p->token.end - p->token.position - 1 > SQL_LIMIT_NAME_SIZE) { /* the lexer has cut it */
+    /* The lexer has truncated the text as an identifier. */
+    if (p->token.end - p->token.position - 1 > SQL_LIMIT_NAME_SIZE) {
         sql_fail_at(p->arena->context, p->token.position, SQLSTATE_NAME_TOO_LONG,
                     "a text of more than %d bytes needs single quotes", SQL_LIMIT_NAME_SIZE);
     }
@@ -139,7 +141,8 @@ bool transfer_fail_file(struct sql_context *c, const struct err *e)
                         e->code == ERR_EXISTS ? SQLSTATE_DUPLICATE_FILE : SQLSTATE_UNDEFINED_FILE,
                         "%s", e->text);
     }
-    /* An outage of a store is no reason for the client to try another node. */
+    /* Report an object store outage as an I/O error, so that the client does not try another
+     * node. */
     return e->code == ERR_UNAVAILABLE ? sql_fail(c, SQLSTATE_IO_ERROR, "%s", e->text)
                                       : sql_fail_with(c, e);
 }

@@ -12,10 +12,10 @@ enum { BOTH = TRANSFER_EXPORT | TRANSFER_IMPORT, ALL = BOTH | TRANSFER_PARQUET, 
 enum option_value { NO_VALUE, CHARACTER, NUMBER, TEXT, CHARSET, CODEC };
 
 static const struct {
-    const char *name; /* in an import */
+    const char *name; /* the option's name in IMPORT */
     unsigned directions;
     enum option_value kind;
-    char choices[CHOICES_SIZE]; /* of a character; empty: any */
+    char choices[CHOICES_SIZE]; /* the allowed values of a CHARACTER option; empty: any */
 } definitions[TRANSFER_OPTION_COUNT] = {
     [TRANSFER_DELIMITER] = {"delimiter", BOTH, CHARACTER, ""},
     [TRANSFER_ENCLOSED] = {"enclosed", BOTH, CHARACTER, "\" '"},
@@ -41,7 +41,7 @@ static const struct {
     [TRANSFER_WRITEWAL] = {"writewal", TRANSFER_IMPORT, NO_VALUE, ""},
 };
 
-/* TRANSFER_OPTION_COUNT after an error. */
+/* Returns the enum transfer_option of the next name, or TRANSFER_OPTION_COUNT after an error. */
 static size_t parse_option_name(struct sql_parser *p, enum transfer_direction direction)
 {
     uint32_t position = p->token.position;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Arithmetic on the coefficients of long numbers. */
+/* Multi-precision arithmetic in base 10^9, for the coefficients of numeric values. */
 #include "sql/types/numeric_parts.h"
 
 static uint32_t divide_small(struct limbs *w, uint32_t divisor)
@@ -62,7 +62,7 @@ void limbs_add(struct limbs *x, const struct limbs *y, int64_t sign)
     limbs_trim(x);
 }
 
-/* The three leading limbs from position 'top' down, as an approximation. */
+/* Returns the four limbs from position 'top' down as an approximate double. */
 static double leading(const struct limbs *w, uint32_t top)
 {
     double value = 0;
@@ -81,7 +81,7 @@ void limbs_divide(struct limbs *x, const struct limbs *y, struct limbs *rest)
     }
     for (uint32_t i = x->count; i-- > 0;) {
         limbs_multiply_add(rest, BASE, x->limbs[i]);
-        /* The estimate is never too large, and at most two too small. */
+        /* The estimated quotient limb is never too large, and too small by at most 2. */
         double estimate = (leading(rest, y->count) / leading(y, y->count)) - 1;
         uint32_t digit = estimate > 0 ? (uint32_t)estimate : 0;
         struct limbs product;

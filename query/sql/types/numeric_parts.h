@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the sources of the type numeric share. The steps that run for each digit are inline. */
+/* Internal declarations of the type numeric. The functions that run for each digit are inline. */
 #ifndef TIDEMARK_SQL_TYPES_NUMERIC_PARTS_H
 #define TIDEMARK_SQL_TYPES_NUMERIC_PARTS_H
 
@@ -10,11 +10,11 @@ enum {
     BASE = SQL_NUMERIC_BASE,
     LIMB_DIGITS = 9,
     DIGITS_MAX = SQL_LIMIT_NUMERIC_DIGITS,
-    /* A product or a scaled dividend has at most four times the digits of one side. */
+    /* A product or a scaled dividend has at most 4 * DIGITS_MAX digits. */
     LIMB_COUNT_MAX = (4 * DIGITS_MAX / LIMB_DIGITS) + 8,
 };
 
-/* A natural number under computation. */
+/* A non-negative integer in base 10^9, as working storage for arithmetic. */
 struct limbs {
     uint32_t count;
     uint32_t limbs[LIMB_COUNT_MAX];
@@ -50,7 +50,8 @@ static inline void limbs_multiply_add(struct limbs *w, uint32_t factor, uint32_t
     }
 }
 
-/* Of 'count' limbs, at least one, of which 'top' is the most significant. */
+/* Returns the number of decimal digits in 'count' limbs (at least one), of which 'top' is the most
+ * significant. */
 static inline int32_t limbs_digit_count(uint32_t top, uint32_t count)
 {
     int32_t digits = 1;
@@ -60,7 +61,7 @@ static inline int32_t limbs_digit_count(uint32_t top, uint32_t count)
     return digits + ((int32_t)(count - 1) * LIMB_DIGITS);
 }
 
-/* The digit of the coefficient that counts 10^position. */
+/* Returns the coefficient's decimal digit with the weight 10^position. */
 static inline uint32_t sql_numeric_digit(const struct sql_numeric *x, int32_t position)
 {
     if (position < 0 || (uint32_t)position / LIMB_DIGITS >= sql_numeric_limb_count(x)) {
@@ -73,7 +74,7 @@ static inline uint32_t sql_numeric_digit(const struct sql_numeric *x, int32_t po
 /* --- numeric_limbs.c --- */
 
 void limbs_shift_up(struct limbs *w, int32_t digits);
-/* Drops the last 'digits' digits, of which there is at least one. */
+/* Divides by 10^digits and rounds. 'digits' must be at least 1. */
 void limbs_shift_down(struct limbs *w, int32_t digits, enum sql_rounding rounding, bool negative);
 int limbs_compare(const struct limbs *x, const struct limbs *y);
 /* Adds sign * y to x. The result must not be negative. */
@@ -83,11 +84,11 @@ void limbs_divide(struct limbs *x, const struct limbs *y, struct limbs *rest);
 
 /* --- sql_numeric.c --- */
 
-/* NaN or an infinity. A finite 'real' gives zero. */
+/* Converts NaN or an infinity to numeric. A finite 'real' gives zero. */
 const struct sql_numeric *sql_numeric_special(struct sql_arena *a, double real);
 /* Fails with 22003. */
 const struct sql_numeric *sql_numeric_overflow(struct sql_arena *a);
-/* May change 'w'. */
+/* Builds a numeric with the coefficient 'w', which it may modify. */
 const struct sql_numeric *sql_numeric_of_limbs(struct sql_arena *a, struct limbs *w, int32_t scale,
                                                bool negative);
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads and writes SQL values in PostgreSQL's binary wire format. */
 #include "sql/types/sql_binary.h"
 
 #include "base/utf8.h"
@@ -227,7 +228,7 @@ static bool malformed(struct sql_context *c, enum sql_type type)
                     "incorrect binary data format for type %s", sql_type_name(type));
 }
 
-/* Prints the digits of a finite number, which have been checked, and cuts them at the scale. */
+/* Prints the validated base-10,000 digits of a finite numeric, truncated to 'scale' decimals. */
 static void print_groups(struct cursor digits, int weight, size_t scale, struct buf *text)
 {
     size_t point = 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The binary form of values, as PostgreSQL's protocol and binary COPY carry it.
  *
- * All numbers are big-endian. The length that precedes a value is the caller's.
+ * All numbers are big-endian. The caller reads and writes the length that precedes a value.
  *
  *   timestamp  i64 microseconds since 2000-01-01     date  i32 days since 2000-01-01
  *   time       i64 microseconds                      interval  i64 microseconds | i32 days | i32 months

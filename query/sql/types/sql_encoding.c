@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts between UTF-8 and the client encodings LATIN1 and WIN1252, for texts and for values in
+ * binary form. */
 #include "sql/types/sql_encoding.h"
 
 #include <stdio.h>
@@ -17,7 +19,8 @@ static const struct sql_encoding encodings[] = {
     [WIN1252] = {"WIN1252", 24, true},
 };
 
-/* The bytes 0x80 to 0x9f, where WIN1252 differs from LATIN1. 0: the byte is no character. */
+/* The code points of the bytes 0x80 to 0x9f, where WIN1252 differs from LATIN1. 0 marks an
+ * undefined byte. */
 static const uint16_t windows_characters[FIRST_LATIN - FIRST_HIGH] = {
     0x20ac, 0,      0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
     0x2039, 0x0152, 0,      0x017d, 0,      0,      0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
@@ -57,14 +60,14 @@ const struct sql_encoding *sql_encoding_of_number(int64_t number)
 
 /* --- texts --- */
 
-/* Of a byte above ASCII. 0: it is no character. */
+/* Returns the code point of a non-ASCII byte, or 0 if the byte is undefined. */
 static uint32_t character_of(const struct sql_encoding *encoding, uint8_t byte)
 {
     bool differs = encoding == &encodings[WIN1252] && byte < FIRST_LATIN;
     return differs ? windows_characters[byte - FIRST_HIGH] : byte;
 }
 
-/* Of a character above ASCII in UTF-8. 0: the encoding has none. */
+/* Returns the byte for a non-ASCII UTF-8 sequence, or 0 if the encoding lacks that character. */
 static uint8_t byte_of(const struct sql_encoding *encoding, struct bytes sequence)
 {
     uint32_t character = sequence.data[0] & (0x7fU >> sequence.size);
@@ -156,7 +159,8 @@ static uint32_t big_endian(const uint8_t *at)
     return __builtin_bswap32(bytes_get_u32(at));
 }
 
-/* The items of an array or a record. Each has its size before it, and in a record also its type. */
+/* Converts the items of a binary array or record. Each is preceded by its size, and in a record
+ * also by its type OID. */
 static enum err_code convert_items(const struct sql_encoding *encoding,
                                    enum sql_direction direction, enum sql_type type,
                                    struct cursor *in, struct buf *out, struct err *e)

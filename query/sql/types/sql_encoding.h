@@ -12,11 +12,12 @@
 
 struct sql_encoding {
     const char *name;
-    int number;    /* as in PostgreSQL */
+    int number;    /* PostgreSQL's number for the encoding */
     bool converts; /* false: the bytes pass as they are, and must be UTF-8 */
 };
 
-/* The name ignores letter case and punctuation, as in "utf_8". NULL: it is not supported. */
+/* Looks up an encoding, ignoring case and punctuation, as in "utf_8". Returns NULL if it is not
+ * supported. */
 const struct sql_encoding *sql_encoding_find(struct bytes name);
 const struct sql_encoding *sql_encoding_of_number(int64_t number);
 
@@ -31,8 +32,8 @@ enum sql_direction {
 MUST_CHECK enum err_code sql_encoding_convert(const struct sql_encoding *encoding,
                                               enum sql_direction direction, struct bytes text,
                                               struct buf *out, struct err *e);
-/* The same for a value in its binary form (sql_binary.h), of which only the texts change. Bytes that
- * are malformed for the type pass as they are. */
+/* Like sql_encoding_convert(), for the texts inside a value in binary form (sql_binary.h). Bytes
+ * that are malformed for the type are copied unchanged. */
 MUST_CHECK enum err_code sql_encoding_convert_binary(const struct sql_encoding *encoding,
                                                      enum sql_direction direction,
                                                      enum sql_type type, struct bytes value,

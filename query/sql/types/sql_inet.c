@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses, prints and encodes inet and cidr values. */
 #include "sql/types/sql_inet.h"
 
 #include <arpa/inet.h>
 
 #include "base/text/ascii.h"
 
-enum { FAMILY_IPV4 = 2, FAMILY_IPV6 = 3 }; /* in the binary form */
+/* The address family codes of PostgreSQL's binary format. */
+enum { FAMILY_IPV4 = 2, FAMILY_IPV6 = 3 };
 
 uint8_t sql_inet_mask(unsigned bits, size_t index)
 {
@@ -77,7 +79,8 @@ static bool take_octet(struct cursor *in, uint8_t *out)
     return in->size < before && value <= UINT8_MAX;
 }
 
-/* The prefix of a cidr that states none: that of its class, but at least the given octets. */
+/* Returns the default prefix length of a cidr: that of its address class, but long enough to cover
+ * the given octets. */
 static uint8_t classful_bits(uint8_t first, size_t octet_count)
 {
     unsigned bits = 8;
@@ -92,7 +95,8 @@ static uint8_t classful_bits(uint8_t first, size_t octet_count)
     return (uint8_t)(bits == 8 && first == 224 ? 4 : bits);
 }
 
-/* Octets at the end may be left out: of a cidr any, and of an inet those outside its prefix. */
+/* Parses an IPv4 address. A cidr may omit any trailing octets, and an inet only those outside its
+ * prefix. */
 static bool parse_ipv4(enum sql_type type, struct bytes text, bool has_bits, struct sql_inet *out)
 {
     struct cursor in = cursor_of(text);
@@ -146,7 +150,7 @@ bool sql_inet_parse(enum sql_type type, struct bytes text, struct sql_inet *out)
     return parsed && fits_type(type, *out);
 }
 
-/* family u8 | bits u8 | is cidr u8 | size u8 | address */
+/* The binary form is: family u8 | bits u8 | is cidr u8 | size u8 | address */
 bool sql_inet_decode(enum sql_type type, struct bytes data, struct sql_inet *out)
 {
     struct cursor in = cursor_of(data);

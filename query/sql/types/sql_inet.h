@@ -14,29 +14,30 @@
 enum { SQL_IPV4_SIZE = 4, SQL_IPV6_SIZE = 16, SQL_INET_SIZE_MAX = 2 + (2 * SQL_IPV6_SIZE) };
 
 struct sql_inet {
-    uint8_t size; /* of the address */
-    uint8_t bits; /* of the prefix */
+    uint8_t size; /* bytes of the address: 4 or 16 */
+    uint8_t bits; /* the prefix length */
     uint8_t address[SQL_IPV6_SIZE];
 };
 
 union sql_value sql_inet_value(struct sql_arena *a, struct sql_inet inet);
 struct sql_inet sql_inet_of(union sql_value value);
-/* Whether any bytes are a value of the type. */
+/* Whether arbitrary bytes are a valid stored value of the type. */
 bool sql_inet_is_valid(enum sql_type type, struct bytes value);
 
-/* The part of byte 'index' of an address that belongs to a prefix of that length. */
+/* Returns byte 'index' of the netmask for a prefix of length 'bits'. */
 uint8_t sql_inet_mask(unsigned bits, size_t index);
 /* Sets the bits after the prefix to zero. */
 struct sql_inet sql_inet_network(struct sql_inet inet);
 
-/* The text and the binary form. 'type' is inet or cidr. False: the input is no such value. */
+/* Read the text form and the binary form. 'type' is inet or cidr. Both return false for invalid
+ * input. */
 bool sql_inet_parse(enum sql_type type, struct bytes text, struct sql_inet *out);
 bool sql_inet_decode(enum sql_type type, struct bytes data, struct sql_inet *out);
 void sql_inet_encode(enum sql_type type, struct sql_inet inet, struct buf *out);
 
 enum sql_inet_prefix {
     SQL_PREFIX_NEVER,
-    SQL_PREFIX_OF_NETWORK, /* unless it is the whole address */
+    SQL_PREFIX_OF_NETWORK, /* print the prefix length unless it covers the whole address */
     SQL_PREFIX_ALWAYS,
 };
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Validates JSON text and decodes JSON strings, reporting failures as SQL errors. */
 #include "sql/types/sql_json.h"
 
 bool sql_json_check(struct sql_context *c, struct bytes text)

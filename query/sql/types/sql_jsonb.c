@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The functions here recurse over the levels of a value, which sql_jsonb_input() has limited. */
+/* Normalizes, compares and hashes jsonb values, and tests containment. The recursion is bounded,
+ * because sql_jsonb_input() limits the nesting. */
 #include "sql/types/sql_jsonb.h"
 
 #include <stdlib.h>
@@ -289,7 +290,8 @@ static bool any_item_contains(struct bytes array, struct bytes part)
     return false;
 }
 
-/* Both objects have their keys in one order, so the search continues from the last key. */
+/* Advances 'm' to 'key'. All jsonb objects sort their keys alike, so each search continues after
+ * the previous key. */
 static bool seek_key(struct json_members *m, struct bytes key)
 {
     while (json_reader_next(m)) {

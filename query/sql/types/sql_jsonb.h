@@ -23,17 +23,17 @@ enum sql_json_kind {
     SQL_JSON_OBJECT,
 };
 
-/* These three also take json without blanks around it. */
+/* These three also work for the type json, if the value has no surrounding white space. */
 enum sql_json_kind sql_json_kind_of(struct bytes value);
 const char *sql_json_kind_name(enum sql_json_kind kind);
 int64_t sql_json_member_count(struct bytes value);
 
-/* Brings any UTF-8 text into the normal form. Of members with one key, the last counts. On failure
+/* Parses UTF-8 text into jsonb's normal form. For duplicate keys, the last value wins. On failure
  * the error is in the arena's context. */
 bool sql_jsonb_input(struct sql_arena *a, struct bytes text, union sql_value *out);
 
 int sql_jsonb_compare(struct bytes a, struct bytes b);
-/* Stored results of hyperloglog() depend on it, so it must not change. */
+/* This hash must never change, because stored results of hyperloglog() depend on it. */
 uint64_t sql_jsonb_hash(struct bytes value);
 /* The operator @>. */
 bool sql_jsonb_contains(struct bytes whole, struct bytes part);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Arithmetic, conversion and comparison loops, written so that the compiler can vectorize them. The
+ * baseline or the SIMD version is chosen at run time. */
 #include "sql/types/sql_loops.h"
 
 #include <math.h>
@@ -8,7 +10,8 @@
 
 #define LOOP __attribute__((always_inline)) static inline
 
-/* These define sql_loop_NAME(), which runs one of two compilations of the loop NAME(). */
+/* These macros define sql_loop_NAME(), which calls the SIMD or the baseline compilation of the loop
+ * NAME(). */
 #define TWICE(name, parameters, arguments)                                                         \
     CPU_VECTORS static void name##_wide parameters                                                 \
     {                                                                                              \
@@ -78,7 +81,7 @@ TWICE(number_rows, (uint32_t first, size_t count, uint32_t *rows), (first, count
 
 /* --- arithmetic --- */
 
-/* Each caller's constant symbol leaves a loop without branches. */
+/* Callers pass a constant 'symbol', so the inlined loop has no branches. */
 LOOP bool compute_with(char symbol, const union sql_value *a, const union sql_value *b,
                        size_t count, union sql_value *restrict out)
 {
@@ -146,8 +149,8 @@ LOOP void absolute(const union sql_value *reals, size_t count, union sql_value *
 TWICE(absolute, (const union sql_value *reals, size_t count, union sql_value *out),
       (reals, count, out))
 
-/* AVX2 cannot convert 64-bit integers. The last bit of this float is worth 1, so its sum with a
- * small number has that number, rounded, in its low bits. */
+/* AVX2 cannot convert between doubles and 64-bit integers. The last mantissa bit of this constant
+ * is worth 1, so adding a small number leaves that number, rounded, in the low bits. */
 static const union sql_value carrier = {.real = 0x1.8p52};
 
 LOOP bool to_integers(const union sql_value *reals, int64_t limit, size_t count,
@@ -195,7 +198,7 @@ TWICE_WITH_RESULT(bool, scale,
                    union sql_value *out),
                   (words, end, factor, count, out))
 
-/* A compiler must not reorder a sum of floats, so these loops name their lanes. */
+/* The compiler may not reorder a floating-point sum, so these loops use explicit SIMD lanes. */
 enum { LANES = 4 };
 typedef double real_lanes __attribute__((vector_size(LANES * sizeof(double))));
 
@@ -204,7 +207,8 @@ LOOP double add_lanes(const real_lanes *lanes)
     return ((*lanes)[0] + (*lanes)[1]) + ((*lanes)[2] + (*lanes)[3]);
 }
 
-/* The distances from the first value are small, and they are zero if all values are equal. */
+/* Sums the differences from the first value. They are small, which keeps precision, and exactly
+ * zero if all values are equal. */
 LOOP double add_distances(const union sql_value *values, size_t count)
 {
     double first = values[0].real;
@@ -288,7 +292,8 @@ LOOP void compare_reals(unsigned holds, const union sql_value *a, const union sq
         double x = a[i].real;
         double y = b[i].real;
         int64_t if_x_is_nan = isunordered(y, y) ? equal : greater;
-        int64_t result = x > y ? greater : less; /* also if only y is NaN */
+        /* 'less' also covers the case that only y is NaN. */
+        int64_t result = x > y ? greater : less;
         if (x == y) {
             result = equal;
         }
@@ -404,7 +409,7 @@ TWICE_WITH_RESULT(struct sql_short_span, short_span, (const union sql_value *num
 
 /* The factors that bring two vectors to one scale. */
 struct alignment {
-    int32_t scale; /* -1: a sum may not be short */
+    int32_t scale; /* the common scale; -1 if a sum might not fit the short form */
     uint64_t factors[2];
 };
 

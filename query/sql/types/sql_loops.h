@@ -1,25 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The inner loops over vectors of numbers.
  *
- * The compiler turns each into vector instructions twice: for every processor, and for those of
- * base/cpu.h. Both forms give the same bits. An output never overlaps an input. Any thread. */
+ * Each loop is compiled twice: for the baseline processor, and for the SIMD extensions of
+ * base/cpu.h. Both versions give bit-identical results. An output must not overlap an input.
+ * Thread-safe. */
 #ifndef TIDEMARK_SQL_TYPES_SQL_LOOPS_H
 #define TIDEMARK_SQL_TYPES_SQL_LOOPS_H
 
 #include "sql/types/sql_type.h"
 
 void sql_loop_fill(union sql_value value, size_t count, union sql_value *out);
-/* Whether an integer is below the one before it. */
+/* Whether any integer is less than its predecessor. */
 bool sql_loop_falls(const union sql_value *values, size_t count);
-/* How many values have other bits than the one before them. */
+/* Counts the values that differ bitwise from their predecessor. */
 size_t sql_loop_count_changes(const union sql_value *values, size_t count);
-uint32_t sql_loop_largest_row(const uint32_t *rows, size_t count); /* 0 if there is none */
+uint32_t sql_loop_largest_row(const uint32_t *rows, size_t count); /* 0 if 'count' is 0 */
 void sql_loop_number_rows(uint32_t first, size_t count, uint32_t *rows);
 
 /* --- arithmetic --- */
 
-/* Computes a + b, a - b, a * b or a / b of floats. True: a result may be an error, because it is
- * infinite, NaN, or zero by underflow. */
+/* Computes a + b, a - b, a * b or a / b of floats. Returns true if a result may be an error,
+ * because it is infinite, NaN, or zero by underflow. */
 bool sql_loop_compute(char symbol, const union sql_value *a, const union sql_value *b, size_t count,
                       union sql_value *out);
 
@@ -29,46 +30,50 @@ void sql_loop_round_reals(enum sql_real_rounding how, const union sql_value *rea
                           union sql_value *out);
 void sql_loop_absolute(const union sql_value *reals, size_t count, union sql_value *out);
 
-/* These four return false if a value is outside their range. The output is then undefined. */
+/* The next four conversions return false if a value is out of range. The output is then
+ * undefined. */
 
-/* Rounds floats from -limit to limit. The limit is at most 2^51. */
+/* Rounds floats in [-limit, limit] to integers. 'limit' is at most 2^51. */
 bool sql_loop_to_integers(const union sql_value *reals, int64_t limit, size_t count,
                           union sql_value *out);
-/* For integers from -2^51 up to before 2^51. */
+/* Converts integers in [-2^51, 2^51) to floats. */
 bool sql_loop_to_reals(const union sql_value *integers, size_t count, union sql_value *out);
-/* Multiplies words below 'end', which is below 2^63. */
+/* Multiplies each word by 'factor'. The words must be below 'end', which is below 2^63. */
 bool sql_loop_scale(const uint64_t *words, uint64_t end, uint32_t factor, size_t count,
                     union sql_value *out);
 
-/* Makes short numbers (sql_numeric.h) of coefficients with one scale. */
+/* Converts integer coefficients with the given scale to short numerics (sql_numeric.h). */
 bool sql_loop_to_numerics(const union sql_value *integers, int32_t scale, size_t count,
                           union sql_value *out);
 
-/* What at least one short number has in common with the others of its vector. */
+/* The common scale and coefficient range of a non-empty vector of short numerics. */
 struct sql_short_span {
-    int32_t scale; /* -1: a number is long, or the scales differ */
-    int bits;      /* the coefficients are from -2^bits up to before 2^bits */
+    int32_t scale; /* -1 if a numeric is not in the short form, or the scales differ */
+    int bits;      /* all coefficients are in [-2^bits, 2^bits) */
 };
 
 struct sql_short_span sql_loop_short_span(const union sql_value *numbers, size_t count);
-/* Computes a + b, a - b or a * b of numerics. False: a vector has no common scale, or a result may
- * not be short. */
+/* Computes a + b, a - b or a * b of numerics. Returns false if a vector has no common scale, or if
+ * a result might not fit the short form. */
 bool sql_loop_compute_numerics(char symbol, const union sql_value *a, const union sql_value *b,
                                size_t count, union sql_value *out);
-/* The sum of at least one numeric, and false as above. */
+/* Sums at least one numeric. Returns false if there is no common scale, or if the sum might not fit
+ * the short form. */
 bool sql_loop_add_numerics(const union sql_value *numbers, size_t count, union sql_value *sum);
-/* As sql_loop_compare_integers(), and false as above. */
+/* Like sql_loop_compare_integers(), for numerics. Returns false if they cannot be brought to one
+ * scale in the short form. */
 bool sql_loop_compare_numerics(unsigned holds, const union sql_value *a, const union sql_value *b,
                                size_t count, union sql_value *out);
 
-/* Of floats: their sum, and the sum of the products of their deviations from the mean. */
+/* For two vectors of floats: their sums, and the sums of the squares and products of their
+ * deviations from the mean. */
 struct sql_deviations {
     double sum[2];
     double squares[2];
     double products;
 };
 
-/* Of at least one value in each of two vectors, which may be the same. */
+/* 'count' must be at least 1. 'a' and 'b' may be the same vector. */
 struct sql_deviations sql_loop_deviations(const union sql_value *a, const union sql_value *b,
                                           size_t count);
 

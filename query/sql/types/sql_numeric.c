@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Arithmetic, comparison and rounding of the type numeric. Short numbers use machine integers where
+ * possible, and the rest use base-10^9 limbs. */
 #include "sql/types/sql_numeric.h"
 
 #include <math.h>
@@ -10,7 +12,7 @@
 enum {
     QUOTIENT_DIGITS_MIN = 16,
     HASH_FACTOR = 1000000007,
-    WIDE_DIGITS = 38, /* that a sql_wide holds */
+    WIDE_DIGITS = 38, /* decimal digits that a sql_wide can hold */
 };
 
 const int64_t sql_powers_of_ten[SQL_POWER_COUNT] = {1,
@@ -33,7 +35,7 @@ const int64_t sql_powers_of_ten[SQL_POWER_COUNT] = {1,
                                                     100000000000000000,
                                                     1000000000000000000};
 
-/* --- the two forms --- */
+/* --- the short and long forms --- */
 
 enum sql_numeric_kind sql_numeric_kind(const struct sql_numeric *x)
 {
@@ -98,7 +100,8 @@ const struct sql_numeric *sql_numeric_overflow(struct sql_arena *a)
 const struct sql_numeric *sql_numeric_of_limbs(struct sql_arena *a, struct limbs *w, int32_t scale,
                                                bool negative)
 {
-    sql_charge((size_t)w->count * w->count); /* as of the product or quotient that it may be */
+    /* Charge quadratic work, because 'w' may come from a multiplication or division. */
+    sql_charge((size_t)w->count * w->count);
     if (scale > DIGITS_MAX) {
         limbs_shift_down(w, scale - DIGITS_MAX, SQL_ROUND_HALF_AWAY, negative);
         scale = DIGITS_MAX;
@@ -152,7 +155,7 @@ const struct sql_numeric *sql_numeric_copy(struct sql_arena *a, const struct sql
 
 int32_t sql_numeric_magnitude(const struct sql_numeric *x)
 {
-    if (sql_numeric_is_short(x)) { /* 1233 / 4096 is just below the logarithm of 2 */
+    if (sql_numeric_is_short(x)) { /* 1233 / 4096 is just below log10(2) */
         int32_t digits = (64 - __builtin_clzll(sql_short_size(x) | 1)) * 1233 / 4096;
         return digits + ((int64_t)sql_short_size(x) >= sql_powers_of_ten[digits]) -
                sql_short_scale(x);
@@ -171,8 +174,8 @@ int32_t sql_numeric_least_scale(const struct sql_numeric *x)
     return sql_numeric_scale(x) - zeros;
 }
 
-/* The number if it is not finite, else its sign. IEEE arithmetic on these gives the result of an
- * operation with an operand that is not finite. */
+/* Returns NaN or an infinity as a double, and a finite number as its sign. IEEE arithmetic on these
+ * gives the result of an operation with a non-finite operand. */
 static double stand_in(const struct sql_numeric *x)
 {
     static const double values[] = {
@@ -256,7 +259,7 @@ int sql_numeric_compare(const struct sql_numeric *x, const struct sql_numeric *y
 
 uint64_t sql_numeric_hash(const struct sql_numeric *x)
 {
-    /* The coefficient without its trailing zeros, which equal numbers share. */
+    /* Hash the coefficient without trailing zeros, so that 1.0 and 1.00 hash alike. */
     uint64_t hash = sql_numeric_is_negative(x) ? 1 : 0;
     if (sql_numeric_is_short(x)) {
         uint64_t rest = sql_short_size(x);
@@ -390,7 +393,8 @@ static bool check_divisor(struct sql_arena *a, const struct sql_numeric *x,
            sql_fail(a->context, SQLSTATE_DIVISION_BY_ZERO, "division by zero");
 }
 
-/* NULL: a number is long, or the scaled dividend would be no sql_wide. The divisor is not zero. */
+/* Fast path that divides in 128 bits. Returns NULL if an operand is in the long form or the scaled
+ * dividend would overflow. The divisor must not be zero. */
 static const struct sql_numeric *divide_short(struct sql_arena *a, const struct sql_numeric *x,
                                               const struct sql_numeric *y, int32_t scale,
                                               enum sql_rounding rounding)
@@ -471,7 +475,7 @@ const struct sql_numeric *sql_numeric_modulo(struct sql_arena *a, const struct s
     return sql_numeric_of_limbs(a, &rest, common_scale(x, y), sql_numeric_is_negative(x));
 }
 
-/* Half away from zero, where both scales are from 0 up to before SQL_POWER_COUNT. */
+/* Rounds a short numeric half away from zero. Both scales must be in [0, SQL_POWER_COUNT). */
 static const struct sql_numeric *round_short(struct sql_arena *a, const struct sql_numeric *x,
                                              int32_t scale)
 {

@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The type numeric: exact decimal numbers, with PostgreSQL's rules for the scale of a result.
  *
- * A number is an integer coefficient divided by 10^scale. It has at most
- * SQL_LIMIT_NUMERIC_DIGITS digits on each side of the point. Results are allocated in the arena.
- * A function that fails sets the error of the arena's context and returns NaN.
+ * A number is an integer coefficient divided by 10^scale. It has at most SQL_LIMIT_NUMERIC_DIGITS
+ * digits on each side of the point. Results are allocated in the arena. A function that fails sets
+ * the error of the arena's context and returns NaN.
  *
  * A number has one of two forms, and every function takes both. A long number is the address of an
  * object. A short number takes no memory, because the bits of the pointer hold it:
  *
  *   coefficient, with its sign: 58 bits | scale: 5 bits | 1
  *
- * Two short numbers of one scale are therefore ordered like their words. */
+ * Two short numbers of one scale are therefore ordered like their 64-bit representations. */
 #ifndef TIDEMARK_SQL_TYPES_SQL_NUMERIC_H
 #define TIDEMARK_SQL_TYPES_SQL_NUMERIC_H
 
 #include "sql/core/sql_context.h"
 
-/* Arenas align to 8 bytes only, and structs in them hold such numbers. */
+/* A 128-bit integer with 8-byte alignment, because it is stored in arenas, which align to only 8
+ * bytes. */
 __extension__ typedef __int128 sql_wide __attribute__((aligned(8)));
 
 enum sql_numeric_kind { SQL_NUMERIC_FINITE, SQL_NUMERIC_INFINITE, SQL_NUMERIC_NAN };
@@ -25,7 +26,7 @@ struct sql_numeric;
 
 struct sql_long_numeric {
     enum sql_numeric_kind kind;
-    bool negative;    /* never for zero */
+    bool negative;    /* never set for zero */
     int32_t scale;    /* digits after the point */
     uint32_t count;   /* limbs, without leading zeros; 0: the number is zero */
     uint32_t limbs[]; /* the coefficient in base 10^9, least significant first */
@@ -33,20 +34,20 @@ struct sql_long_numeric {
 
 enum {
     SQL_NUMERIC_BASE = 1000000000,
-    SQL_SHORT_TAG_BITS = 6, /* the scale and the mark */
+    SQL_SHORT_TAG_BITS = 6, /* 5 bits of scale, and the low bit that marks a short number */
     SQL_SHORT_TAG_MASK = (1 << SQL_SHORT_TAG_BITS) - 1,
     SQL_SHORT_SCALE_MAX = SQL_SHORT_TAG_MASK / 2,
     SQL_POWER_COUNT = 19,
 };
 
-/* Coefficients of short numbers are from its negative up to before it. */
+/* The coefficient of a short number is in [-SQL_SHORT_END, SQL_SHORT_END). */
 #define SQL_SHORT_END (INT64_C(1) << (63 - SQL_SHORT_TAG_BITS))
 
 _Static_assert(sizeof(void *) == sizeof(int64_t), "a pointer holds a short number");
 
 extern const int64_t sql_powers_of_ten[SQL_POWER_COUNT];
 
-/* --- the two forms --- */
+/* --- the short and long forms --- */
 
 static inline bool sql_numeric_is_short(const struct sql_numeric *x)
 {
@@ -68,7 +69,7 @@ static inline int32_t sql_short_scale(const struct sql_numeric *x)
     return (int32_t)((intptr_t)x & SQL_SHORT_TAG_MASK) >> 1;
 }
 
-/* NULL: the number has no short form. */
+/* Packs a number into a pointer. Returns NULL if it does not fit the short form. */
 static inline const struct sql_numeric *sql_short_numeric(int64_t coefficient, int32_t scale)
 {
     if (coefficient < -SQL_SHORT_END || coefficient >= SQL_SHORT_END ||
@@ -79,8 +80,8 @@ static inline const struct sql_numeric *sql_short_numeric(int64_t coefficient, i
                                         ((uintptr_t)scale << 1) | 1);
 }
 
-/* Sets the coefficients of two numbers at their larger scale, and returns that scale. -1: a number is
- * long, or a coefficient would be no int64. */
+/* Sets *a and *b to the coefficients of x and y at the larger of their scales, and returns that
+ * scale. Returns -1 if a number is in the long form or a coefficient would overflow int64. */
 static inline int32_t sql_short_align(const struct sql_numeric *x, const struct sql_numeric *y,
                                       int64_t *a, int64_t *b)
 {
@@ -97,7 +98,7 @@ static inline int32_t sql_short_align(const struct sql_numeric *x, const struct 
     return __builtin_mul_overflow(*b, sql_powers_of_ten[shift], b) ? -1 : sql_short_scale(x);
 }
 
-/* The bytes of its object. 0: it is short. */
+/* Returns the allocated bytes of a numeric, which is 0 for the short form. */
 static inline size_t sql_numeric_size(const struct sql_numeric *x)
 {
     return sql_numeric_is_short(x)
@@ -105,7 +106,7 @@ static inline size_t sql_numeric_size(const struct sql_numeric *x)
                : sizeof(struct sql_long_numeric) + (sql_long_numeric(x)->count * sizeof(uint32_t));
 }
 
-/* --- the members of struct sql_long_numeric, of either form --- */
+/* --- accessors that work for both the short and the long form --- */
 
 enum sql_numeric_kind sql_numeric_kind(const struct sql_numeric *x);
 bool sql_numeric_is_negative(const struct sql_numeric *x);
@@ -115,13 +116,13 @@ uint32_t sql_numeric_limb(const struct sql_numeric *x, uint32_t index);
 
 /* --- arithmetic --- */
 
-/* What the modifier of numeric(precision, scale) says. */
+/* The decoded type modifier of numeric(precision, scale). */
 struct sql_numeric_limit {
     int32_t precision;
     int32_t scale;
 };
 
-/* The modifier of a numeric, varchar or char is this much above what it encodes. */
+/* The offset that PostgreSQL adds to the type modifier of numeric, varchar and char. */
 enum { SQL_MODIFIER_BIAS = 4 };
 
 static inline struct sql_numeric_limit sql_numeric_limit_of(int32_t modifier)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Each function computes in an arena of its own with some guard digits, and rounds at the end. */
+/* Square roots, exponentials, logarithms and powers of numeric. Each function computes with guard
+ * digits in a scratch arena, and rounds at the end. */
 #include "sql/types/sql_numeric_power.h"
 
 #include <float.h>
@@ -9,7 +10,8 @@ enum {
     DIGITS_MAX = SQL_LIMIT_NUMERIC_DIGITS,
     SIGNIFICANT_DIGITS = 16,
     GUARD_DIGITS = 12,
-    ROUNDS_MAX = 2 * DIGITS_MAX, /* of a series or iteration, each of which ends long before */
+    /* A safety limit on series terms and iterations, which converge much earlier. */
+    ROUNDS_MAX = 2 * DIGITS_MAX,
 };
 
 static int32_t larger(int32_t a, int32_t b)
@@ -17,7 +19,7 @@ static int32_t larger(int32_t a, int32_t b)
     return a > b ? a : b;
 }
 
-/* The scale of a result whose first digit counts about 10^exponent. */
+/* Returns the scale for a result of about 10^exponent. */
 static int32_t result_scale(double exponent, int32_t scale_min)
 {
     int32_t scale = SIGNIFICANT_DIGITS - (int32_t)fmax(fmin(exponent, DIGITS_MAX), -DIGITS_MAX);
@@ -56,13 +58,14 @@ static const struct sql_numeric *multiply(struct sql_arena *a, const struct sql_
     return scale < sql_numeric_scale(product) ? to_scale(a, product, scale) : product;
 }
 
-/* Moves the rounded result out of the arena of the computation, and releases that. */
+/* Rounds 'x', copies it to arena 'a', and frees 'scratch'. */
 static const struct sql_numeric *finish(struct sql_arena *a, struct sql_arena *scratch,
                                         const struct sql_numeric *x, int32_t scale)
 {
     x = sql_numeric_copy(a, to_scale(scratch, x, scale));
     sql_arena_deinit(scratch);
-    (void)sql_continue(a->context); /* a batch of numbers with many digits takes long */
+    /* Check for cancellation, because a batch of long numbers is slow. */
+    (void)sql_continue(a->context);
     return x;
 }
 
@@ -76,7 +79,7 @@ static bool goes_on(const struct sql_arena *a, int round)
     return round < ROUNDS_MAX && !sql_failed(a->context);
 }
 
-/* The natural logarithm of the size of a number that is not zero, as an estimate. */
+/* Estimates ln(abs(x)) for a nonzero x. */
 static double estimate_ln(struct sql_arena *a, const struct sql_numeric *x)
 {
     double size = fabs(sql_numeric_real(x));
@@ -88,7 +91,7 @@ static double estimate_ln(struct sql_arena *a, const struct sql_numeric *x)
     return isnormal(size) ? log(size) : (sql_numeric_magnitude(x) - 0.5) * M_LN10;
 }
 
-/* The power of ten that the first digit of the logarithm of a positive number counts. */
+/* Returns the decimal exponent of the leading digit of ln(x), for a positive x. */
 static int32_t exponent_of_ln(struct sql_arena *a, const struct sql_numeric *x)
 {
     double real = sql_numeric_real(x);
@@ -99,7 +102,7 @@ static int32_t exponent_of_ln(struct sql_arena *a, const struct sql_numeric *x)
     return is_zero(rest) ? 0 : sql_numeric_magnitude(rest) - 1;
 }
 
-/* Newton's iteration. */
+/* Computes the square root by Newton's method. */
 static const struct sql_numeric *root(struct sql_arena *a, const struct sql_numeric *x,
                                       int32_t scale)
 {
@@ -121,7 +124,8 @@ static const struct sql_numeric *root(struct sql_arena *a, const struct sql_nume
     return y;
 }
 
-/* Halves the argument until the Taylor series is short, and squares the sum as often. */
+/* Computes exp(x). It halves x until the Taylor series converges quickly, and then squares the sum
+ * once per halving. */
 static const struct sql_numeric *exponential(struct sql_arena *a, const struct sql_numeric *x,
                                              int32_t digits)
 {
@@ -167,7 +171,8 @@ const struct sql_numeric *sql_numeric_root_to(struct sql_arena *a, const struct 
 {
     struct sql_arena scratch = {.context = a->context};
     const struct sql_numeric *y = root(&scratch, x, scale + GUARD_DIGITS);
-    /* The guard digits can round a root up to the middle between two results. */
+    /* Avoid double rounding: the root may have been rounded up to exactly halfway between two
+     * results. */
     if (sql_numeric_least_scale(y) == scale + 1 && 2 * (scale + 1) <= DIGITS_MAX) {
         y = to_scale(&scratch, y, scale + 1);
         if (sql_numeric_compare(sql_numeric_multiply(&scratch, y, y), x) > 0) {
@@ -187,7 +192,7 @@ const struct sql_numeric *sql_numeric_root(struct sql_arena *a, const struct sql
     if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE) {
         return x;
     }
-    /* PostgreSQL counts in groups of four digits. */
+    /* PostgreSQL derives the result's scale from the number of four-digit groups. */
     double groups = is_zero(x) ? 1 : ceil(sql_numeric_magnitude(x) / 4.0);
     return sql_numeric_root_to(a, x, result_scale((2 * groups) - 1, sql_numeric_scale(x)));
 }

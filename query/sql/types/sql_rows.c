@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A growable columnar buffer of rows, and helpers that gather or repeat the values of vectors. */
 #include "sql/types/sql_rows.h"
 
 #include "base/hash.h"
@@ -51,7 +52,8 @@ static bool set_capacity(struct sql_rows *r, size_t capacity)
     return true;
 }
 
-/* False outside a guard, if the statement has no memory for the rows. */
+/* Reserves capacity for 'more' rows. At the memory limit it returns false, or does not return under
+ * sql_guard_run(). */
 static bool reserve(struct sql_rows *r, size_t more)
 {
     if (r->count + more > INT32_MAX) {
@@ -90,10 +92,10 @@ static void prefetch_texts(const union sql_value *values, const uint32_t *select
     }
 }
 
-/* The short texts of a batch that were copied. */
+/* A cache of the short texts already copied from a batch, so that duplicates share one copy. */
 struct short_texts {
     const struct bytes *copies[1 << SLOT_BITS];
-    size_t credit; /* a new text takes one, and a repeat gives one; 0: they are not compared */
+    size_t credit; /* a miss subtracts 1 and a hit adds 1; at 0 the cache is no longer used */
 };
 
 static union sql_value copy_text(struct sql_arena *a, struct short_texts *known, struct bytes text)
@@ -112,8 +114,8 @@ static union sql_value copy_text(struct sql_arena *a, struct short_texts *known,
     return (union sql_value){.text = *copy};
 }
 
-/* Repeats of a short text or of a pointer, such as a tag or the text of a joined row, mostly
- * share one copy. */
+/* Copies values one by one. Repeated short texts and repeated pointers, such as a tag or the text
+ * of a joined row, mostly share one copy. */
 static void append_each(struct sql_rows *r, struct sql_rows_column *column, struct sql_vector v,
                         const uint32_t *selection, size_t count)
 {

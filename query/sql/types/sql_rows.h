@@ -14,7 +14,7 @@ struct sql_rows_column {
 };
 
 struct sql_rows {
-    struct sql_arena arena; /* of the values that are pointers */
+    struct sql_arena arena; /* holds the data of pointer values, such as texts */
     struct sql_rows_column *columns;
     size_t width;
     size_t count;
@@ -23,22 +23,24 @@ struct sql_rows {
 
 void sql_rows_init(struct sql_rows *r, struct sql_context *c, const enum sql_type *types,
                    size_t width);
-void sql_rows_deinit(struct sql_rows *r); /* rows of zeros are fine */
-/* Makes room for that many rows in all. */
+void sql_rows_deinit(struct sql_rows *r); /* also accepts a zeroed struct */
+/* Reserves capacity for 'count' rows in total. */
 void sql_rows_reserve(struct sql_rows *r, size_t count);
-/* Gives up a reservation that has proved much too large. */
+/* Shrinks the capacity if it is much larger than the row count. */
 void sql_rows_trim(struct sql_rows *r);
-/* Appends 'count' rows of one vector for each column. 'selection' lists them; NULL: the first. */
+/* Appends 'count' rows, given as one vector per column. 'selection' holds their indexes, or is NULL
+ * for the first 'count' rows. */
 void sql_rows_append(struct sql_rows *r, const struct sql_vector *vectors,
                      const uint32_t *selection, size_t count);
-/* Appends all rows of the same types from any context. 'other' can then only be deinitialized. */
+/* Moves all rows of 'other' to the end of 'r'. The column types must match, but the contexts may
+ * differ. 'other' can then only be deinitialized. */
 void sql_rows_adopt(struct sql_rows *r, struct sql_rows *other);
 /* Appends a row of one datum for each column. */
 void sql_rows_add(struct sql_rows *r, const struct sql_datum *row);
 /* A column from row 'first' on. Valid until the next append. */
 struct sql_vector sql_rows_vector(const struct sql_rows *r, size_t column, size_t first);
 
-/* In a selection for sql_gather(): a null. */
+/* A row index for which sql_gather() outputs a null. */
 #define SQL_NO_ROW UINT32_MAX
 
 /* The selected rows of a vector. Values that are pointers are not copied. */

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Records recent conversions of local times that a clock change skips, so that storing one causes a
+ * warning. */
 #include "sql/types/sql_skipped_times.h"
 
 static size_t count_recent(const struct sql_skipped_times *s)
@@ -38,7 +40,7 @@ void sql_skipped_times_pass_on(const struct sql_context *from, struct sql_contex
     }
 }
 
-/* The time may have been rounded up to the next second. */
+/* A match allows one second of difference, because the stored time may have been rounded up. */
 void sql_skipped_times_compare(struct sql_context *c, int64_t code)
 {
     struct sql_skipped_times *s = &c->skipped;

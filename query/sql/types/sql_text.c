@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses and prints SQL values in PostgreSQL's text format, including arrays and the output of
+ * records. */
 #include "sql/types/sql_text.h"
 
 #include <math.h>
@@ -67,7 +69,8 @@ static bool input_integer(struct sql_context *c, enum sql_type type, struct byte
 static bool input_real(struct sql_arena *a, enum sql_type type, struct bytes text, double *out)
 {
     struct number n = type == SQL_FLOAT8 ? number_read(text) : (struct number){NUMBER_NONE, 0, 0};
-    /* A zero with an exponent may be an underflow, which is an error. */
+    /* A zero result takes the slow path if the text is long enough to be an underflow, which is an
+     * error. */
     if (n.type == NUMBER_FLOAT && n.size == text.size &&
         (n.word << 1 != 0 || text.size < strlen("1e-999"))) {
         memcpy(out, &n.word, sizeof *out);
@@ -158,7 +161,7 @@ static bool input_inet(struct sql_arena *a, enum sql_type type, struct bytes tex
     return false;
 }
 
-/* From \000 to \177. A higher byte would be no UTF-8. */
+/* Whether 'text' is an octal escape from \000 to \177. A higher byte would not be valid UTF-8. */
 static bool is_ascii_escape(struct bytes text)
 {
     return text.size == 4 && text.data[0] == '\\' && (text.data[1] & ~1) == '0' &&
@@ -214,7 +217,7 @@ static void skip_blanks(struct bytes text, size_t *at, uint8_t separator)
     }
 }
 
-/* From the opening quote to the separator. */
+/* Reads a quoted array item, from its opening quote up to the separator. */
 static enum item_form read_quoted_item(struct bytes text, size_t *at, uint8_t separator,
                                        struct buf *item)
 {

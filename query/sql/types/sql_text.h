@@ -17,7 +17,7 @@ bool sql_check_integer(struct sql_context *c, enum sql_type type, int64_t value)
 /* Input and output of regclass, regtype and the other reg types. The catalog knows
  * the names, so catalog/sql_catalog.c has both functions. */
 bool sql_object_find(struct sql_arena *a, enum sql_type type, struct bytes name, int64_t *oid);
-/* False, with nothing appended: no object has that OID. */
+/* Appends the object's name. Returns false and appends nothing if no object has that OID. */
 bool sql_object_print(const struct sql_context *c, enum sql_type type, int64_t oid,
                       struct buf *out);
 

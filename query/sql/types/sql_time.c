@@ -117,7 +117,8 @@ sql_wide sql_to_utc_telling(const struct time_zone *zone, sql_wide local, bool *
     }
     int64_t seconds = (int64_t)sql_floor_divide(local, SQL_SECOND);
     struct time_zone_utc utc = time_zone_to_utc(zone, seconds);
-    /* A skipped time lies after the change, where an abbreviation has its new meaning. */
+    /* A skipped local time normally uses the offset from before the change. An abbreviation such as
+     * MSK uses its new offset, because that time lies after the change. */
     *is_skipped = utc.match == TIME_ZONE_SKIPPED;
     bool takes_old_offset = *is_skipped && !sql_zone_follows_place(zone);
     return local +
@@ -259,7 +260,7 @@ static inline void put_pair(uint8_t *text, uint32_t value, char after)
     text[2] = (uint8_t)after;
 }
 
-/* The usual timestamp, whose year has four digits, without arithmetic of 128 bits. */
+/* Fast path without 128-bit arithmetic, for a usual timestamp with a four-digit year. */
 static void print_recent(const struct sql_context *c, bool has_zone, int64_t nanos, struct buf *out)
 {
     const struct time_zone *zone = has_zone ? c->settings->zone : NULL;
@@ -314,7 +315,7 @@ void sql_time_print(const struct sql_context *c, enum sql_type type, int64_t val
     }
 }
 
-/* 1 year 2 mons -3 days +04:05:06.7 */
+/* IntervalStyle postgres: 1 year 2 mons -3 days +04:05:06.7 */
 static void print_interval_plain(const struct sql_context *c, const struct sql_interval *interval,
                                  struct buf *out)
 {
@@ -347,7 +348,8 @@ static void print_interval_plain(const struct sql_context *c, const struct sql_i
 
 enum { YEARS, MONTHS, DAYS, HOURS, MINUTES, SECONDS, FIELD_COUNT };
 
-/* The seconds are in nanoseconds, without the digits that are not printed. */
+/* Splits an interval into fields. fields[SECONDS] is in nanoseconds, without the digits that are
+ * not printed. */
 static void split_interval(const struct sql_context *c, const struct sql_interval *interval,
                            int64_t fields[FIELD_COUNT])
 {
@@ -368,7 +370,7 @@ static void print_amount(const struct sql_context *c, size_t field, int64_t amou
     print_fraction(c, llabs(amount) % unit, out);
 }
 
-/* P1Y2M-3DT4H5M6.7S */
+/* IntervalStyle iso_8601: P1Y2M-3DT4H5M6.7S */
 static void print_interval_iso(const struct sql_context *c, const int64_t *fields, struct buf *out)
 {
     size_t start = out->size;
@@ -384,12 +386,12 @@ static void print_interval_iso(const struct sql_context *c, const int64_t *field
     buf_put_bytes(out, bytes_str(out->size == start + 1 ? "T0S" : ""));
 }
 
-/* @ 1 year 2 mons -3 days 4 hours 5 mins 6.7 secs ago */
+/* IntervalStyle postgres_verbose: @ 1 year 2 mons -3 days 4 hours 5 mins 6.7 secs ago */
 static void print_interval_verbose(const struct sql_context *c, const int64_t *fields,
                                    struct buf *out)
 {
     static const char *const units[] = {"year", "mon", "day", "hour", "min", "sec"};
-    int64_t sign = 0; /* of the first field that is not zero */
+    int64_t sign = 0; /* the sign of the first nonzero field */
     buf_put_u8(out, '@');
     for (size_t i = 0; i < FIELD_COUNT; i++) {
         if (fields[i] == 0) {
@@ -406,11 +408,13 @@ static void print_interval_verbose(const struct sql_context *c, const int64_t *f
     buf_printf(out, "%s%s", sign == 0 ? " 0" : "", sign < 0 ? " ago" : "");
 }
 
-/* The standard has the forms -1-2 and -3 4:05:06.7. Any other interval gets three signs. */
+/* IntervalStyle sql_standard: -1-2 or -3 4:05:06.7. An interval that fits neither form gets a sign
+ * before each of its months, days and time. */
 static void print_interval_standard(const struct sql_context *c, const int64_t *fields,
                                     struct buf *out)
 {
-    int64_t months = fields[YEARS] | fields[MONTHS]; /* zero, or with their common sign */
+    /* Only the sign matters: the OR is zero or has the fields' common sign. */
+    int64_t months = fields[YEARS] | fields[MONTHS];
     int64_t days = fields[DAYS];
     int64_t time = fields[HOURS] | fields[MINUTES] | fields[SECONDS];
     bool mixed =

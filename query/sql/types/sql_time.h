@@ -29,7 +29,7 @@ struct sql_interval {
     int32_t months;
     int32_t days;
     int64_t micros;
-    int32_t nanos; /* below a microsecond, with the sign of the time */
+    int32_t nanos; /* the part below a microsecond, with the sign of the interval's time part */
 };
 
 struct sql_civil {
@@ -47,9 +47,9 @@ static inline bool sql_time_is_finite(int64_t code)
 /* Rounds toward minus infinity; 'divisor' is positive. */
 sql_wide sql_floor_divide(sql_wide dividend, sql_wide divisor);
 
-sql_wide sql_time_nanos(int64_t code); /* of a finite timestamp */
+sql_wide sql_time_nanos(int64_t code); /* decodes a finite timestamp to nanoseconds since 1970 */
 int64_t sql_time_make(struct sql_context *c, sql_wide nanos);
-/* The same without an error: a time that is out of range becomes infinite. */
+/* Like sql_time_make(), but a time that is out of range becomes infinite instead of failing. */
 int64_t sql_time_clamp(sql_wide nanos);
 int64_t sql_date_make(struct sql_context *c, sql_wide days);
 
@@ -77,7 +77,8 @@ struct sql_interval sql_interval_make(struct sql_context *c, int64_t months, int
                                       sql_wide nanos);
 union sql_value sql_interval_value(struct sql_arena *a, struct sql_interval interval);
 sql_wide sql_interval_nanos(const struct sql_interval *interval); /* without months and days */
-sql_wide sql_interval_span(const struct sql_interval *interval);  /* a month is 30 days */
+/* The total in nanoseconds, with a month as 30 days. */
+sql_wide sql_interval_span(const struct sql_interval *interval);
 /* interval * factor / divisor. Fractions of months and days move to the smaller units. */
 struct sql_interval sql_interval_scale(struct sql_context *c, const struct sql_interval *interval,
                                        double factor, double divisor);

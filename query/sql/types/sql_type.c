@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The table of SQL types and their OIDs, and the comparison, hashing and copying of values. */
 #include "sql/types/sql_type.h"
 
 #include <math.h>
@@ -58,7 +59,7 @@ static const struct type_entry types[SQL_TYPE_END] = {
     [SQL_INT2VECTOR] = TYPE("int2vector", "int2vector", 22, 1006, -1, 'A', SQL_AS_ARRAY),
     [SQL_OIDVECTOR] = TYPE("oidvector", "oidvector", 30, 1013, -1, 'A', SQL_AS_ARRAY),
     [SQL_RECORD] = TYPE("record", "record", 2249, 2287, -1, 'P', SQL_AS_ARRAY),
-    /* Drivers expect to know every type whose OID is below 10,000. */
+    /* These OIDs are above 10,000, because drivers expect to know every type with a lower OID. */
     [SQL_TIME_WEIGHT] =
         TYPE("timeweightsummary", "timeweightsummary", 16300, 16301, -1, 'U', SQL_AS_TEXT),
     [SQL_STATS_1D] = TYPE("statssummary1d", "statssummary1d", 16302, 16303, -1, 'U', SQL_AS_TEXT),
@@ -291,7 +292,8 @@ static const struct sql_array *copy_array(struct sql_arena *a, const struct sql_
     }
     for (size_t i = 0; i < array->count; i++) {
         copy->nulls[i] = array->nulls[i];
-        /* Items may share one large value. Outside a guard, only this test ends the copying. */
+        /* Stop copying after a memory error, because many items may share one large value. Outside
+         * sql_guard_run(), nothing else would stop it. */
         if (array->nulls[i] == 0) {
             copy->values[i] = sql_failed(a->context)
                                   ? array->values[i]

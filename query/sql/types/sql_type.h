@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* SQL types, their values, and vectors of values.
  *
- * A value is one word. Its type says which member of the union holds it:
+ * A value is one 64-bit word. Its type says which member of the union holds it:
  *
  *   integer   bool (0, 1), int2, int4, int8, pg_lsn, oid and the reg types; date, time, timestamp and
  *             timestamptz as sql_time.h describes them
@@ -10,7 +10,7 @@
  *             bytes of bytea, summaries, uuid (sql_uuid.h), inet and cidr (sql_inet.h)
  *   numeric, interval, array
  *
- * The last four are pointers to immutable objects, which somebody else owns. A short numeric is
+ * The last four are pointers to immutable objects, which the value does not own. A short numeric is
  * held in the pointer itself (sql_numeric.h). Null is not a value: it is a flag beside the value,
  * and the value of a null must not be read. */
 #ifndef TIDEMARK_SQL_TYPES_SQL_TYPE_H
@@ -19,7 +19,7 @@
 #include "sql/core/sql_context.h"
 
 enum sql_type {
-    SQL_NONE,    /* ends a list of types; a parameter whose type is to be inferred */
+    SQL_NONE,    /* ends a list of types, or marks a parameter whose type is to be inferred */
     SQL_UNKNOWN, /* a quoted literal or NULL that has no type yet */
     SQL_BOOL,
     SQL_INT2, /* from here to SQL_FLOAT8, each type converts implicitly to the later ones */
@@ -30,7 +30,7 @@ enum sql_type {
     SQL_FLOAT8,
     SQL_TEXT,
     SQL_VARCHAR,
-    SQL_BPCHAR, /* with its padding, which comparisons and casts to text ignore */
+    SQL_BPCHAR, /* includes its blank padding, which comparisons and casts to text ignore */
     SQL_NAME,
     SQL_CHAR, /* "char" */
     SQL_BYTEA,
@@ -68,7 +68,7 @@ enum sql_type {
     /* Only in the signatures of functions. */
     SQL_ANY,        /* any type, without conversion; unknown becomes text */
     SQL_ANYELEMENT, /* all such arguments are converted to one type */
-    SQL_ANYARRAY,   /* an array of that type */
+    SQL_ANYARRAY,   /* an array of the SQL_ANYELEMENT type */
 
     SQL_ARRAY = 64, /* a flag: see SQL_ARRAY_OF */
     SQL_ARRAY_END = 127,
@@ -115,9 +115,10 @@ struct sql_array {
     int32_t lower; /* the first subscript */
     size_t count;
     union sql_value *values;
-    uint8_t *nulls;                /* never NULL */
-    enum sql_type *types;          /* of each field of a record; else NULL */
-    const struct sql_array *names; /* of the fields, as text in the statement; may be NULL */
+    uint8_t *nulls;       /* never NULL */
+    enum sql_type *types; /* the type of each field of a record; otherwise NULL */
+    /* A record's field names, as a text array that belongs to the statement; may be NULL. */
+    const struct sql_array *names;
 };
 
 /* A value with its null flag. */
@@ -138,7 +139,7 @@ struct sql_column {
     int32_t modifier; /* PostgreSQL's typmod; 0 or -1: none */
 };
 
-/* The column of a table that a column of a result repeats. Zeros: it is computed. */
+/* The table column that a result column comes from. All zeros for a computed column. */
 struct sql_origin {
     uint32_t table_oid;
     uint16_t attribute; /* as pg_attribute.attnum */
@@ -154,7 +155,7 @@ struct sql_type_info {
     enum sql_storage storage;
 };
 
-/* Of an array type: the description of its element type. */
+/* For an array type, returns the description of its element type. */
 const struct sql_type_info *sql_type_info(enum sql_type type);
 uint32_t sql_type_oid(enum sql_type type);
 int16_t sql_type_size(enum sql_type type);
@@ -163,15 +164,16 @@ enum sql_storage sql_type_storage(enum sql_type type);
 const char *sql_type_name(enum sql_type type); /* "integer", "text[]" */
 /* These return SQL_NONE if there is no such type. */
 enum sql_type sql_type_of_oid(uint32_t oid);
-enum sql_type sql_type_of_name(const char *name);   /* a name of pg_type */
-enum sql_type sql_type_element(enum sql_type type); /* of an array, int2vector or oidvector */
+enum sql_type sql_type_of_name(const char *name); /* 'name' is spelled as in pg_type */
+/* The element type of an array, int2vector or oidvector. */
+enum sql_type sql_type_element(enum sql_type type);
 
 static inline bool sql_type_is_summary(enum sql_type type)
 {
     return type >= SQL_TIME_WEIGHT && type <= SQL_CANDLESTICK;
 }
 
-/* Whether its text and binary forms are those of bytea. */
+/* Whether the type has the same text and binary forms as bytea. */
 static inline bool sql_type_is_bytes(enum sql_type type)
 {
     return type == SQL_BYTEA || sql_type_is_summary(type);
@@ -216,7 +218,7 @@ struct sql_array *sql_array_new(struct sql_arena *a, enum sql_type element, size
 
 /* A value of bpchar without the blanks at its end. */
 struct bytes sql_unpadded(struct bytes text);
-/* Of a type that is held as text: whether sql_compare() gives the order of the bytes. */
+/* For a type held in sql_value.text: whether sql_compare() orders its values bytewise. */
 bool sql_orders_as_bytes(enum sql_type type);
 
 /* -1, 0 or 1. Text is ordered by code point. */

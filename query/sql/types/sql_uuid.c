@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses and prints the text form of a uuid. */
 #include "sql/types/sql_uuid.h"
 
 #include "base/text/quote.h"

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Resolves time zone names, abbreviations and POSIX rules, and caches the opened zones in a
+ * context. */
 #include "sql/types/sql_zone.h"
 
 #include <strings.h>
@@ -6,11 +8,12 @@
 #include "base/text/ascii.h"
 #include "sql/core/sql_guard.h"
 
-/* Where an abbreviation has several meanings, it has the one that it has in PostgreSQL. */
+/* Time zone abbreviations. An ambiguous abbreviation has the same meaning as in PostgreSQL. */
 static const struct abbreviation {
     const char *names; /* separated by blanks */
-    int minutes;       /* east; with a place, only for a machine without tzdata */
-    const char *place; /* whose history gives the offset; NULL: the offset never changed */
+    int minutes;       /* offset east of UTC; if 'place' is set, used only when tzdata is missing */
+    /* The IANA zone whose history gives the offset; NULL: the offset never changed. */
+    const char *place;
 } abbreviations[] = {
     {"HST TAHT", -600, NULL},
     {"MART", -570, NULL},
@@ -115,7 +118,7 @@ static struct time_zone *open_named(const struct sql_context *c, const char *nam
 {
     struct time_zone *zone = NULL;
     struct io *io = c->settings->io;
-    bool was_paused = sql_guard_pause(); /* leaving the guard would not close the file */
+    bool was_paused = sql_guard_pause(); /* a longjmp() out of the guard would leak the open file */
     bool found = io != NULL && time_zone_open(io, name, &zone, NULL) == ERR_OK;
     sql_guard_resume(was_paused);
     return found ? zone : NULL;
@@ -129,7 +132,8 @@ static struct time_zone *open_abbreviated(const struct sql_context *c, const cha
     }
     char capitals[TIME_ZONE_NAME_SIZE_MAX + 1] = "";
     for (size_t i = 0; name[i] != 0; i++) {
-        capitals[i] = (char)(name[i] & ~0x20); /* an abbreviation has only letters */
+        /* Converts to upper case, which is safe because an abbreviation has only letters. */
+        capitals[i] = (char)(name[i] & ~0x20);
     }
     struct time_zone *zone = found->place != NULL ? open_named(c, found->place) : NULL;
     if (zone == NULL) {
@@ -139,7 +143,8 @@ static struct time_zone *open_abbreviated(const struct sql_context *c, const cha
     return zone;
 }
 
-/* A file such as EST5EDT knows more history than the rule that its name is. */
+/* For a name such as EST5EDT, prefer the tzdata file to the POSIX rule, because the file has the
+ * zone's history. */
 static struct time_zone *open_named_or_rule(const struct sql_context *c, const char *name)
 {
     struct time_zone *rule = time_zone_of_rule(name);

@@ -12,12 +12,13 @@
 
 #include "sql/types/sql_time.h"
 
-/* Opens the zone of a value or of an argument, for the life of the context. */
+/* Opens a zone named in a value or function argument. It stays open as long as the context. */
 const struct time_zone *sql_zone_find(struct sql_context *c, struct bytes name);
-/* The same for the setting TimeZone. A context serves only one of these two functions. */
+/* Like sql_zone_find(), for the setting TimeZone. A context must use only one of these two
+ * functions. */
 const struct time_zone *sql_zone_find_for_session(struct sql_context *c, const char *name);
-/* The caller owns the zone. 'abbreviated' may be NULL. It is set if the name is only an
- * abbreviation, and not one of UTC. */
+/* Opens a zone for the setting TimeZone. The caller owns it. *abbreviated, unless NULL, is set if
+ * the name is only an abbreviation of a zone other than UTC. */
 struct time_zone *sql_zone_open_for_session(struct sql_context *c, const char *name,
                                             bool *abbreviated);
 bool sql_zone_is_abbreviation(const char *name);

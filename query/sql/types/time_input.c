@@ -12,7 +12,7 @@ struct reader {
     struct bytes text;
     size_t at;
     bool bad;          /* the syntax is wrong */
-    bool out_of_range; /* a field is */
+    bool out_of_range; /* a field is outside its valid range */
 };
 
 struct date_number {
@@ -21,9 +21,9 @@ struct date_number {
 };
 
 struct fields {
-    struct date_number numbers[3]; /* of the date, as they are written */
+    struct date_number numbers[3]; /* the date's numbers, in input order */
     size_t number_count;
-    int64_t named_month; /* from 1; 0: the month is one of the numbers */
+    int64_t named_month; /* 1 to 12 for a month given by name; 0: the month is in 'numbers' */
     int64_t time;
     bool only_time; /* the type needs no date */
     bool has_time;
@@ -31,7 +31,7 @@ struct fields {
     enum { CLOCK_24, CLOCK_AM, CLOCK_PM } clock;
     bool summer_time; /* the word DST adds an hour to the offset */
     bool has_offset;
-    int64_t offset; /* nanoseconds east */
+    int64_t offset; /* nanoseconds east of UTC */
     const struct time_zone *zone;
 };
 
@@ -66,7 +66,8 @@ static int64_t read_number(struct reader *r)
     return value;
 }
 
-/* The digits after a point, as a part of 'one', which is a power of ten. */
+/* Reads an optional decimal fraction such as ".25" and returns it multiplied by 'one', a power of
+ * ten. */
 static inline int64_t read_fraction(struct reader *r, int64_t one)
 {
     int64_t fraction = 0;
@@ -100,7 +101,8 @@ static bool is_in(struct bytes word, const char *list)
     return false;
 }
 
-/* :MM[:SS[.fraction]] after the hours, or :SS.fraction after the minutes. */
+/* Reads :MM[:SS[.fraction]] after the hours, or :SS.fraction after the minutes. Returns the total
+ * in nanoseconds. */
 static sql_wide read_clock(struct reader *r, int64_t hours)
 {
     int64_t minutes = accept(r, ':') ? read_number(r) : 0;
@@ -125,7 +127,7 @@ static void set_time(struct reader *r, struct fields *f, sql_wide time)
     f->time = r->out_of_range ? 0 : (int64_t)time;
 }
 
-/* From 1; 0: the word is no month. */
+/* Returns 1 to 12 for the name of a month, or 0 for any other word. */
 static int64_t month_of(struct bytes word)
 {
     static const char *const months[] = {" jan january ", " feb february ", " mar march ",
@@ -162,7 +164,7 @@ static void set_month(struct reader *r, struct fields *f, int64_t month)
     f->named_month = month;
 }
 
-/* A date whose fields cannot be mistaken. */
+/* Stores a date in a form that does not depend on the session's date order. */
 static void set_date(struct reader *r, struct fields *f, struct sql_civil date, size_t year_digits)
 {
     r->bad |= f->number_count > 0;
@@ -188,7 +190,7 @@ static void resolve_day_of_year(struct reader *r, struct fields *f)
     }
 }
 
-/* The number after the J in J2460375 or J2460375.5. */
+/* Reads a Julian day: the number after the J in J2460375 or J2460375.5. */
 static void read_julian_day(struct reader *r, struct fields *f)
 {
     (void)more(r);
@@ -206,7 +208,7 @@ static void read_julian_day(struct reader *r, struct fields *f)
     }
 }
 
-/* The second and third field of a date such as 2025-02-03, 3/2/25 or Feb-03-2025. */
+/* Reads the second and third field of a date such as 2025-02-03, 3/2/25 or Feb-03-2025. */
 static void read_rest_of_date(struct reader *r, struct fields *f)
 {
     uint8_t separator = peek(r, 0);
@@ -364,7 +366,8 @@ static int64_t value_of_local(struct sql_context *c, enum sql_type type, sql_wid
     return type == SQL_DATE ? sql_date_make(c, days) : sql_time_make(c, local);
 }
 
-/* A first number of three digits or more is the year. Otherwise the session's order decides. */
+/* Assigns the date's numbers to year, month and day. A first number of three digits or more is the
+ * year. Otherwise the session's date order decides. */
 static struct sql_civil date_of_fields(struct reader *r, const struct fields *f)
 {
     enum sql_date_order order = r->context->settings->date_order;
@@ -428,7 +431,8 @@ static void read_fields(struct reader *r, struct fields *f)
         } else if (ascii_is_letter(next)) {
             read_word_field(r, f);
         } else {
-            r->bad = next == '.' || next < ' ' || next > '~'; /* other punctuation separates */
+            /* Other punctuation only separates fields. */
+            r->bad = next == '.' || next < ' ' || next > '~';
             r->at++;
         }
     }
@@ -468,7 +472,7 @@ struct span {
     bool lacks_unit; /* the last number was taken as days, because hours should follow */
 };
 
-/* The bits of the first three units and of the month. */
+/* Masks for span.given. CLOCK_UNITS covers seconds, minutes and hours. */
 enum { CLOCK_UNITS = 7, HOUR_UNIT = 4, MONTH_UNIT = 32 };
 
 #define AMOUNT_ONE INT64_C(1000000000000000000) /* amounts have 18 decimals */
@@ -565,7 +569,8 @@ static void read_designated(struct reader *r, struct span *s)
     }
 }
 
-/* A number without a unit counts seconds at the end, and days before the hours. */
+/* Reads one quantity of an interval. A number without a unit means seconds at the end of the text,
+ * and days if hours follow. */
 static void read_quantity(struct reader *r, struct span *s)
 {
     int sign = 1;

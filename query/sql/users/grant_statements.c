@@ -6,13 +6,14 @@
 #include "sql/users/access_statements.h"
 #include "tsdb/catalog/catalog.h"
 
-enum { CHANGES_MAX = 1000 }; /* of one statement, so that they fit in one log entry */
+/* Access changes per statement, limited so that they fit in one log entry. */
+enum { CHANGES_MAX = 1000 };
 
 struct grant {
     bool revokes;
     bool of_sequences;
     bool of_backup;
-    unsigned rights;           /* 0: the role admin, or backup */
+    unsigned rights;           /* 0: the statement names the role admin or backup instead */
     struct sql_list databases; /* strings */
     struct sql_list tables;    /* struct sql_table_name */
     struct sql_list users;     /* strings */
@@ -27,7 +28,8 @@ static void refuse(struct sql_parser *p, const char *what, const char *hint)
     }
 }
 
-/* USAGE is PostgreSQL's name of the right to draw from a sequence. */
+/* Parses a list of rights. USAGE, PostgreSQL's right to take values from a sequence, maps to
+ * INSERT. */
 static unsigned parse_rights(struct sql_parser *p, bool *has_usage)
 {
     unsigned rights = 0;
@@ -55,7 +57,8 @@ static unsigned parse_rights(struct sql_parser *p, bool *has_usage)
     return rights;
 }
 
-/* A table may be named database, schema or sequence. Then no name follows. */
+/* Accepts the keyword DATABASE, SCHEMA or SEQUENCE only if a name follows. Otherwise the word is
+ * itself a table name. */
 static bool accept_object_kind(struct sql_parser *p, const char *word)
 {
     struct sql_parser ahead = *p;

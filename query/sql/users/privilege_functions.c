@@ -7,7 +7,7 @@
 #include "sql/catalog/sql_role.h"
 #include "sql/functions/sql_function.h"
 
-/* Beside those of enum access_right. */
+/* Pseudo-rights, in bits that enum access_right does not use. */
 enum { EVERY_USER = 1 << 8, ONLY_ADMIN = 1 << 9 };
 
 static const struct {
@@ -46,7 +46,8 @@ static unsigned wanted_rights(struct sql_call *call)
     return wanted;
 }
 
-/* 'variant' arguments follow that of the object. */
+/* Returns the position of the argument that names the object. 'variant' is the number of arguments
+ * after it. */
 static size_t object_index(const struct sql_call *call)
 {
     return call->count - 1 - (size_t)call->function->variant;
@@ -88,7 +89,8 @@ static bool find_subject(struct sql_call *call, struct sql_role *out)
                                   : sql_role_of_oid(call->context->settings, SQL_OID_OWNER, out);
 }
 
-/* 'database' NULL: the role has the rights 'given', and those of every user. */
+/* Sets the call's result to whether the role has one of the requested privileges. If 'database' is
+ * NULL, the role's rights are 'given' plus the rights that every user has. */
 static bool answer(struct sql_call *call, const char *database, const char *table, unsigned given)
 {
     struct sql_role role;
@@ -98,7 +100,7 @@ static bool answer(struct sql_call *call, const char *database, const char *tabl
     if (database != NULL) {
         given = sql_role_rights(call->context->settings, &role, database, table);
     }
-    /* USAGE of a sequence is the right to draw from it. */
+    /* USAGE of a sequence is the right to take values from it, which needs INSERT or UPDATE. */
     bool lacks_usage = strcmp(call->function->name, "has_sequence_privilege") == 0 &&
                        (given & (ACCESS_INSERT | ACCESS_UPDATE)) == 0;
     given |= lacks_usage ? 0U : EVERY_USER;
@@ -106,7 +108,8 @@ static bool answer(struct sql_call *call, const char *database, const char *tabl
     return true;
 }
 
-/* Only an admin learns whether a table that it cannot see exists. */
+/* Checks a privilege on a table. Only an admin can tell from the result that a table does not
+ * exist. */
 static bool on_table(struct sql_call *call)
 {
     bool admin = sql_is_admin(call->context->settings);
@@ -151,7 +154,7 @@ static bool on_other(struct sql_call *call)
     return answer(call, NULL, NULL, 0);
 }
 
-/* A user is a member of itself, and an admin has the rights of all. */
+/* A user is a member of its own role, and an admin has the rights of all roles. */
 static bool has_role(struct sql_call *call)
 {
     const struct sql_settings *s = call->context->settings;
@@ -165,7 +168,7 @@ static bool has_role(struct sql_call *call)
     return true;
 }
 
-/* With and without a role as the first argument. */
+/* Declares a function twice: with and without a role as the first argument. */
 #define PRIVILEGE(name, function)                                                                  \
     {name, SQL_BOOL, {SQL_ANY, SQL_TEXT}, function, .variant = 1},                                 \
         {name, SQL_BOOL, {SQL_ANY, SQL_ANY, SQL_TEXT}, function, .variant = 1}

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* SHOW USERS, SHOW GRANTS and SHOW TOKENS. An admin sees all users, and any other user itself. */
+/* SHOW USERS, SHOW GRANTS and SHOW TOKENS. An admin sees all users, and other users see only
+ * themselves. */
 #include <stdlib.h>
 
 #include "sql/catalog/sql_role.h"
@@ -18,7 +19,7 @@ static int compare_names(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
-/* The users that the statement is about, by name. */
+/* Returns the users that the statement shows, sorted by name. */
 static struct sql_list find_users(struct sql_execution *x)
 {
     const struct sql_settings *s = x->context->settings;
@@ -118,7 +119,8 @@ static void bind_tokens(struct sql_binding *b)
     b->column_count = SQL_COUNT(columns);
 }
 
-/* Programs rely on the columns, so the expiry is a notice. */
+/* Reports a token's expiry in a notice, because programs rely on the result's columns staying the
+ * same. */
 static void tell_expiry(struct sql_execution *x, const struct access_user *u,
                         const struct access_token *t)
 {

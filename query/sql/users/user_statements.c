@@ -58,7 +58,8 @@ bool sql_change_access(struct sql_execution *x, struct buf *body)
                : sql_fail_with(x->context, &refusal);
 }
 
-/* 0: never. A time before 1970 has passed as well. */
+/* Parses VALID UNTIL into Unix milliseconds; 0 means no expiry. A time before 1970 gives 1, so it
+ * counts as expired. */
 static uint64_t read_expiry(struct sql_execution *x, const char *text)
 {
     union sql_value time = {0};
@@ -78,18 +79,18 @@ struct user_statement {
     const char *password; /* NULL: none is given */
     enum admin_option admin;
     bool lenient;
-    bool says_login;      /* by LOGIN, or by CREATE USER */
+    bool says_login;      /* LOGIN is given, or implied by CREATE USER */
     uint32_t admin_right; /* the position of CREATEDB or CREATEROLE; 0: neither is given */
     bool says_nologin;
     bool has_connection_limit;
     int64_t connection_limit; /* -1: none */
-    const char *valid_until;  /* NULL: it is not given */
-    bool has_assignment;      /* in place of all options */
+    const char *valid_until;  /* NULL: no VALID UNTIL clause */
+    bool has_assignment;      /* the statement has 'assignment' instead of options */
     struct sql_assignment assignment;
-    const char *database; /* of the assignment; "": any */
+    const char *database; /* where the assignment applies; "": in any database */
 };
 
-/* These say what every user is anyway, or concern groups, which do not exist. */
+/* Skips an option without effect: it restates a default, or concerns groups, which do not exist. */
 static bool accept_default_option(struct sql_parser *p)
 {
     static const char *const options[] = {"inherit",     "noinherit",    "nocreatedb",
@@ -127,7 +128,7 @@ static bool accept_login_option(struct sql_parser *p, struct user_statement *u)
     return true;
 }
 
-/* Fails at an option that is none of the accepted ones. */
+/* Fails the statement at an unsupported or unknown option. */
 static void refuse_option(struct sql_parser *p)
 {
     static const char groups[] = "membership in a role (use GRANT, or SUPERUSER for an admin)";
@@ -176,7 +177,7 @@ static void parse_options(struct sql_parser *p, struct user_statement *u)
     }
 }
 
-/* A syntax error quotes its token, which may be the password. */
+/* Removes the quoted token from a syntax error, because it may be the password. */
 static void *hide_token(struct sql_parser *p, struct user_statement *u)
 {
     struct sql_error *error = &p->arena->context->error;
@@ -256,7 +257,8 @@ static bool hash_password(struct sql_context *c, const char *password, struct sc
 {
     struct err e;
     size_t size = strlen(password);
-    /* Otherwise the hash that an old client computes would become the password. */
+    /* Rejects an MD5 hash from an old client, which would otherwise be taken as the plain
+     * password. */
     if (size == 35 && strncmp(password, "md5", 3) == 0 &&
         strspn(password + 3, "0123456789abcdef") == 32) {
         return sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -272,8 +274,8 @@ static bool has_user(const struct sql_execution *x, const char *name)
     return sql_has_users(s) && access_find_user(s->access, bytes_str(name)) != NULL;
 }
 
-/* A user without a password gets a verifier that accepts none. The first user needs a password,
- * because nobody else could log in to set one. */
+/* A user without a password gets a verifier that matches no password. The first user needs a
+ * password, because nobody else could log in to set one. */
 static bool make_first_verifier(struct sql_context *c, const struct user_statement *u,
                                 struct scram_verifier *out)
 {
@@ -383,7 +385,7 @@ static void run_assignment(struct sql_execution *x, const struct user_statement 
     if (!sql_need_limits(x) || (u->lenient && sql_is_admin(s) && !has_user(x, name))) {
         return;
     }
-    x->context->target_rights = ACCESS_ALL; /* any of them */
+    x->context->target_rights = ACCESS_ALL; /* any one right is enough */
     if (u->database[0] == 0 || (!sql_is_admin(s) && sql_may_see(s, u->database, "")) ||
         sql_need_database(x, u->database)) {
         sql_set_default(x, name, u->database, u->assignment);
@@ -440,7 +442,7 @@ static void run_drop(struct sql_execution *x)
 struct token_statement {
     const char *name;
     const char *user;
-    const char *valid_until; /* NULL: for ever */
+    const char *valid_until; /* NULL: the token never expires */
     bool lenient;
 };
 

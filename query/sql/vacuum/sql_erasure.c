@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The steps of VACUUM (ERASE) beyond the vacuum itself. They remove deleted values from
+ * materialized views, replaced rows, empty series and the members' logs, and report where copies
+ * may remain. */
 #include "sql/vacuum/sql_erasure.h"
 
 #include <inttypes.h>
@@ -22,9 +25,11 @@ struct sql_erasure {
     struct sql_execution *x;
     const uint64_t *ids;
     size_t count;
-    size_t table_count;    /* of those, at the beginning; the change log is no table */
-    struct sql_list slots; /* the names of those that had unconfirmed changes at the beginning */
-    uint64_t warning_ms;   /* when to say what the current step waits for */
+    /* How many of 'ids' were tables when the erasure began. The change log does not count. */
+    size_t table_count;
+    /* Names of the replication slots that had unconfirmed changes when the erasure began. */
+    struct sql_list slots;
+    uint64_t warning_ms; /* when to say what the current step waits for */
 };
 
 bool sql_erasure_can_go_on(struct sql_execution *x)
@@ -37,7 +42,7 @@ bool sql_erasure_can_go_on(struct sql_execution *x)
     return sql_continue(x->context);
 }
 
-/* NULL: the statement has failed. */
+/* Pins a read view. Returns NULL if the statement has failed. */
 static struct tsdb_view *pin(struct sql_execution *x, bool stale)
 {
     struct tsdb_view *view = NULL;
@@ -49,7 +54,7 @@ static struct tsdb_view *pin(struct sql_execution *x, bool stale)
     return view;
 }
 
-/* NULL: it was dropped. */
+/* Returns the table that stores the rows of table 'id', or NULL if it was dropped. */
 static const struct table *stored_table(const struct tsdb_view *view, uint64_t id)
 {
     const struct table *t = catalog_table_of_id(view->version->catalog, id);
@@ -61,7 +66,7 @@ static uint64_t now_ms(const struct sql_erasure *er)
     return er->x->backend->monotonic_ms(er->x->backend->self);
 }
 
-/* True once in each step that takes long. */
+/* Returns true once per step, when the step has waited long enough for a warning. */
 static bool is_time_to_warn(struct sql_erasure *er)
 {
     bool is_time = now_ms(er) >= er->warning_ms;
@@ -69,7 +74,7 @@ static bool is_time_to_warn(struct sql_erasure *er)
     return is_time;
 }
 
-/* Returns the index of the command; 0 after an error. */
+/* Proposes a VACUUM command. Returns its log index, or 0 after an error. */
 static uint64_t propose(struct sql_execution *x, struct vacuum_order order)
 {
     struct buf body = {0};
@@ -85,7 +90,8 @@ static uint64_t propose(struct sql_execution *x, struct vacuum_order order)
 
 /* --- before the vacuum --- */
 
-/* What a slot confirms later may already have been copied into a new part. */
+/* Remembers the replication slots that have unconfirmed changes. The vacuum may copy those changes
+ * into a new part before they are confirmed. */
 static void note_slots(struct sql_erasure *er, const struct slots *slots)
 {
     struct sql_arena *arena = er->x->arena;
@@ -132,7 +138,8 @@ static bool has_erased_table(const struct sql_erasure *er, const struct part *p)
     return false;
 }
 
-/* A vacuum ends without the parts that it cannot read. */
+/* Fails the statement if a part of an erased table was not rewritten. A vacuum skips the parts that
+ * it cannot read. */
 static void check_parts(struct sql_erasure *er, uint64_t index)
 {
     struct tsdb_view *view = pin(er->x, true);
@@ -156,7 +163,9 @@ static void check_parts(struct sql_erasure *er, uint64_t index)
     er->x->backend->unpin(er->x->backend->self, view);
 }
 
-/* A write to one of the rows, or a checkpoint, makes the cluster refuse the step. */
+/* Proposes the transaction that creates tombstones for replaced rows. A concurrent checkpoint or
+ * write to those rows makes the cluster reject it, which is an error only after REFUSALS_MAX times
+ * in a row. */
 static void propose_recall(struct sql_execution *x, struct bytes steps, unsigned *refusals)
 {
     const struct sql_backend *b = x->backend;
@@ -216,7 +225,8 @@ bool sql_erasure_has_lost_table(struct sql_erasure *er)
 
 /* --- empty series --- */
 
-/* Only the leader removes series. It is asked again, because another node may lead by then. */
+/* Waits until the empty series of a table are removed. Only the leader removes series, so the
+ * request is repeated in case the leader has changed. */
 static void await_series(struct sql_erasure *er, uint64_t id, uint64_t index)
 {
     struct sql_execution *x = er->x;
@@ -246,7 +256,8 @@ static void await_series(struct sql_erasure *er, uint64_t id, uint64_t index)
     }
 }
 
-/* A series stays while a materialized view has its twin, so the twins come first. */
+/* Waits for the materialized views first, because a source series is not removed while a view has
+ * the corresponding series. */
 static void await_all_series(struct sql_erasure *er, uint64_t index)
 {
     struct catalog *catalog = er->x->backend->catalog(er->x->backend->self);
@@ -267,7 +278,8 @@ static bool is_awaited(const struct sql_erasure_member *m, uint64_t index)
     return m->index_done < index && !m->is_down && !m->is_spare;
 }
 
-/* The logs keep what the archive has not stored, so waiting could last for ever. */
+/* Fails the statement if a member waits for an archive that makes no progress. Logs are kept until
+ * they are archived, so the wait might never end. */
 static void check_archive(struct sql_execution *x, const struct sql_erasure_member *m)
 {
     struct archive_status s = {0};

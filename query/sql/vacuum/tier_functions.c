@@ -19,7 +19,8 @@ static bool ask_node(struct sql_call *call, struct sql_tier_call *request)
     return b->tier(b->self, request, &e) == ERR_OK || sql_fail_with(call->context, &e);
 }
 
-/* A snapshot keeps the local files, whose removal the call would wait for. */
+/* Releases the transaction's snapshot, or fails if it is still needed. A snapshot pins the local
+ * files whose removal tier_now() waits for. */
 static bool drop_snapshot(struct sql_call *call)
 {
     struct sql_transaction *t = sql_context_transaction(call->context);
@@ -28,7 +29,7 @@ static bool drop_snapshot(struct sql_call *call)
     }
     if (t->state == SQL_IMPLICIT && t->steps.size == 0 && t->now.deferred_count == 0 &&
         call->context->view == NULL) {
-        sql_transaction_drop_snapshot(t); /* of earlier queries in the same text */
+        sql_transaction_drop_snapshot(t); /* left by earlier queries in the same query string */
         return true;
     }
     sql_fail(call->context, SQLSTATE_ACTIVE_SQL_TRANSACTION,
@@ -37,7 +38,8 @@ static bool drop_snapshot(struct sql_call *call)
     return false;
 }
 
-/* A follower may still be writing the parts of the call's checkpoint. NULL: there is no view. */
+/* Pins a read view, after a bounded wait for the running checkpoint, whose parts a follower may
+ * still be writing. Returns NULL if pinning fails. */
 static struct tsdb_view *pin_checkpointed(struct sql_context *c)
 {
     const struct sql_backend *b = c->settings->backend;

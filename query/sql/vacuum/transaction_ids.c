@@ -29,7 +29,8 @@ static bool current_id(struct sql_call *call)
     return !sql_failed(call->context);
 }
 
-/* xmin:xmax:open ids. Like PostgreSQL's, the list leaves out the transaction's own id. */
+/* Formats the snapshot as "xmin:xmax:open ids". As in PostgreSQL, the list omits the transaction's
+ * own id. */
 static bool current_snapshot(struct sql_call *call)
 {
     struct sql_transaction *t = need_transaction(call);
@@ -58,7 +59,7 @@ static bool current_snapshot(struct sql_call *call)
     return sql_return_buf(call, &text);
 }
 
-/* The variant is the number of the field. */
+/* Extracts xmin (variant 0) or xmax (variant 1) from the text of a snapshot. */
 static bool snapshot_bound(struct sql_call *call)
 {
     const char *text = sql_string(call->arena, *call->args[0].text);

@@ -2,8 +2,8 @@
 /* VACUUM and ANALYZE.
  *
  * Each proposes one VACUUM command (tsdb/vacuum/vacuum.h). ANALYZE first counts the rows. VACUUM
- * then waits until this node has carried the command out. It holds no view meanwhile, because that
- * would keep the old files. VACUUM (ERASE) takes further steps (sql_erasure.h). */
+ * then waits until this node has carried the command out. It holds no read view meanwhile, because
+ * that would keep the old files. VACUUM (ERASE) takes further steps (sql_erasure.h). */
 #include <inttypes.h>
 
 #include "base/mem.h"
@@ -24,7 +24,7 @@ struct vacuum_tree {
     struct vacuum_order order;
     bool verbose;
     bool erases;
-    struct sql_list tables; /* struct sql_table_name; none: all of the database */
+    struct sql_list tables; /* struct sql_table_name; empty: all tables of the database */
 };
 
 /* --- parsing --- */
@@ -41,7 +41,8 @@ static bool parse_switch(struct sql_parser *p)
     return true;
 }
 
-/* The flag of the next word. 'ignored' stands in for the options that have nothing to do here. */
+/* Accepts an option and returns the flag to set, or NULL if no option follows. Returns 'ignored'
+ * for an option without effect. */
 static bool *accept_option(struct sql_parser *p, struct vacuum_tree *v, bool *ignored)
 {
     if (sql_accept(p, "verbose")) {
@@ -59,7 +60,7 @@ static bool *accept_option(struct sql_parser *p, struct vacuum_tree *v, bool *ig
     return sql_accept(p, "freeze") ? ignored : NULL;
 }
 
-/* Options of PostgreSQL that only have a form in parentheses, and have nothing to do here. */
+/* Skips a PostgreSQL option that is valid only in parentheses and has no effect in Tidemark. */
 static bool accept_ignored_option(struct sql_parser *p, const struct vacuum_tree *v)
 {
     static const char *const options[] = {"disable_page_skipping", "index_cleanup", "truncate",
@@ -72,7 +73,8 @@ static bool accept_ignored_option(struct sql_parser *p, const struct vacuum_tree
     return sql_accept(p, "skip_locked");
 }
 
-/* COLD and ERASE have no form without parentheses, where they are names of tables. */
+/* Accepts an option inside parentheses. COLD and ERASE are options only there. Outside, they are
+ * table names. */
 static bool *accept_listed_option(struct sql_parser *p, struct vacuum_tree *v, bool *ignored)
 {
     if (v->order.vacuums && sql_accept(p, "cold")) {
@@ -122,7 +124,8 @@ static void *parse_tables(struct sql_parser *p, struct vacuum_order order)
         *name = sql_parse_table_name(p);
         sql_list_add(p->arena, &v->tables, name);
         if (sql_at(p, "(")) {
-            (void)sql_parse_names(p); /* there are no statistics of columns */
+            /* The column list is ignored: there are no column statistics. */
+            (void)sql_parse_names(p);
         }
     }
     return v;
@@ -140,10 +143,10 @@ static void *parse_analyze(struct sql_parser *p)
 
 /* --- the command --- */
 
-/* A table of the statement. */
+/* A table that the statement vacuums or analyzes. */
 struct visit {
     uint64_t table_id;
-    const char *name; /* with its database */
+    const char *name; /* qualified with the database name */
     uint64_t live_rows;
     uint64_t dead_rows;
     uint64_t undo_size;
@@ -160,7 +163,8 @@ static struct tsdb_view *pin(struct sql_execution *x, bool stale)
     return view;
 }
 
-/* Blocks that nothing overlaps or hides are counted without being read. */
+/* Counts the live rows of a table. A block that no other data or tombstone overlaps is counted
+ * without being read. */
 static uint64_t count_rows(struct sql_context *c, const struct tsdb_view *view,
                            const struct table *t)
 {
@@ -230,7 +234,7 @@ static void check_version(struct sql_execution *x)
     }
 }
 
-/* The values of a table are also in the buckets of its materialized views, and in the change log. */
+/* Adds the tables' materialized views and the change log, which also hold values of the tables. */
 static void add_derived_visits(struct sql_execution *x, const struct tsdb_view *view,
                                struct sql_list *visits)
 {
@@ -287,7 +291,7 @@ static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_vi
     return visits;
 }
 
-/* Returns the index of the command; 0 after an error. */
+/* Proposes a VACUUM command. Returns its log index, or 0 after an error. */
 static uint64_t propose(struct sql_execution *x, struct vacuum_order order, struct sql_list visits)
 {
     struct buf body = {0};
@@ -309,10 +313,10 @@ static uint64_t propose(struct sql_execution *x, struct vacuum_order order, stru
 /* --- waiting --- */
 
 struct watch {
-    uint64_t generation; /* of the memory tables, which changes with each checkpoint */
-    uint64_t stalled_ms; /* when to warn */
+    uint64_t generation; /* the memory tables' generation, which changes with each checkpoint */
+    uint64_t stalled_ms; /* when to warn that the vacuum has stalled */
     uint64_t progress_ms;
-    uint64_t thawing_ms; /* when to ask whether something blocks that */
+    uint64_t thawing_ms; /* when to check next whether the download of cold parts is blocked */
 };
 
 static struct stored_amount freed_of(const struct tsdb_view *view, const struct visit *visit)
@@ -378,7 +382,9 @@ static bool await_end(struct sql_execution *x, uint64_t index, struct sql_list v
             b->unpin(b->self, view);
         }
     }
-    struct err e; /* The run ends when its last checkpoint begins. Files go when that one ends. */
+    /* The vacuum counts as ended when its last checkpoint begins, but old files are deleted only
+     * when that checkpoint completes. */
+    struct err e;
     if (ended && b->checkpoint(b->self, &e) != ERR_OK) {
         sql_fail_with(x->context, &e);
     }
@@ -445,13 +451,15 @@ static void vacuum(struct sql_execution *x, uint64_t index, struct sql_list visi
     for (uint32_t i = 0; verbose && i < visits.count; i++) {
         report_table(x, view, visits.items[i]);
     }
-    if (!((const struct vacuum_tree *)x->tree)->erases) { /* that waits for the holders */
+    /* ERASE waits for snapshot holders instead. */
+    if (!((const struct vacuum_tree *)x->tree)->erases) {
         report_holders(x, view, index);
     }
     x->backend->unpin(x->backend->self, view);
 }
 
-/* Returns the index of the command; 0 after an error. */
+/* Proposes the command, and waits for it if it is a vacuum. Returns its log index, or 0 after an
+ * error. */
 static uint64_t start(struct sql_execution *x, struct sql_list visits)
 {
     const struct vacuum_tree *v = x->tree;
@@ -486,10 +494,11 @@ static void erase(struct sql_execution *x, struct sql_list visits)
         vacuum_again(x, false, visits);
     }
     if (sql_erasure_has_lost_table(er)) {
-        vacuum_again(x, true, (struct sql_list){0}); /* a full one takes all dropped tables */
+        vacuum_again(x, true, (struct sql_list){0}); /* a full vacuum covers all dropped tables */
     }
     sql_erasure_finish(er, index);
-    sql_hint(x->context, "The erasure is not complete. Run it again."); /* if it has failed */
+    /* Shown only if the statement has failed. */
+    sql_hint(x->context, "The erasure is not complete. Run it again.");
 }
 
 static void run(struct sql_execution *x)
@@ -504,7 +513,7 @@ static void run(struct sql_execution *x)
         return;
     }
     if (v->order.vacuums) {
-        sql_transaction_drop_snapshot(t); /* of earlier queries in the same text */
+        sql_transaction_drop_snapshot(t); /* left by earlier queries in the same query string */
     }
     struct tsdb_view *view = pin(x, false);
     if (view == NULL) {

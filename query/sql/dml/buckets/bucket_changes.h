@@ -9,7 +9,8 @@
 #include "sql/planner/view_buckets.h"
 #include "sql/session/sql_figures.h"
 
-/* The time that the watermarks follow. */
+/* The current time for the watermarks of materialized views, corrected if this node's clock is far
+ * off. */
 static inline uint64_t sql_now_ms(const struct sql_context *c)
 {
     const struct sql_backend *b = c->settings->backend;
@@ -17,11 +18,12 @@ static inline uint64_t sql_now_ms(const struct sql_context *c)
            1000000;
 }
 
-/* --- bucket_times.c. Times are stored ones. --- */
+/* --- bucket_times.c; times are in the table's stored units --- */
 
-/* Binds the view's query. After an error, the result has only the stored buckets. */
+/* Binds the view's query to find its bucket boundaries. After an error, the result describes only
+ * the stored buckets. */
 struct view_buckets sql_view_buckets(struct sql_arena *a, const struct table *view);
-/* For messages. 'view' may also be the table. */
+/* Formats a stored time for a message. 'view' may also be the source table. */
 const char *sql_view_time_text(struct sql_arena *a, const struct table *view, int64_t time);
 
 /* --- bucket_wait.c --- */
@@ -35,12 +37,13 @@ void sql_remove_stale_buckets(struct sql_execution *x, const struct table *view)
 
 /* --- bucket_steps.c --- */
 
-/* Sends a notice if this first record of a load freezes buckets. */
+/* Sends a notice if a load of exported buckets freezes buckets. 'encoded' is the load's first
+ * record. */
 void sql_tell_of_loaded_buckets(struct sql_context *c, const struct table *view,
                                 struct bytes encoded);
-/* Appends the change to 'body', which may have keys or records, and sets its view. */
+/* Appends 'change', addressed to 'view', to 'body', which may already hold keys or records. */
 void sql_put_bucket_change(struct buf *body, const struct table *view, struct rollup_change change);
-/* Adds the step, and releases the body. */
+/* Adds the bucket change in 'body' as a step of the transaction, and frees 'body'. */
 bool sql_transaction_change_buckets(struct sql_transaction *t, struct sql_context *c,
                                     const struct table *view, struct buf *body);
 
@@ -54,18 +57,23 @@ bool sql_has_bucket_steps(const struct sql_transaction *t, const struct table *v
 /* Whether a statement with that list of columns loads exported buckets into the view. */
 bool sql_loads_buckets(const struct sql_context *c, const struct table *view,
                        struct sql_list names);
-/* The one target of such a statement. A writer with it makes the bodies of steps. */
+/* Builds the single target column of a statement that loads exported buckets. A row writer with
+ * this target produces bucket steps instead of write requests. */
 bool sql_bucket_targets(struct sql_arena *a, const struct table *view, struct sql_targets *out);
 
 /* --- bucket_keep.c --- */
 
-/* The views of a table, also the stacked ones. *place starts as 0. NULL: there is no more. */
+/* Iterates over the materialized views of a table, including stacked views. *place starts at 0.
+ * Returns NULL after the last. */
 const struct table *sql_next_view_of(const struct catalog *catalog, const struct table *t,
                                      size_t *place);
-bool sql_has_start_offset(const struct catalog *catalog, const struct table *t); /* one of them */
-/* Where the stored buckets end that are older than the offset. INT64_MIN: the view has none. */
+/* Whether any materialized view of 't' has a start_offset. */
+bool sql_has_start_offset(const struct catalog *catalog, const struct table *t);
+/* Returns the end of the stored buckets that are older than the view's start_offset, or INT64_MIN
+ * if it has no start_offset. */
 int64_t sql_keepable_end(struct sql_execution *x, const struct table *t, const struct table *view);
-/* Before a DELETE of all rows of a table up to the stored time 'last'. The oldest is at 'first'. */
+/* Freezes the buckets that views with a start_offset keep. Call it before deleting all rows of the
+ * table up to the stored time 'last'. 'first' is the time of the oldest row. */
 void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_t first,
                           int64_t last);
 
@@ -73,25 +81,28 @@ void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_
 
 struct sql_bucket_remains;
 
-/* For a DELETE on a table with views. */
+/* Prepares the warnings about frozen buckets, for a DELETE on a table with materialized views. */
 const struct sql_bucket_remains *sql_bind_bucket_remains(const struct sql_changed_table *t,
                                                          const struct sql_condition_parts *parts);
-/* After it has run: warns if it has selected frozen buckets, and names those that it has cut. */
+/* After the DELETE has run: warns if its conditions cover frozen buckets, which remain, and names
+ * the buckets that it leaves incomplete. */
 void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_remains *r,
                                bool is_purge);
-/* Names the buckets that a TRUNCATE of the table cuts. */
+/* Warns of the partly frozen buckets that a TRUNCATE of the table leaves incomplete. */
 void sql_report_truncated_buckets(struct sql_execution *x, const struct table *t);
 
 /* --- bucket_selection.c --- */
 
 /* What the condition of a DELETE on a view selects. */
 struct sql_bucket_selection {
-    /* The start of each bucket and the primary tags of its series. With 'read', a row for each stored
-     * group, which also has its keys. */
+    /* Yields the start of each selected bucket and the primary tags of its series. If 'read' is
+     * set, yields one row for each stored group, with the group's keys. */
     struct sql_query buckets;
     bool selects_series;
-    const struct sql_state_read *read; /* not NULL: it selects single groups of a state view */
-    struct sql_query unstored;         /* with 'read': gives a row if such a group is not stored */
+    /* Set if the DELETE selects single groups of a view with aggregate states. */
+    const struct sql_state_read *read;
+    /* If 'read' is set: yields a row if a selected group is not stored. */
+    struct sql_query unstored;
 };
 
 struct sql_bucket_delete {
@@ -99,11 +110,12 @@ struct sql_bucket_delete {
     const struct table *source;
     const struct sql_query *count;
     struct sql_bucket_selection shown;
-    struct sql_bucket_selection all; /* also what the view hides, if the user may read the table */
+    /* Like 'shown', plus the buckets that the view hides if the user may read the table. */
+    struct sql_bucket_selection all;
     bool skips_hidden; /* the view may hide series, and the user may not read the table */
 };
 
-/* 'where' may be NULL. */
+/* Binds a DELETE on a materialized view. 'where' may be NULL. */
 const struct sql_bucket_delete *sql_bind_bucket_delete(const struct sql_changed_table *t,
                                                        struct sql_node *where);
 

@@ -8,7 +8,7 @@
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/view.h"
 
-enum { KEYS_SIZE_MAX = 512 * LIMIT_KIB }; /* of one step */
+enum { KEYS_SIZE_MAX = 512 * LIMIT_KIB }; /* bytes of series keys in one step */
 
 static uint64_t count_rows(struct sql_execution *x, const struct sql_query *count,
                            struct tsdb_view *v)
@@ -68,7 +68,8 @@ const struct sql_bucket_selection *sql_begin_bucket_delete(struct sql_execution 
 {
     struct sql_context *c = x->context;
     bool may_be_live = has_live_bucket(x, plan, &plan->all, v);
-    /* The view's WHERE may be what keeps an expression of tags from failing. */
+    /* Without the view's own WHERE, an expression on tags may fail for a hidden series. In that
+     * case, use only the buckets that the view shows. */
     bool needs_guard = sql_failed(c) && sqlstate_is(c->error.state, SQLSTATE_CLASS_DATA_EXCEPTION);
     if (needs_guard) {
         c->error = (struct sql_error){0};
@@ -96,7 +97,8 @@ const struct sql_bucket_selection *sql_begin_bucket_delete(struct sql_execution 
     return needs_guard ? &plan->shown : &plan->all;
 }
 
-/* Returns the keys of the series, as struct bytes, if the statement selects some. */
+/* Widens 'range' to cover the selected buckets. If the statement selects particular series, returns
+ * their keys as struct bytes. */
 static struct sql_list find_buckets(struct sql_execution *x, const struct sql_bucket_delete *d,
                                     const struct sql_bucket_selection *s,
                                     struct rollup_change *range)

@@ -85,13 +85,14 @@ void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_
     const struct table *view = NULL;
     for (size_t place = 0;
          sql_continue(c) && (view = sql_next_view_of(c->catalog, t, &place)) != NULL;) {
-        /* A new view has stored nothing, so it follows, and the commit says so. */
+        /* A view created in this transaction has stored no buckets to keep. It reflects the DELETE,
+         * and the commit warns of that. */
         if (!view->declared.rollup.start_offset.is_set ||
             sql_transaction_has_created(x->transaction, table_relation_id(view))) {
             continue;
         }
         int64_t end = kept_end(x, t, view, last);
-        if (end <= first) { /* no bucket before it loses a row */
+        if (end <= first) { /* no bucket before 'end' loses a row */
             continue;
         }
         (void)sql_await_buckets(x, view, end - 1);

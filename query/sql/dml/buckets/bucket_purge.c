@@ -16,19 +16,21 @@
 struct sql_purge {
     const struct table *table;
     const struct sql_query *range;
-    const struct sql_query *rows_until; /* the rows up to the time $1; NULL: all are selected */
-    bool has_start;                     /* the condition has a lower bound */
+    /* Yields the rows up to time $1; NULL if the condition is known to select them all. */
+    const struct sql_query *rows_until;
+    bool has_start; /* the condition has a lower bound */
 };
 
 struct selected_rows {
     uint64_t count;
-    int64_t first; /* as SQL shows them */
+    int64_t first; /* first and last time, as SQL values */
     int64_t last;
 };
 
 /* --- the clock --- */
 
-/* Copies the nodes that change, because the tree may be bound again. */
+/* Replaces calls of clock_timestamp() by 'parameter'. Copies the nodes that change, because the
+ * original tree may be bound again. */
 static struct sql_node *replace_clock(struct sql_arena *a, struct sql_node *node,
                                       struct sql_node *parameter)
 {
@@ -138,7 +140,8 @@ static struct selected_rows find_selected(struct sql_execution *x, const struct 
     return rows;
 }
 
-/* The DELETE does not depend on the older rows. If they cannot be read, they count as staying. */
+/* Whether the DELETE spares any row up to the last selected time. If the older rows cannot be read,
+ * returns true instead of failing, because the DELETE itself does not need them. */
 static bool leaves_older_rows(struct sql_execution *x, const struct sql_purge *p,
                               const struct selected_rows *rows)
 {

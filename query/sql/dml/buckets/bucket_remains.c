@@ -18,9 +18,10 @@
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/view.h"
 
-enum { TESTED_ROWS_MAX = 256 }; /* at a time */
+enum { TESTED_ROWS_MAX = 256 }; /* rows tested in one batch */
 
-/* Each query gives a row for each supplied row that passes. */
+/* The conditions of a DELETE as three test queries. Each returns the supplied rows that pass its
+ * conditions. */
 struct sql_bucket_remains {
     const struct table *table;
     const struct sql_query *starts;
@@ -87,9 +88,9 @@ static struct sql_batch make_batch(struct sql_arena *a, const struct tsdb_view *
     return (struct sql_batch){count, vectors};
 }
 
-/* Returns whether any row passes. 'passed' may be NULL, or else gets the times of those rows. A
- * condition may be invalid for a series that has no rows. That is no error of the DELETE, and such
- * rows count as passed. */
+/* Runs a test query on made-up rows, and returns whether any row passes. If 'passed' is not NULL,
+ * sets passed[time] for each such row. A condition may raise an error for a series that has no real
+ * rows. That must not fail the DELETE, so such rows count as passed. */
 static bool test_rows(struct sql_execution *x, const struct table *t, const struct sql_query *query,
                       const struct made_rows *rows, bool passed[TESTED_ROWS_MAX])
 {
@@ -123,8 +124,8 @@ static bool test_rows(struct sql_execution *x, const struct table *t, const stru
 
 /* --- the search --- */
 
-/* The start of the oldest stored bucket of a series within those times. It is estimated if the
- * buckets may be cold or cannot be read, because the DELETE does not depend on them. */
+/* Finds the start of a series' oldest stored bucket in the request's time range. Estimates it if
+ * the buckets may be cold or cannot be read, because the DELETE itself does not need them. */
 static bool find_oldest(const struct tsdb_view *v, const struct scan_request *request,
                         const struct series *twin, int64_t *out)
 {
@@ -184,7 +185,8 @@ static bool holds_at(struct sql_execution *x, const struct sql_bucket_remains *r
     return test_rows(x, r->table, bounds, &(struct made_rows){1, {NULL}, {time}}, NULL);
 }
 
-/* 'of_times' tests the time of a series' oldest bucket. NULL: any time passes. */
+/* Whether the DELETE's tag conditions select a series that has buckets in 'frozen'. 'of_times',
+ * unless NULL, must also accept the time of the series' oldest bucket. */
 static bool selects_buckets(struct sql_execution *x, const struct sql_bucket_remains *r,
                             const struct scan_request *frozen, const struct sql_query *of_times)
 {
@@ -213,16 +215,18 @@ static bool has_remains(struct sql_execution *x, const struct sql_bucket_remains
 
 /* --- buckets that are frozen only in part --- */
 
-/* Expiry freezes a month day by day. A stacked view has such a bucket too if the frozen buckets of
- * a view beneath it end within one of its own. */
+/* A bucket of which only the first part is frozen. For example, expiry freezes a monthly bucket day
+ * by day. A stacked view also has such a bucket if the frozen range of an underlying view ends
+ * inside one of its buckets. */
 struct cut_bucket {
     const struct table *view;
     const struct table *holder; /* the view that has the frozen part */
-    struct scan_request frozen; /* that part, in the holder's store */
-    int64_t last;               /* of the bucket */
+    struct scan_request frozen; /* scan of the frozen part in the holder's storage table */
+    int64_t last;               /* last time of the bucket */
 };
 
-/* 'purged': the table whose old buckets the statement keeps, or NULL. False: there is none. */
+/* Finds the view's partly frozen bucket, and returns false if there is none. 'purged' is the table
+ * whose old buckets the statement freezes, or NULL. */
 static bool find_cut(struct sql_execution *x, const struct tsdb_view *v, const struct table *view,
                      const struct table *purged, struct cut_bucket *out)
 {
@@ -261,8 +265,9 @@ static void warn_of_cut(struct sql_execution *x, const struct cut_bucket *b, boo
                        sql_view_time_text(x->arena, b->view, b->frozen.until + 1), b->holder->name);
 }
 
-/* A DELETE cuts a bucket if its times reach across the end of the frozen part, or cover all that
- * follows it. Any other leaves a bucket that counts exactly the rows that nobody has deleted. */
+/* Warns of each partly frozen bucket that the DELETE leaves incomplete. That happens if the deleted
+ * range crosses the end of the frozen part, or covers the whole rest of the bucket. After any other
+ * DELETE, the bucket reflects exactly the rows that were never deleted. */
 static void report_cuts(struct sql_execution *x, const struct sql_bucket_remains *r, bool is_purge)
 {
     const struct table *view = NULL;
@@ -304,7 +309,8 @@ void sql_report_truncated_buckets(struct sql_execution *x, const struct table *t
         (void)sql_fail_with(x->context, &e);
         return;
     }
-    bool was_paused = sql_guard_pause(); /* nothing may leave while the view is pinned */
+    /* No longjmp out of the guard while the read view is pinned. */
+    bool was_paused = sql_guard_pause();
     const struct table *view = NULL;
     for (size_t place = 0; (view = sql_next_view_of(catalog, t, &place)) != NULL;) {
         struct cut_bucket b;
@@ -319,7 +325,8 @@ void sql_report_truncated_buckets(struct sql_execution *x, const struct table *t
 void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_remains *r,
                                bool is_purge)
 {
-    /* Whether a condition on a value has selected the expired rows cannot be known. */
+    /* With conditions on value columns, it is unknown whether expired rows would have matched. So
+     * warn only if some row was deleted. */
     if (r->has_others && x->row_count == 0) {
         return;
     }

@@ -21,7 +21,8 @@ static const struct sql_query *bind_count(struct sql_binding *b, struct sql_from
     return sql_binding_query(b, select, NULL, 0);
 }
 
-/* A subquery must stay a condition. As a join, it would be lost when the plan is cut. */
+/* Binds the query with optimizer rewrites off. A subquery that became a join would be lost when the
+ * plan is cut off above the scan. */
 static const struct sql_query *bind_stored(const struct sql_changed_table *t,
                                            struct sql_node *where)
 {
@@ -46,7 +47,8 @@ static bool has_correlation(struct sql_list expressions)
     return false;
 }
 
-/* In "tag IN (SELECT tag FROM view)", both names would be the outer one and select every series. */
+/* Refuses correlated subqueries. In "tag IN (SELECT tag FROM view)", with a tag that the view does
+ * not show, both names would mean the outer column and select every series. */
 static void refuse_correlation(struct sql_context *c, const struct sql_query *query,
                                const struct sql_error *missing)
 {
@@ -59,7 +61,8 @@ static void refuse_correlation(struct sql_context *c, const struct sql_query *qu
     }
 }
 
-/* Counts the selected rows of the view, or those of single series if the view lacks a named column. */
+/* Binds the query that counts the selected rows of the view. If the condition names a column that
+ * the view lacks, it counts the rows of each series instead. */
 static const struct sql_query *bind_row_count(const struct sql_changed_table *t,
                                               struct sql_node *where, bool may_read_table)
 {
@@ -67,7 +70,8 @@ static const struct sql_query *bind_row_count(const struct sql_changed_table *t,
     struct sql_from *from = sql_new(t->binding->arena, 1, sizeof *from);
     *from = *t->from;
     from->is_target = false;
-    if (from->table.schema == NULL) { /* so that no query of WITH hides it */
+    /* Qualify the name, so that no WITH query can shadow the view. */
+    if (from->table.schema == NULL) {
         from->table.schema = "public";
     }
     const struct sql_query *query = bind_count(t->binding, from, where);
@@ -93,7 +97,7 @@ static struct sql_plan *scan_of(const struct sql_query *query)
     return plan;
 }
 
-/* The conditions that are tested above the scan, without the bounds of its range. */
+/* Counts the conditions that are tested above the scan, apart from the bounds of its time range. */
 static size_t count_other_conditions(const struct sql_query *query)
 {
     const struct sql_plan *plan = query->program->root;
@@ -107,7 +111,8 @@ static size_t count_other_conditions(const struct sql_query *query)
     return count;
 }
 
-/* The node that joins the stored and the other groups of a state view, or NULL. */
+/* Returns the append node that combines the stored and the freshly computed groups of a view with
+ * aggregate states, or NULL. Counts the conditions above it. */
 static struct sql_plan *find_append(const struct sql_query *query, size_t *condition_count)
 {
     struct sql_plan *plan = query->program->root;
@@ -144,7 +149,8 @@ static struct sql_list key_columns(struct sql_arena *a, const struct sql_plan *s
     return columns;
 }
 
-/* False: a condition is tested above the append, so it reads more than the groups. */
+/* Plans the selection of single groups. Returns false if a condition of the DELETE stays above the
+ * append node, which means that it reads more than the group keys. */
 static bool select_groups(struct sql_arena *a, const struct sql_query *query,
                           const struct sql_query *all, struct sql_bucket_selection *s)
 {
@@ -171,7 +177,8 @@ static bool select_groups(struct sql_arena *a, const struct sql_query *query,
     return true;
 }
 
-/* Storage lists the buckets of a state view too, by their numbers of rows. */
+/* Turns the scan of a view with aggregate states into a pushed-down row count, so that storage
+ * lists its buckets. */
 static void count_in_storage(struct sql_arena *a, struct sql_scan *scan)
 {
     struct sql_pushed_aggregate *rows = sql_new(a, 1, sizeof *rows);
@@ -200,7 +207,8 @@ static void select_buckets(struct sql_arena *a, const struct sql_query *query,
     s->buckets = with_root(a, query, root, root->columns);
 }
 
-/* 'all' is the query without a condition. */
+/* Binds 'where' as a selection of buckets or groups. 'all' is the same query without a
+ * condition. */
 static bool bind_selection(const struct sql_changed_table *t, struct sql_node *where,
                            const struct sql_query *all, struct sql_bucket_selection *out)
 {
@@ -222,8 +230,9 @@ static bool bind_selection(const struct sql_changed_table *t, struct sql_node *w
     return !sql_failed(a->context);
 }
 
-/* Takes the view's own conditions out of the scan. They are the first, because the optimizer keeps the
- * order of conditions. Without the calendar, the scan also gives the rest of an expired bucket. */
+/* Removes the view's own conditions from the scan, so that hidden buckets are selected too. They
+ * come first, because the optimizer keeps the order of conditions. Without its calendar, the scan
+ * also returns the remainder of an expired bucket. */
 static void include_hidden(struct sql_arena *a, struct sql_bucket_selection *s, uint32_t own_count)
 {
     struct sql_plan *scan = scan_of(&s->buckets);

@@ -61,7 +61,8 @@ bool sql_has_bucket_steps(const struct sql_transaction *t, const struct table *v
     return false;
 }
 
-/* pg_dump --inserts names no column. */
+/* An INSERT without a column list also counts in a dump script, because pg_dump --inserts names no
+ * columns. */
 bool sql_loads_buckets(const struct sql_context *c, const struct table *view, struct sql_list names)
 {
     return table_is_rollup(view) && (c->target_rights & ~(unsigned)ACCESS_INSERT) == 0 &&
@@ -77,7 +78,8 @@ bool sql_bucket_targets(struct sql_arena *a, const struct table *view, struct sq
     return sql_need_rights(a->context, ACCESS_DEFINE, view->database, view->name);
 }
 
-/* All records of an export have the same frozen boundary. A malformed one is refused later. */
+/* One record is enough, because all records of an export have the same frozen boundary. A malformed
+ * record is refused later. */
 void sql_tell_of_loaded_buckets(struct sql_context *c, const struct table *view,
                                 struct bytes encoded)
 {

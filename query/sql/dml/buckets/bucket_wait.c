@@ -19,15 +19,15 @@ struct bucket_wait {
     struct sql_execution *x;
     uint64_t view_id;
     int64_t last;
-    uint64_t index; /* of the first look; later changes are not awaited */
+    uint64_t index; /* log index at the first poll; later changes are not awaited */
     bool can_freeze;
     bool erases;
-    /* Of an erasure's search for series that cannot be computed. */
-    uint64_t walk_ms;   /* when it goes on */
-    uint64_t series_id; /* as in struct rollup_walk */
+    /* State of an erasure's search for series whose buckets cannot be computed. */
+    uint64_t walk_ms;   /* monotonic time at which the search continues */
+    uint64_t series_id; /* next series to examine; UINT64_MAX at the end */
 };
 
-/* 'body' may have keys. */
+/* Proposes a ROLLUP command for the view. 'body' may already hold series keys. */
 static bool propose_change(struct sql_execution *x, const struct table *view,
                            enum rollup_action action, struct buf *body)
 {
@@ -63,7 +63,8 @@ static void report_progress(const struct sql_execution *x, const struct tsdb_vie
     }
 }
 
-/* The leader would fail in the same way for as long as the rows stay. */
+/* Tries a refresh locally, and fails the statement if the buckets cannot be computed. The leader
+ * would keep failing in the same way, so waiting would be pointless. */
 static void check_computable(const struct bucket_wait *w, const struct tsdb_view *v,
                              const struct table *view)
 {
@@ -93,7 +94,8 @@ static void check_computable(const struct bucket_wait *w, const struct tsdb_view
     sql_guard_resume(was_paused);
 }
 
-/* True: each series has been stored again, or has lost its stale buckets. */
+/* Discards the stale buckets of series that cannot be recomputed. Returns true once every series
+ * has been refreshed or has lost its stale buckets. */
 static bool discard_stuck(struct bucket_wait *w, const struct tsdb_view *v,
                           const struct table *view)
 {
@@ -120,7 +122,7 @@ static bool discard_stuck(struct bucket_wait *w, const struct tsdb_view *v,
     return walk.series_id == UINT64_MAX;
 }
 
-/* True: the buckets are stored, or cannot be awaited. */
+/* Polls the view's status. Returns true if the buckets are stored, or if waiting cannot succeed. */
 static bool has_ended(struct bucket_wait *w, bool reports)
 {
     struct sql_execution *x = w->x;
@@ -157,7 +159,8 @@ static bool has_ended(struct bucket_wait *w, bool reports)
     return ended;
 }
 
-/* A user who may not refresh the view waits for the leader's normal pace. */
+/* Tells the leader that a statement is waiting for the view's refresh. A user who may not refresh
+ * the view just waits for the regular refresh. */
 static bool announce_wait(struct sql_execution *x, const struct table *view)
 {
     struct buf body = {0};

@@ -2,8 +2,8 @@
 /* DELETE of single groups from the frozen buckets of a state view (sql/states/state_views.h).
  *
  * Applying a command reads no bucket. So the statement writes each such bucket again without those
- * groups, as a load does. The view is closed meanwhile, and is read as it is then. Otherwise a group
- * that another transaction has deleted would return. */
+ * groups, as a load does. The view is first closed to other writers, and then read in its latest
+ * state. Otherwise a group that another transaction has deleted would return. */
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
@@ -23,18 +23,18 @@ struct group_removal {
     const struct sql_bucket_delete *plan;
     const struct sql_bucket_selection *selection;
     struct tsdb_view *snapshot;
-    const struct table *source; /* of its catalog */
+    const struct table *source; /* the view's source table, from the catalog of 'snapshot' */
     int64_t frozen;
     struct rollup_stored *reader;
     struct sql_tag_encoder tags;
     struct sql_arena scratch;
-    struct buf keys; /* of the selected group */
+    struct buf keys; /* encoded keys of the group to remove */
     struct buf step;
 
     /* The bucket that is being changed. */
-    const struct series *series; /* NULL: there is none */
+    const struct series *series; /* NULL: no bucket is being changed */
     struct rollup_bucket bucket;
-    struct cursor rest; /* of its groups */
+    struct cursor rest; /* the bucket's groups that are not yet processed */
     struct buf kept;
 };
 
@@ -89,7 +89,8 @@ static bool begin_bucket(struct group_removal *r, const struct series *series, i
     return SQL_CHECK(r->x->context, r->bucket.row_count > 0);
 }
 
-/* Keeps the groups before the selected one, which come in the order of the scan. */
+/* Copies the bucket's groups up to the selected group, and skips that group. The scan yields the
+ * groups in their stored order. */
 static void remove_group(struct group_removal *r)
 {
     const struct sql_state_read *read = r->selection->read;
@@ -122,7 +123,8 @@ static void remove_row(struct group_removal *r, const struct sql_batch *batch, s
     int64_t start = sql_first_stored_time(r->source, batch->columns[0].values[row].integer);
     struct bytes key = sql_tag_encoder_key(&r->tags, batch->columns + 1, row);
     const struct series *series = series_set_find(r->source->series, series_key_hash(key), key);
-    if (start >= r->frozen) { /* of a hidden series */
+    /* Only a series that the view hides can have a selected bucket that is not frozen. */
+    if (start >= r->frozen) {
         return;
     }
     if (!SQL_CHECK(r->x->context, series != NULL) || series == NULL) {
@@ -219,7 +221,8 @@ void sql_run_group_delete(struct sql_execution *x, const struct sql_bucket_delet
         (void)sql_fail_with(c, &e);
         return;
     }
-    bool was_paused = sql_guard_pause(); /* nothing may leave while the view is pinned */
+    /* No longjmp out of the guard while the read view is pinned. */
+    bool was_paused = sql_guard_pause();
     remove_from(x, plan, v);
     sql_guard_resume(was_paused);
     c->view = x->view;

@@ -109,7 +109,7 @@ static struct sql_vector groups_as_vector(struct sql_arena *a, struct sql_groupe
     return (struct sql_vector){numbers, NULL};
 }
 
-/* --- stepping --- */
+/* --- updating the aggregate states --- */
 
 static bool is_ordered_set(const struct sql_accumulator *a)
 {
@@ -235,7 +235,7 @@ static void step(struct sql_accumulator *a, struct sql_grouped g, struct sql_vec
     a->has_grown |= a->blocks->arena.size > size;
 }
 
-/* Steps through the selected rows of one vector for each of a->inputs. */
+/* Feeds the selected rows to the aggregate. 'inputs' has one vector for each item of a->inputs. */
 static void step_inputs(struct sql_accumulator *a, const struct sql_vector *inputs,
                         struct sql_selection s)
 {
@@ -257,11 +257,14 @@ static void step_inputs(struct sql_accumulator *a, const struct sql_vector *inpu
 
 /* --- DISTINCT and held-back rows --- */
 
-/* A state that can be merged has a bounded size, unless it says otherwise. A copy that grows too
- * much is dropped. After one row, all are held back, so that they keep their order. */
+/* Whether input rows must be buffered and sorted instead of being aggregated now. That is so with
+ * ORDER BY, or when growing states run out of memory. A mergeable state has a bounded size unless
+ * it sets 'grows', and a parallel copy that grows too much is dropped instead. Once one row is
+ * buffered, all later rows are too, to keep their order. */
 static bool holds_back(const struct sql_accumulator *a)
 {
-    /* One batch can double all buffers. An ordered set grows in small chunks. */
+    /* Leave headroom, because one batch can double all buffers. An ordered-set aggregate needs
+     * none, as it grows in small chunks. */
     size_t size = a->blocks->arena.size * (is_ordered_set(a) ? 1 : 2);
     bool grows = a->methods->merge == NULL || (a->methods->grows && !a->blocks->are_partial);
     return a->plan->order.count > 0 || a->sorter != NULL ||
@@ -287,7 +290,7 @@ static void take_inputs(struct sql_accumulator *a, const struct sql_vector *inpu
                         struct sql_selection s)
 {
     if (s.count == 0 || a->blocks->are_partial) {
-        return; /* the merge takes the distinct rows themselves */
+        return; /* a parallel copy only collects distinct rows, which the merge aggregates */
     }
     if (!holds_back(a)) {
         step_inputs(a, inputs, s);

@@ -4,9 +4,11 @@
 #include "sql/executor/group/groups.h"
 #include "sql/types/sql_loops.h"
 
-enum { CLUSTER_ROWS_MAX = SQL_LIMIT_BATCH_ROWS / 4 }; /* on average */
+/* Most rows per key, on average, for an ascending key to be useful. */
+enum { CLUSTER_ROWS_MAX = SQL_LIMIT_BATCH_ROWS / 4 };
 
-/* Whether each reading gives the same rows. A filter by the keys of a join may let any row pass. */
+/* Whether reading the input twice gives the same rows. A filter on a join's keys does not, because
+ * it may let any row pass. */
 static bool is_repeatable(const struct sql_plan *plan)
 {
     while ((plan->kind == SQL_PLAN_FILTER && plan->key_filters.count == 0) ||

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the first row of each key, for aggregates with DISTINCT and for the operator.
+/* Finds the first row of each key, for aggregates with DISTINCT and for the DISTINCT operator.
  *
- * The operator keeps the order of its input. It numbers the rows that overflow, and sorts the first
- * rows among them by that number. */
+ * The operator keeps the order of its input. It numbers the rows that spill to disk, and sorts the
+ * distinct ones among them by that number. */
 #include "sql/executor/group/groups.h"
 #include "sql/executor/sort/sql_sorter.h"
 
@@ -72,7 +72,8 @@ struct distinct {
     struct sql_list columns; /* the keys, the number of the row, and the other output columns */
     struct sql_first_rows firsts;
     int64_t numbered;
-    struct sql_sorter *sorter; /* of the number and the output columns */
+    /* Sorts spilled rows by input position; holds that position and the output columns. */
+    struct sql_sorter *sorter;
 };
 
 static void prepare(struct distinct *d)

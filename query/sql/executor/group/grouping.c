@@ -16,12 +16,16 @@
 
 enum {
     RUN_LENGTH_MIN =
-        16, /* on average, for a call for each run to be faster than one for all rows */
-    /* One thread that forgets its clusters is faster than several whose tables outgrow the cache. */
+        /* Average run length from which one aggregate call per run beats one call for all rows. */
+    16,
+    /* Memory limit of a parallel slice over ordered input. One thread that discards finished groups
+     * is faster than several whose tables outgrow the CPU cache. */
     CLUSTERED_SLICE_SIZE_MAX = 4 * 1024 * 1024,
-    CACHED_SIZE_MAX = 1024 * 1024, /* more states are prefetched */
-    LATE_SIZE_MAX = 1024 * 1024,   /* more ends an output batch */
-    KEY_SIZE = 32,                 /* about what a table needs for one key of a group */
+    /* Above this many bytes of aggregate states, they are prefetched. */
+    CACHED_SIZE_MAX = 1024 * 1024,
+    /* An output batch ends when its buffered rows have built this many bytes of state. */
+    LATE_SIZE_MAX = 1024 * 1024,
+    KEY_SIZE = 32, /* approximate bytes in the hash table for each key of a group */
     SORTED_GROUPS_MAX = 16,
     SORTED_CALLS_MIN = 3,
     SORTED_ROWS_MIN = 512,
@@ -33,19 +37,21 @@ struct grouping {
     struct sql_blocks blocks;
     struct sql_accumulator *accumulators;
     struct sql_run_finder finder;
-    struct sql_overflow overflow; /* of the keys, then the columns of the input */
+    struct sql_overflow overflow; /* spilled rows: the group keys, then the input columns */
     struct sql_slices slices;
-    struct sql_list clusters;         /* those of the plan, or the key that ascends */
-    const struct sql_expr *ascending; /* that key as a column of the input, or NULL */
+    /* Keys by which the input is ordered: from the plan, or a key found to ascend. */
+    struct sql_list clusters;
+    /* Input column of the key that was found to ascend, or NULL. */
+    const struct sql_expr *ascending;
     struct sql_ascent ascent;
     bool has_cheap_keys;
-    bool sorts_batches;         /* by group, while the groups are few */
+    bool sorts_batches;         /* each batch is sorted by group, as long as there are few groups */
     size_t position;            /* the next group to output */
     size_t postponed;           /* rows at the end of the input batch that are not added yet */
-    struct sql_vector *resumed; /* by column of the input: those rows */
+    struct sql_vector *resumed; /* the postponed rows, one vector for each input column */
 };
 
-/* Whether to look a row up costs less than to find the end of a short run. */
+/* Whether the keys are so simple that looking up each row is cheaper than finding short runs. */
 static bool has_cheap_keys(const struct sql_plan *plan)
 {
     bool are_cheap = plan->values.count <= 2 && plan->sets.count == 0;
@@ -55,7 +61,8 @@ static bool has_cheap_keys(const struct sql_plan *plan)
     return are_cheap;
 }
 
-/* Floats are left out, because their sum by runs has other last digits. */
+/* Whether sorting each batch into runs by group speeds up the aggregates. Floats are excluded,
+ * because summing by runs would change the rounding. */
 static bool gains_from_runs(const struct sql_plan *plan)
 {
     bool gains =
@@ -98,7 +105,7 @@ static void prepare(struct grouping *g, bool is_copy)
     }
 }
 
-/* --- the table --- */
+/* --- the table of groups --- */
 
 static size_t size_of_groups(const struct grouping *g)
 {
@@ -159,7 +166,7 @@ static const struct sql_vector *keys_of_set(struct grouping *g, const struct sql
     return keys;
 }
 
-/* Writes the rows without a group to the overflow, and returns the others. */
+/* Spills the rows whose group is not in the table, and returns the other rows. */
 static struct sql_grouped divert_rows(struct grouping *g, const struct sql_vector *keys,
                                       struct sql_grouped rows)
 {
@@ -182,8 +189,9 @@ static struct sql_grouped divert_rows(struct grouping *g, const struct sql_vecto
     return sql_grouped_narrow(&op->scratch, rows, (struct sql_selection){known, known_count});
 }
 
-/* Turns the input batch into one run for each group, whose rows keep their order. It works on several
- * parts of the batch in turn, so that a counter need not wait for its previous step. */
+/* Reorders the input batch into one run for each group, keeping the row order within a group. It
+ * interleaves four parts of the batch, so that consecutive updates of a list's end do not stall the
+ * CPU. */
 static struct sql_grouped sort_by_group(struct grouping *g, const uint32_t *numbers, size_t count)
 {
     enum { PARTS = 4 };
@@ -252,7 +260,8 @@ static void add_runs(struct grouping *g, const struct sql_vector *keys, struct s
 
 /* --- a batch of the input --- */
 
-/* 'starts' is NULL if each row is a run. */
+/* Divides the batch into runs of equal keys. In the result, 'starts' is NULL if each row is its own
+ * run. */
 static struct sql_runs find_runs(struct grouping *g, size_t count)
 {
     const struct sql_run_finder *f = &g->finder;
@@ -260,7 +269,8 @@ static struct sql_runs find_runs(struct grouping *g, size_t count)
     for (uint32_t i = 0; i < f->inputs.count && !by_row; i++) {
         uint32_t id = sql_expr_at(f->inputs, i)->id;
         const union sql_value *values = g->op.run->columns[id].values;
-        /* The first rows are a sample. Either form is correct for any batch. */
+        /* Judge by the first rows whether runs are worth finding. A wrong guess affects only
+         * speed. */
         size_t sample = count < 64 ? count : 64;
         by_row = (f->time == NULL || f->time->id != id) &&
                  sql_loop_count_changes(values, sample) > sample / (g->has_cheap_keys ? 8 : 2);
@@ -271,7 +281,8 @@ static struct sql_runs find_runs(struct grouping *g, size_t count)
     return runs;
 }
 
-/* Whether a run is in another cluster than the run or the group before it. */
+/* Whether the keys by which the input is ordered change at this run, compared with the previous run
+ * or the last stored group. */
 static bool starts_cluster(const struct grouping *g, const struct sql_vector *keys, size_t run)
 {
     const struct sql_rows *known = &g->groups.keys;
@@ -291,8 +302,8 @@ static bool starts_cluster(const struct grouping *g, const struct sql_vector *ke
     return false;
 }
 
-/* The number of runs before the last cluster that starts among them. After an overflow, it is the
- * first such cluster. */
+/* Returns the number of runs before the last change of the ordered keys, or before the first change
+ * if the table has spilled. Without a change, returns 'count'. */
 static size_t count_runs_to_add(const struct grouping *g, const struct sql_vector *keys,
                                 size_t count)
 {
@@ -317,7 +328,8 @@ static void postpone(struct grouping *g, size_t first, size_t count)
     g->postponed = count - first;
 }
 
-/* Ascending keys in an array overflow by ranges, so that each partition fills an array too. */
+/* Starts spilling if the table is too large. Ascending dense keys are partitioned by range instead
+ * of by hash, so that each partition can use a key array too. */
 static void check_input_overflow(struct grouping *g)
 {
     const struct sql_key_array *a = &g->groups.array;
@@ -414,7 +426,8 @@ static bool would_spill(const struct grouping *g, double group_count)
            group_count * (double)size > (double)sql_spill_budget(g->op.run->context, 0, 0);
 }
 
-/* Reads the input until the key falls, and then closes it, so that it starts again. */
+/* Reads the input in advance to see whether a key ascends, and stops at the first decrease. Then
+ * closes the input, so that it restarts. */
 static void look_for_clusters(struct grouping *g)
 {
     static const struct sql_reducer reducer = {.add = examine_batch, .merge = merge_ascent};
@@ -443,7 +456,8 @@ static void look_for_clusters(struct grouping *g)
     }
 }
 
-/* Another order than in the first reading would output a group twice. */
+/* Pulls a batch and verifies that the key still ascends. If the order differed from the first read,
+ * a group would be output twice. */
 static size_t pull_ascending(struct grouping *g)
 {
     size_t count = sql_pull_left(&g->op);
@@ -480,8 +494,8 @@ static bool has_no_key(const struct sql_plan *plan, size_t set)
                                 : plan->values.count == 0;
 }
 
-/* Whether the table may overflow while it is empty. A cluster and a set without keys need their
- * first group in it. */
+/* Whether spilling may start while the table is empty. Ordered input and a grouping set without
+ * keys need their first group in the table. */
 static bool may_start_empty(const struct grouping *g)
 {
     const struct sql_plan *plan = g->op.plan;
@@ -492,7 +506,7 @@ static bool may_start_empty(const struct grouping *g)
     return has_keys && g->clusters.count == 0;
 }
 
-/* Reads the input to its end, or to the end of a cluster. */
+/* Reads the input to its end or, if it is ordered, up to a change of the ordered keys. */
 static void load_input(struct grouping *g)
 {
     const struct sql_plan *plan = g->op.plan;
@@ -506,7 +520,7 @@ static void load_input(struct grouping *g)
         }
         add_batch(g, count, g->clusters.count > 0);
     } while (g->postponed == 0);
-    /* A set without keys has its one group even if there are no rows. */
+    /* An empty grouping set yields one group even if there are no rows. */
     for (size_t set = 0; set == 0 || set < plan->sets.count; set++) {
         uint32_t number = 0;
         if (has_no_key(plan, set)) {
@@ -546,7 +560,8 @@ static void load(struct grouping *g)
     }
 }
 
-/* Gives the next groups their held-back rows, and returns how many are ready for output. */
+/* Feeds the buffered rows of the next groups to their aggregates, and returns how many groups are
+ * ready for output. */
 static size_t catch_up(struct grouping *g)
 {
     uint32_t call_count = g->op.plan->calls.count;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Hash aggregation and DISTINCT. This header joins their files.
+/* Hash aggregation and DISTINCT. This header is shared by their source files.
  *
  * Both spill in the same way. When a table has used up its memory, it takes no further keys. Rows
  * with other keys are written to hash partitions. After the input, the table is emptied and filled
  * from one partition at a time, which may overflow again.
  *
  * The states of some aggregates grow with each row. When they have used up the memory, their
- * further rows are held back and sorted by group. They are taken in just before the group is
+ * further rows are held back and sorted by group. They are aggregated just before the group is
  * output, so only a few such states are complete at a time. */
 #ifndef TIDEMARK_SQL_EXECUTOR_GROUP_GROUPS_H
 #define TIDEMARK_SQL_EXECUTOR_GROUP_GROUPS_H
@@ -19,16 +19,16 @@ struct sql_sorter;
 
 struct sql_waiting_partition;
 
-/* It starts as zeros with the first three members set. */
+/* The spilled rows of a hash table. Initialize the first three members and zero the rest. */
 struct sql_overflow {
     struct sql_operator *op;
-    struct sql_list columns; /* expressions, for their types */
-    size_t key_count;        /* the first columns */
+    struct sql_list columns; /* one expression for each spilled column, used only for its type */
+    size_t key_count;        /* number of leading columns that form the key */
     struct sql_partitions writing;
-    struct sql_waiting_partition *waiting; /* a stack */
+    struct sql_waiting_partition *waiting; /* stack of partitions still to be read */
     size_t waiting_count;
     struct sql_spill *reading; /* NULL: the rows come from the operator's input */
-    unsigned depth;            /* of those rows */
+    unsigned depth;            /* how many times the rows being read have been partitioned */
 };
 
 static inline bool sql_overflow_is_on(const struct sql_overflow *o)
@@ -36,9 +36,10 @@ static inline bool sql_overflow_is_on(const struct sql_overflow *o)
     return o->writing.op != NULL;
 }
 
-/* Turns it on if the table holds too many bytes. Call it only for a table with keys. */
+/* Starts spilling if the table's 'held' bytes exceed the memory budget. Call it only for a table
+ * with keys. */
 void sql_overflow_check(struct sql_overflow *o, size_t held);
-/* Turns it off, and moves 'reading' to the next partition. False: there is none. */
+/* Stops spilling, and moves 'reading' to the next partition. Returns false if there is none. */
 bool sql_overflow_next(struct sql_overflow *o);
 void sql_overflow_deinit(struct sql_overflow *o);
 size_t sql_key_table_size(const struct sql_key_table *t); /* in bytes */
@@ -47,7 +48,7 @@ void sql_key_table_empty(struct sql_key_table *t, bool was_full);
 
 /* --- ascent.c --- */
 
-/* The values of an integer key in adjacent rows. It starts as zeros. */
+/* Tracks whether an integer key ascends over consecutive rows. It starts zeroed. */
 struct sql_ascent {
     bool is_broken; /* a value is null, or below the one before it */
     int64_t first;
@@ -56,9 +57,10 @@ struct sql_ascent {
     uint64_t row_count;
 };
 
-/* The index of the key to examine. SIZE_MAX: none suits, or the input cannot be read twice. */
+/* Returns the index of the group key to test for ascending order. Returns SIZE_MAX if no key is
+ * suitable, or if the input cannot be read twice. */
 size_t sql_ascent_key(const struct sql_operator *op);
-/* Both append at least one row. */
+/* These extend 'a' by the rows that follow, of which there must be at least one. */
 void sql_ascent_extend(struct sql_ascent *a, const struct sql_ascent *next);
 void sql_ascent_add(struct sql_ascent *a, struct sql_vector keys, size_t count);
 /* Whether the key ascends so far, and changes often. */
@@ -74,12 +76,13 @@ struct sql_first_rows {
 
 void sql_first_rows_init(struct sql_first_rows *f, struct sql_operator *op, struct sql_list columns,
                          size_t key_count);
-void sql_first_rows_deinit(struct sql_first_rows *f); /* one of zeros is fine */
-/* Selects the first rows among those of a batch, except for those that it puts off. */
+void sql_first_rows_deinit(struct sql_first_rows *f); /* accepts a zeroed struct */
+/* Selects the batch's rows whose key is new. Rows that are spilled come later, from
+ * sql_first_rows_next(). */
 struct sql_selection sql_first_rows_add(struct sql_first_rows *f, const struct sql_vector *columns,
                                         size_t count);
-/* After the input: selects some of the first rows that were put off, in any order. 'count' is 0
- * at the end. All keys are then forgotten. */
+/* After the input has ended: returns the next spilled rows whose key is new, in any order. At the
+ * end, 'count' is 0 and all keys are forgotten. */
 struct sql_selection sql_first_rows_next(struct sql_first_rows *f,
                                          const struct sql_vector **columns);
 
@@ -88,21 +91,22 @@ struct sql_selection sql_first_rows_next(struct sql_first_rows *f,
 /* Some rows of a batch, divided into runs of one group each. A run may be empty. */
 struct sql_grouped {
     struct sql_selection rows;
-    const uint32_t *starts; /* as in struct sql_runs, among the selected rows; NULL: one row each */
-    const uint32_t *groups; /* by run */
+    /* Start of each run among the selected rows, as in struct sql_runs; NULL: one run per row. */
+    const uint32_t *starts;
+    const uint32_t *groups; /* group number of each run */
     size_t run_count;
 };
 
 /* The states of all groups: for each, one block with the states of all aggregates. */
 struct sql_blocks {
     uint8_t *data;
-    size_t size; /* of one */
+    size_t size; /* bytes of one group's block */
     size_t count;
     size_t capacity;
-    struct sql_arena arena; /* of what the aggregates keep */
-    struct sql_arena late;  /* the same from held-back rows, for the groups of one output batch */
-    struct sql_expr number; /* stands for the number of a group or set in lists of columns */
-    bool are_partial;       /* they will be merged into others */
+    struct sql_arena arena; /* memory that the aggregate states allocate */
+    struct sql_arena late; /* state memory from buffered rows, for the groups of one output batch */
+    struct sql_expr number; /* pseudo-column for the number of a group or grouping set */
+    bool are_partial;       /* the states belong to a parallel copy and will be merged */
 };
 
 struct sql_accumulator {
@@ -110,40 +114,41 @@ struct sql_accumulator {
     const struct sql_plan_call *plan;
     const struct sql_aggregate *methods;
     struct sql_blocks *blocks;
-    size_t offset; /* of its state in a block */
+    size_t offset; /* byte offset of this aggregate's state in a group's block */
     struct sql_invocation invocation;
-    bool has_groups;                 /* else there is only one, which is not among the inputs */
+    bool has_groups; /* if false, there is a single group, and 'inputs' has no group number */
     struct sql_list inputs;          /* the group, the sort keys, the arguments */
-    struct sql_first_rows firsts;    /* of those, with DISTINCT */
-    struct sql_sorter *sorter;       /* of those that are held back */
-    const struct sql_vector *sorted; /* the batch that was last read from it */
+    struct sql_first_rows firsts;    /* removes duplicate inputs, for DISTINCT */
+    struct sql_sorter *sorter;       /* buffers and sorts the input rows that are held back */
+    const struct sql_vector *sorted; /* the batch that was last read from 'sorter' */
     size_t sorted_count;
     size_t sorted_next;
-    bool has_grown; /* its states have taken memory */
+    bool has_grown; /* the aggregate's states have allocated memory */
 };
 
-/* Adds its state to the size of a block. */
+/* Prepares one aggregate, and reserves space for its state in each group's block. */
 void sql_accumulator_init(struct sql_accumulator *a, struct sql_operator *op,
                           const struct sql_plan_call *plan, struct sql_blocks *blocks);
 void sql_accumulator_deinit(struct sql_accumulator *a);
 void sql_accumulator_add(struct sql_accumulator *a, struct sql_grouped rows);
 bool sql_accumulator_can_merge(const struct sql_accumulator *a);
-/* Takes in the groups of a copy. Its group i is group numbers[i] here. */
+/* Merges the states of a parallel copy. Group i of the copy is group numbers[i] here. */
 void sql_accumulator_merge(struct sql_accumulator *a, const struct sql_accumulator *copy,
                            const uint32_t *numbers);
-/* Call it after the last rows of the current groups. */
+/* Ends the input of the current groups. Call it after their last rows. */
 void sql_accumulator_complete(struct sql_accumulator *a);
-/* The last group of the next batch of held-back rows. SIZE_MAX: there are none. */
+/* Returns the highest group number in the next batch of buffered rows, or SIZE_MAX if none are
+ * left. */
 size_t sql_accumulator_horizon(struct sql_accumulator *a);
-/* Steps through the held-back rows of the groups before 'end'. Resets the scratch arena. */
+/* Aggregates the buffered rows of the groups before 'end'. Resets the scratch arena. */
 void sql_accumulator_catch_up(struct sql_accumulator *a, size_t end);
 /* Outputs the results of some groups. */
 void sql_accumulator_emit(struct sql_accumulator *a, size_t first, size_t count);
 
-/* Keeps some of the rows. 'kept' has positions among them. */
+/* Returns a subset of the rows of 'g'. 'kept' has positions within g.rows. */
 struct sql_grouped sql_grouped_narrow(struct sql_arena *a, struct sql_grouped g,
                                       struct sql_selection kept);
-/* The same rows, each as a run of its own. */
+/* Returns the rows of 'g' with each row as its own run. */
 struct sql_grouped sql_grouped_by_row(struct sql_arena *a, struct sql_grouped g);
 
 #endif

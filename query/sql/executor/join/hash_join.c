@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The hash join. One input, the build side, is stored, with the rows of each key in a chain; without
- * keys there is one chain. The rows of the other input, the probe side, look up their partners.
+/* The hash join. One input, the build side, is stored, with the rows of each key in a chain;
+ * without keys there is one chain. The rows of the other input, the probe side, look up their
+ * partners.
  *
- * The plan may name the input that it expects to be smaller, which is read first. An estimate can be
- * wrong, so if that input goes on for long, the join reads both in turn. The one that ends first is
- * the build side.
+ * The plan may name the input that it expects to be smaller, which is read first. An estimate can
+ * be wrong, so if that input goes on for long, the join reads both in turn. The one that ends first
+ * is the build side.
  *
  * A join with a test (semi, anti, mark) outputs no pairs. It notes which left rows have a partner,
  * and looks no further for those.
  *
- * If memory runs out before that, both inputs go to disk in parts, which are joined one by one. A
- * part that is still too large is divided again. Where that does not help, as with one frequent key,
- * its build side is loaded piece by piece, and its probe side is read once for each piece. */
+ * If memory runs out before either input ends, both inputs go to disk in parts, which are joined
+ * one by one. A part that is still too large is divided again. Where that does not help, as with
+ * one frequent key, its build side is loaded piece by piece, and its probe side is read once for
+ * each piece. */
 #include <math.h>
 #include <stdatomic.h>
 
@@ -20,21 +22,25 @@
 #include "sql/executor/sql_slices.h"
 
 enum {
-    LINKS_SIZE = 48, /* about what the table and the chains need for a row, besides its keys */
-    RANKED_LINKS_SIZE = 9, /* the chains and the match alone */
-    FIRST_TRIES = 16,      /* partners of a tested row, after which it may need no more */
+    /* Approximate bytes per row for the hash table and the chains, besides the keys. */
+    LINKS_SIZE = 48,
+    /* Bytes per row when key ranks replace the hash table: chains and match flag. */
+    RANKED_LINKS_SIZE = 9,
+    /* Candidates that a semi, anti or mark join tries for a row before checking for a match. */
+    FIRST_TRIES = 16,
     ESTIMATE_SLACK =
-        8,          /* by this factor an input may exceed its estimate and still be read first */
-    PIECES_MAX = 3, /* to read so many pieces costs less than another division */
+        8, /* by this factor an input may exceed its estimate and still be read first */
+    /* Loading a partition in up to this many pieces is cheaper than partitioning again. */
+    PIECES_MAX = 3,
 };
 
-/* Which rows of a side have a partner. Only kept for an input that notes its matches. */
+/* Which rows of a side have a join partner. Kept only for an input with 'notes_matches'. */
 struct matches {
-    atomic_bool
-        *matched;   /* NULL: not kept. The forks of an outer join share those of its build side. */
+    /* NULL: not tracked. Parallel copies of an outer join share the build side's flags. */
+    atomic_bool *matched;
     size_t count;   /* the rows to check for a missing partner */
-    size_t checked; /* those that were */
-    size_t found;   /* of the build side: the rows that have one */
+    size_t checked; /* rows already checked */
+    size_t found;   /* build side only: number of rows with a partner */
 };
 
 struct join {
@@ -44,27 +50,29 @@ struct join {
     struct sql_join_input *probe;
 
     struct sql_key_table keys;
-    struct sql_key_ranks ranks; /* in its place, if they are built */
+    struct sql_key_ranks ranks; /* used instead of 'keys', if built */
     size_t key_count;
     struct sql_arena links; /* holds the ranks, the next two arrays and the matches */
     uint32_t *heads;        /* by key: its first build row */
     uint32_t *chain;        /* by build row: the next row of its key */
-    bool is_unique;         /* the number of a key is its only build row */
+    bool is_unique;         /* all build keys are distinct, so a key's number is its build row */
     bool is_borrowed;       /* the build side belongs to another operator (sql_slices.h) */
     struct matches build_matches;
 
-    struct matches probe_matches; /* of the batch */
-    uint32_t *numbers;            /* the key of each row of the batch */
+    struct matches probe_matches; /* for the current probe batch */
+    uint32_t *numbers;            /* key number of each row of the probe batch */
     bool has_one_key;             /* all rows of the batch have the key numbers[0] */
-    uint32_t row;                 /* the next one to pair */
-    uint32_t next;                /* its next build row; SQL_NO_ROW: the row has not begun */
+    uint32_t row;                 /* next probe row to pair */
+    uint32_t next; /* next build row for 'row'; SQL_NO_ROW: its chain is not started */
     bool probe_ended;
     struct sql_pairs pairs;
 
     struct sql_join_parts parts;
-    uint64_t unloaded;     /* build rows of the part that later pieces have */
-    uint8_t *ever_matched; /* with pieces: a bit for each probe row of the part; else NULL */
-    uint64_t probed;       /* rows of the part that were noted there for this piece */
+    uint64_t unloaded; /* build rows of the current partition that are not loaded yet */
+    /* If the build side is loaded in pieces: a match bit for each probe row of the partition; else
+     * NULL. */
+    uint8_t *ever_matched;
+    uint64_t probed; /* probe rows recorded in 'ever_matched' for the current piece */
 };
 
 static bool is_matched(const struct matches *m, size_t row)
@@ -77,7 +85,8 @@ static void set_matched(struct matches *m, size_t row)
     atomic_store_explicit(&m->matched[row], true, memory_order_relaxed);
 }
 
-/* It writes only once, because threads that write to one line of the cache wait for each other. */
+/* Marks a row as matched. Writes the flag only once, because threads that write to the same cache
+ * line stall each other. */
 static void count_match(struct matches *m, size_t row)
 {
     if (!is_matched(m, row)) {
@@ -93,13 +102,14 @@ static struct matches matches_new(struct sql_arena *a, size_t count)
 
 /* --- the build side --- */
 
-/* With the links that the build side will need. A piece cannot count on ranks, because it is linked
- * even if its last batch does not suit them. */
+/* Returns the bytes that the join holds, plus the table and chains that the build side will need. A
+ * piece loaded from disk cannot count on the smaller key ranks, because its last batch may rule
+ * them out. */
 static size_t size_held(const struct join *j, const struct sql_join_input *build)
 {
     const struct sql_rows *rows = &build->rows;
     size_t size = sql_rows_size(&j->inputs[0].rows) + sql_rows_size(&j->inputs[1].rows);
-    /* Unused capacity is part of the room to grow that the budget leaves. */
+    /* Do not count unused capacity: the budget already leaves headroom for growth. */
     size -= (rows->capacity - rows->count) * sql_row_size(rows);
     uint64_t span = (uint64_t)build->greatest - (uint64_t)build->least;
     size_t ranks_size =
@@ -186,7 +196,8 @@ static bool is_within_estimate(const struct join *j)
            fmin(other, own * (double)ESTIMATE_SLACK) + (double)SQL_JOIN_SMALL_ROWS;
 }
 
-/* A little more than the estimate, or 0 if so many rows would not fit. */
+/* Returns the build rows to reserve memory for: slightly more than the estimate, or 0 if that many
+ * would not fit. */
 static size_t count_expected(const struct join *j)
 {
     static const double margin = 1.0625;
@@ -219,8 +230,9 @@ static void merge_slice(struct sql_operator *op, struct sql_operator *copy)
     sql_join_store_copy(((struct join *)op)->build, ((struct join *)copy)->build);
 }
 
-/* Stores the input that the plan names. True: it has ended, and is the build side. A small one may
- * still give way to a small right input, so that the rows of small joins keep the left order. */
+/* Stores the input that the plan expects to be smaller. Returns true if it has ended and is the
+ * build side. A small input may still yield that role to a small right input, so that small joins
+ * keep the order of the left rows. */
 static bool read_first_input(struct join *j)
 {
     static const struct sql_reducer reducer = {
@@ -238,7 +250,8 @@ static bool read_first_input(struct join *j)
     if (j->build->ended && plan->filtered_keys != 0 && !sql_failed(j->op.run->context)) {
         sql_join_publish_sets(j->build);
     }
-    /* Merged slices may need a hash table although each suited ranks. */
+    /* Check the size again: merged slices may need a hash table even if each slice alone suited key
+     * ranks. */
     return j->build->ended && !is_full(j, j->build) &&
            (j->build->rows.count > SQL_JOIN_SMALL_ROWS || j->probe->keeps_unmatched ||
             plan->right->rows > (double)SQL_JOIN_SMALL_ROWS);
@@ -270,7 +283,7 @@ static void start(struct join *j)
     }
 }
 
-/* --- parts on disk --- */
+/* --- partitions on disk --- */
 
 static uint64_t spilled_count(const struct sql_join_input *in)
 {
@@ -285,7 +298,8 @@ static void load_piece(struct join *j)
     j->unloaded -= j->build->rows.count;
 }
 
-/* False: the part was divided instead. */
+/* Loads the build side of the current partition. Returns false if it was too large and has been
+ * partitioned again. */
 static bool start_part(struct join *j)
 {
     choose_build_side(j, spilled_count(&j->inputs[1]) <= spilled_count(&j->inputs[0]));
@@ -304,7 +318,8 @@ static bool start_part(struct join *j)
     return true;
 }
 
-/* Moves to the next piece or part. False: there is none. */
+/* Moves to the next piece of the build side, or to the next partition. Returns false if there is
+ * none. */
 static bool start_round(struct join *j)
 {
     forget_build_side(j);
@@ -328,7 +343,8 @@ static bool start_round(struct join *j)
     return true;
 }
 
-/* A probe row lacks a partner only if no piece has one, which is known at the last piece. */
+/* Accumulates the probe rows' matches across the pieces of the build side. A row is unmatched only
+ * if no piece has a partner, which is known at the last piece. */
 static void merge_matches(struct join *j)
 {
     struct matches *m = &j->probe_matches;
@@ -346,7 +362,8 @@ static void merge_matches(struct join *j)
 
 /* --- the probe side --- */
 
-/* The rows of a series come in long runs, so most batches have one value of a tag. */
+/* Whether all rows of the batch have the same key. That is common for tags, because the rows of a
+ * series come in long runs. */
 static bool has_one_key(const struct sql_join_input *in)
 {
     bool same = true;
@@ -424,8 +441,8 @@ static void pair_with_chains(struct join *j, struct sql_pairs *p)
     }
 }
 
-/* The tested rows are streamed. The pairs end early where a row has many partners, so that a match
- * among its first ones saves the rest. */
+/* Lists candidate pairs for a semi, anti or mark join whose left rows are the probe side. Stops
+ * early at a row with many candidates, so that an early match saves testing the rest. */
 static void pair_tested_probe(struct join *j, struct sql_pairs *p)
 {
     bool needs_one = j->op.plan->conditions.count == 0;
@@ -449,7 +466,8 @@ static void pair_tested_probe(struct join *j, struct sql_pairs *p)
     }
 }
 
-/* The tested rows are stored. Those that have a partner leave their chains. */
+/* Lists candidate pairs for a semi, anti or mark join whose left rows are the build side. Rows that
+ * already have a match are removed from their chains. */
 static void pair_tested_build(struct join *j, struct sql_pairs *p)
 {
     while (j->row < j->probe->count && p->count < SQL_LIMIT_BATCH_ROWS) {
@@ -512,7 +530,7 @@ static void find_matches(struct join *j, struct sql_pairs *p)
     }
     if (j->op.plan->test != SQL_TEST_NONE) {
         sql_pairs_clear(p);
-        /* The rest of the right input cannot change an answer. */
+        /* Once every left row has a match, the rest of the right input cannot change the result. */
         j->probe_ended |= j->probe->is_right && j->parts.levels == NULL &&
                           j->build_matches.found == j->build_matches.count &&
                           !j->op.run->program->has_effects;
@@ -522,8 +540,8 @@ static void find_matches(struct join *j, struct sql_pairs *p)
     }
 }
 
-/* Pairs the rows of a side that have no partner with a row of nulls. With a test, it does so for the
- * rows that pass. */
+/* Pairs the unmatched rows of a side with a row of nulls. For a semi, anti or mark join, it instead
+ * lists the rows that the join outputs. */
 static void pad(struct join *j, bool is_probe, struct sql_pairs *p)
 {
     struct matches *m = is_probe ? &j->probe_matches : &j->build_matches;
@@ -545,7 +563,7 @@ static void pad(struct join *j, bool is_probe, struct sql_pairs *p)
     }
 }
 
-/* --- a test of the build side on several threads, each of which notes its own matches --- */
+/* --- parallel probing for semi, anti and mark joins; each thread records its own matches --- */
 
 static bool tests_build_side(const struct join *j)
 {
@@ -586,7 +604,8 @@ static void fork_test(struct sql_operator *op, struct sql_operator *copy)
     }
 }
 
-/* When all rows have a partner, the other threads are stopped. */
+/* Probes with one batch of a slice. Returns SIZE_MAX to stop the other threads once all build rows
+ * have a match. */
 static size_t test_slice_batch(struct sql_operator *op, size_t count)
 {
     struct join *j = (struct join *)op;
@@ -609,7 +628,8 @@ static void merge_test(struct sql_operator *op, struct sql_operator *copy)
     }
 }
 
-/* A probe side that was read first may have been divided already. */
+/* Enables parallel probing for a semi, anti or mark join. The build side must have been read first,
+ * because otherwise the probe side may already have been sliced. */
 static void allow_tests_in_slices(struct join *j)
 {
     static const struct sql_reducer reducer = {

@@ -98,8 +98,8 @@ static void note_bounds(struct sql_join_input *in, struct whole_bounds b)
     in->greatest = is_first || b.greatest > in->greatest ? b.greatest : in->greatest;
 }
 
-/* Each step of growth copies the rows to fresh pages. Once a part of the expected rows has come,
- * one step makes room for all. */
+/* Reserves memory for all expected rows once a sixteenth of them has arrived. That avoids copying
+ * the rows at each growth step. */
 static void reserve_expected(struct sql_join_input *in)
 {
     enum { EVIDENT_PART = 16 };

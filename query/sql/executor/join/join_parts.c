@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Divides the inputs of a hash join into parts on disk, so that rows with equal keys are in the
- * parts of the same number. */
+/* Partitions both inputs of a hash join on disk, so that rows with equal keys get the same
+ * partition number. */
 #include "sql/executor/join/joins.h"
 
 struct sql_join_level {
     struct sql_partitions sides[2];
     uint64_t smaller_count; /* the rows of the smaller input */
-    size_t next;            /* the part to join next */
+    size_t next;            /* next partition to join */
 };
 
 static void drop_level(struct sql_join_parts *p)
@@ -33,7 +33,8 @@ void sql_join_divide(struct sql_join_parts *p, struct sql_join_input inputs[2])
     struct sql_join_level *level = &p->levels[p->depth++];
     *level = (struct sql_join_level){.smaller_count = UINT64_MAX};
     uint64_t counts[2];
-    /* Both inputs give their memory back before the operators below them go on. */
+    /* Spill the stored rows of both inputs first, to free memory before the operators below produce
+     * more. */
     for (size_t side = 0; side < 2; side++) {
         struct sql_join_input *in = &inputs[side];
         sql_partitions_init(&level->sides[side], join, sql_types_of(&join->scratch, in->values),
@@ -82,7 +83,8 @@ bool sql_join_next_part(struct sql_join_parts *p, struct sql_join_input inputs[2
     return false;
 }
 
-/* A part that has kept most rows of its level has few keys. */
+/* A partition that got more than half of its level's rows has few distinct keys, so partitioning it
+ * again would not help. */
 bool sql_join_may_divide(const struct sql_join_parts *p, uint64_t count)
 {
     return p->depth < SQL_SPILL_DEPTH_MAX && count <= p->levels[p->depth - 1].smaller_count / 2;

@@ -11,31 +11,37 @@
 #include "sql/executor/spill/sql_spill.h"
 #include "sql/executor/sql_slices.h"
 
-enum { SQL_JOIN_SMALL_ROWS = 16 * SQL_LIMIT_BATCH_ROWS }; /* such an input is read alone */
+/* An input with at most this many rows counts as small, and is read without alternating. */
+enum { SQL_JOIN_SMALL_ROWS = 16 * SQL_LIMIT_BATCH_ROWS };
 
 /* --- join_input.c --- */
 
 enum sql_column_use { SQL_USED_IN_CONDITION = 1, SQL_USED_IN_OUTPUT = 2 };
 
-/* A row of an input has its keys, and then the columns that the join needs. */
+/* One input of a join. Each row consists of the join keys, followed by the columns that the join
+ * needs. */
 struct sql_join_input {
     struct sql_operator *join;
     bool is_right;
     bool keeps_unmatched;
-    bool notes_matches; /* such an input, and the left one of a join with a test */
+    /* Matches are tracked: with 'keeps_unmatched', and on the left of a semi, anti or mark join. */
+    bool notes_matches;
     uint32_t key_count;
-    struct sql_list values; /* of a row */
-    uint8_t *uses;          /* by value: enum sql_column_use */
+    struct sql_list values; /* the expressions that make up a row */
+    uint8_t *uses;          /* for each item of 'values': bits of enum sql_column_use */
 
-    struct sql_spill *spill; /* owned; not NULL: the rows come from there */
-    bool ended;              /* no row is left to read */
-    bool stays_open;         /* copies of its operator read what that owns (sql_slices.h) */
-    struct sql_rows rows;    /* those that were stored */
-    int64_t least, greatest; /* of the words of their key, if there is only one */
+    /* owned; if not NULL, rows are read from it instead of the child operator. */
+    struct sql_spill *spill;
+    bool ended; /* no row is left to read */
+    /* Keep the child operator open at its end, because parallel copies use its data
+     * (sql_slices.h). */
+    bool stays_open;
+    struct sql_rows rows;    /* the rows stored in memory */
+    int64_t least, greatest; /* bounds of the stored key values, if there is a single key */
     size_t expected;         /* rows to reserve memory for; 0: none */
-    size_t replayed;         /* stored rows that were in a batch */
+    size_t replayed;         /* stored rows already returned as batches */
     struct sql_key_table announced;
-    const struct sql_reducer *reducer; /* takes rows on several threads; NULL: none may */
+    const struct sql_reducer *reducer; /* consumes rows on several threads; NULL: read serially */
     struct sql_slices slices;
 
     struct sql_operator evaluator; /* its scratch arena lives as long as the batch */
@@ -45,40 +51,43 @@ struct sql_join_input {
 
 void sql_join_input_init(struct sql_join_input *in, struct sql_operator *join, bool is_right,
                          struct sql_list keys);
-void sql_join_input_deinit(struct sql_join_input *in); /* one of zeros is fine */
+void sql_join_input_deinit(struct sql_join_input *in); /* accepts a zeroed struct */
 /* Adds the next batch to the stored rows. False at the end. */
 bool sql_join_store(struct sql_join_input *in);
-/* For a reducer: makes the batch that was pulled the current one. */
+/* For parallel reading: makes the batch that was just pulled the current batch. */
 void sql_join_take_pulled(struct sql_join_input *in, size_t count);
-/* For a reducer: stores the batch that was pulled, or takes the rows of a copy. */
+/* For parallel reading: these store the batch that was just pulled, and the rows of a parallel
+ * copy. */
 void sql_join_store_pulled(struct sql_join_input *in, size_t count);
 void sql_join_store_copy(struct sql_join_input *in, struct sql_join_input *copy);
 /* Moves to the next batch, which comes from the stored rows while there are any. False at the end. */
 bool sql_join_advance(struct sql_join_input *in);
 /* Frees the stored rows. */
 void sql_join_forget(struct sql_join_input *in);
-/* Stores some rows. If these are all, the scans of the other input get their keys. */
+/* Reads and stores the input while it is small. If it ends, publishes its distinct keys to the
+ * scans of the other input. */
 void sql_join_announce(struct sql_join_input *in);
 /* Adds the keys of all stored rows to a table, and gives their numbers unless 'numbers' is NULL. */
 void sql_join_add_keys(struct sql_join_input *in, struct sql_key_table *table, uint32_t *numbers);
 
 /* --- key_sets.c --- */
 
-/* Gives the filters below the other input the keys of this one, whose rows are all stored. */
+/* Publishes the keys of 'in' to the key filters below the join's other input. All rows of 'in' must
+ * be stored. */
 void sql_join_publish_sets(struct sql_join_input *in);
 
 /* --- join_pairs.c --- */
 
 enum sql_partners {
     SQL_PARTNERS_LISTED,
-    SQL_PARTNERS_SAME,     /* the first is listed */
-    SQL_PARTNERS_IN_ORDER, /* the first stored rows; none is listed */
+    SQL_PARTNERS_SAME,     /* all pairs have the partner partners[0] */
+    SQL_PARTNERS_IN_ORDER, /* pair i has stored row i; 'partners' is unused */
 };
 
 /* Rows of the batch of one input, each with a stored row of the other. Both may be SQL_NO_ROW. */
 struct sql_pairs {
     size_t count;
-    bool is_whole; /* the rows are all those of the batch, in order, and are not listed */
+    bool is_whole; /* pair i has row i, for the whole batch; 'rows' is unused */
     enum sql_partners form;
     uint32_t rows[SQL_LIMIT_BATCH_ROWS];
     uint32_t partners[SQL_LIMIT_BATCH_ROWS];
@@ -108,7 +117,8 @@ static inline uint32_t sql_pair_partner(const struct sql_pairs *p, size_t index)
                                             : p->partners[p->form == SQL_PARTNERS_SAME ? 0 : index];
 }
 
-/* The columns of the stored rows: 'rows' has the last values of a row of 'input'. */
+/* The stored side of some pairs. 'rows' holds the trailing columns of input->values, so it may omit
+ * the keys. */
 struct sql_stored_side {
     const struct sql_join_input *input;
     const struct sql_rows *rows;
@@ -123,7 +133,8 @@ size_t sql_pairs_emit(const struct sql_pairs *p, const struct sql_join_input *st
 
 /* --- join_parts.c --- */
 
-/* Both inputs, divided by their keys. A part may be divided again. Starts as zeros. */
+/* Both inputs, partitioned on disk by their keys. A partition may be partitioned again. Starts
+ * zeroed. */
 struct sql_join_parts {
     struct sql_join_level *levels;
     unsigned depth; /* the levels in use */
@@ -132,9 +143,10 @@ struct sql_join_parts {
 void sql_join_parts_deinit(struct sql_join_parts *p);
 /* Moves all rows of both inputs to disk, also the stored ones. */
 void sql_join_divide(struct sql_join_parts *p, struct sql_join_input inputs[2]);
-/* Lets the inputs read the next part that can give rows. False: there is none. */
+/* Points the inputs at the next partition that can produce rows. Returns false if there is none. */
 bool sql_join_next_part(struct sql_join_parts *p, struct sql_join_input inputs[2]);
-/* Whether another division is likely to shrink the smaller input of this part, with 'count' rows. */
+/* Whether partitioning again is likely to shrink this partition's smaller input, which has 'count'
+ * rows. */
 bool sql_join_may_divide(const struct sql_join_parts *p, uint64_t count);
 
 #endif

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A bitmap with prefix counts that maps integer join keys to dense numbers, as a compact
+ * alternative to a hash table. */
 #include "sql/executor/join/key_ranks.h"
 
 #include "base/cpu.h"
@@ -7,8 +9,9 @@
 
 enum {
     WORD_BITS = 32,
-    ROWS_MIN = 16 * 1024,   /* a smaller key table stays in the cache */
-    BITS_PER_ROW_MAX = 192, /* that takes the memory which a join reserves for a key table */
+    ROWS_MIN = 16 * 1024, /* with fewer rows, a hash table fits in the CPU cache anyway */
+    /* At this density the bitmap takes the memory that a join reserves for a hash table. */
+    BITS_PER_ROW_MAX = 192,
 };
 
 struct sql_rank_word {
@@ -21,7 +24,8 @@ find_ranks(struct sql_key_ranks r, const union sql_value *keys, size_t count, ui
 {
     for (size_t i = 0; i < count; i++) {
         uint64_t bit = (uint64_t)keys[i].integer - r.least;
-        bit = bit < r.bit_count ? bit : r.bit_count; /* that bit is never set */
+        /* Map out-of-range keys to a bit that is never set. */
+        bit = bit < r.bit_count ? bit : r.bit_count;
         struct sql_rank_word word = r.words[bit / WORD_BITS];
         uint32_t lower = word.bits & ((1U << (bit % WORD_BITS)) - 1);
         uint32_t is_set = word.bits >> (bit % WORD_BITS) & 1;
@@ -44,7 +48,8 @@ static void set_bits(struct sql_key_ranks *r, struct sql_arena *a, const union s
     for (size_t i = 0; i < count; i++) {
         uint64_t bit = (uint64_t)keys[i].integer - r->least;
         struct sql_rank_word *word = &words[bit / WORD_BITS];
-        word->before += ~word->bits >> (bit % WORD_BITS) & 1; /* its own bits, for now */
+        /* Counts this word's own bits; turned into a prefix sum below. */
+        word->before += ~word->bits >> (bit % WORD_BITS) & 1;
         word->bits |= 1U << (bit % WORD_BITS);
     }
     sql_charge(count * SQL_WORK_STEP);

@@ -12,21 +12,22 @@
 struct sql_rank_word;
 
 struct sql_key_ranks {
-    struct sql_rank_word *words; /* NULL: it is not built */
+    struct sql_rank_word *words; /* NULL: the ranks are not built */
     uint64_t least;
     uint64_t bit_count;
     size_t key_count;
-    uint32_t *rows; /* by rank, if the keys are distinct and do not ascend; else NULL */
+    /* Build row of each rank, if the keys are distinct but not ascending; else NULL. */
+    uint32_t *rows;
 };
 
-/* The bytes of the bits for the first column, whose greatest key exceeds the least by 'span'.
- * 0: the keys do not suit. */
+/* Returns the bitmap's size in bytes for the keys in the first column, whose greatest exceeds the
+ * least by 'span'. Returns 0 if the keys are unsuitable. */
 size_t sql_key_ranks_size(const struct sql_rows *rows, uint64_t span);
-/* Sets numbers[i] for the first column of each row. If the keys are distinct, that is i. False: the
- * keys do not suit, and nothing has changed. */
+/* Builds the ranks from the first column, and sets numbers[i] to row i's key number, which is i if
+ * the keys are distinct. Returns false, without changing anything, if the keys are unsuitable. */
 bool sql_key_ranks_build(struct sql_key_ranks *r, struct sql_arena *a, const struct sql_rows *rows,
                          uint32_t *numbers);
-/* An unknown key gives SQL_NO_ROW. */
+/* Looks up the number of each key. An unknown key gives SQL_NO_ROW. */
 void sql_key_ranks_find(const struct sql_key_ranks *r, const union sql_value *keys, size_t count,
                         uint32_t *numbers);
 

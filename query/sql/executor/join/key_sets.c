@@ -3,7 +3,7 @@
  * far below that join.
  *
  * Integers that lie close together have a bit each. Other keys set the bit of their hash, so a few
- * rows without a partner pass. The join decides in any case. */
+ * rows without a partner pass. The join itself still compares the keys. */
 #include <math.h>
 
 #include "sql/core/sql_guard.h"
@@ -12,22 +12,23 @@
 
 enum {
     HASHED_BITS_PER_KEY = 32,
-    HASHED_POWER_MIN = 16, /* of two, for the bits */
+    HASHED_POWER_MIN = 16, /* a hashed set has at least 2^16 bits */
     EXACT_BITS_PER_KEY = 256,
     EXACT_BITS_FREE = 1 << 18,
     EXACT_BITS_PER_PROBE = 16,
     BITS_MAX = 1 << 26,
-    MEMORY_SHARE = 16, /* of what the statement has left, that a set may take */
-    IDLE_BATCHES = 15, /* that are not tested after one of which nearly all rows have passed */
+    MEMORY_SHARE = 16, /* a set may take 1/16 of the statement's remaining memory */
+    /* Batches that skip the filter after a batch in which nearly all rows passed. */
+    IDLE_BATCHES = 15,
 };
 
 struct sql_key_set {
-    uint64_t *bits; /* NULL: it has every key */
+    uint64_t *bits; /* NULL: every key passes */
     enum sql_type type;
     bool is_integer;
     bool is_exact;
-    uint64_t first; /* if it is exact */
-    uint64_t count; /* of the bits; without 'is_exact' a power of two */
+    uint64_t first; /* in an exact set, the key of bit 0 */
+    uint64_t count; /* number of bits; a power of two unless 'is_exact' */
     unsigned shift;
     struct word_set words; /* an exact set, for the storage engine */
     size_t row_count;
@@ -41,7 +42,8 @@ static inline uint64_t hashed_bit(const struct sql_key_set *s, union sql_value v
 
 /* --- making a set --- */
 
-/* A scan can test only an exact set. If it has many rows, that is worth many bits for a few keys. */
+/* Returns how many bits an exact set may take because of the probe side's size. A scan can test
+ * only an exact set, so a large scan justifies many bits for few keys. */
 static uint64_t count_spare_bits(const struct sql_join_input *in)
 {
     const struct sql_plan *other = in->is_right ? in->join->plan->left : in->join->plan->right;
@@ -128,7 +130,7 @@ const struct word_set *sql_key_filter_words(const struct sql_run *run,
 
 struct key_filter {
     struct sql_operator op;
-    uint8_t *idle; /* by filter: the batches to let pass */
+    uint8_t *idle; /* for each filter: batches that still pass untested */
 };
 
 /* Keeps those of the rows whose key may be in the set, and returns their number. */
@@ -139,7 +141,8 @@ static size_t select_members(const struct sql_key_set *s, struct sql_vector v, u
     if (s->is_exact) {
         for (size_t i = 0; i < count; i++) {
             uint64_t bit = (uint64_t)v.values[rows[i]].integer - s->first;
-            bit = bit < s->count ? bit : s->count; /* that bit is never set */
+            /* Map out-of-range keys to a bit that is never set. */
+            bit = bit < s->count ? bit : s->count;
             rows[kept] = rows[i];
             kept += s->bits[bit / 64] >> (bit % 64) & 1;
         }

@@ -8,7 +8,7 @@
 
 enum { UNCACHED_SIZE_MAX = 256 * 1024, MEMORY_SHARE = 8 };
 
-/* Stored rows of the right input. */
+/* The stored right rows [first, end) for one set of arguments. */
 struct result {
     uint32_t first;
     uint32_t end;
@@ -16,20 +16,23 @@ struct result {
 
 struct lateral {
     struct sql_operator op;
-    struct sql_join_input left; /* its keys are the arguments */
+    struct sql_join_input left; /* its keys are the arguments of the right input */
     struct sql_join_input right;
     bool caches;
     struct sql_key_table arguments;
-    struct sql_list results; /* struct result, by the number of the arguments */
+    struct sql_list results; /* struct result for each key number in 'arguments' */
     struct sql_arena result_arena;
 
-    uint32_t row; /* of the left batch */
+    uint32_t row; /* current row of the left batch */
     bool has_begun;
-    struct result rest;     /* of its partners, so far */
-    struct result *pending; /* what the running right input fills in; may be NULL */
-    size_t run_count_max; /* for one output batch; it grows, so that a LIMIT ends the runs early */
-    bool *matched;        /* by row of the left batch */
-    uint32_t checked;     /* rows that were checked for a missing partner */
+    struct result rest; /* stored right rows not yet paired with the current row */
+    /* The cache entry that the running right input is filling; may be NULL. */
+    struct result *pending;
+    /* Most runs of the right input per output batch; starts small so that a LIMIT can stop
+     * early. */
+    size_t run_count_max;
+    bool *matched;    /* by row of the left batch */
+    uint32_t checked; /* rows that were checked for a missing partner */
     struct sql_pairs pairs;
 };
 
@@ -41,7 +44,8 @@ static void start(struct lateral *l)
     l->run_count_max = 1;
     l->caches = !c->is_volatile;
     for (uint32_t i = 0; i < c->args.count; i++) {
-        /* sql_values_are_same() does not look into the fields of a record. */
+        /* Record arguments disable the cache, because sql_values_are_same() does not compare their
+         * fields. */
         enum sql_type type = sql_expr_at(c->args, i)->type;
         l->caches &= type != SQL_RECORD && type != SQL_ARRAY_OF(SQL_RECORD);
     }
@@ -98,7 +102,8 @@ static const struct result *find_result(struct lateral *l)
     return l->results.items[number];
 }
 
-/* Returns whether the right input has to run. */
+/* Starts the current left row. Returns whether the right input has to run, because no cached result
+ * exists. */
 static bool begin_row(struct lateral *l)
 {
     l->has_begun = true;

@@ -10,7 +10,7 @@
  * partner before it leaves that batch, also in the middle of a left batch. */
 #include "sql/executor/join/joins.h"
 
-/* Some rows of the left batch that are of one group. */
+/* Consecutive rows of the left batch that belong to one group. */
 struct run {
     size_t row;
     size_t end;
@@ -21,22 +21,24 @@ struct merge {
     struct sql_join_input left;
     struct sql_join_input right;
     uint32_t last;      /* the index of the last key */
-    uint8_t comparison; /* of the last keys, from left to right */
-    bool is_integer;    /* the last key */
+    uint8_t comparison; /* how the left last key must compare with the right last key */
+    bool is_integer;    /* the last key is an integer */
     bool looks_back;
     bool passes_equal; /* the cursor also passes rows whose last key is equal */
 
-    size_t cursor;          /* in the right batch */
-    size_t run_end;         /* the rows from the cursor to there are of one group */
+    size_t cursor;          /* current row of the right batch */
+    size_t run_end;         /* the right rows in [cursor, run_end) belong to one group */
     struct sql_rows before; /* the last row of the previous right batch, if the join looks back */
 
     struct run run;  /* the left rows that are being paired */
     bool is_pairing; /* the left batch has not been output */
     struct sql_pairs pairs;
     struct sql_rows partners; /* the right columns of each pair */
-    size_t copied; /* pairs whose partners are there; the others list rows of the batch */
+    /* Pairs whose right columns are copied to 'partners'; the others still refer to the right
+     * batch. */
+    size_t copied;
 
-    /* Of a full join. */
+    /* Used only by a full join. */
     bool is_done[SQL_LIMIT_BATCH_ROWS]; /* a row of the right batch has a partner, or was output */
     struct sql_pairs unmatched;
 };
@@ -64,7 +66,8 @@ static void start(struct merge *m)
 
 /* --- groups --- */
 
-/* With 'by_value', a row also ends the run if it has another word. */
+/* Returns the first row in (first, end) whose null flag differs from row 'first', or 'end'. With
+ * 'by_value', a different 64-bit value also counts. */
 static size_t find_change(struct sql_vector v, bool by_value, size_t first, size_t end)
 {
     by_value = by_value && memcmp(v.values + first, v.values + first + 1,
@@ -77,7 +80,9 @@ static size_t find_change(struct sql_vector v, bool by_value, size_t first, size
     return row;
 }
 
-/* It compares words, so a group may have several runs. Later keys change sooner. */
+/* Returns the end of the run of one group's rows that starts at 'first'. Values are compared
+ * bitwise, so a group may split into several runs. Later keys are tested first, because they change
+ * sooner. */
 static size_t run_end(const struct sql_join_input *in, size_t first)
 {
     size_t end = in->count;
@@ -97,7 +102,7 @@ static bool can_match(const struct merge *m, size_t row)
     return can;
 }
 
-/* The order of the group of a right row, and that of a left row whose last key is not null. */
+/* Compares the group of a right row with the group of a left row whose last key is not null. */
 static int compare_groups(const struct merge *m, const struct sql_vector *right, size_t right_row,
                           size_t row)
 {
@@ -137,7 +142,8 @@ static void copy_partners(struct merge *m)
     m->copied = m->pairs.count;
 }
 
-/* False: no right row is left. */
+/* Ensures that the cursor is on a right row, loading the next batch if needed. Returns false if no
+ * right row is left. */
 static bool load_cursor(struct merge *m)
 {
     if (m->cursor == m->right.count && !m->right.ended) {
@@ -157,7 +163,8 @@ static bool load_cursor(struct merge *m)
     return m->cursor < m->right.count;
 }
 
-/* Gives the rows of a run the right row before the cursor, if that is of their group. */
+/* Pairs the left rows of a run with the right row before the cursor, if that row is in their
+ * group. */
 static void pair_with_previous(struct merge *m, struct run r)
 {
     if (!m->looks_back || r.row == r.end || (m->cursor == 0 && m->before.count == 0)) {
@@ -178,7 +185,9 @@ static void pair_with_previous(struct merge *m, struct run r)
     for (size_t row = r.row; row < r.end; row++) {
         sql_pairs_add(&m->pairs, (uint32_t)row, (uint32_t)partner);
     }
-    if (before != NULL) { /* no pair lists a row of the batch yet */
+    /* The partner is from the previous right batch, so copy it now; no pair refers to the current
+     * batch yet. */
+    if (before != NULL) {
         sql_rows_append(&m->partners, before + m->right.key_count, m->pairs.partners + m->copied,
                         r.end - r.row);
         m->copied = m->pairs.count;
@@ -198,7 +207,8 @@ static inline bool passes(const struct merge *m, union sql_value right, union sq
     return compare_last(m, right, left) < (m->passes_equal ? 1 : 0);
 }
 
-/* Series that are written together have the same times. */
+/* Fast path that pairs rows one to one if both sides have the same sequence of last keys, as series
+ * that are written together do. Returns whether it applied. */
 static bool pair_identical(struct merge *m, struct run *r)
 {
     size_t count = r->end - r->row;
@@ -222,7 +232,8 @@ static bool pair_identical(struct merge *m, struct run *r)
     return true;
 }
 
-/* The run and the cursor are in one group. Goes on until one of them reaches its end. */
+/* Merges the left run with the right rows at the cursor, which are in the same group, until either
+ * side's run ends. */
 static void walk(struct merge *m, struct run *r)
 {
     const union sql_value *left = m->left.batch[m->last].values;
@@ -249,7 +260,7 @@ static void walk(struct merge *m, struct run *r)
     m->cursor = cursor;
 }
 
-/* Moves the run or the cursor on, or both. */
+/* Does one merge step, which advances the left run, the right cursor, or both. */
 static void pair_some(struct merge *m, struct run *r)
 {
     int order = load_cursor(m) ? compare_groups(m, m->right.batch, m->cursor, r->row) : 1;
@@ -262,7 +273,8 @@ static void pair_some(struct merge *m, struct run *r)
         m->cursor = m->run_end;
         return;
     }
-    /* After a batch of identical times, the cursor is one row behind. */
+    /* pair_identical() leaves the cursor on its last partner. Step past that row, so that the fast
+     * path can apply again. */
     bool is_behind =
         m->cursor + 1 < m->run_end && m->comparison == SQL_EQUAL &&
         passes(m, m->right.batch[m->last].values[m->cursor], m->left.batch[m->last].values[r->row]);
@@ -308,7 +320,8 @@ static size_t emit_batch(struct merge *m)
     return count;
 }
 
-/* Of a full join whose cursor is at the end of a batch: outputs its rows without a partner. */
+/* In a full join, outputs the unmatched rows of the right batch once the cursor has reached its
+ * end. */
 static size_t emit_unmatched(struct merge *m)
 {
     if (!m->right.keeps_unmatched || m->cursor < m->right.count) {
@@ -326,7 +339,7 @@ static size_t emit_unmatched(struct merge *m)
                           (struct sql_stored_side){&m->left, &m->left.rows});
 }
 
-/* Goes on with the left batch, and returns the rows of the next output. */
+/* Continues pairing the left batch, and returns the row count of the next output batch. */
 static size_t pair_batch(struct merge *m)
 {
     struct run *r = &m->run;

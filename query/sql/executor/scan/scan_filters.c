@@ -9,8 +9,8 @@
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/time_unit.h"
 
-/* The integers that compare with a value as wanted. Those from 'first' up to before 'end' are equal
- * to it. For <> the range has the equal ones. */
+/* Returns the range of stored integers that satisfy 'comparison' with a value, given that those in
+ * [first, end) equal the value. For <>, it returns the range of equal integers. */
 static struct query_range integer_range(unsigned comparison, sql_wide first, sql_wide end)
 {
     if (comparison == (SQL_LESS | SQL_GREATER)) {
@@ -29,7 +29,7 @@ static struct query_range integer_range(unsigned comparison, sql_wide first, sql
                        : (struct query_range){.low = INT64_MAX, .high = INT64_MIN};
 }
 
-/* The same of floats, where NaN equals itself and is above all other values. */
+/* Like integer_range(), for floats. NaN equals itself and is greater than all other values. */
 static struct query_range real_range(unsigned comparison, double value)
 {
     if (comparison == (SQL_LESS | SQL_GREATER)) {
@@ -86,7 +86,8 @@ static void narrow_times(struct tsdb_query *q, struct query_range range)
     }
 }
 
-/* For a column without a zone and a timestamptz. No change of the clocks is as long as two days. */
+/* Returns the stored range for comparing a timestamp column with a timestamptz. A margin of two
+ * days covers any change of the zone's offset. */
 static struct query_range local_range(struct sql_operator *op, const struct sql_pushed *test,
                                       int64_t code)
 {
@@ -101,8 +102,9 @@ static struct query_range local_range(struct sql_operator *op, const struct sql_
         .high = sql_test_range(op, test, sql_integer(sql_time_clamp(local + margin))).high};
 }
 
-/* For a date or an integer, and a value of a finer type. The range has a margin for zones and for
- * rounding, and the plan tests the rows again. A value near the end of int64 narrows nothing. */
+/* Returns the stored range for comparing a date or integer column with a value of a finer type. The
+ * range has a margin for zones and rounding, so the plan tests the rows again. A value near the
+ * limits of int64 narrows nothing. */
 static struct query_range rounded_range(struct sql_operator *op, const struct sql_pushed *test,
                                         enum sql_type type, union sql_value value)
 {
@@ -170,7 +172,8 @@ column_filter(struct sql_operator *op, const struct sql_pushed *test, union sql_
     return filter;
 }
 
-/* Appends the text form that storage has for the value of a tag. False: no tag is equal to it. */
+/* Appends a tag value in the text form that storage uses. Returns false if no stored tag can equal
+ * the value. */
 static bool print_tag(struct sql_operator *op, const struct sql_stored_type *type,
                       union sql_value value, struct buf *out)
 {
@@ -186,7 +189,7 @@ static bool print_tag(struct sql_operator *op, const struct sql_stored_type *typ
     return equal.first < equal.end;
 }
 
-/* Leaves out the values that the tag cannot have. */
+/* Builds the storage filter for a tag, leaving out the values that the tag cannot have. */
 static struct query_tag_filter tag_filter(struct sql_operator *op, const struct sql_pushed *test,
                                           const struct sql_array *values)
 {
@@ -242,7 +245,8 @@ static bool add_tag_filter(struct sql_operator *op, const struct sql_pushed *tes
 {
     struct sql_array values;
     if (!sql_test_values(op, test, &values) || values.count > LIMIT_FILTER_VALUES_MAX) {
-        return true; /* the plan's conditions or the join select the series in any case */
+        /* Skip the filter: the plan's conditions or the join select the series anyway. */
+        return true;
     }
     filters[*count] = tag_filter(op, test, &values);
     return filters[(*count)++].count > 0;
@@ -341,7 +345,8 @@ bool sql_scan_filters(struct sql_operator *op, struct tsdb_query *query)
         }
     }
     if (op->plan->scan.rollup.view != NULL) {
-        /* A scan of rows would lack the frozen buckets. */
+        /* A materialized view must be read as aggregates or states. A plain scan of rows would miss
+         * its frozen buckets. */
         possible = SQL_CHECK(op->run->context, op->plan->scan.aggregates.count > 0 ||
                                                    op->plan->scan.rollup.states != NULL) &&
                    possible;

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads an ordinary table through its indexes.
  *
- * An index only names candidates. The scan reads these rows by their ids and applies all its filters.
- * If the candidates are many, or the index has no memory, the scan reads the whole table.
+ * An index only names candidates. The scan reads these rows by their ids and applies all its
+ * filters. If the candidates are many, or the index has no memory, the scan reads the whole table.
  *
- * A key order is read in steps. Each step has all rows of a range of keys, in any order, so the sort
- * above can stop after any step. If that takes too long, the last step is a plain scan. */
+ * A scan in index key order proceeds in steps. Each step has all rows of a range of keys, in any
+ * order, so the sort above can stop after any step. If that takes too long, the last step is a
+ * plain scan. */
 #include <stdlib.h>
 
 #include "sql/core/sql_guard.h"
@@ -13,10 +14,10 @@
 #include "tsdb/view.h"
 
 enum {
-    /* To read a row by its id takes about as long as to scan so many. */
+    /* Reading one row by id costs about as much as scanning this many rows. */
     LISTED_ROW_COST = 16,
-    STEPPED_ROW_COST = 64, /* the same if each may be in another block */
-    CANDIDATES_MIN = 64,   /* so many are always read by their ids */
+    STEPPED_ROW_COST = 64, /* that cost if each row may be in a different block */
+    CANDIDATES_MIN = 64,   /* up to this many candidates are always read by id */
     STEP_SIZE_MIN = 4,
 };
 
@@ -33,7 +34,8 @@ static void close_walk(struct sql_key_reader *k)
     k->walk = NULL;
 }
 
-/* False: there is none. The view may have the table with other series than the plan. */
+/* Opens an iterator over the index of 'key'. Returns false if no index is available. The table is
+ * looked up in the read view, whose series may differ from those of the plan's copy. */
 static bool open_walk(struct sql_key_reader *k, const struct constraint *key, size_t field_count)
 {
     struct sql_run *run = k->op->run;
@@ -84,7 +86,8 @@ static int compare_ids(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Each once, and those of one block together. */
+/* Passes the candidate row ids to the query, sorted and distinct, so that rows of one block are
+ * read together. */
 static void request_row_ids(struct sql_key_reader *k, struct tsdb_query *query)
 {
     static const int64_t none = 0;
@@ -102,7 +105,8 @@ static void request_row_ids(struct sql_key_reader *k, struct tsdb_query *query)
     k->op->run->counts[k->op->plan->id].candidates += count;
 }
 
-/* False: there would be more than 'count_max'. */
+/* Adds the row ids whose index keys are in 'codes'. Returns false if the total would exceed
+ * 'count_max'. */
 static bool add_candidates(struct sql_key_reader *k, struct query_range codes, size_t count_max)
 {
     if (k->count + key_walk_seek(k->walk, codes.low, codes.high, false) > count_max) {
@@ -117,7 +121,8 @@ static bool add_candidates(struct sql_key_reader *k, struct query_range codes, s
 
 /* --- keys --- */
 
-/* The words that pass those of the tests that compare the column with a value. */
+/* Returns the range of stored values that pass all tests that compare column 'source' with a
+ * value. */
 static struct query_range range_of_tests(struct sql_operator *op, struct sql_list tests,
                                          size_t source)
 {
@@ -138,7 +143,8 @@ static struct query_range range_of_tests(struct sql_operator *op, struct sql_lis
 
 enum key_match { MATCHES_NONE, MATCHES_ONE, MATCHES_SEVERAL };
 
-/* Appends the field of a key that equals a value. */
+/* Appends the index key field that equals 'value'. Returns whether no, one or several stored values
+ * match it. */
 static enum key_match put_field(struct sql_operator *op, const struct sql_pushed *test,
                                 union sql_value value, struct buf *key)
 {
@@ -160,7 +166,7 @@ static enum key_match put_field(struct sql_operator *op, const struct sql_pushed
     return words.low > words.high ? MATCHES_NONE : MATCHES_SEVERAL;
 }
 
-/* Combination number n of the values of all fields. */
+/* Builds the index key for the n-th combination of the fields' candidate values. */
 static enum key_match put_key(struct sql_operator *op, const struct sql_key_access *a,
                               const struct sql_array *values, size_t n, struct buf *key)
 {
@@ -205,7 +211,8 @@ static size_t rows_needed(const struct sql_key_reader *k)
                                                           : SIZE_MAX;
 }
 
-/* With a key order, c candidates among t rows make the steps read about needed * t / c. */
+/* Returns the most candidates that are worth reading by id. With c candidates among t rows, the
+ * alternative of a scan in key order reads about needed * t / c rows. */
 static size_t count_max_of(const struct sql_key_reader *k)
 {
     size_t total = key_walk_row_count(k->walk);
@@ -245,7 +252,7 @@ static bool list_row_id_range(struct sql_key_reader *k, const struct tsdb_query 
     return is_short;
 }
 
-/* --- order --- */
+/* --- reading in key order --- */
 
 static bool begin_order(struct sql_key_reader *k, struct tsdb_query *query)
 {
@@ -277,7 +284,7 @@ static bool begin_order(struct sql_key_reader *k, struct tsdb_query *query)
     return true;
 }
 
-/* Takes the next keys from k->rest. False: they were the last. */
+/* Moves the next range of keys from k->rest to k->step. Returns false if that is the last step. */
 static bool take_step(struct sql_key_reader *k, struct tsdb_query *query)
 {
     bool descending = k->op->plan->scan.key_order.key.descending;
@@ -322,7 +329,7 @@ static void next_in_order(struct sql_key_reader *k, struct tsdb_query *query)
     }
 }
 
-/* --- life --- */
+/* --- public functions --- */
 
 bool sql_key_reader_begin(struct sql_key_reader *k, struct sql_operator *op,
                           struct tsdb_query *query)

@@ -20,7 +20,8 @@ struct finder {
     size_t term_count;
 };
 
-/* 'name' is NULL for the whole tag. */
+/* Adds a search term: the label 'name' of the tag at 'place' is one of 'texts'. If 'name' is NULL,
+ * the whole tag is compared. */
 static void add_term(struct finder *f, size_t place, const struct bytes *name,
                      const struct bytes *texts, size_t count)
 {
@@ -38,7 +39,7 @@ static void add_term(struct finder *f, size_t place, const struct bytes *name,
     }
 }
 
-/* The place of the tag that the expression casts to JSON, or SIZE_MAX. */
+/* Returns the position of the tag that the expression casts to JSON, or SIZE_MAX. */
 static size_t find_tag(const struct finder *f, const struct sql_expr *e)
 {
     if (!sql_is_call(e, "cast") || (e->type != SQL_JSON && e->type != SQL_JSONB)) {
@@ -56,7 +57,7 @@ static bool is_given(const struct sql_expr *e)
            e->kind == SQL_EXPR_OUTER;
 }
 
-/* False: it is null, or it is not known without a computation, which might fail. */
+/* Gets the value of 'e'. Returns false if it is null, or needs a computation, which might fail. */
 static bool read_value(const struct finder *f, const struct sql_expr *e, union sql_value *out)
 {
     bool is_known = is_given(e) || sql_is_call(e, "array of");

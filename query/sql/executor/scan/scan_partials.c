@@ -23,7 +23,8 @@ static bool has_rows_before(struct sql_operator *op, struct tsdb_query query, in
 static bool set_buckets(struct sql_operator *op, struct tsdb_query *query)
 {
     const struct table *t = op->plan->scan.table;
-    int64_t unit = t->columns[0].type == VALUE_TIMESTAMP ? sql_time_unit(t) : 1; /* of the grain */
+    /* One stored time unit, in the units of 'grain'. */
+    int64_t unit = t->columns[0].type == VALUE_TIMESTAMP ? sql_time_unit(t) : 1;
     const struct sql_rollup_read *rollup = &op->plan->scan.rollup;
     struct sql_grain grain =
         sql_grain_of(op, rollup->view != NULL ? rollup->buckets : op->plan->scan.buckets);

@@ -10,7 +10,7 @@
 #include "tsdb/view.h"
 
 enum { FETCH_SIZE_MAX = 256 * 1024, FETCH_ROWS_MIN = 16, VALUE_SIZE = 9 };
-enum { SERIES_ROWS_MIN = 256 }; /* so many rows of one series are worth a batch of their own */
+enum { SERIES_ROWS_MIN = 256 }; /* a series with this many rows gets a batch of its own */
 
 int64_t sql_time_unit(const struct table *t)
 {
@@ -134,7 +134,8 @@ static bool fetch(struct sql_reader *r)
     return true;
 }
 
-/* Ends a batch with its first series if that has many rows, so that the tags are constant in it. */
+/* Returns the size of the next batch. The batch ends with its first series if that is long, so that
+ * its tags are constant. */
 static size_t count_batch_rows(const struct sql_reader *r)
 {
     const struct scan_batch *b = r->batch;
@@ -210,7 +211,7 @@ static struct sql_vector decode_texts(struct sql_reader *r, const struct sql_sto
     return (struct sql_vector){values, memchr(nulls, 1, count) != NULL ? nulls : NULL};
 }
 
-/* Rows that share a stored text also share its value. */
+/* Like decode_texts(), but decodes each repeated stored text only once. */
 static struct sql_vector decode_repeats(struct sql_reader *r, const struct sql_stored_type *type,
                                         struct sql_vector stored)
 {
@@ -246,7 +247,7 @@ static struct sql_stored_type type_of_tag(const struct scan_batch *b, size_t ind
     return sql_stored_type_of(b->table, table_tag_index(b->table, b->tag_positions[index]));
 }
 
-/* One value for each series of the batch. */
+/* Decodes tag 'index' into one value for each series of the batch. */
 static struct sql_vector read_tags(struct sql_reader *r, size_t index)
 {
     const struct scan_batch *b = r->batch;

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a scan does for a materialized view (sql/planner/push_rollups.c). */
+/* Adapts the time range and the buckets of a scan that reads a materialized view
+ * (sql/planner/push_rollups.c). */
 #include "sql/executor/scan/scans.h"
 #include "sql/planner/push_down.h"
 #include "sql/planner/view_buckets.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/view.h"
 
-/* The start of the bucket of a time. */
+/* Returns the start of the view's stored bucket that contains 'time'. */
 static sql_wide bucket_start(const struct table *view, sql_wide time)
 {
     sql_wide width = view->declared.rollup.width;
@@ -14,8 +15,9 @@ static sql_wide bucket_start(const struct table *view, sql_wide time)
     return origin + (sql_floor_divide(time - origin, width) * width);
 }
 
-/* Stored buckets expire one by one. The bucket that has lost the first of them is gone as a whole.
- * The floor rises without a new version of the view, so the plan's copy may be out of date. */
+/* Returns the start of the view's first bucket that has not expired. A bucket may consist of
+ * several stored buckets, and counts as expired once the first of them has. The cutoff comes from
+ * the current catalog, because it rises without a new version of the view. */
 static int64_t first_unexpired(const struct sql_operator *op)
 {
     const struct sql_rollup_read *read = &op->plan->scan.rollup;
@@ -27,7 +29,8 @@ static int64_t first_unexpired(const struct sql_operator *op)
     return view_buckets_round_up(&buckets, now->time_floor);
 }
 
-/* The plan still tests the buckets, so the range may be too wide. Whole buckets need no rows. */
+/* The range may end up too wide, because the plan still filters the buckets. Aligning it to whole
+ * buckets avoids reading source rows. */
 void sql_widen_to_buckets(const struct sql_operator *op, struct tsdb_query *query)
 {
     const struct sql_scan *scan = &op->plan->scan;

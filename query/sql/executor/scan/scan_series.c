@@ -10,7 +10,7 @@ struct lister {
     struct sql_rows found; /* the sort keys, then the address of the series */
 };
 
-/* Whether a call succeeds for all values of its varying arguments. */
+/* Whether a call is known never to fail, whatever the values of its varying arguments. */
 static bool is_total(const struct sql_expr *e)
 {
     static const char *const names[] = {"lower", "upper", "is distinct", "starts_with", "length"};
@@ -74,10 +74,12 @@ static void find(struct lister *l, struct tsdb_query query)
     struct bytes time = bytes_str(op->plan->scan.table->columns[0].name);
     query.columns = &time;
     query.column_count = 1;
-    /* A series without selected rows must not make the statement fail, but it may have buckets. */
+    /* If a tag expression can fail, list only series with selected rows, so that no other series
+     * fails the statement. A materialized view is the exception, because a series without rows may
+     * have buckets. */
     query.newest = l->may_fail && op->plan->scan.rollup.view == NULL;
     query.series_only = !query.newest;
-    if (l->may_fail) { /* as a cast to JSON may */
+    if (l->may_fail) { /* includes casts to JSON, for which the label index may help */
         sql_narrow_by_labels(op, &query);
     }
     struct sql_reader reader;

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Tells the storage engine which rows the filters above a scan will drop in any case: those that
- * lack a key of a join, or a text of a list. */
+/* Gives the storage engine prefilters ("sieves") for rows that the filters above the scan would
+ * drop anyway. A sieve passes only the keys of a join, or the texts of an IN list. */
 #include "sql/executor/scan/scans.h"
 
-enum { TEXTS_MAX = 16 }; /* each is compared */
+enum { TEXTS_MAX = 16 }; /* longest text list for a sieve, which compares each text in turn */
 
 struct sieves {
     struct sql_operator *op;
     const size_t *places;
-    struct query_sieve *items; /* by rising share */
-    double *shares;            /* of the rows that are likely to pass */
+    struct query_sieve *items; /* most selective first */
+    double *shares;            /* for each sieve: the estimated fraction of rows that pass */
     size_t count;
 };
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The two scans that give the states of a state view: one of its clean buckets, and one of the rows
- * that those do not cover. Each divides the times of a series by itself. They agree, because they
- * have the same snapshot and the same time range. */
+/* The two scans that read a materialized view with aggregate states. One reads its up-to-date
+ * stored buckets, and the other reads the source rows that those do not cover. Each splits a
+ * series' time range independently. They agree, because they use the same snapshot and the same
+ * time range. */
 #include <stdlib.h>
 
 #include "sql/core/sql_guard.h"
@@ -17,7 +18,8 @@
 enum { BATCH_SIZE_MAX = 256 * LIMIT_KIB };
 enum { ROW_WORK_SIZE = 8 }; /* bytes of states that count as the work of one row */
 
-/* What both scans begin with. */
+/* The split of each series' time range into stored buckets and source rows, which both scans
+ * compute. */
 struct division {
     struct sql_series_list list;
     struct time_range times;
@@ -25,7 +27,8 @@ struct division {
     struct rollup_pieces pieces;
 };
 
-/* Early buckets in a time zone may not consist of stored ones, so their rows are read if they exist. */
+/* Describes what the scan needs from the view. Before grain.since, buckets in a time zone may not
+ * align with the stored buckets, so source rows are read there if they still exist. */
 static struct rollup_demand demand_of(struct sql_operator *op, struct time_range times)
 {
     const struct sql_scan *scan = &op->plan->scan;
@@ -75,7 +78,7 @@ static void divide_series(struct division *d, size_t position)
     sql_charge(SQL_WORK_STEP * (1 + d->pieces.count));
 }
 
-/* --- the rows --- */
+/* --- the source rows --- */
 
 static int compare_unstored(const void *a, const void *b)
 {
@@ -165,14 +168,15 @@ struct stored_scan {
     struct sql_operator op;
     struct division division;
     struct rollup_stored *readers[ROLLUP_LEVELS_MAX];
-    size_t position;              /* of the next series */
-    uint64_t size_read;           /* of all buckets so far */
-    size_t piece;                 /* the next one */
-    struct rollup_stored *reader; /* of the current piece; NULL: it has ended */
-    int64_t start;                /* of the current bucket */
-    struct cursor groups;         /* that it has left */
-    struct output *outputs;       /* for plan->defined */
-    struct sql_datum *tags;       /* of the current series, in the scratch arena; NULL: not read */
+    size_t position;              /* position of the next series in the list */
+    uint64_t size_read;           /* bytes of all buckets read so far */
+    size_t piece;                 /* next time range of the current series, in division.pieces */
+    struct rollup_stored *reader; /* reads the current time range; NULL once that has ended */
+    int64_t start;                /* start time of the current bucket */
+    struct cursor groups;         /* the current bucket's unread groups */
+    struct output *outputs;       /* one for each column of plan->defined */
+    /* Tags of the current series, in the scratch arena; NULL: not read yet. */
+    struct sql_datum *tags;
 };
 
 static bool begin_piece(struct stored_scan *s)
@@ -202,7 +206,8 @@ static bool begin_piece(struct stored_scan *s)
     return true;
 }
 
-/* False at the end, and after an error. */
+/* Advances to a stored bucket that has an unread group. Returns false at the end and after an
+ * error. */
 static bool find_group(struct stored_scan *s)
 {
     while (s->groups.size == 0 && (s->reader != NULL || begin_piece(s))) {
@@ -261,7 +266,8 @@ static void read_fields(struct stored_scan *s, struct output *outputs, size_t ro
     }
 }
 
-/* The first output has the stored times until the batch is complete. */
+/* Decodes the next stored group into output row 'row'. The time column stays in stored units until
+ * the batch is complete. */
 static void read_group(struct stored_scan *s, size_t row)
 {
     const struct table *t = s->op.plan->scan.table;

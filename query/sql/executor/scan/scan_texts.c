@@ -16,7 +16,7 @@ enum {
 };
 
 struct known_texts {
-    /* The rows of one block that have one text mostly have one handle too. */
+    /* A cache by string handle. Within a block, equal texts mostly have the same handle. */
     uint64_t handles[HANDLE_SLOTS];
     uint8_t text_of_handle[HANDLE_SLOTS];
     uint8_t slots[TEXT_SLOTS]; /* 1 + a position among the texts; 0: free */
@@ -38,7 +38,8 @@ static size_t find_text(struct known_texts *k, struct bytes text)
     return k->count - 1;
 }
 
-/* Returns the number of rows that it has converted. */
+/* Converts handles to values, giving equal texts one address. Stops at a long text or at too many
+ * distinct texts. Returns the number of rows converted. */
 static size_t share_texts(struct sql_arena *a, struct bytes heap, const uint64_t *handles,
                           size_t count, union sql_value *values)
 {

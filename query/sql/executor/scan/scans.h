@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads stored tables through the typed scan interface (tsdb/query/scan.h). This header joins the
- * files of the scan operator.
+/* Reads stored tables through the typed scan interface (tsdb/query/scan.h). This header is shared
+ * by the files of the scan operator.
  *
  * The operator evaluates the pushed values, lists the series if the plan selects or sorts them by
  * their tags, and then reads the rows or the partial aggregates of those series. */
@@ -15,17 +15,18 @@
 /* --- scan_reader.c: one scan of the storage engine, as vectors --- */
 
 struct sql_reader {
-    struct sql_operator *op; /* its plan is the scan; its scratch arena holds the vectors */
+    struct sql_operator *op; /* the scan operator, whose scratch arena holds the vectors */
     struct tsdb_scan *scan;
     bool is_by_series; /* the rows of a series are adjacent, and its tags may be read */
     const struct scan_batch *batch;
-    size_t first; /* the current rows of the batch */
+    size_t first; /* the current rows are [first, first + count) of 'batch' */
     size_t count;
     size_t fetch_size;
     struct rollup_use counted;
-    size_t accounted;        /* bytes that the scan holds */
-    struct sql_arena arena;  /* holds the next array, for one batch */
-    struct sql_vector *tags; /* by tag of the batch: its value in each series, once it was read */
+    size_t accounted;       /* bytes that the scan holds */
+    struct sql_arena arena; /* holds 'tags' for one batch */
+    /* For each tag of the batch: its value in each series, decoded on first use. */
+    struct sql_vector *tags;
 };
 
 /* Nanoseconds in a unit of the table's times. */
@@ -35,17 +36,19 @@ int64_t sql_time_unit(const struct table *t);
 struct scan_stop sql_scan_stop(struct sql_context *c);
 
 void sql_reader_open(struct sql_reader *r, struct sql_operator *op, const struct tsdb_query *query);
-/* The same for an open scan of rows in series order, which it takes. */
+/* Like sql_reader_open(), but takes ownership of an already open scan of rows in series order. */
 void sql_reader_take(struct sql_reader *r, struct sql_operator *op, struct tsdb_scan *scan);
-void sql_reader_close(struct sql_reader *r); /* one of zeros is fine */
+void sql_reader_close(struct sql_reader *r); /* accepts a zeroed struct */
 /* Moves to the next rows, and returns their number; 0 at the end and after an error. */
 size_t sql_reader_next(struct sql_reader *r);
-/* Of the current rows. 'index' is a position among the columns or the tags of the batch. */
+/* These return or output one column or tag of the current rows. 'index' is its position among the
+ * batch's columns or tags. */
 struct sql_vector sql_reader_column(struct sql_reader *r, size_t index,
                                     const struct sql_stored_type *type);
 void sql_reader_emit_column(struct sql_reader *r, const struct sql_expr *column, size_t index);
 void sql_reader_emit_tag(struct sql_reader *r, const struct sql_expr *column, size_t index);
-/* Converts one stored word for each current row. It may return the words themselves. */
+/* Converts one stored 64-bit word for each current row to an SQL value. May return 'words'
+ * itself. */
 const union sql_value *sql_reader_values(struct sql_reader *r, const struct sql_stored_type *type,
                                          const uint64_t *words);
 
@@ -60,17 +63,21 @@ const union sql_value *sql_scan_texts(struct sql_arena *a, struct bytes heap,
 /* Sets the table, the time range and the filters of a query, in op->arena. False: no row can
  * satisfy the conditions. */
 bool sql_scan_filters(struct sql_operator *op, struct tsdb_query *query);
-/* The stored words that pass a test with that value, which is not null. Not for a long type. */
+/* Returns the range of stored 64-bit words that pass the test against the non-null 'value'. Not for
+ * variable-length types. */
 struct query_range sql_test_range(struct sql_operator *op, const struct sql_pushed *test,
                                   union sql_value value);
-/* The bytes that storage has for a value that is long and not opaque. */
+/* Returns the stored bytes of a variable-length value whose type is not opaque
+ * (sql_stored_type.h). */
 struct bytes sql_stored_bytes(const struct sql_stored_type *type, union sql_value value);
-/* The values of which a test accepts any, in op->scratch. False: its join does not know them. */
+/* Gets the values that a pushed test compares with, in op->scratch. Returns false if they come from
+ * a join that has not published its keys. */
 bool sql_test_values(struct sql_operator *op, const struct sql_pushed *test, struct sql_array *out);
 
 /* --- scan_sieves.c --- */
 
-/* For a query of rows. 'places' has the position of each column of the table in a batch, or 0. */
+/* Adds prefilters to a query that reads rows. 'places' has each table column's position in a batch,
+ * or 0. */
 void sql_scan_sieves(struct sql_operator *op, const size_t *places, struct tsdb_query *query);
 
 /* --- scan_keys.c --- */
@@ -78,7 +85,7 @@ void sql_scan_sieves(struct sql_operator *op, const size_t *places, struct tsdb_
 enum sql_key_phase {
     SQL_KEYS_UNUSED,
     SQL_KEYS_LISTED, /* all candidates are known */
-    SQL_KEYS_NULLS,  /* this and the next: of a key order */
+    SQL_KEYS_NULLS,  /* this and the next phase belong to a scan in key order */
     SQL_KEYS_WALKING,
     SQL_KEYS_ENDED,
 };
@@ -93,28 +100,29 @@ struct sql_key_reader {
     size_t count;
     size_t capacity;
 
-    /* Of a key order. */
+    /* State of a scan in key order. */
     struct query_range rest; /* the keys that are not read yet */
-    struct query_range step; /* those of the current scan */
+    struct query_range step; /* the keys of the current step */
     struct query_column_filter *filter;
     bool has_nulls;
     size_t step_size;
-    size_t budget; /* candidates, after which a plain scan is faster */
+    size_t budget; /* candidates left before a plain scan becomes faster */
 };
 
-/* For a query with its filters. False: no index is worth using. */
+/* Chooses an index for a query whose filters are set. Returns false if no index is worth using. */
 bool sql_key_reader_begin(struct sql_key_reader *k, struct sql_operator *op,
                           struct tsdb_query *query);
-/* Prepares the query for the next scan. False: there is none. */
+/* Prepares the query for the next storage scan. Returns false if no scan remains. */
 bool sql_key_reader_next(struct sql_key_reader *k, struct tsdb_query *query);
-void sql_key_reader_close(struct sql_key_reader *k); /* one of zeros is fine */
+void sql_key_reader_close(struct sql_key_reader *k); /* accepts a zeroed struct */
 
 /* --- scan_series.c --- */
 
 struct sql_series_list {
     const struct series **series;
     size_t count;
-    /* With a time order: whether a series differs from the one before it in a leading key. */
+    /* If the scan is also ordered by time: for each series, whether its leading sort keys differ
+     * from the previous series. */
     bool *starts;
 };
 
@@ -132,32 +140,35 @@ void sql_narrow_by_labels(struct sql_operator *op, struct tsdb_query *query);
  * start has expired. */
 void sql_widen_to_buckets(const struct sql_operator *op, struct tsdb_query *query);
 void sql_request_view_buckets(const struct sql_operator *op, struct tsdb_query *query);
-/* Whether it reads a view that the rows alone cannot give, because one of the two has expired. */
+/* Whether the scan's materialized view cannot be recomputed from the source rows, because rows or
+ * buckets have expired. */
 bool sql_needs_view_buckets(const struct sql_operator *op);
-/* In stored times. Its width is 1 if the grain divides them. */
+/* Converts a time grid to the table's stored time units. The width is 1 if the grid's width is not
+ * a whole number of those units. */
 struct bucket_scale sql_scale_of_grain(const struct table *t, struct sql_grain grain);
 /* Adds to the counts of EXPLAIN ANALYZE, after each batch. */
 void sql_count_buckets(struct sql_reader *r);
 
 /* --- scan_states.c: the scans with a struct sql_state_read --- */
 
-/* Times of a series that no clean bucket covers. */
+/* A time range of one series that no up-to-date stored bucket covers. */
 struct sql_unstored {
     int64_t first;
     int64_t last;
-    size_t position; /* of the series */
+    size_t position; /* position of the series in the series list */
 };
 
-/* Divides the scan of those rows into one scan for each range of times. */
+/* Reads the rows that no stored bucket covers, with one storage scan for each time range. */
 struct sql_unstored_reader {
     struct sql_series_list list;
-    struct sql_unstored *items; /* by their times */
+    struct sql_unstored *items; /* sorted by time range */
     size_t count;
     size_t next;
-    const struct series **series; /* of the current scan */
+    const struct series **series; /* the series of the current scan */
 };
 
-/* For a query with its filters. False: there are no such rows. */
+/* Finds the time ranges that no stored bucket covers, for a query whose filters are set. Returns
+ * false if there are none. */
 bool sql_unstored_begin(struct sql_unstored_reader *u, struct sql_operator *op,
                         struct tsdb_query *query);
 /* Prepares the query for the next scan. Returns whether another one follows. */
@@ -171,11 +182,12 @@ const struct query_aggregate *sql_partials_of(struct sql_arena *arena, const str
 bool sql_request_partials(struct sql_operator *op, struct tsdb_query *query);
 /* Outputs the columns of aggregate 'index' for the current rows of a partial scan. */
 void sql_emit_partial(struct sql_reader *r, size_t index);
-/* The same for a scan of rows, each of which is a group of its own. 'place' is the position of the
- * aggregated column in the batch. */
+/* Like sql_emit_partial(), for a scan of plain rows, each of which is its own group. 'place' is the
+ * position of the aggregated column in the batch. */
 void sql_emit_row_as_partial(struct sql_reader *r, size_t index, size_t place);
 
-/* Helpers begin after the first batch. If a single row is worth them, that batch is tiny. */
+/* Whether the first batch should be tiny. Helper threads start only after it, so it is kept small
+ * if they are configured to run even for a single row. */
 static inline bool sql_scan_begins_tiny(const struct sql_operator *op)
 {
     const struct sql_helpers *helpers = op->run->context->settings->helpers;

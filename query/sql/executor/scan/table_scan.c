@@ -2,7 +2,8 @@
 /* The operator that reads a stored table.
  *
  * An order by tags and then by time needs the rows of some series merged. The operator then runs
- * one scan for each such set of series. An index of an ordinary table may also ask for several. */
+ * one scan for each such set of series. An index of an ordinary table may also require several
+ * scans. */
 #include "sql/executor/scan/scans.h"
 #include "sql/executor/sql_slices.h"
 #include "tsdb/query/series_span.h"
@@ -10,12 +11,14 @@
 struct table_scan {
     struct sql_operator op;
     struct tsdb_query query;
-    size_t *places; /* by source: the position among the columns or the tags of a batch */
-    struct sql_series_list list; /* without series: all that the query selects */
+    /* For each table field: its position among the columns or the tags of a batch. */
+    size_t *places;
+    /* If no series are listed, the scan reads all that the query selects. */
+    struct sql_series_list list;
     size_t series_read;
     bool more;                   /* another scan is to be opened */
-    bool has_cold_rest;          /* unless the query gives a row, this one follows: */
-    struct tsdb_query cold_rest; /* the same for the times of the cold parts */
+    bool has_cold_rest;          /* run 'cold_rest' if 'query' returns no row */
+    struct tsdb_query cold_rest; /* 'query', restricted to the times of the cold parts */
     struct sql_key_reader keys;
     struct sql_unstored_reader unstored;
     struct sql_reader reader;
@@ -54,8 +57,8 @@ static void request_rows(struct table_scan *s)
     }
 }
 
-/* The newest row of all is found without the object store if any row is newer than the cold parts.
- * The series that have only cold rows are then not read. */
+/* For a search of the newest row, reads the times after all cold parts first. If that finds a row,
+ * the object store is not needed. */
 static void put_off_cold_times(struct table_scan *s)
 {
     struct tsdb_query *q = &s->query;
@@ -89,7 +92,7 @@ static void prepare(struct table_scan *s)
     }
     if (sql_key_reader_begin(&s->keys, op, &s->query)) {
         request_rows(s);
-        s->query.newest = false; /* the plan chooses among the rows in any case */
+        s->query.newest = false; /* safe, because the plan above picks the newest row anyway */
         s->more = true;
         return;
     }
@@ -128,7 +131,8 @@ static void open_next(struct table_scan *s)
         while (end < s->list.count && !starts[end]) {
             end++;
         }
-        /* Each series is in ascending order already. One scan reads all that need no merge. */
+        /* Each series is already in ascending time order, so one scan can read all consecutive
+         * series that need no merging. */
         if (order > 0 && end == first + 1 && !s->query.partial) {
             order = 0;
         }
@@ -218,7 +222,8 @@ static size_t scan_next(struct sql_operator *op)
     return count;
 }
 
-/* The storage engine's scan can be divided only if it has all the remaining rows. */
+/* Reports the progress for parallel reading. The open storage scan can be divided only if it covers
+ * all remaining rows. */
 static struct scan_progress scan_progress(const struct sql_operator *op)
 {
     const struct table_scan *s = (const struct table_scan *)op;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The k-way merge of sorted runs on disk, using a loser tree. */
 #include "sql/executor/sort/run_merge.h"
 
 #include "sql/core/sql_guard.h"
@@ -6,9 +7,9 @@
 
 struct input {
     struct sql_spill *run;
-    const struct sql_vector *vectors; /* of its current batch */
+    const struct sql_vector *vectors; /* the run's current batch */
     struct sort_key *keys;
-    size_t count; /* of that batch; 0: the run has ended */
+    size_t count; /* rows in the current batch; 0: the run has ended */
     size_t position;
 };
 
@@ -17,7 +18,7 @@ struct run_merge {
     size_t input_count;
     size_t key_count;
     size_t width;
-    /* A tournament. Input i is the leaf input_count + i, and node n has the children 2n and 2n + 1.
+    /* A loser tree. Input i is the leaf input_count + i, and node n has the children 2n and 2n + 1.
      * A node holds the input that lost there, and node 0 holds the winner. */
     size_t *losers;
     union sql_value *values; /* a batch for each column */
@@ -46,7 +47,7 @@ static bool wins(const struct run_merge *m, size_t a, size_t b)
     return order < 0 || (order == 0 && a < b);
 }
 
-/* Plays all matches below a node, and returns their winner. */
+/* Builds the loser tree below 'node', and returns the winning input. */
 static size_t play_all(struct run_merge *m, size_t node)
 {
     if (node >= m->input_count) {
@@ -59,7 +60,7 @@ static size_t play_all(struct run_merge *m, size_t node)
     return left_wins ? left : right;
 }
 
-/* Repeats the matches of the winner, which has moved on to its next row. */
+/* Updates the loser tree after the winning input has advanced to its next row. */
 static void replay(struct run_merge *m)
 {
     size_t winner = m->losers[0];
@@ -109,7 +110,8 @@ size_t run_merge_read(struct run_merge *m, const struct sql_vector **vectors)
         replay(m);
         in = &m->inputs[m->losers[0]];
     }
-    /* The output ends with the first input batch, because it points to that batch's values. */
+    /* End the output batch as soon as any input batch is used up, because the output points into
+     * the input batches. */
     size_t count = 0;
     while (count < SQL_LIMIT_BATCH_ROWS && in->position < in->count) {
         for (size_t k = 0; k < m->width; k++) {

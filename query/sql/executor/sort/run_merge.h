@@ -12,7 +12,7 @@ struct run_merge;
 struct run_merge *run_merge_open(struct sql_arena *arena, struct sql_spill *const *runs,
                                  size_t run_count, struct sql_list keys, const enum sql_type *types,
                                  size_t width);
-/* As sql_spill_read(). */
+/* Returns the next batch of merged rows, in the manner of sql_spill_read(). */
 size_t run_merge_read(struct run_merge *m, const struct sql_vector **vectors);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* A stable, parallel, in-memory sample sort. sample_sort.h describes its phases. */
 #include "sql/executor/sort/sample_sort.h"
 
 #include "sql/core/sql_guard.h"
@@ -6,45 +7,48 @@
 
 enum {
     CLASSIFIED_COUNT_MIN = 64 * 1024,
-    /* No power of two, so that the pieces of a class do not compete for the same cache sets. */
+    /* Not a power of two, so that the pieces of a class in different blocks do not compete for the
+     * same cache sets. */
     BLOCK_ROWS = 30000,
-    CLASS_VALUES = 48 * 1024, /* rows times columns, if there can be enough classes */
+    /* Target size of a class, in rows times columns, as far as the class limit allows. */
+    CLASS_VALUES = 48 * 1024,
     SAMPLES_PER_CLASS = 16,
-    WAVE_CLASSES = 16, /* of the usual size, which are sorted together */
+    WAVE_CLASSES = 16, /* number of average-sized classes that are sorted together, as one "wave" */
     WORKERS_MAX = 8,
-    /* A worker has a row number and the space of sort_keys.h for each row. */
+    /* A worker's bytes per row: a row number and the working space of sort_keys.h. */
     WORKER_ROW_SIZE = sizeof(uint32_t) + SORT_SPACE_SIZE,
-    FIXED_SIZE = 32 * LIMIT_MIB, /* more than the workers and a wave usually take */
+    /* Allowance that usually covers the workers and the buffer of sorted rows. */
+    FIXED_SIZE = 32 * LIMIT_MIB,
 };
 
 struct sample_sort {
     struct sql_context *context;
     struct sql_rows *rows;
     struct sort_keys keys;
-    uint32_t *order; /* of all rows, if they were sorted at once */
-    size_t position; /* in 'order' */
+    uint32_t *order; /* sorted row numbers, if all rows were sorted in one step */
+    size_t position; /* next position to read in 'order' */
 
     uint32_t *splitters;
     size_t class_count;
     size_t block_count;
-    uint16_t *classes;    /* by row */
+    uint16_t *classes;    /* the class of each row */
     uint32_t *starts;     /* for each block: the first row of each class, and then its end */
-    size_t *class_starts; /* in the result: of each class, and then the end */
+    size_t *class_starts; /* start of each class in the sorted result, followed by the end */
 
     uint8_t *spaces[WORKERS_MAX];
     size_t worker_count;
-    size_t space_rows; /* for which a space has room */
+    size_t space_rows; /* rows that each of 'spaces' can hold */
     void (*task)(struct sample_sort *s, size_t index, struct sort_rows space);
     atomic_size_t task_next;
     size_t task_end;
 
     /* The wave: sorted rows that wait to be read. */
-    union sql_value *values; /* 'capacity' for each column */
+    union sql_value *values; /* 'capacity' values for each column */
     uint8_t *nulls;
     size_t capacity;
-    size_t wave_first; /* class */
+    size_t wave_first; /* the buffer holds the classes [wave_first, wave_end) */
     size_t wave_end;
-    size_t wave_count; /* of rows */
+    size_t wave_count; /* rows in the buffer */
     size_t wave_read;
     struct sql_vector *vectors;
 };
@@ -141,7 +145,7 @@ static void copy_to_wave(const struct sample_sort *s, const uint32_t *order, siz
     }
 }
 
-/* The pieces of a class are too short for the processor to read ahead by itself. */
+/* Prefetches a class's rows within one block. They are too few for the hardware prefetcher. */
 static void prefetch_piece(const struct sql_rows *rows, size_t first, size_t end)
 {
     enum { LINE_VALUES = 8 };
@@ -200,7 +204,8 @@ static void sort_at_once(const struct sample_sort *s, uint32_t *rows, size_t cou
     sql_free(s->context, space);
 }
 
-/* Takes one row from each of equal stretches, at a place that follows no period of the data. */
+/* Chooses the splitters from a sorted sample. Takes one row from each of equally long intervals, at
+ * a pseudo-random offset, so that periodic data cannot bias it. */
 static void choose_splitters(struct sample_sort *s, struct sql_arena *a)
 {
     size_t count = s->class_count * SAMPLES_PER_CLASS;
@@ -251,7 +256,8 @@ static void classify_rows(struct sample_sort *s, struct sql_arena *a)
     s->classes = sql_resize(s->context, NULL, count * sizeof *s->classes);
     s->task = classify_block;
     run_tasks(s, 0, s->block_count);
-    s->task = arrange_block; /* it moves the splitters, so all blocks must be classified before */
+    /* This moves the splitter rows, so all blocks must be classified first. */
+    s->task = arrange_block;
     run_tasks(s, 0, s->block_count);
     sql_free(s->context, s->classes);
 
@@ -262,7 +268,8 @@ static void classify_rows(struct sample_sort *s, struct sql_arena *a)
     s->task = sort_class;
 }
 
-/* Helpers that take few rows get them too, if there are samples for two classes. */
+/* Whether to use the parallel sample sort. Few rows also qualify if the helpers' 'rows_min' is low
+ * and there are enough samples for two classes. */
 static bool is_worth_classes(const struct sample_sort *s)
 {
     const struct sql_helpers *helpers = s->context->settings->helpers;

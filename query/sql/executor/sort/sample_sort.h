@@ -15,7 +15,7 @@
 
 struct sample_sort;
 
-/* About the memory that sorting needs beside the rows. */
+/* Estimates the bytes that sorting needs in addition to the rows. */
 size_t sample_sort_size(size_t row_count);
 
 /* The keys (struct sql_sort_key) are the first columns. It rearranges the rows and borrows them.

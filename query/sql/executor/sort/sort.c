@@ -3,15 +3,15 @@
 #include "sql/executor/sort/sql_sorter.h"
 #include "sql/executor/sql_slices.h"
 
-enum { SHARED_NEEDED_MAX = 64 * 1024 }; /* rows that each thread may keep for a limit */
+enum { SHARED_NEEDED_MAX = 64 * 1024 }; /* most rows that each thread may keep for a LIMIT */
 
 struct sort {
     struct sql_operator op;
-    struct sql_list stored; /* the keys, then the output columns that are no keys */
+    struct sql_list stored; /* the sort keys, then the other output columns */
     size_t needed;
     struct sql_sorter *sorter;
     struct sql_slices slices;
-    size_t memory_before; /* of the context, when the sorter was opened */
+    size_t memory_before; /* the context's memory use when the sorter was opened */
 };
 
 static void prepare(struct sort *s)

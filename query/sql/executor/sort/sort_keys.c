@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Sorts row numbers by a radix sort on order-preserving 64-bit codes, with a merge sort for types
+ * that have no such code. Also classifies rows by splitters, for the sample sort. */
 #include "sql/executor/sort/sort_keys.h"
 
 #include <math.h>
@@ -7,16 +9,16 @@
 #include "sql/types/sql_numeric.h"
 
 enum {
-    COMPARED_COUNT_MAX = 8,  /* a merge sort leaves that many rows to an insertion sort */
-    INSERTED_COUNT_MAX = 16, /* and so does the radix sort */
+    COMPARED_COUNT_MAX = 8,  /* up to this many rows, the merge sort uses insertion sort */
+    INSERTED_COUNT_MAX = 16, /* up to this many rows, the radix sort uses insertion sort */
     DIGIT_BITS_MAX = 11,
-    PREFIX_SIZE = 7, /* bytes of a text in one code; its last byte is their number */
-    ROUNDS_MAX = 32, /* of codes for one row, which bounds the recursion */
+    PREFIX_SIZE = 7, /* text bytes in one sort code; the code's last byte holds their count */
+    ROUNDS_MAX = 32, /* most sort codes per row, which bounds the recursion */
 };
 
 #define SIGN_BIT (UINT64_C(1) << 63)
 
-/* Some rows, with as many codes and as much spare space. */
+/* A range of row numbers with their sort codes, and scratch arrays of the same length. */
 struct range {
     uint32_t *rows;
     uint32_t *spare_rows;
@@ -27,9 +29,9 @@ struct range {
 
 /* The next part of the order that can tell the rows of a range apart. */
 struct round {
-    struct sort_keys keys; /* without those in which the rows are equal */
-    bool not_null;         /* in the first of them */
-    size_t offset;         /* bytes of that key in which they are equal */
+    struct sort_keys keys; /* the remaining keys; the rows are equal in all earlier keys */
+    bool not_null;         /* the rows are known to be non-null in the first remaining key */
+    size_t offset; /* leading bytes of the first remaining key in which the rows are equal */
     unsigned number;
 };
 
@@ -160,7 +162,8 @@ static uint64_t code_of_real(double real)
     return isnan(real) ? UINT64_MAX : code;
 }
 
-/* The last byte is above PREFIX_SIZE if the text continues. */
+/* Packs seven bytes of a text, from 'offset' on, into a sort code. The low byte is their count, or
+ * PREFIX_SIZE + 1 if the text continues. */
 static uint64_t code_of_text(const struct bytes *text, size_t offset)
 {
     size_t rest = text->size - offset;
@@ -168,7 +171,7 @@ static uint64_t code_of_text(const struct bytes *text, size_t offset)
         const uint8_t *p = text->data + offset;
         uint64_t word = (uint64_t)p[0] << 56 | (uint64_t)p[1] << 48 | (uint64_t)p[2] << 40 |
                         (uint64_t)p[3] << 32 | (uint64_t)p[4] << 24 | (uint64_t)p[5] << 16 |
-                        (uint64_t)p[6] << 8 | p[7]; /* one load */
+                        (uint64_t)p[6] << 8 | p[7]; /* compiles to a single load */
         return (word & ~(uint64_t)UINT8_MAX) | (PREFIX_SIZE + 1);
     }
     uint64_t code = rest;
@@ -217,7 +220,7 @@ static void make_codes(const struct round *round, const uint32_t *rows, size_t c
     }
 }
 
-/* The round for the rows that had this code. */
+/* Returns the next sorting round for the rows that tied with 'code' in this round. */
 static struct round round_after(const struct round *round, uint64_t code)
 {
     const struct sort_key *key = round->keys.items;
@@ -317,7 +320,7 @@ static void sort_codes(const struct range *r)
     }
 }
 
-/* Where the codes end that equal the one at 'start'. */
+/* Returns the end of the run of equal codes that begins at 'start'. */
 static size_t end_of_equal(const uint64_t *codes, size_t count, size_t start)
 {
     size_t end = start + 1;
@@ -365,11 +368,11 @@ void sort_keys_sort(struct sort_keys keys, struct sort_rows r)
 struct splitters {
     const uint32_t *rows;
     size_t count; /* at least one */
-    size_t first; /* how many others sort before them */
+    size_t first; /* number of splitters that sort before this subset */
     uint16_t *classes;
 };
 
-/* How many of the ascending codes are below 'code'. It has no branch that depends on them. */
+/* Counts the sorted codes that are below 'code', by branch-free binary search. */
 static size_t count_below(const uint64_t *codes, size_t count, uint64_t code)
 {
     size_t below = 0;
@@ -407,7 +410,8 @@ static void classify_range(const struct round *round, const struct range *r,
     }
     uint64_t bounds[SORT_SPLITTERS_MAX + 1];
     make_codes(round, s->rows, s->count, bounds);
-    bounds[s->count] = bounds[s->count - 1]; /* which no code above it equals */
+    /* Sentinel that never equals a code above all splitters. */
+    bounds[s->count] = bounds[s->count - 1];
     make_codes(round, r->rows, r->count, r->codes);
     struct range tied = part_of(r, 0, 0);
     for (size_t i = 0; i < r->count; i++) {

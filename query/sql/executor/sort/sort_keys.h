@@ -5,7 +5,8 @@
  * the keys is: the null flag of a key, a number, or seven bytes of a text. Only rows with equal
  * codes take part in the next round. Types without such a code are left to comparisons.
  *
- * Nothing here allocates or uses a context, so any thread may call it. The work is charged. */
+ * Nothing here allocates or uses a context, so any thread may call it. The work is counted with
+ * sql_charge(). */
 #ifndef TIDEMARK_SQL_EXECUTOR_SORT_SORT_KEYS_H
 #define TIDEMARK_SQL_EXECUTOR_SORT_SORT_KEYS_H
 
@@ -31,18 +32,19 @@ struct sort_keys {
     size_t count;
 };
 
-/* It reads only the direction of the key and the place of nulls. */
+/* Builds a sort key over 'vector'. Takes only the direction and the null ordering from 'key'. */
 struct sort_key sort_key_of(const struct sql_sort_key *key, enum sql_type type,
                             struct sql_vector vector);
 
-/* Lets numerics sort as integers, if the first 'count' rows have short ones of one scale. Only those
- * rows may then be compared with each other. */
+/* Lets a numeric key sort as an integer, if the first 'count' rows all have inline (short) values
+ * with the same scale. Only those rows may then be compared with each other. */
 void sort_key_simplify(struct sort_key *key, size_t count);
 
-/* The first code of a row whose key has codes. A null has the lowest or the highest of all. */
+/* Returns a row's first order-preserving 64-bit code. Not for SORT_BY_COMPARISON. A null gets the
+ * lowest or the highest code. */
 uint64_t sort_key_code(const struct sort_key *key, size_t row);
 
-/* Compares row i of 'a' with row k of 'b'. They differ only in their vectors. */
+/* Compares row i of 'a' with row k of 'b'. The two key lists may differ only in their vectors. */
 int sort_keys_compare(struct sort_keys a, size_t i, struct sort_keys b, size_t k);
 
 /* Some row numbers, and working space for as many. */
@@ -52,7 +54,7 @@ struct sort_rows {
     void *space;
 };
 
-/* Equal rows keep their order. Input that is in order already costs one pass for each round. */
+/* Sorts the row numbers stably. Input that is already sorted costs one pass for each round. */
 void sort_keys_sort(struct sort_keys keys, struct sort_rows r);
 
 /* Sets classes[row] to the number of splitters that sort before the row. Equal rows sort by their

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* An external merge sort. It sorts rows in memory, spills sorted runs when the memory budget is
+ * exceeded, and merges them. With a limit it keeps only the best rows. */
 #include "sql/executor/sort/sql_sorter.h"
 
 #include "sql/core/sql_check.h"
@@ -10,35 +12,37 @@
 enum {
     MERGED_RUNS_MIN = 4,
     MERGED_RUNS_MAX = 64,
-    LEVELS_MAX = 16,               /* even runs of one batch would need 2^42 rows to reach it */
-    READER_SIZE = 512 * LIMIT_KIB, /* of a spill, beside its vectors and beside large values */
+    LEVELS_MAX = 16, /* merge levels; even runs of one batch would need 2^42 rows to reach this */
+    /* Bytes needed to read one run, apart from its vectors and large values. */
+    READER_SIZE = 512 * LIMIT_KIB,
     VALUE_SIZE = sizeof(union sql_value) + 1,
 };
 
 struct sql_sorter {
     struct sql_operator *op;
-    struct sql_arena arena; /* of this struct and its arrays */
-    struct sql_arena work;  /* of the sort or the merge that is running */
+    struct sql_arena arena; /* holds this struct and its arrays */
+    struct sql_arena work;  /* memory of the running sort or merge */
     enum sql_type *types;
     size_t width;
     struct sql_list keys;
     size_t needed;
 
     struct sql_rows rows;
-    struct sql_rows best;   /* while the rows that are not needed are dropped */
-    bool bounded;           /* row needed - 1 is the worst that can be in the result */
-    struct sort_key *worst; /* for comparisons with that row */
+    struct sql_rows best; /* receives the first 'needed' rows while the others are dropped */
+    bool bounded;         /* stored row 'needed' - 1 is the last that can be in the result */
+    /* Keys of stored row 'needed' - 1, against which new rows are compared. */
+    struct sort_key *worst;
     struct sort_key *offered;
 
-    /* In the order of their rows' arrival. A run's level counts its merges, and never rises along
-     * the list. So a row is merged about as often as in a balanced tree. */
+    /* The sorted runs on disk, in input order. A run's level counts its merges, and never rises
+     * along the list. So a row is merged about as often as in a balanced tree. */
     struct sql_spill **runs;
     uint8_t *levels;
     size_t run_count;
-    size_t row_size_max;       /* the largest average of a run */
-    struct sql_spill *writing; /* the next run */
+    size_t row_size_max;       /* largest average row size of any run, in bytes */
+    struct sql_spill *writing; /* the run being written */
 
-    struct sample_sort *sorted; /* the result is one of these two */
+    struct sample_sort *sorted; /* the result comes from either 'sorted' or 'merge' */
     struct run_merge *merge;
 };
 
@@ -111,7 +115,8 @@ static bool starts_with_number(const struct sort_key *key)
             (key->type == SQL_NUMERIC && sql_numeric_is_short(key->vector.values[0].numeric)));
 }
 
-/* Selects the rows that a number in the first key does not rule out. Nearly all rows end here. */
+/* Fast prefilter for a top-N sort: selects the rows whose numeric first key does not sort after
+ * 'worst'. It rejects nearly all rows. */
 static size_t select_by_number(const struct sort_key *key, union sql_value worst, size_t count,
                                uint32_t *selected)
 {
@@ -137,7 +142,8 @@ static size_t select_by_number(const struct sort_key *key, union sql_value worst
     return kept;
 }
 
-/* Stores the rows that sort before the worst one in 'selected', and returns their number. */
+/* Lists in 'selected' the offered rows that sort before the worst row kept so far, and returns
+ * their number. */
 static size_t select_better(struct sql_sorter *s, const struct sql_vector *vectors,
                             struct sql_selection offered, uint32_t *selected)
 {
@@ -174,7 +180,7 @@ static size_t merge_width(const struct sql_sorter *s)
     return count > MERGED_RUNS_MIN ? count : MERGED_RUNS_MIN;
 }
 
-/* Puts the run that was written in the place of the runs from 'first' on. */
+/* Finishes the run being written, which replaces the runs from 'first' on. */
 static void end_run(struct sql_sorter *s, size_t first, unsigned level)
 {
     sql_spill_finish(s->writing);
@@ -215,7 +221,7 @@ static void merge_last_runs(struct sql_sorter *s, size_t run_count)
     end_run(s, first, s->levels[first] + 1U);
 }
 
-/* How many runs at the end have the level of the last. */
+/* Counts the trailing runs that have the same merge level as the last run. */
 static size_t count_peers(const struct sql_sorter *s)
 {
     size_t count = 1;
@@ -248,7 +254,8 @@ static void spill_rows(struct sql_sorter *s)
     }
     check_run(s, s->rows.count);
     end_run(s, s->run_count, 0);
-    /* Other operators and statements may need the memory, and so does a merge. */
+    /* Free the row buffer, because a merge, other operators or other statements may need the
+     * memory. */
     sql_rows_deinit(&s->rows);
     sql_rows_init(&s->rows, c, s->types, s->width);
     s->bounded = false;
@@ -257,7 +264,8 @@ static void spill_rows(struct sql_sorter *s)
     }
 }
 
-/* The room for further rows does not count: the budget leaves as much again. */
+/* Whether the rows must be spilled. Unused capacity is not counted, because the budget leaves
+ * headroom for doubling. */
 static bool is_full(const struct sql_sorter *s)
 {
     size_t size = s->rows.arena.size + (s->rows.count * s->width * VALUE_SIZE) +
@@ -266,8 +274,8 @@ static bool is_full(const struct sql_sorter *s)
            size > sql_spill_budget(s->work.context, sql_rows_size(&s->rows), 0);
 }
 
-/* Fresh memory is a large part of a sort's time, and each step of growth may copy the rows. So many
- * rows grow in large steps, as far as the budget goes. */
+/* Grows a large row buffer fourfold, within the budget. Touching fresh memory takes much of a
+ * sort's time, and each growth step may copy the rows. */
 static void reserve_ahead(struct sql_sorter *s, size_t more)
 {
     enum { MANY_ROWS = 64 * 1024, FACTOR = 4 };

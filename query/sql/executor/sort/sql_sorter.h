@@ -22,7 +22,7 @@ void sql_sorter_close(struct sql_sorter *s); /* NULL is fine */
 /* Adds at most a batch of rows. A NULL selection means the first 'count'. */
 void sql_sorter_add(struct sql_sorter *s, const struct sql_vector *vectors,
                     const uint32_t *selection, size_t count);
-/* As sql_spill_read(). */
+/* Returns the next batch of sorted rows, in the manner of sql_spill_read(). */
 size_t sql_sorter_read(struct sql_sorter *s, const struct sql_vector **vectors);
 
 #endif

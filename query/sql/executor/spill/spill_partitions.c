@@ -25,7 +25,8 @@ void sql_partitions_deinit(struct sql_partitions *p)
     *p = (struct sql_partitions){0};
 }
 
-/* The multiplier differs from those of the hash tables, whose slots must not follow a partition. */
+/* Mixes a hash. The multiplier differs from those of the hash tables, so that a row's slot does not
+ * correlate with its partition. */
 static uint64_t stir(uint64_t word)
 {
     word = (word ^ word >> 31) * 0xd6e8feb86659fd93U;

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Stores byte streams as checksummed pages of the statement's single spill file, and reuses the
+ * pages of closed streams. */
 #include "sql/executor/spill/spill_stream.h"
 
 #include "base/crc32c.h"
@@ -19,7 +21,8 @@ struct spill_file {
     struct file *file; /* NULL while no stream has a page */
     size_t stream_count;
     uint32_t page_count;
-    uint32_t *unused; /* numbers of pages; it has room for all, so that closing cannot fail */
+    /* Free page numbers; has capacity for all pages, so that closing cannot fail. */
+    uint32_t *unused;
     size_t unused_count;
     size_t unused_capacity;
 };
@@ -167,7 +170,8 @@ static bool load_page(struct spill_stream *s)
     struct spill_page page = s->pages[s->page_next++];
     sql_charge(page.size);
     if (s->buffer == NULL) {
-        s->buffer = sql_resize(c, NULL, page.size); /* only the last page is shorter */
+        /* The first page is the largest, because only the last page can be short. */
+        s->buffer = sql_resize(c, NULL, page.size);
     }
     struct err e;
     bool was_paused = sql_guard_pause();

@@ -20,15 +20,15 @@ struct spill_page;
 /* Starts as {.context = c, .written = counter}. */
 struct spill_stream {
     struct sql_context *context;
-    uint64_t *written;       /* grows by the bytes that go to the disk */
+    uint64_t *written;       /* counter of the bytes written to disk */
     struct spill_file *file; /* NULL until the first page */
     struct spill_page *pages;
     size_t page_count;
     size_t page_capacity;
-    size_t page_next; /* to be read */
+    size_t page_next; /* next page to read */
     uint8_t *buffer;
-    size_t position; /* in the buffer */
-    size_t end;      /* of the buffer's capacity while writing, and of its content while reading */
+    size_t position; /* current offset in 'buffer' */
+    size_t end;      /* the buffer's capacity while writing, and its content size while reading */
 };
 
 void spill_stream_deinit(struct spill_stream *s);

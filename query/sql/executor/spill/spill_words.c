@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Frame-of-reference encoding of 64-bit words in spill files. spill_words.h has the format. */
 #include "sql/executor/spill/spill_words.h"
 
 #include "base/check.h"

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Serializes rows of any type to a spill stream and reads them back, and computes an operator's
+ * memory budget. */
 #include "sql/executor/spill/sql_spill.h"
 
 #include "sql/core/sql_check.h"
@@ -7,31 +9,33 @@
 #include "sql/types/sql_numeric.h"
 #include "sql/types/sql_time.h"
 
-/* The objects of a chunk, and those of a batch that is read, end soon after this many bytes. */
+/* A chunk, or a batch that is read, ends soon after its pointer-typed values reach this many
+ * bytes. */
 enum { OBJECTS_SIZE_MAX = 128 * LIMIT_KIB };
 
-/* In the place of an object's first word: it is the previous object of its column. */
+/* Written instead of a pointer-typed value that repeats the previous value of its column. */
 #define REPEATED UINT32_MAX
 
-enum { HAS_NULLS = 1, HAS_WORDS = 2 }; /* the form of a column */
+enum { HAS_NULLS = 1, HAS_WORDS = 2 }; /* flags in the first byte of a stored column */
 
 struct sql_spill {
     struct spill_stream stream;
-    struct sql_arena arena;   /* of the arrays below */
-    struct sql_arena objects; /* of the batch that was read */
+    struct sql_arena arena;   /* holds the arrays below */
+    struct sql_arena objects; /* pointer-typed values of the batch that was last read */
     size_t width;
     enum sql_storage *storages;
-    bool *has_words; /* by column, of the chunk that is written */
+    bool *has_words; /* for each column of the chunk being written: no value is a pointer */
     struct sql_vector *vectors;
-    union sql_value *values; /* while reading: 'capacity' for each column, and then the flags */
+    /* Read buffer: 'capacity' values for each column, then the null flags. */
+    union sql_value *values;
     size_t capacity;
     uint64_t count;
     uint64_t read_count;
-    uint32_t waiting; /* rows of a chunk whose count has been read */
+    uint32_t waiting; /* row count of the next chunk, if its header is already read */
     bool finished;
 };
 
-/* --- the rule --- */
+/* --- when to spill --- */
 
 size_t sql_spill_budget(const struct sql_context *c, size_t held, unsigned depth)
 {
@@ -94,7 +98,8 @@ static uint32_t get_u32(struct spill_stream *s)
 static void put_value(struct spill_stream *s, enum sql_storage storage, union sql_value value);
 static union sql_value get_object(struct sql_spill *s, enum sql_storage storage, uint32_t first);
 
-/* The names of fields live as long as the statement, so their address is enough. */
+/* Writes an array or record. Field names live as long as the statement, so only their address is
+ * written. */
 static void put_array(struct spill_stream *s, const struct sql_array *array)
 {
     put_u32(s, array->count);
@@ -152,7 +157,7 @@ static void put_value(struct spill_stream *s, enum sql_storage storage, union sq
     case SQL_AS_NUMERIC:
     case SQL_AS_INTERVAL:
         put_u32(s, object_size(storage, value));
-        if (object_size(storage, value) == 0) { /* a short number */
+        if (object_size(storage, value) == 0) { /* a short numeric, stored in the word itself */
             spill_stream_put(s, &value, sizeof value);
             break;
         }
@@ -180,7 +185,9 @@ static union sql_value get_object(struct sql_spill *s, enum sql_storage storage,
     if (storage == SQL_AS_NUMERIC && first == 0) {
         union sql_value value = {0};
         spill_stream_get(&s->stream, &value, sizeof value);
-        return sql_integer(value.integer | 1); /* short, also if the stream has failed */
+        /* Force the tag bit of a short numeric, so that a failed read cannot give a null
+         * pointer. */
+        return sql_integer(value.integer | 1);
     }
     void *object = sql_take(&s->objects, first);
     spill_stream_get(&s->stream, object, first);
@@ -381,7 +388,8 @@ size_t sql_spill_read(struct sql_spill *s, const struct sql_vector **vectors)
         s->read_count += s->waiting;
         s->waiting = 0;
     }
-    /* Otherwise the arena's blocks would grow to their full size, in each of many open spills. */
+    /* Cap the arena's block size. Otherwise each of many open spills would grow to full-size
+     * blocks. */
     s->objects.block_size = OBJECTS_SIZE_MAX / 2;
     bool ok = !sql_failed(c) && SQL_CHECK(c, s->read_count <= s->count) &&
               SQL_CHECK(c, count > 0 || s->read_count == s->count);

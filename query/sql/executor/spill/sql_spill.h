@@ -21,19 +21,21 @@
 
 enum {
     SQL_SPILL_PARTITIONS = 16,
-    SQL_SPILL_DEPTH_MAX = 6,   /* times that a row is partitioned */
-    SQL_SPILL_SIZE_MIN = 1024, /* an operator whose budget is below it spills even its first rows */
+    SQL_SPILL_DEPTH_MAX = 6, /* most times that a row may be partitioned */
+    /* With a budget below this many bytes, an operator spills even its first rows. */
+    SQL_SPILL_SIZE_MIN = 1024,
 };
 
-/* --- the rule --- */
+/* --- when to spill --- */
 
 /* The bytes that an operator may hold in all, if it holds 'held' now. That is work_mem, but at most
  * half of what the statement and the node could still give it, so that it can double a table.
  * 'depth' is 0 for the operator's input, and otherwise counts how often its rows were spilled.
- * SIZE_MAX: it must not spill, because there is no place for files or the depth is the last. */
+ * SIZE_MAX: it must not spill, because there is no spill space or the maximum depth is reached. */
 size_t sql_spill_budget(const struct sql_context *c, size_t held, unsigned depth);
 
-/* An operator asks after each batch that it has added to its memory. */
+/* Whether an operator that holds 'held' bytes should spill. Operators check this after each batch
+ * that they store. */
 static inline bool sql_spill_wanted(const struct sql_context *c, size_t held, unsigned depth)
 {
     return held > sql_spill_budget(c, held, depth);
@@ -52,7 +54,8 @@ size_t sql_rows_size(const struct sql_rows *rows);
 
 struct sql_spill;
 
-/* EXPLAIN ANALYZE reports the bytes at the plan node of 'op'. The types are copied. */
+/* Opens an empty spill, copying 'types'. EXPLAIN ANALYZE reports its bytes at the plan node of
+ * 'op'. */
 struct sql_spill *sql_spill_open(struct sql_operator *op, const enum sql_type *types, size_t width);
 void sql_spill_close(struct sql_spill *s); /* frees its disk space; NULL is fine */
 /* Appends any number of rows, as sql_rows_append() does. */
@@ -60,7 +63,7 @@ void sql_spill_write(struct sql_spill *s, const struct sql_vector *vectors,
                      const uint32_t *selection, size_t count);
 /* Ends the writing and frees its buffers. */
 void sql_spill_finish(struct sql_spill *s);
-uint64_t sql_spill_count(const struct sql_spill *s); /* of the rows written */
+uint64_t sql_spill_count(const struct sql_spill *s); /* number of rows written */
 /* The next rows, at most a batch; 0 at the end. *vectors has one vector for each column. The
  * vectors and their values are valid until the next read. */
 size_t sql_spill_read(struct sql_spill *s, const struct sql_vector **vectors);
@@ -69,12 +72,13 @@ void sql_spill_rewind(struct sql_spill *s);
 /* --- hash partitions (spill_partitions.c) --- */
 
 /* Rows divided by a hash of their keys. Equal keys get the same index in all partitions of one
- * depth, and nulls equal each other. Each depth has another hash. All zeros is a closed state. */
+ * depth, and nulls equal each other. Each depth has another hash. A zeroed struct counts as
+ * closed. */
 struct sql_partitions {
     struct sql_operator *op;
     enum sql_type *types;
     size_t width;
-    size_t key_count; /* the first columns */
+    size_t key_count; /* number of leading columns that form the key */
     unsigned depth;
     /* May be set before the first write, for one integer key. Ranges of 2^range_bits keys then take
      * the partitions in turn, and no hash is used. */

@@ -22,32 +22,35 @@ struct sql_span {
     size_t end;
 };
 
-/* Where a call stands in the partition. Starts as zeros in each partition. */
+/* A window call's position in the current partition. Zeroed at the start of each partition. */
 struct sql_window_progress {
-    size_t group;           /* of the current row */
-    size_t edges[2];        /* of the previous frame, in RANGE mode with an offset */
+    size_t group;           /* peer group of the current row */
+    size_t edges[2];        /* start and end of the previous frame, in RANGE mode with an offset */
     struct sql_span summed; /* the rows that the aggregate's state contains */
-    int64_t tile_count;     /* of ntile(); 0: unknown */
+    int64_t tile_count;     /* argument of ntile(); 0: not evaluated yet */
     size_t known_before;    /* gap filling: 1 + the last row with a value; 0: none */
-    size_t known_after;     /* the next such row, or the number of rows */
-    size_t outside[2];      /* 1 + the row that has prev, and that has next; 0: none */
+    /* Gap filling: the next row with a value, or the row count if there is none. */
+    size_t known_after;
+    /* Gap filling: 1 + the rows that carry the 'prev' and the 'next' argument; 0: none. */
+    size_t outside[2];
 };
 
 struct sql_window_call {
     const struct sql_plan_call *plan;
     struct sql_datum offsets[2];
-    /* Its arguments and its filter have effects or see them, so they are evaluated at each use. */
+    /* The call's arguments or filter have or observe side effects, so they are evaluated at each
+     * use. */
     bool is_lazy;
-    /* The rows of the partition. A lazy call has no 'args' and no 'filter'.
-     * 'filter' and 'bounds' are set if the plan has them. */
+    /* Values for all rows of the partition. 'args' and 'filter' are not set if 'is_lazy' is.
+     * 'filter' and 'bounds' are set only if the plan has them. */
     struct sql_vector *args;
     struct sql_vector filter;
     struct sql_vector bounds[2];
     struct sql_window_progress progress;
 
-    struct sql_invocation invocation; /* of an aggregate */
+    struct sql_invocation invocation; /* used if the call is an aggregate */
     struct sql_arena state_arena;
-    void *state; /* NULL: not started in this partition */
+    void *state; /* aggregate state; NULL: not started in this partition */
 
     union sql_value *values; /* the results of the output batch */
     uint8_t *nulls;
@@ -69,7 +72,7 @@ struct sql_vector sql_window_eval(const struct sql_partition *p, const struct sq
 
 /* Evaluates and checks the offsets of the frame. */
 void sql_frame_prepare(struct sql_operator *op, struct sql_window_call *w);
-/* The peers of a row. The partition must have its groups. */
+/* Returns the rows that tie with 'row' in the window's order. p->groups must be set. */
 struct sql_span sql_frame_peers(const struct sql_partition *p, struct sql_window_call *w,
                                 size_t row);
 /* The frame of a row, as up to three spans that are not empty. Returns their number. */
@@ -84,7 +87,7 @@ struct sql_datum sql_window_fill(const struct sql_partition *p, struct sql_windo
 
 /* --- window_functions.c --- */
 
-/* Whether the call is one for gap filling. */
+/* Whether the call implements locf() or interpolate(). */
 bool sql_window_fills(const struct sql_plan_call *call);
 bool sql_window_needs_groups(const struct sql_plan_call *call);
 /* Stores the results of some rows, from index 'place' of the output on. */

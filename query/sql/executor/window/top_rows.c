@@ -14,26 +14,28 @@ enum { RANK_WIDTH = 3, HEAP_COUNT_MAX = 10000, HELD_SIZE_MAX = 32 * 1024 * 1024 
 
 struct rank {
     uint64_t codes[RANK_WIDTH];
-    union sql_value first; /* the first key, if that is a number and its code is not a null's */
+    /* Value of the first key; valid if it is a number whose code cannot mean null. */
+    union sql_value first;
 };
 
 struct heap {
-    struct rank *ranks; /* the largest first */
+    struct rank *ranks; /* a max-heap */
     uint32_t count;
     uint32_t capacity;
 };
 
 struct top {
     struct sql_operator op;
-    size_t wanted;                    /* 0: all rows pass */
-    struct sort_key keys[RANK_WIDTH]; /* with their vectors in the batch */
+    size_t wanted; /* rows to keep for each group; 0: all rows pass */
+    /* The leading sort keys, with their vectors in the current batch. */
+    struct sort_key keys[RANK_WIDTH];
     uint32_t key_count;
     struct sql_run_finder finder;
     struct sql_key_table groups;
-    struct sql_list heaps; /* by group */
+    struct sql_list heaps; /* struct heap for each group number */
     struct sql_arena heap_arena;
 
-    uint32_t *rows; /* of the batch, that may pass */
+    uint32_t *rows; /* rows of the current batch that may be among the first n */
     size_t count;
 };
 
@@ -44,7 +46,7 @@ static void start(struct top *t)
     int64_t wanted = limit.null || limit.value.integer < 1 ? 1 : limit.value.integer;
     t->wanted = wanted <= HEAP_COUNT_MAX ? (size_t)wanted : 0;
     t->heap_arena.context = op->run->context;
-    /* The code of a text is that of its start, so no later key can decide. */
+    /* Stop after a text key: its code covers only a prefix, so later keys cannot break a tie. */
     for (uint32_t i = 0; i < op->plan->order.count && i < RANK_WIDTH; i++) {
         const struct sql_sort_key *key = op->plan->order.items[i];
         t->keys[i] = sort_key_of(key, key->value->type, (struct sql_vector){0});
@@ -65,7 +67,8 @@ static struct rank rank_of(const struct top *t, size_t row)
     for (uint32_t i = 0; i < t->key_count; i++) {
         rank.codes[i] = sort_key_code(&t->keys[i], row);
         if (rank.codes[i] == 0 || rank.codes[i] == UINT64_MAX) {
-            break; /* a null and a value share this code */
+            /* This code may be a null or an extreme value, so later keys cannot break a tie. */
+            break;
         }
     }
     return rank;
@@ -131,8 +134,8 @@ static void offer(struct top *t, struct heap *h, uint32_t row)
 
 /* --- the rows of one run --- */
 
-/* The first row from 'row' on, in steps of 1 or -1, that a plain comparison of its first key with
- * the bound of the heap does not exclude. Or 'end'. */
+/* Skips the rows whose first key is already worse than the worst in the full heap. Moves from 'row'
+ * by 'step' (1 or -1), and returns the first other row, or 'end'. */
 static ptrdiff_t skip_rows(const struct top *t, const struct heap *h, ptrdiff_t row, ptrdiff_t end,
                            ptrdiff_t step)
 {
@@ -159,7 +162,8 @@ static ptrdiff_t skip_rows(const struct top *t, const struct heap *h, ptrdiff_t 
     return row;
 }
 
-/* Starts at the better end of the run, so that few rows of an ordered run enter the heap. */
+/* Offers a run of one group's rows to its heap. Starts at the end with the better rank, so that few
+ * rows of a sorted run enter the heap. */
 static void add_run(struct top *t, struct heap *h, uint32_t first, uint32_t end)
 {
     struct rank ends[] = {rank_of(t, first), rank_of(t, end - 1)};

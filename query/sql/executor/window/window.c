@@ -12,11 +12,13 @@ struct window {
     struct sql_operator op;
     struct sql_list stored; /* the distinct expressions that the operator needs of each row */
     struct sql_rows rows;
-    struct sql_rows spare;  /* takes the unfinished partition when the earlier ones are dropped */
-    size_t *output_columns; /* in 'rows', of each output column; SIZE_MAX for a result */
-    size_t *key_columns;    /* the partition keys, then the order keys */
-    size_t **call_columns;  /* for each call: the arguments, the filter, the two bounds */
-    size_t *input_columns;  /* of each column of the input; NULL: no call is lazy */
+    struct sql_rows spare; /* takes the unfinished partition when the earlier ones are dropped */
+    /* Index in 'rows' of each output column; SIZE_MAX for a window function's result. */
+    size_t *output_columns;
+    size_t *key_columns;   /* the partition keys, then the order keys */
+    size_t **call_columns; /* for each call: the arguments, the filter, the two bounds */
+    /* Index in 'rows' of each input column; NULL unless a call is evaluated lazily. */
+    size_t *input_columns;
     struct sql_window_call *calls;
     bool needs_groups;
     bool input_ended;
@@ -149,7 +151,8 @@ static size_t find_change(const struct window *w, const size_t *keys, size_t key
     return span.end;
 }
 
-/* The same, in time that does not depend on how far an unchanged first key extends. */
+/* Like find_change(), but searches in doubling steps, so that the cost does not depend on how far
+ * the first key stays unchanged. */
 static size_t find_next_change(const struct window *w, const size_t *keys, size_t key_count,
                                struct sql_span span)
 {

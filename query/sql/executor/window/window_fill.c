@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Computes locf() and interpolate() over the rows of one group.
  *
- * The rows that pass the call's filter keep their values, and the others get theirs from those. The
- * second and third argument are prev and next, which lie outside the range. The binder makes each
- * null in all rows but the one where it begins to count, so it is computed at most once. */
+ * The rows that pass the call's filter keep their values, and the others are filled from them. The
+ * second and third argument are prev and next, which supply points outside the queried range. The
+ * binder makes each null in all rows but the first row that needs it, so it is computed at most
+ * once. */
 #include <math.h>
 
 #include "sql/executor/window/partition.h"
@@ -58,7 +59,8 @@ static struct point point_at(const struct sql_partition *p, const struct sql_win
     return (struct point){sql_datum_at(p->key, row), sql_datum_at(w->args[0], row)};
 }
 
-/* A point from outside may have any time, so the result may lie beyond both values. */
+/* Interpolates linearly between 'a' and 'b' at 'time'. A 'prev' or 'next' point may have any time,
+ * so the result may lie outside both values. */
 static struct sql_datum on_line(struct sql_context *c, enum sql_type type, struct point a,
                                 struct point b, int64_t time)
 {

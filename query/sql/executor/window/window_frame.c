@@ -46,7 +46,8 @@ struct sql_span sql_frame_peers(const struct sql_partition *p, struct sql_window
     return (struct sql_span){p->groups[w->progress.group], p->groups[w->progress.group + 1]};
 }
 
-/* The edge at an offset from the current one of 'count' rows or groups. */
+/* Returns the frame edge at the frame's offset from row or peer group 'current', clamped to [0,
+ * count]. */
 static size_t count_off(const struct sql_window_call *w, size_t edge, size_t current, size_t count)
 {
     size_t offset = (size_t)w->offsets[edge].value.integer;

@@ -78,7 +78,7 @@ static struct sql_datum rank(const struct sql_partition *p, struct sql_window_ca
         .value = sql_real(p->count > 1 ? (double)peers.start / (double)(p->count - 1) : 0)};
 }
 
-/* The first tiles have one row more than the others. */
+/* Computes ntile(). If the rows do not divide evenly, the first tiles get one extra row. */
 static struct sql_datum tile(const struct sql_partition *p, struct sql_window_call *w, size_t row)
 {
     struct sql_datum tiles = w->progress.tile_count > 0
@@ -201,7 +201,7 @@ static void step_rows(const struct sql_partition *p, struct sql_window_call *w,
     }
 }
 
-/* Makes the state that of the frame. False: it was that already. */
+/* Updates the aggregate state to cover the given frame. Returns false if the state is unchanged. */
 static bool move_frame(const struct sql_partition *p, struct sql_window_call *w,
                        const struct sql_span *spans, size_t count)
 {

@@ -11,12 +11,12 @@
 #include "sql/types/sql_numeric.h"
 
 enum key {
-    NINE, /* up to POINT, the places of the number's characters */
+    NINE, /* NINE, ZERO and POINT each hold one character of the number */
     ZERO,
     POINT,
     GROUP,
     CURRENCY,
-    SIGN, /* next to the digits */
+    SIGN, /* S: a sign adjacent to the digits */
     MINUS,
     PLUS,
     EITHER_SIGN,
@@ -43,7 +43,7 @@ static const struct sql_keyword keywords[] = {
 };
 
 struct layout {
-    unsigned keys;  /* a bit for each that occurs */
+    unsigned keys;  /* one bit for each enum key that occurs in the template */
     int before;     /* digits before the point */
     int after;      /* digits after the point */
     int shift;      /* digits after V, which count as before the point */
@@ -57,7 +57,7 @@ static bool has(const struct layout *l, enum key key)
     return (l->keys & BIT(key)) != 0;
 }
 
-/* The keywords after which another cannot come. */
+/* Returns the bit set of the template keywords that must not precede 'key'. */
 static unsigned conflicts_of(int key)
 {
     static const unsigned conflicts[IGNORED + 1] = {
@@ -128,7 +128,7 @@ static const struct sql_numeric *power_of_ten(struct sql_arena *a, int exponent)
     return power;
 }
 
-/* A float shows no more decimals than it has significant digits. */
+/* Prints a float argument, with its decimals limited to the type's significant digits. */
 static void print_real(struct sql_call *call, struct layout *l, struct buf *digits)
 {
     bool single = call->types[0] == SQL_FLOAT4;
@@ -154,15 +154,15 @@ static const struct sql_numeric *numeric_argument(struct sql_call *call)
                                          : sql_numeric_of(call->arena, call->args[0].integer, 0);
 }
 
-/* The characters of the number, and the places of the template in which they stand. */
+/* The characters of a number, and their positions in the template. */
 struct filling {
     const struct layout *layout;
     bool negative;
     struct bytes digits;
-    int first;   /* the place of the first of them */
+    int first;   /* template position of the first character of 'digits' */
     int visible; /* the first place that is not blank */
     int shown;   /* with FM, the characters up to the last decimal that is not zero */
-    int place;   /* the next */
+    int place;   /* next template position to output */
     bool after_digit;
 };
 
@@ -209,7 +209,7 @@ static void put_if(struct buf *out, const struct layout *l, bool wanted, uint8_t
     }
 }
 
-/* The sign that stands right before or right after the digits. */
+/* Appends the sign that goes directly before the digits, or after them if 'closing' is set. */
 static void put_sign(const struct filling *f, bool closing, struct buf *out)
 {
     const struct layout *l = f->layout;
@@ -365,7 +365,7 @@ static void skip_other(struct reader *r)
     }
 }
 
-/* Each place takes one character, after a blank and a sign. */
+/* Reads one character for a digit or point of the template, after an optional blank and sign. */
 static void read_place(struct reader *r, const struct layout *l, int key)
 {
     (void)accept(r, ' ');

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Splits the format templates of to_char() and its inverse functions into keywords and literals,
+ * and has the date and time keywords with their words. */
 #include "sql/functions/format/sql_template.h"
 
 #include "sql/core/sql_guard.h"

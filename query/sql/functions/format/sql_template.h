@@ -12,8 +12,8 @@
 struct sql_keyword {
     const char *name; /* in upper case */
     int id;
-    int digits;    /* the usual width of a number; 0: it is a word */
-    bool has_case; /* it can also be capitalized, and its case is that of the word it stands for */
+    int digits;    /* usual width of a numeric field; 0 for a keyword that stands for a word */
+    bool has_case; /* may also be capitalized, and the output word follows the keyword's case */
 };
 
 enum sql_letter_case { SQL_CASE_UPPER, SQL_CASE_LOWER, SQL_CASE_CAPITALIZED };
@@ -25,25 +25,25 @@ struct sql_template {
 };
 
 struct sql_template_item {
-    const struct sql_keyword *keyword; /* NULL: a character */
+    const struct sql_keyword *keyword; /* NULL: the item is a literal character */
     enum sql_letter_case letter_case;
     struct bytes character;
     bool quoted;
     /* The modifiers of a keyword for times. */
-    bool compact;    /* FM */
-    bool translated; /* TM */
+    bool compact;    /* the FM prefix, which suppresses padding */
+    bool translated; /* the TM prefix (translation mode) */
     char ordinal;    /* 'T' for TH, 't' for th, or 0 */
 };
 
-/* False at the end. 'keywords' ends with a NULL name, and has the longer of two similar names
- * first. */
+/* Reads the next item, and returns false at the end. 'keywords' ends with a NULL name, and lists
+ * each name before any name that is its prefix. */
 bool sql_template_next(struct sql_template *t, const struct sql_keyword *keywords,
                        struct sql_template_item *item);
-/* The same for the keywords of times, with their modifiers. */
+/* Like sql_template_next(), for the date and time keywords with their modifiers. */
 bool sql_template_next_of_time(struct sql_template *t, struct sql_template_item *item);
 
 enum sql_time_keyword {
-    SQL_KEY_HOUR24, /* up to SQL_KEY_ZONE, the time of day */
+    SQL_KEY_HOUR24, /* the keywords before SQL_KEY_ZONE describe the time of day */
     SQL_KEY_HOUR12,
     SQL_KEY_MINUTE,
     SQL_KEY_SECOND,
@@ -76,8 +76,8 @@ enum sql_time_keyword {
     SQL_KEY_ISO_DAY_OF_YEAR,
 };
 
-/* The word with that index of those that a keyword for times stands for, in upper case; NULL after
- * the last. Days start with Sunday. */
+/* Returns word number 'index' of a date or time keyword, such as a month name, in upper case.
+ * Returns NULL after the last word. Days start with Sunday. */
 const char *sql_template_word(const struct sql_keyword *keyword, size_t index, size_t *size);
 void sql_template_put_word(struct buf *out, struct bytes upper, enum sql_letter_case letter_case);
 /* Appends the ending of an ordinal, as in 1st, for a number that ends with these digits. */

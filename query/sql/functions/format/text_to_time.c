@@ -18,7 +18,7 @@ struct reader {
     struct bytes text;
     size_t at;
     struct sql_template template;
-    bool fixed;      /* FX: each character of the template takes one of the text */
+    bool fixed;      /* FX mode: each template character consumes exactly one input character */
     int64_t skipped; /* blanks and separators that the template has not accounted for */
 
     int64_t fields[SQL_KEY_ISO_YEAR]; /* by keyword; 0: not given */
@@ -26,7 +26,7 @@ struct reader {
     enum calendar calendar;
     bool twelve_hours;
     int year_digits;
-    int precision; /* of FF1 to FF6; 0: none */
+    int precision; /* fractional digits given by FF1 to FF6; 0: none */
     int zone_sign; /* 0: the text has no offset */
 };
 
@@ -72,7 +72,8 @@ static void set_field(struct reader *r, const struct sql_keyword *k, int64_t *fi
     *field = value;
 }
 
-/* A number that the digits of another follow directly has a fixed width. */
+/* Whether a numeric field must be read with a fixed width, because more digits follow it without a
+ * separator. */
 static bool has_fixed_width(const struct reader *r, const struct sql_template_item *item)
 {
     struct sql_template ahead = r->template;
@@ -84,7 +85,7 @@ static bool has_fixed_width(const struct reader *r, const struct sql_template_it
                                 : ascii_is_digit(next.character.data[0]);
 }
 
-/* 'width' 0 takes all digits. */
+/* Reads a signed number of at most 'width' characters, or of any length if 'width' is 0. */
 static int64_t read_number(struct reader *r, const struct sql_keyword *k, size_t width)
 {
     skip_blanks(r);
@@ -107,7 +108,7 @@ static int64_t read_number(struct reader *r, const struct sql_keyword *k, size_t
     return negative ? -value : value;
 }
 
-/* The index of the longest word that fits. */
+/* Reads the longest of the keyword's words that matches the input, and returns its index. */
 static int64_t read_word(struct reader *r, const struct sql_keyword *k)
 {
     size_t best = 0;
@@ -138,12 +139,12 @@ static void read_zone_sign(struct reader *r)
     if (c == '+' || c == '-' || c == ' ') {
         r->at++;
     } else if (r->skipped > 0 && r->at > 0) {
-        c = r->text.data[r->at - 1]; /* a minus sign may have passed as a separator */
+        c = r->text.data[r->at - 1]; /* a minus sign may already have been skipped as a separator */
     }
     r->zone_sign = c == '-' ? -1 : 1;
 }
 
-/* A year of fewer than four digits is the one nearest to 2020. */
+/* Expands a year of fewer than four digits to the matching year nearest to 2020. */
 static int64_t full_year(int64_t year)
 {
     if (year < 100) {
@@ -178,7 +179,7 @@ static int64_t read_field(struct reader *r, const struct sql_template_item *item
     return k->id == SQL_KEY_ISO_WEEKDAY ? (value >= 7 ? 1 : value + 1) : value;
 }
 
-/* Several keywords give one field. */
+/* Returns the field in which a keyword's value is stored. Several keywords share a field. */
 static int64_t *field_of(struct reader *r, const struct sql_keyword *k)
 {
     static const int same[][2] = {

@@ -7,16 +7,17 @@
 #include "sql/functions/sql_function.h"
 #include "sql/types/sql_time.h"
 
-/* The fields of an interval may be zero or negative. */
+/* A timestamp or an interval, split into fields. The fields of an interval may be zero or
+ * negative. */
 struct moment {
     bool is_interval;
     int64_t year;
     int64_t month;
     int64_t day;
-    int64_t micros; /* of the time */
+    int64_t micros; /* time of day, or the time part of an interval */
     int64_t days;   /* since 1970 */
     int64_t day_of_year;
-    int64_t offset; /* seconds east */
+    int64_t offset; /* UTC offset in seconds, positive to the east */
     const char *zone;
 };
 

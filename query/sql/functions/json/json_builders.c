@@ -29,7 +29,7 @@ static bool is_json(enum sql_type type)
     return type == SQL_JSON || type == SQL_JSONB;
 }
 
-/* A key is always a string. */
+/* Appends a scalar as JSON. With 'is_key' it is always written as a string. */
 static void put_scalar(struct sql_context *c, enum sql_type type, union sql_value value,
                        bool is_key, struct buf *out)
 {
@@ -113,7 +113,7 @@ static void put_member(struct sql_call *call, size_t i, struct buf *out)
     }
 }
 
-/* A second argument asks for a line for each member. */
+/* Converts a value to JSON. A true second argument puts each member on its own line. */
 static bool to_json(struct sql_call *call)
 {
     struct buf out = {0};
@@ -122,7 +122,7 @@ static bool to_json(struct sql_call *call)
     return sql_return_json(call, &out);
 }
 
-/* The 'variant' of the functions and aggregates that build: the arguments of one member. */
+/* The 'variant' of the JSON builders: the number of arguments for each member. */
 enum { ARRAY = 1, OBJECT = 2 };
 
 static bool build(struct sql_call *call)
@@ -171,7 +171,8 @@ static bool collect_finish(struct sql_call *call, void *state)
     return sql_return_json(call, &out);
 }
 
-/* The keys and the values alternate in one array, or each have an array. */
+/* Implements json_object(). Keys and values either alternate in one array, or come in two
+ * arrays. */
 static bool object_of_texts(struct sql_call *call)
 {
     const struct sql_array *keys = call->args[0].array;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Functions that return a changed copy of a json or jsonb value. Those that recurse follow the
- * levels of the value, and the reader of JSON enters only a limited number of them. */
+/* Functions that return a changed copy of a json or jsonb value. Their recursion follows the
+ * nesting of the value, whose depth the JSON reader limits. */
 #include "base/text/json_text.h"
 #include "sql/functions/json/sql_json_values.h"
 
@@ -17,7 +17,7 @@ static struct container begin(struct buf *out, bool is_object)
     return (struct container){out, is_object, false};
 }
 
-/* Writes what comes before the value of a member. 'key' has its quotes. */
+/* Writes the comma and, in an object, the key of the next member. 'key' includes its quotes. */
 static struct buf *next(struct container *c, struct bytes key)
 {
     buf_put(c->out, ",", c->has_members ? 1 : 0);
@@ -179,7 +179,8 @@ static void edit_object(const struct edit *edit, size_t level, struct bytes obje
     }
 }
 
-/* An index outside the array adds at the nearer end. */
+/* Applies step 'level' of the path to an array. An index that is out of range adds the value at the
+ * nearer end. */
 static void edit_array(const struct edit *edit, size_t level, struct bytes array,
                        struct container *c)
 {
@@ -261,7 +262,7 @@ static bool insert(struct sql_call *call)
                          sql_text_arg(call, 2));
 }
 
-/* The last argument says what a null in place of the new value means. */
+/* Implements jsonb_set_lax(). The last argument says how to treat a new value that is SQL null. */
 static bool set_lax(struct sql_call *call)
 {
     if (call->nulls[0] != 0 || call->nulls[1] != 0 || call->nulls[3] != 0) {
@@ -327,7 +328,8 @@ static void put_stripped(struct sql_context *context, struct bytes value, struct
 
 static bool strip_nulls(struct sql_call *call)
 {
-    /* The builders of json do not count levels, and a deeper value would be cut short. */
+    /* Check the nesting depth. The functions that build json do not limit it, and a value that is
+     * too deep would be truncated here. */
     if (!sql_json_check(call->context, sql_text_arg(call, 0))) {
         return false;
     }

@@ -55,7 +55,7 @@ static bool item(struct sql_call *call)
     return return_part(call, is_own_item ? value : sql_json_item(value, index));
 }
 
-/* The steps are the items of an array, or the further arguments. */
+/* Extracts the value at a path, which is given as a text array or as the remaining arguments. */
 static bool follow_path(struct sql_call *call)
 {
     const struct sql_array *array = call->types[1] != SQL_TEXT ? call->args[1].array : NULL;
@@ -108,7 +108,8 @@ static bool each(struct sql_call *call)
     return !sql_failed(call->context);
 }
 
-/* --- records. The binder calls the source for the objects, and "json field" for each column. --- */
+/* --- records; the binder calls "NAME source" for the objects and "json field" for each column
+ * --- */
 
 static bool record_without_columns(struct sql_call *call)
 {
@@ -250,7 +251,7 @@ static const struct sql_function functions[] = {
     {"?", SQL_BOOL, {SQL_JSONB, SQL_TEXT}, .call = exists},
     {"?|", SQL_BOOL, {SQL_JSONB, TEXTS}, several_exist, .variant = ANY},
     {"?&", SQL_BOOL, {SQL_JSONB, TEXTS}, several_exist, .variant = ALL},
-    /* For drivers that take a question mark for a parameter. */
+    /* Named forms of the operators above, for drivers that treat a question mark as a parameter. */
     {"jsonb_exists", SQL_BOOL, {SQL_JSONB, SQL_TEXT}, .call = exists},
     {"jsonb_exists_any", SQL_BOOL, {SQL_JSONB, TEXTS}, several_exist, .variant = ANY},
     {"jsonb_exists_all", SQL_BOOL, {SQL_JSONB, TEXTS}, several_exist, .variant = ALL},

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Helpers of the json and jsonb functions: finding items and fields, and converting between JSON
+ * text and SQL values. */
 #include "sql/functions/json/sql_json_values.h"
 
 #include <stdlib.h>

@@ -15,27 +15,30 @@ static inline struct bytes sql_json_arg(const struct sql_call *call, size_t inde
     return json_reader_trim(sql_text_arg(call, index));
 }
 
-/* Appends a value that is no array and no record. */
+/* Appends the JSON form of a value that is neither an array nor a record. */
 void sql_json_put_scalar(struct sql_context *c, enum sql_type type, union sql_value value,
                          struct buf *out);
 /* Sets JSON text as the result, and releases the buffer. */
 bool sql_return_json(struct sql_call *call, struct buf *text);
 
-/* A negative index counts from the end. */
+/* Returns an item of a JSON array, or empty bytes. A negative index counts from the end. */
 struct bytes sql_json_item(struct bytes value, int64_t index);
-/* Of members with one key, the last counts. */
+/* Returns the value of a key in a JSON object, or empty bytes. If the key occurs several times, the
+ * last wins. */
 struct bytes sql_json_field(struct sql_context *c, struct bytes value, struct bytes key);
-/* Whether a part is a string with these characters. */
+/* Whether the JSON value 'part' is a string that equals 'text'. */
 bool sql_json_string_is(struct sql_context *c, struct bytes part, struct bytes text);
 /* Reads a step of a path as the index of an item. */
 bool sql_json_index(struct sql_arena *a, struct bytes step, int64_t *out);
-/* A part as json, jsonb or text. As text, a string loses its quotes and JSON's null is null. */
+/* Converts the JSON value 'part' to json, jsonb or text. As text, a string loses its quotes and
+ * JSON null becomes SQL null. */
 struct sql_datum sql_json_datum(struct sql_arena *a, enum sql_type type, struct bytes part);
 
-/* For the results of aggregates that are objects. Appends 'before', the key and a scalar. */
+/* Appends 'before', a key and a scalar value. For aggregates that return a JSON object. */
 void sql_json_put_member(struct sql_call *call, const char *before, const char *key,
                          enum sql_type type, union sql_value value, struct buf *out);
-/* Fails if the object lacks the member. 'source' is the aggregate that makes such objects. */
+/* Reads a member of an aggregate's JSON result, and fails if it is missing. 'source' names the
+ * aggregate that makes such objects. */
 struct sql_datum sql_json_read_member(struct sql_call *call, struct bytes object, const char *key,
                                       enum sql_type type, const char *source);
 

@@ -13,7 +13,7 @@ struct candle {
     double volume;
     double turnover; /* the sum of price * volume */
     bool present;
-    bool lacks_volume; /* of some row */
+    bool lacks_volume; /* some row had a null volume */
 };
 
 static inline bool is_before(struct sql_point a, struct sql_point b)
@@ -124,7 +124,8 @@ static void decode(struct sql_call *call, void *state, struct cursor *in)
 static const struct sql_state_codec codec = {
     .format = SQL_FORMAT_CANDLESTICK, .encode = encode, .merge = decode};
 
-/* The arguments are a time, four prices and a volume, which counts at the typical price. */
+/* Builds a candlestick from a time, four prices and a volume. For the turnover, the volume is
+ * valued at the typical price. */
 static bool make_candle(struct sql_call *call)
 {
     enum { VOLUME = 1 + PRICE_COUNT };

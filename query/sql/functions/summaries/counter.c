@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* counter_agg() and its accessors. A value below the one before it means that the counter has
- * restarted at zero. The sum of a stretch is what the restarts have taken away.
+ * restarted at zero. The field sql_stretch.sum holds the total of the values just before the
+ * restarts.
  *
  * The summary is a jsonb object, whose member "state" has the encoded state as bytea prints it. */
 #include "base/text/quote.h"
@@ -11,7 +12,7 @@
 
 struct counter {
     struct sql_timeline timeline;
-    int64_t merged_count; /* of the rows in its stretches */
+    int64_t merged_count; /* rows in the summaries that were merged in */
 };
 
 static void add_change(struct sql_stretch *s, double before, double after)
@@ -21,7 +22,8 @@ static void add_change(struct sql_stretch *s, double before, double after)
     s->changes += after != before ? 1 : 0;
 }
 
-/* Of the points of one time only the first counts, which has the lowest value. */
+/* Summarizes sorted points. Among points with the same time only the first counts, which has the
+ * lowest value. */
 static struct sql_stretch summarize(const struct sql_point *points, size_t count)
 {
     struct sql_stretch s = {.first = points[0],
@@ -185,7 +187,7 @@ static bool finish(struct sql_call *call, void *state)
 
 /* --- accessors --- */
 
-/* The function has the name of its member. */
+/* Returns the member of the JSON summary that has the same name as the function. */
 static bool access_member(struct sql_call *call)
 {
     struct sql_datum datum = sql_json_read_member(call, sql_json_arg(call, 0), call->function->name,

@@ -2,10 +2,10 @@
 /* hyperloglog(), approx_count_distinct() and their accessors. The estimate is that of Ertl, "New
  * cardinality estimation algorithms for HyperLogLog sketches", 2017.
  *
- * A value becomes an entry of 32 bits: the first 26 bits of its hash, then in 6 bits the position of
- * the first one among the others, from 1 to 39. A sketch is the set of its entries while they are at
- * most an eighth of its buckets. Then it has a register for each bucket. Both forms depend only on
- * the set of values. Sketches are stored, so hash_of() must never change.
+ * A value becomes an entry of 32 bits: the first 26 bits of its hash, then in 6 bits the position
+ * of the first set bit among the remaining bits, from 1 to 39. A sketch is the set of its entries
+ * while they are at most an eighth of its buckets. Then it has a register for each bucket. Both
+ * forms depend only on the set of values. Sketches are stored, so hash_of() must never change.
  *
  *   body:  log2 of the buckets u8 | entry count varint | distance from the entry before varint ...
  *          log2 of the buckets u8 | 0 u8 | register u8 ... */
@@ -31,13 +31,13 @@ enum {
 
 struct distinct {
     unsigned precision; /* log2 of the buckets; 0: there was no row */
-    uint32_t count;     /* of the entries */
+    uint32_t count;     /* number of entries in 'slots' */
     uint32_t slot_count;
     uint32_t *slots;    /* a hash table of entries, at most half full; 0 is free */
-    uint8_t *registers; /* NULL while the entries are kept */
+    uint8_t *registers; /* NULL while the sketch is sparse and uses 'slots' */
 };
 
-/* --- hashes. Equal values have the same, also integers of different types. --- */
+/* --- hashing; equal values hash alike, even integers of different types --- */
 
 static uint64_t hash_words(uint64_t first, uint64_t second)
 {
@@ -185,7 +185,8 @@ static bool adopt_precision(struct sql_call *call, struct distinct *d, unsigned 
     return true;
 }
 
-/* The value is the last argument. The number of buckets may come before it. */
+/* Adds rows to the sketches. The value is the last argument, optionally preceded by the number of
+ * buckets. */
 static bool step_rows(struct sql_call *call, struct sql_states states,
                       const union sql_value *const *args, size_t count)
 {
@@ -212,7 +213,7 @@ static bool step(struct sql_call *call, void *state)
     return step_rows(call, (struct sql_states){.first = state}, args, 1);
 }
 
-/* --- bytes --- */
+/* --- serialization --- */
 
 static int compare_entries(const void *a, const void *b)
 {
@@ -313,7 +314,8 @@ static void decode(struct sql_call *call, void *state, struct cursor *in)
 
 /* --- accessors --- */
 
-/* The paper's sigma, which stands in for the share 'x' of registers that are zero. It is below 1. */
+/* The function sigma of Ertl's paper, which corrects for empty registers. 'x' is their fraction,
+ * and must be below 1. */
 static double weigh_empty(double x)
 {
     enum { TERMS = 32 };

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reproducible summation of doubles in fixed-point digits. sql_fixed_sum.h describes the method. */
 #include "sql/functions/summaries/sql_fixed_sum.h"
 
 #include <math.h>
 
 enum { DIGIT_BITS = 32, FRACTION_BITS = 52, EXPONENT_MIN = -1074, POSITION_MAX = 63 };
 
-/* Returns how far 'position' is below that of the sum. */
+/* Shifts the sum's digits up to 'position' if that is higher, dropping the lowest digits. Returns
+ * how far 'position' is below the sum's position. */
 static int make_room(struct sql_fixed_sum *s, int position)
 {
     if (position > s->position) {

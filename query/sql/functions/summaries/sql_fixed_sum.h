@@ -14,10 +14,10 @@
 
 enum { SQL_FIXED_SUM_DIGITS = 4 };
 
-/* It starts as zeros. */
+/* A zeroed struct is an empty sum. */
 struct sql_fixed_sum {
     sql_wide digits[SQL_FIXED_SUM_DIGITS];
-    int position; /* of digits[1] */
+    int position; /* the digit position that digits[1] represents */
 };
 
 void sql_fixed_sum_add(struct sql_fixed_sum *s, double value);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds, merges, encodes and queries UDDSketch quantile sketches. sql_sketch.h describes the
+ * algorithm and the format. */
 #include "sql/functions/summaries/sql_sketch.h"
 
 #include <float.h>
@@ -48,7 +50,8 @@ static inline int64_t key_of(struct sql_sketch *s, double value)
     return raise_key(value < 0 ? -(index + BIAS) : index + BIAS, s->level);
 }
 
-/* The value whose relative distance to both ends of the bucket is the same. */
+/* Returns the representative value of a bucket, which has the same relative distance to both of its
+ * ends. */
 static double value_of(const struct sql_sketch *s, int64_t key)
 {
     if (key == 0 || key == NAN_KEY) {
@@ -104,7 +107,8 @@ static void reserve(struct sql_call *call, struct sql_sketch *s, size_t count)
     s->capacity = capacity;
 }
 
-/* Its key is not below the last one. */
+/* Appends a bucket, or adds to the last bucket if the keys are equal. b.key must not be below the
+ * last key. */
 static inline void append(struct sql_sketch *s, struct sql_sketch_bucket b)
 {
     if (s->bucket_count > 0 && s->buckets[s->bucket_count - 1].key == b.key) {
@@ -166,7 +170,7 @@ void sql_sketch_add(struct sql_call *call, struct sql_sketch *s, double value)
     fit(s);
 }
 
-/* --- bytes --- */
+/* --- serialization --- */
 
 void sql_sketch_encode(struct sql_call *call, const void *state, struct buf *out)
 {
@@ -194,7 +198,8 @@ void sql_sketch_encode(struct sql_call *call, const void *state, struct buf *out
     }
 }
 
-/* Adds the stored sum to 'sum'. The bucket count of the result is that of the body. */
+/* Reads the header of an encoded sketch, including its bucket count but no buckets. Adds the stored
+ * sum to 'sum'. */
 static struct sql_sketch read_head(struct cursor *in, int64_t held, struct sql_fixed_sum *sum)
 {
     struct sql_sketch s = {.limit = (int64_t)cursor_varint(in)};
@@ -209,7 +214,8 @@ static struct sql_sketch read_head(struct cursor *in, int64_t held, struct sql_f
     return s;
 }
 
-/* A pass over the buckets of a body. It is kept in registers, so it is not a cursor. */
+/* Iterates over encoded buckets. Used instead of struct cursor so that the compiler can keep it in
+ * registers. */
 struct walk {
     const uint8_t *at;
     const uint8_t *end;
@@ -223,7 +229,7 @@ static struct walk walk_of(const struct cursor *in, int64_t count)
     return (struct walk){in->data, in->data + in->size, -INFINITE_KEY - 1, count, false};
 }
 
-/* Of at most 56 bits, so that no sum of keys or counts overflows. */
+/* Reads a varint of at most 56 bits, so that no sum of keys or counts can overflow. */
 static inline int64_t next_number(struct walk *w)
 {
     enum { BITS_MAX = 56 };
@@ -258,9 +264,9 @@ static inline bool is_key(int64_t key, unsigned level)
     return magnitude <= (2 * BIAS) >> level || magnitude == INFINITE_KEY || key == NAN_KEY;
 }
 
-/* Adds counts in place, up to the first bucket that the sketch lacks. A sketch that has merged a few
- * others mostly has them all, and few gaps between its keys. So the distance from the last key gives
- * the place without a search. Returns how many buckets it has not read. */
+/* The fast path of a merge: adds counts in place, up to the first bucket that the sketch lacks.
+ * After a few merges a sketch usually has all buckets and few gaps between keys, so the distance
+ * from the last key gives the index without a search. Returns the number of unread buckets. */
 static size_t add_to_known(const struct sql_sketch *s, const struct sql_sketch *head,
                            struct walk *walk)
 {
@@ -268,7 +274,7 @@ static size_t add_to_known(const struct sql_sketch *s, const struct sql_sketch *
     const size_t count = s->bucket_count;
     const unsigned level = head->level;
     const unsigned levels = s->level - level;
-    int64_t origin = 0; /* a key minus its place */
+    int64_t origin = 0; /* the last matched key minus its array index */
     struct walk read = *walk;
     size_t left = head->bucket_count;
     for (; left > 0; left--) {
@@ -293,7 +299,8 @@ static size_t add_to_known(const struct sql_sketch *s, const struct sql_sketch *
     return left;
 }
 
-/* The buckets of the sketch move up by 'count', and both lists merge into the start of the array. */
+/* Merges 'count' encoded buckets into the sketch in place. The existing buckets first move up by
+ * 'count', and both lists then merge into the start of the array. */
 static void merge_lists(struct sql_sketch *s, unsigned level, struct walk *walk, size_t count)
 {
     struct sql_sketch merged = {.buckets = s->buckets};
@@ -348,7 +355,7 @@ void sql_sketch_merge(struct sql_call *call, void *state, struct cursor *in)
     fit(s);
 }
 
-/* --- questions --- */
+/* --- queries --- */
 
 struct sql_sketch_reader sql_sketch_read(struct cursor body)
 {

@@ -29,39 +29,43 @@ struct sql_sketch_bucket {
     int64_t count;
 };
 
-/* It starts as zeros. */
+/* A zeroed struct is an empty sketch. */
 struct sql_sketch {
-    int64_t limit; /* of buckets; 0: it is not configured */
-    double error;  /* at level 0 */
+    int64_t limit; /* maximum number of buckets; 0: not configured yet */
+    double error;  /* relative error at level 0 */
     double scale;  /* 1 / ln(gamma) at level 0; 0: not yet computed */
     unsigned level;
-    unsigned specials; /* the bits for the infinities and NaN */
+    unsigned specials; /* flags for having seen infinity, -infinity and NaN */
     int64_t count;
-    struct sql_fixed_sum sum;          /* of the finite values */
-    struct sql_sketch_bucket *buckets; /* by key */
+    struct sql_fixed_sum sum;          /* sum of the finite values */
+    struct sql_sketch_bucket *buckets; /* sorted by key */
     size_t bucket_count;
     size_t capacity;
 };
 
-/* Fails if the settings are out of range, or differ from earlier ones. */
+/* Sets the bucket limit and the error. Fails if they are out of range, or differ from the sketch's
+ * earlier settings. */
 bool sql_sketch_configure(struct sql_call *call, struct sql_sketch *s, int64_t limit, double error);
 void sql_sketch_add(struct sql_call *call, struct sql_sketch *s, double value);
-/* The methods of its codec. */
+/* The 'encode' and 'merge' methods of the sketch's struct sql_state_codec. */
 void sql_sketch_encode(struct sql_call *call, const void *state, struct buf *out);
 void sql_sketch_merge(struct sql_call *call, void *state, struct cursor *in);
 
-/* Answers questions from a body, without unpacking it. It reads only as far as it must. */
+/* Queries an encoded sketch without unpacking it, reading only as many buckets as needed. */
 struct sql_sketch_reader {
-    struct sql_sketch head; /* without buckets */
-    struct cursor in;       /* at the buckets; bad: the body is malformed, and answers are void */
+    struct sql_sketch head; /* the header fields, without the buckets */
+    /* Positioned at the buckets; if bad, the sketch is malformed and results are invalid. */
+    struct cursor in;
 };
 
 struct sql_sketch_reader sql_sketch_read(struct cursor body);
-/* The value that has floor(fraction * count) values before it, or the last. */
+/* Estimates the value that has floor(fraction * count) values before it, or else the last value. */
 double sql_sketch_percentile(struct sql_sketch_reader *r, double fraction);
-/* The fraction of the values below 'value'. Half of those in its bucket count. */
+/* Estimates the fraction of the values below 'value'. Half of the values in its own bucket count as
+ * below. */
 double sql_sketch_rank(struct sql_sketch_reader *r, double value);
-double sql_sketch_error(const struct sql_sketch *s); /* relative, at its level */
+/* Relative error at the sketch's current level. */
+double sql_sketch_error(const struct sql_sketch *s);
 double sql_sketch_sum(const struct sql_sketch *s, double divisor);
 
 #endif

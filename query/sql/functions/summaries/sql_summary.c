@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Helpers for the summary aggregates of TimescaleDB's toolkit: returning a state as a summary,
+ * merging summaries, and reading them in accessors. */
 #include "sql/functions/summaries/sql_summary.h"
 
 #include "base/text/ascii.h"

@@ -10,7 +10,7 @@
 
 #include "sql/functions/sql_state_format.h"
 
-/* Methods of struct sql_aggregate, for one that has a codec. */
+/* Generic methods of struct sql_aggregate, for any aggregate that has a state codec. */
 bool sql_summary_finish(struct sql_call *call, void *state);
 bool sql_summary_roll_up(struct sql_call *call, void *state);
 bool sql_summary_merge(struct sql_call *call, void *state, const void *later);
@@ -18,7 +18,7 @@ bool sql_summary_merge(struct sql_call *call, void *state, const void *later);
 /* Merges the summary in an argument into a state. False after an error. */
 bool sql_summary_read(struct sql_call *call, size_t index, const struct sql_state_codec *codec,
                       void *state);
-/* Whether an argument of type text is this word, in any letter case and between any blanks. */
+/* Whether text argument 'index' equals 'word', ignoring letter case and surrounding blanks. */
 bool sql_summary_word_is(const struct sql_call *call, size_t index, const char *word);
 /* Sets the result, which is null unless 'is_defined'. */
 bool sql_summary_return(struct sql_call *call, bool is_defined, double result);

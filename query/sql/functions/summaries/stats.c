@@ -11,8 +11,9 @@ enum { Y, X, VARIABLES_MAX };
 
 struct powers {
     double sum;
-    double mean;    /* beside the sum, so that equal values have no deviation at all */
-    double squares; /* of the deviations from the mean, as the next two */
+    double mean; /* kept in addition to the sum, so that equal values have exactly zero deviation */
+    /* Sum of the squared deviations from the mean; the next two sum their 3rd and 4th powers. */
+    double squares;
     double cubes;
     double fourths;
 };
@@ -20,10 +21,11 @@ struct powers {
 struct stats {
     int64_t count;
     struct powers of[VARIABLES_MAX]; /* with one variable, only Y */
-    double products;                 /* of the deviations */
+    double products;                 /* sum of the products of the deviations of x and y */
 };
 
-/* 'p' and 'q' are the shares of 'a' and 'b' in the 'n' rows of both. */
+/* Merges the moments 'b' into 'a'. 'n' is their combined row count, of which 'a' has the fraction
+ * 'p' and 'b' the fraction 'q'. */
 static inline void add_powers(struct powers *a, const struct powers *b, double p, double q,
                               double n)
 {
@@ -73,7 +75,7 @@ static inline struct powers powers_of(const union sql_value *values, size_t coun
     return m;
 }
 
-/* 'x' is NULL for one variable. */
+/* Adds 'count' rows to the statistics. 'x' is NULL for one variable. */
 static inline void add_run(struct stats *s, const union sql_value *y, const union sql_value *x,
                            size_t count)
 {
@@ -172,11 +174,12 @@ static const struct sql_state_codec pair_codec = {
 
 /* --- accessors --- */
 
-/* The variant of an accessor of one variable is its measure, plus OF_X. */
+/* The 'variant' of a one-variable accessor is its measure, plus OF_X if it reads x instead of y. */
 enum measure { AVERAGE, SUM, VARIANCE, DEVIATION, SKEWNESS, KURTOSIS, OF_X };
 enum relation { COVARIANCE, SLOPE, INTERCEPT, X_INTERCEPT, DETERMINATION, CORRELATION };
 
-/* Also reads the method, if the accessor has one. 'divisor' is one less for a sample. */
+/* Reads the summary argument and the optional method argument. Sets *divisor to the row count,
+ * minus one for the method 'sample'. */
 static bool read_summary(struct sql_call *call, struct stats *s, double *divisor)
 {
     *s = (struct stats){0};
@@ -239,7 +242,7 @@ static bool access_relation(struct sql_call *call)
         [COVARIANCE] = {n > 0, xy / n},
         [SLOPE] = {xx != 0, xy / xx},
         [INTERCEPT] = {xx != 0, s.of[Y].mean - (s.of[X].mean * xy / xx)},
-        /* A vertical line meets the axis too. */
+        /* A vertical regression line has an x-intercept too. */
         [X_INTERCEPT] = {xx == 0 ? yy != 0 : xy != 0,
                          s.of[X].mean - (xx == 0 ? 0 : s.of[Y].mean * xx / xy)},
         [DETERMINATION] = {xx != 0, yy == 0 ? 1 : xy * xy / (xx * yy)},

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Averages that weigh values by their durations: twa(), and time_weight() with its accessors.
- * Several values of one time count as their mean. The sum of a stretch is its integral. */
+ * Several values of one time count as their mean. The field sql_stretch.sum holds the integral. */
 #include "sql/functions/summaries/sql_summary.h"
 #include "sql/functions/time/sql_time_unit.h"
 #include "sql/functions/time/sql_timeline.h"
@@ -155,7 +155,7 @@ static bool read_summary(struct sql_call *call, size_t index, enum method *metho
     return cursor_done(&in) ? adopt_method(call, method, found) : sql_state_fail_malformed(call);
 }
 
-/* The unit is the last argument. */
+/* Returns 'area', converted from nanoseconds to the time unit in the call's last argument. */
 static bool return_integral(struct sql_call *call, double area)
 {
     enum sql_time_unit unit = sql_time_unit_of(sql_text_arg(call, call->count - 1));
@@ -196,7 +196,8 @@ static struct sql_point point_at(enum method method, struct sql_point a, struct 
                               method == LINEAR ? a.value + ((b.value - a.value) * share) : a.value};
 }
 
-/* A neighbour that was left out is empty. */
+/* Reads the summary of the previous or the next bucket. Returns false if it is null or was omitted,
+ * which gives an empty value. */
 static bool read_neighbour(struct sql_call *call, size_t index, enum method *method,
                            struct sql_stretch *s)
 {

@@ -8,7 +8,8 @@ enum { DEFAULT_BUCKETS = 200 };
 
 #define DEFAULT_ERROR 0.001
 
-/* The value is the last argument. A size and an error may come before it. */
+/* Adds rows to the sketches. The value is the last argument, optionally preceded by the bucket
+ * limit and the error. */
 static bool step_rows(struct sql_call *call, struct sql_states states,
                       const union sql_value *const *args, size_t count)
 {

@@ -99,7 +99,8 @@ static bool read_base64(struct bytes text, struct buf *out)
     return count == 0;
 }
 
-/* The encodings hex and escape are the two text forms of bytea. */
+/* Implements decode(). The encodings hex and escape are the two text forms of bytea, so its input
+ * parser handles them. */
 static bool decode(struct sql_call *call)
 {
     struct bytes text = sql_text_arg(call, 0);
@@ -189,7 +190,8 @@ static bool to_hex(struct sql_call *call)
     return sql_return_buf(call, &out);
 }
 
-/* Reads a part, or replaces it by a third argument. 'variant' is its size in bits. */
+/* Implements get_byte(), get_bit() and, with a third argument, set_byte() and set_bit(). 'variant'
+ * is the width in bits. */
 static bool access_part(struct sql_call *call)
 {
     struct bytes data = sql_text_arg(call, 0);

@@ -5,7 +5,8 @@
 #include "sql/functions/text/sql_chars.h"
 
 enum { NEGATED = 1, ANY_CASE = 2 };
-enum { RETRY_WORK = WORK_METER_PERIOD / 512 }; /* it includes the search for a candidate */
+/* Work charged for one backtracking step, including the search for the next candidate. */
+enum { RETRY_WORK = WORK_METER_PERIOD / 512 };
 
 struct match {
     struct bytes text;
@@ -47,7 +48,8 @@ static size_t next_candidate(const struct match *m, size_t at)
     return found != NULL ? (size_t)(found - m->text.data) : m->text.size;
 }
 
-/* After a mismatch only the last % takes more text: an earlier one could gain nothing. */
+/* Matches a LIKE pattern. After a mismatch it backtracks only to the last %, because extending an
+ * earlier % could gain nothing. */
 static bool matches(struct sql_call *call, struct match m)
 {
     size_t retry_pattern = 0;
@@ -85,13 +87,14 @@ static bool like(struct sql_call *call)
     return sql_return_integer(call, found != ((variant & NEGATED) != 0));
 }
 
-/* --- many texts, and a pattern whose only special character is % --- */
+/* --- batch matching of a pattern whose only special character is % --- */
 
 enum { PLAIN_PATTERN_SIZE_MAX = 64 };
 
 typedef uint8_t sixteen_bytes __attribute__((vector_size(16)));
 
-/* The texts before, between and after the % signs. In UTF-8, their bytes match only at characters. */
+/* The literal pieces before, between and after the % signs. They can be searched bytewise, because
+ * UTF-8 matches only at character boundaries. */
 struct plain_pattern {
     size_t count;
     struct bytes parts[PLAIN_PATTERN_SIZE_MAX + 1];
@@ -123,7 +126,8 @@ static bool has_part_at(struct bytes text, size_t at, struct bytes part)
     return i == part.size;
 }
 
-/* Whether the part has its first and its last byte at one of 16 places. */
+/* SIMD prefilter: whether the first and the last byte of 'part' both match at any of 16 consecutive
+ * start positions. */
 static bool may_start_within(const uint8_t *places, struct bytes part)
 {
     sixteen_bytes firsts;
@@ -136,7 +140,7 @@ static bool may_start_within(const uint8_t *places, struct bytes part)
     return (hits[0] | hits[1]) != 0;
 }
 
-/* Moves *at behind the next occurrence of a part that is not empty. */
+/* Finds the next occurrence of the non-empty 'part' from *at on, and moves *at past it. */
 static bool find_part(struct bytes text, size_t *at, struct bytes part)
 {
     enum { STEP = sizeof(sixteen_bytes) };
@@ -234,8 +238,8 @@ static bool like_escape(struct sql_call *call)
 struct similar {
     struct buf out;
     int markers;      /* escaped double quotes so far, which enclose the result of substring() */
-    int depth;        /* of brackets */
-    size_t set_start; /* where the first member of the outer bracket stands in 'out' */
+    int depth;        /* nesting depth of square brackets */
+    size_t set_start; /* offset in 'out' of the first member of the outermost bracket expression */
 };
 
 static void put_similar_member(struct similar *s, struct bytes c)
@@ -274,7 +278,8 @@ static void put_escaped(struct sql_call *call, struct similar *s, struct bytes c
         sql_fail(call->context, SQLSTATE_INVALID_USE_OF_ESCAPE_CHARACTER,
                  "a pattern may have at most two escaped double quotes");
     }
-    /* The part before the markers matches as little as it can, the part between them as much. */
+    /* Make the part before the first escaped quote non-greedy, and the part between the two quotes
+     * greedy. */
     buf_put_bytes(&s->out, bytes_str(s->markers++ == 0 ? "){1,1}?(" : "){1,1}(?:"));
 }
 
@@ -312,7 +317,7 @@ static const struct sql_function functions[] = {
      SQL_BOOL,
      {SQL_BPCHAR, SQL_TEXT},
      like,
-     .kernel = like_rows}, /* a pattern sees the padding */
+     .kernel = like_rows}, /* for char(n), LIKE also matches the trailing blanks */
     {"!~~", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, like, .variant = NEGATED, .kernel = like_rows},
     {"~~*", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, like, .variant = ANY_CASE},
     {"!~~*", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, like, .variant = NEGATED | ANY_CASE},

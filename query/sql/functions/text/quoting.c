@@ -49,7 +49,7 @@ struct reader {
     struct sql_call *call;
     struct bytes text;
     size_t at;
-    size_t argument; /* of format(): the last that was used */
+    size_t argument; /* index of the format() argument that was used last */
 };
 
 static uint8_t peek(const struct reader *r)
@@ -118,7 +118,7 @@ static bool parse_ident(struct sql_call *call)
     return !sql_failed(call->context);
 }
 
-/* -1: there are no digits. */
+/* Reads a decimal number. Returns -1 if there are no digits. */
 static int64_t read_number(struct reader *r)
 {
     int64_t number = ascii_is_digit(peek(r)) ? 0 : -1;
@@ -133,7 +133,8 @@ static int64_t read_number(struct reader *r)
     return number;
 }
 
-/* The argument with that number, or the next if it is -1. 0 after an error. */
+/* Returns the index of format() argument 'number', or of the next argument if 'number' is -1.
+ * Returns 0 after an error. */
 static size_t take_argument(struct reader *r, int64_t number)
 {
     r->argument = number < 0 ? r->argument + 1 : (size_t)number;
@@ -147,7 +148,8 @@ static size_t take_argument(struct reader *r, int64_t number)
     return sql_failed(r->call->context) ? 0 : r->argument;
 }
 
-/* [-][width | * | *n$]. A negative width aligns to the left. */
+/* Reads the width of a format() specifier: [-][width | * | *n$]. A negative result means left
+ * alignment. */
 static int64_t read_width(struct reader *r)
 {
     bool left = false;
@@ -191,7 +193,7 @@ static void put_argument(struct sql_call *call, size_t i, uint8_t style, struct 
     buf_deinit(&text);
 }
 
-/* What follows a percent sign: [n$][width]style. */
+/* Reads and expands the format() specifier after a percent sign: [n$][width]style. */
 static void format_field(struct reader *r, struct buf *out)
 {
     size_t start = r->at;

@@ -13,7 +13,8 @@ struct search {
     bool global; /* the flag g */
 };
 
-/* The text and the pattern are the first two arguments. The flags are optional. */
+/* Starts a search. The call's first two arguments are the text and the pattern. Optional flags are
+ * at 'flags_index'. */
 static struct search search_open(struct sql_call *call, size_t flags_index, bool may_be_global)
 {
     struct search s = {.text = sql_text_arg(call, 0)};
@@ -290,7 +291,7 @@ static const struct sql_function functions[] = {
     {"!~", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, .call = match_operator},
     {"~*", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, match_operator, .variant = SQL_REGEX_ANY_CASE},
     {"!~*", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, match_operator, .variant = SQL_REGEX_ANY_CASE},
-    /* For InfluxQL. The blank keeps it out of pg_proc. */
+    /* For InfluxQL. The blank in the name keeps the function out of pg_proc. */
     {"matches re2",
      SQL_BOOL,
      {TWO},

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds and cuts the long list of a pattern, such as the hosts of a dashboard's variable.
+/* Finds and splits a long list of alternatives in a regular expression, such as the host names from
+ * a dashboard variable.
  *
  * x(a|b)y matches if x(a)y or x(b)y does, unless the group repeats, or a flag in one alternative
  * reaches the next. The source has its literals as code points, so each ( | ) in it is syntax. */
@@ -15,7 +16,8 @@ static bool is_at(struct bytes source, size_t at, const char *text)
     return strlen(text) <= source.size - at && memcmp(source.data + at, text, strlen(text)) == 0;
 }
 
-/* The best list from *at to the end of its group. Moves *at there. */
+/* Returns the splittable list with the most alternatives between *at and the end of the enclosing
+ * group. Moves *at to that end. */
 static struct list find_within(struct bytes source, size_t *at)
 {
     struct list own = {.span.first = *at};

@@ -17,7 +17,7 @@ struct translator {
     size_t at;
     struct buf *out;
     struct sql_regex_syntax *syntax;
-    unsigned flags; /* until the end of the current group */
+    unsigned flags; /* enum flag bits, in force until the end of the current group */
     int depth;
 };
 
@@ -58,7 +58,8 @@ static void put_character(struct translator *t, int32_t c)
     buf_printf(t->out, "\\x{%x}", c >= 0xd800 && c <= 0xdfff ? 0xd7ffU : (unsigned)c);
 }
 
-/* A number of at most 'count_max' digits. -1: it has fewer than 'count_min', or is too large. */
+/* Reads a number of at most 'count_max' digits. Returns -1 if it has fewer than 'count_min' digits,
+ * or is too large. */
 static int32_t read_number(struct translator *t, int base, size_t count_min, size_t count_max)
 {
     int32_t value = 0;
@@ -115,7 +116,7 @@ static struct bytes read_word(struct translator *t)
     return sql_part(t->pattern, first, t->at);
 }
 
-/* After \p or \P. PCRE2 refuses a name that it does not know. */
+/* Translates the Unicode class after \p or \P. Unknown names are left for PCRE2 to reject. */
 static void put_unicode_class(struct translator *t, bool negated)
 {
     struct bytes name = {0};
@@ -147,14 +148,14 @@ static void put_class(struct translator *t)
     t->at += 2;
     if (letter == 'p' || letter == 'P') {
         put_unicode_class(t, letter == 'P');
-    } else if (letter == 's') { /* without the vertical tab, which PCRE2's has */
+    } else if (letter == 's') { /* spelled out, because PCRE2's \s also matches the vertical tab */
         put(t, "\\t\\n\\f\\r ");
     } else {
         buf_printf(t->out, "\\%c%s", letter, letter == 'S' ? "\\x{b}" : "");
     }
 }
 
-/* Writes a class such as [:alpha:]. False: there is none. */
+/* Translates a class such as [:alpha:]. Returns false if none starts here. */
 static bool put_posix_class(struct translator *t)
 {
     static const char *const names[] = {"alnum", "alpha", "ascii", "blank", "cntrl",
@@ -250,7 +251,8 @@ static void name_group(struct translator *t)
     buf_put_blob(t->syntax->names, name);
 }
 
-/* After the parenthesis. False: it only changed the flags. */
+/* Translates a group after its opening parenthesis. Returns false if it only changes flags, as (?i)
+ * does. */
 static bool put_group(struct translator *t)
 {
     unsigned outer = t->flags;
@@ -283,7 +285,7 @@ static bool put_group(struct translator *t)
     return true;
 }
 
-/* Writes an item that matches no character, in a group so that it can be repeated. */
+/* Translates a zero-width assertion, wrapped in a group so that it can take a quantifier. */
 static bool put_assertion(struct translator *t)
 {
     bool lines = (t->flags & LINES) != 0;
@@ -304,7 +306,7 @@ static bool put_assertion(struct translator *t)
     return false;
 }
 
-/* After \Q. False: it quotes nothing. */
+/* Translates the literal text after \Q. Returns false if it is empty. */
 static bool put_quoted(struct translator *t)
 {
     bool any = false;
@@ -314,7 +316,7 @@ static bool put_quoted(struct translator *t)
     return any;
 }
 
-/* False: nothing was written that a quantifier could repeat. */
+/* Translates one atom. Returns false if it wrote nothing that a quantifier could repeat. */
 static bool put_atom(struct translator *t)
 {
     if (accept(t, "(")) {

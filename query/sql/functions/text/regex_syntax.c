@@ -32,8 +32,9 @@ struct translator {
     struct buf *out;
     struct sql_regex_syntax *syntax;
     int depth;
-    int lookarounds;   /* that enclose the position; their parentheses capture nothing */
-    bool has_non_word; /* the current brackets have \W, of which they can list only a part */
+    int lookarounds; /* number of enclosing lookarounds, inside which parentheses do not capture */
+    /* The current bracket expression has \W, which needs a separate test outside the brackets. */
+    bool has_non_word;
 };
 
 static bool invalid(struct translator *t, const char *problem)
@@ -69,7 +70,8 @@ static void put(struct translator *t, const char *text)
 
 static void put_character(struct translator *t, int32_t c)
 {
-    /* No text has a surrogate or a zero, but PCRE2 accepts only the latter in a pattern. */
+    /* PCRE2 rejects surrogates in a pattern. Write NUL instead, which likewise occurs in no
+     * text. */
     bool exists = c <= CHARACTER_MAX && (c < 0xd800 || c > 0xdfff);
     buf_printf(t->out, "\\x{%x}", exists ? (unsigned)c : 0);
 }
@@ -139,7 +141,8 @@ static int32_t read_escaped_character(struct translator *t)
     return control ? character & 0x1f : character;
 }
 
-/* Writes the members of a class such as \d, for use in brackets. False: there is none. */
+/* Writes the members of a class such as \d, for use in brackets. Returns false if no such class
+ * starts here. */
 static bool put_shorthand(struct translator *t)
 {
     static const char *const classes[][2] = {
@@ -198,7 +201,7 @@ static void put_named_class(struct translator *t)
 /* The names that POSIX gives to punctuation and blanks, as in [[.hyphen.]]. */
 static int32_t character_named(struct translator *t, struct bytes name)
 {
-    static const char *const names[] = {/* each after its character */
+    static const char *const names[] = {/* each string is a character followed by its name */
                                         "\ttab",
                                         "\nnewline",
                                         "\vvertical-tab",
@@ -321,7 +324,7 @@ static void put_brackets(struct translator *t)
     }
 }
 
-/* Writes an item that matches no character. False: there is none. */
+/* Translates a zero-width assertion, such as ^ or \y. Returns false if none starts here. */
 static bool put_constraint(struct translator *t)
 {
     static const char *const constraints[][2] = {
@@ -352,7 +355,8 @@ static bool put_constraint(struct translator *t)
     return false;
 }
 
-/* After a backslash. Several digits that name no group are an octal number. */
+/* Translates a back reference after its backslash. Returns false for several digits that name no
+ * group, because they are an octal escape. */
 static bool put_back_reference(struct translator *t)
 {
     size_t start = t->at;
@@ -404,7 +408,8 @@ static bool put_lookaround(struct translator *t)
     return false;
 }
 
-/* With the flag x, the blanks from that many bytes ahead. */
+/* Counts the ignorable blanks that start 'ahead' bytes from the position. Without the flag x there
+ * are none. */
 static size_t count_blanks(const struct translator *t, size_t ahead)
 {
     size_t count = 0;
@@ -447,7 +452,8 @@ static enum preference put_atom(struct translator *t)
     return NO_PREFERENCE;
 }
 
-/* After the brace. Returns whether the bound is one number. */
+/* Translates a repetition count after its opening brace. Returns whether it is a single number, as
+ * in {3}. */
 static bool put_bound(struct translator *t)
 {
     t->at += count_blanks(t, 0);

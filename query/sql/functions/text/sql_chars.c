@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* UTF-8 helpers for the string functions: counting, decoding and searching characters, and case
+ * mapping with utf8proc. */
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier): memmem */
 #include "sql/functions/text/sql_chars.h"
 

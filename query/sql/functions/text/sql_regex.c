@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Compiles, caches and runs regular expressions with PCRE2. Callouts make long matches
+ * interruptible. sql_regex.h explains when backtracking and when the DFA matcher is used. */
 #include "sql/functions/text/sql_regex.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
@@ -8,15 +10,18 @@
 #include "sql/functions/text/sql_chars.h"
 
 enum {
-    CACHE_SIZE = 8,         /* patterns of one site, as in x ~ ANY (...) */
-    WORKSPACE_COUNT = 8000, /* integers for the states of the automaton */
-    /* A step of backtracking may read the whole text. Up to this product of steps and bytes, and
-     * up to this size for the automaton, a match from one starting point runs without a callout. */
+    CACHE_SIZE = 8, /* compiled patterns cached for one call site, as x ~ ANY (...) needs several */
+    WORKSPACE_COUNT = 8000, /* size of the DFA matcher's workspace, in ints */
+    /* Limits for matching without the callouts that check for interruption. For backtracking the
+     * limit is steps times text bytes, because a step may read the whole text. For the DFA matcher
+     * it is the text size. */
     UNWATCHED_WORK = 16 * 1024 * 1024,
     UNWATCHED_STEPS_MIN = 1000,
     UNWATCHED_AUTOMATON_SIZE = 256,
-    REFUSED_SIZE_MIN = 2 * 1024 * 1024, /* above the match data of the most groups */
-    PIECE_SIZE = 16 * 1024,             /* of the source of a long list, in one compiled pattern */
+    /* Smallest allocation that may fail; larger than the match data of any pattern. */
+    REFUSED_SIZE_MIN = 2 * 1024 * 1024,
+    /* Bytes of a long list of alternatives that go into one compiled pattern. */
+    PIECE_SIZE = 16 * 1024,
     CALLOUT_START = 1,
     CALLOUT_END = 2,
 };
@@ -29,16 +34,18 @@ struct sql_regex {
     struct buf names;  /* see struct sql_regex_syntax */
     unsigned options;  /* as the caller gave them */
     struct sql_regex_syntax syntax;
-    pcre2_code *code;         /* NULL: it has pieces, or this entry of the cache is free */
-    struct sql_regex *pieces; /* owned; they stand for a pattern with a long list */
+    pcre2_code *code; /* NULL if 'pieces' is used, or if this cache entry is free */
+    /* owned; the sub-patterns into which a long list of alternatives was split. */
+    struct sql_regex *pieces;
     size_t piece_count;
-    pcre2_code *watched; /* the same with a callout at every item; NULL until a match is long */
+    /* 'code' compiled with a callout at every item; NULL until a match runs long. */
+    pcre2_code *watched;
     bool has_tried_watching;
     pcre2_match_data *match;
     pcre2_match_context *limits;
     size_t end_wanted; /* backtracking rejects a match with another end; SQL_NOT_FOUND: any */
-    size_t position;   /* in the text, at the last callout */
-    size_t work;       /* since the last check for an interruption */
+    size_t position;   /* text offset at the last callout */
+    size_t work;       /* work units since the last check for an interruption */
 };
 
 struct cache {
@@ -48,7 +55,8 @@ struct cache {
     size_t replaced;
 };
 
-/* PCRE2 runs with the guard paused. It reports a refusal of the large blocks that it matches in. */
+/* The allocator for PCRE2, which runs with the guard paused. Only its large matching buffers may be
+ * refused, and PCRE2 reports that as an error. */
 static void *allocate(size_t size, void *context)
 {
     return (size >= REFUSED_SIZE_MIN ? sql_try_resize : sql_resize)(context, NULL, size);
@@ -85,7 +93,8 @@ static void release_cache(void *object)
     sql_free(cache->context, cache);
 }
 
-/* PCRE2 goes on after 0, backtracks after a positive result and stops after a negative one. */
+/* The PCRE2 callout, which enforces 'end_wanted' and checks for interruption. Returns 0 to
+ * continue, a positive value to backtrack, and a negative value to stop. */
 static int callout(pcre2_callout_block *block, void *object)
 {
     struct sql_regex *r = object;
@@ -124,7 +133,7 @@ static pcre2_code *compile_with(const struct sql_regex *r, uint32_t options, int
     return result;
 }
 
-/* Returns PCRE2's error, or 0. */
+/* Compiles the source as one pattern. Returns PCRE2's error code, or 0. */
 static int compile_whole(struct sql_regex *r)
 {
     int code = 0;
@@ -139,7 +148,8 @@ static int compile_whole(struct sql_regex *r)
     return 0;
 }
 
-/* The same. Each piece repeats what surrounds the list, so that must be short. */
+/* Compiles a long list of alternatives as several patterns. Each repeats the text around the list,
+ * so that must be short. Returns PCRE2's error code, or 0. */
 static int compile_pieces(struct sql_regex *r)
 {
     struct bytes source = buf_bytes(&r->source);
@@ -191,7 +201,8 @@ static bool compile(struct sql_regex *r)
     return code == 0 || fail(r->context, SQLSTATE_FEATURE_NOT_SUPPORTED, "not supported", code);
 }
 
-/* The callouts can make a pattern too large for PCRE2. It then runs without them. */
+/* Returns the pattern compiled with automatic callouts. If they make it too large for PCRE2,
+ * returns the plain pattern. */
 static const pcre2_code *watched_code(struct sql_regex *r)
 {
     int code = 0;
@@ -320,7 +331,8 @@ static int run_automaton(struct sql_regex *r, struct bytes text, size_t from, ui
     bool was_paused = sql_guard_pause();
     options |= PCRE2_NO_UTF_CHECK;
     r->end_wanted = SQL_NOT_FOUND;
-    /* Here the limit counts starting points, which the callout already makes interruptible. */
+    /* Lift the match limit. In the DFA matcher it counts starting points, which the callout already
+     * makes interruptible. */
     pcre2_set_match_limit(r->limits, UINT32_MAX);
     if (text.size - from > UNWATCHED_AUTOMATON_SIZE) {
         result = pcre2_dfa_match(watched_code(r), data_of(text), text.size, from, options, r->match,

@@ -21,11 +21,12 @@
 #include "sql/functions/sql_function.h"
 
 enum {
-    SQL_LIMIT_REGEX_SIZE = 32 * 1024,         /* bytes of a pattern */
-    SQL_LIMIT_REGEX_LIST_SIZE = 1024 * 1024,  /* of one in RE2's syntax that is mostly a list */
+    SQL_LIMIT_REGEX_SIZE = 32 * 1024, /* bytes of a pattern */
+    /* Bytes of an RE2 pattern that is mostly one list of alternatives. */
+    SQL_LIMIT_REGEX_LIST_SIZE = 1024 * 1024,
     SQL_LIMIT_REGEX_DEPTH = 100,              /* nested parentheses */
-    SQL_LIMIT_REGEX_STEPS = 1000 * 1000,      /* of backtracking, from one starting point */
-    SQL_LIMIT_REGEX_MEMORY = 8 * 1024 * 1024, /* of backtracking */
+    SQL_LIMIT_REGEX_STEPS = 1000 * 1000,      /* backtracking steps from one starting point */
+    SQL_LIMIT_REGEX_MEMORY = 8 * 1024 * 1024, /* bytes of backtracking memory */
 };
 
 enum sql_regex_option {
@@ -43,10 +44,11 @@ bool sql_regex_apply_flag(struct sql_context *c, uint8_t letter, unsigned *optio
 
 struct sql_regex;
 
-/* The compiled pattern, which the site of the call keeps. Valid until the next call with that
- * site. NULL after an error. */
+/* Returns the compiled pattern, which is cached at the call site. It is valid until the next call
+ * with that site. Returns NULL after an error. */
 struct sql_regex *sql_regex_of(struct sql_call *call, struct bytes pattern, unsigned options);
-/* The same without a call. It lives as long as the context. The pattern must be valid UTF-8. */
+/* Compiles a pattern outside a function call. The result lives as long as the context. The pattern
+ * must be valid UTF-8. */
 struct sql_regex *sql_regex_compile(struct sql_context *c, struct bytes pattern, unsigned options);
 size_t sql_regex_group_count(const struct sql_regex *r);
 /* The first group above 'after' that has this name, or SQL_NOT_FOUND. Only RE2 names groups. */
@@ -67,15 +69,16 @@ struct sql_regex_span sql_regex_group(const struct sql_regex *r, size_t group);
 /* --- between sql_regex.c and the parsers of the two syntaxes --- */
 
 struct sql_regex_syntax {
-    unsigned options; /* a pattern can change them */
+    unsigned options; /* enum sql_regex_option; flags inside the pattern can change them */
     size_t group_count;
     bool shortest;     /* the pattern prefers the shortest match */
     bool ambiguous;    /* backtracking may find a match of another length first */
-    bool refers;       /* it has a back reference, which the automaton cannot run */
-    struct buf *names; /* of each named group: its number as a varint, its name as a blob */
+    bool refers;       /* the pattern has a back reference, which the DFA matcher cannot run */
+    struct buf *names; /* for each named group: its number as a varint, then its name as a blob */
 };
 
-/* Appends the pattern in the syntax of PCRE2. 'syntax' has the options at first. */
+/* Appends the pattern in PCRE2's syntax, and fills in 'syntax'. The caller sets syntax->options
+ * beforehand. */
 bool sql_regex_translate(struct sql_context *c, struct bytes pattern,
                          struct sql_regex_syntax *syntax, struct buf *out);
 bool sql_regex_translate_re2(struct sql_context *c, struct bytes pattern,
@@ -86,7 +89,8 @@ bool sql_regex_translate_re2(struct sql_context *c, struct bytes pattern,
 /* The content of the group with the most alternatives, among those that can be matched one
  * alternative at a time. It is empty if there is none. */
 struct sql_regex_span sql_regex_find_list(struct bytes source);
-/* The end of the first alternative of 'list' that ends at least 'size' bytes after its start. */
+/* Returns where to split 'list': the first end of an alternative that is at least 'size' bytes
+ * after the list's start. */
 size_t sql_regex_cut_list(struct bytes source, struct sql_regex_span list, size_t size);
 
 #endif

@@ -81,7 +81,7 @@ static bool concat(struct sql_call *call)
     return sql_return_buf(call, &out);
 }
 
-/* 'variant' is the result for each byte, or 0 to count characters. */
+/* 'variant' is 1 for octet_length(), 8 for bit_length(), and 0 to count characters. */
 static bool length(struct sql_call *call)
 {
     struct bytes text = sql_text_arg(call, 0);
@@ -137,7 +137,7 @@ static bool overlay(struct sql_call *call)
     return return_joined(call, parts, SQL_COUNT(parts));
 }
 
-/* 'copies' times the text, and then its first 'rest' bytes. */
+/* Sets *out to 'copies' repetitions of the text, followed by its first 'rest' bytes. */
 static bool repeat_into(struct sql_call *call, struct bytes text, uint64_t copies, size_t rest,
                         struct bytes *out)
 {

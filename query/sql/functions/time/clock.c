@@ -67,7 +67,8 @@ static bool epoch_nanos(struct sql_call *call)
     return sql_return_integer(call, (int64_t)nanos);
 }
 
-/* PostgreSQL rounds to microseconds since 2000, which decides the last digit. */
+/* Converts Unix seconds to timestamps. Rounds to microseconds since 2000, as PostgreSQL does, so
+ * that the last digit matches. */
 static bool from_epoch_kernel(struct sql_call *call, const union sql_value *const *args,
                               size_t count, union sql_value *results)
 {
@@ -110,7 +111,7 @@ static bool at_zone(struct sql_call *call)
     return sql_return_integer(call, sql_time_make(call->context, nanos));
 }
 
-/* From (year, month, day). A negative year is before Christ. */
+/* Converts the arguments (year, month, day) to a date. A negative year is BC. */
 static int64_t days_of_fields(struct sql_context *c, const union sql_value *fields)
 {
     int64_t year = fields[0].integer + (fields[0].integer < 0 ? 1 : 0);
@@ -125,7 +126,7 @@ static int64_t days_of_fields(struct sql_context *c, const union sql_value *fiel
     return sql_date_make(c, sql_days_of(year, month, day));
 }
 
-/* From (hour, minute, second). */
+/* Converts the arguments (hour, minute, second) to nanoseconds since midnight. */
 static int64_t nanos_of_fields(struct sql_context *c, const union sql_value *fields)
 {
     int64_t hour = fields[0].integer;
@@ -152,7 +153,8 @@ static bool make_time(struct sql_call *call)
     return sql_return_integer(call, nanos_of_fields(call->context, call->args));
 }
 
-/* Here a zone that starts with a sign counts east, as it does in a timestamp's text. */
+/* Applies the zone of make_timestamptz(). A zone that starts with a sign is an offset east of UTC,
+ * as in a timestamp literal. */
 static sql_wide local_to_utc(struct sql_call *call, sql_wide local)
 {
     struct sql_context *c = call->context;
@@ -202,7 +204,8 @@ static bool make_interval(struct sql_call *call)
         ((sql_wide)((v[4].integer * 60) + v[5].integer) * SQL_MINUTE) + ((sql_wide)micros * 1000));
 }
 
-/* Subtracts field by field. Missing days are borrowed from the month of the earlier time. */
+/* Implements age(), which subtracts field by field. Missing days are borrowed from the month of the
+ * earlier time. */
 static bool age(struct sql_call *call)
 {
     const struct sql_settings *s = call->context->settings;
@@ -234,7 +237,8 @@ static bool age(struct sql_call *call)
 
 enum { JUSTIFY_HOURS = 1, JUSTIFY_DAYS = 2 };
 
-/* Moves 24 hours to a day and 30 days to a month, so that those fields have one sign. */
+/* Implements the justify functions: converts 24 hours to a day and 30 days to a month, so that
+ * those fields get the same sign. */
 static bool justify(struct sql_call *call)
 {
     const struct sql_interval *i = call->args[0].interval;

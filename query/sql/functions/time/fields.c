@@ -8,7 +8,7 @@
 
 #define MICROS_PER_DAY (SQL_DAY / 1000)
 
-/* The unit that a call had last. */
+/* Caches the unit name that a call site parsed last. */
 struct known_unit {
     uint8_t name[16];
     size_t size;
@@ -49,7 +49,7 @@ static bool give(struct sql_call *call, sql_wide value, int32_t scale)
     return sql_return_real(call, scale == 0 ? real : real / (scale == 3 ? 1e3 : 1e6));
 }
 
-/* A unit up to the hour, of a time that may be negative or longer than a day. */
+/* Extracts a field from microsecond up to hour. The time may be negative or longer than a day. */
 static bool give_clock(struct sql_call *call, enum sql_time_unit unit, int64_t micros)
 {
     if (unit >= SQL_UNIT_MINUTE) {
@@ -65,7 +65,8 @@ static bool give_clock(struct sql_call *call, enum sql_time_unit unit, int64_t m
                            ((double)(micros - fraction) / divisor) + ((double)fraction / divisor));
 }
 
-/* There is no year 0, and no century 0: the one before 1 is -1. */
+/* Converts an astronomical year to the number of its year, century or millennium. There is no
+ * number 0: the number before 1 is -1. */
 static int64_t ordinal(int64_t year, int64_t years_each)
 {
     return year > 0 ? (year + years_each - 1) / years_each : -((years_each - year) / years_each);
@@ -113,7 +114,8 @@ static bool give_julian(struct sql_call *call, int64_t days, int64_t micros)
     return true;
 }
 
-/* A field that grows with the time is infinite. The others are null. */
+/* Extracts a field of an infinite time. Monotonic fields, such as the year, are infinite, and the
+ * others are null. */
 static bool give_infinite(struct sql_call *call, enum sql_time_unit unit)
 {
     double real = call->args[1].integer < 0 ? -INFINITY : INFINITY;

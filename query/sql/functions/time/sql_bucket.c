@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Implements time_bucket(), date_bin() and date_trunc(), including buckets that span a clock change
+ * in a time zone. */
 #include "sql/functions/time/sql_bucket.h"
 
 #include "sql/functions/sql_cast.h"
@@ -6,7 +8,7 @@
 #include "sql/types/sql_text.h"
 #include "sql/types/sql_zone.h"
 
-/* The 'variant' of an entry. */
+/* Values of sql_function.variant: the kind of bucketing function and its argument order. */
 enum form { WIDTH_FIRST, TIME_FIRST, BIN, TRUNCATE };
 
 #define MONDAY_2000_01_03 ((sql_wide)10959 * SQL_DAY)
@@ -38,7 +40,7 @@ static void local_range(const struct sql_bucket *b, sql_wide local, sql_wide ran
     range[1] = start_of_month(month + b->months) + b->origin;
 }
 
-/* A period of a zone, in nanoseconds. */
+/* A period in which a time zone has a constant UTC offset. All fields are in nanoseconds. */
 struct period {
     sql_wide start;
     sql_wide end;
@@ -187,7 +189,8 @@ static bool describe_width(struct sql_context *c, const struct sql_function *f,
     return !sql_failed(c);
 }
 
-/* After the width and the time, the type of an argument says what it is. */
+/* Reads the optional zone, offset and origin. These follow the width and the time, and are
+ * recognized by their types. */
 static bool describe_options(struct sql_context *c, const struct sql_function *f,
                              const union sql_value *args, struct sql_bucket *b)
 {
@@ -250,7 +253,8 @@ static void bucket_times(struct sql_context *c, const struct sql_bucket *b,
     }
 }
 
-/* As PostgreSQL: below a day, the start has the UTC offset of the time itself. */
+/* Implements date_trunc() in a time zone. As in PostgreSQL, for units below a day the result keeps
+ * the UTC offset of the input time. */
 static void truncate_in_zone(struct sql_context *c, const struct sql_bucket *b,
                              const union sql_value *times, size_t count, union sql_value *results)
 {

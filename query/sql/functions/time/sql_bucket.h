@@ -15,30 +15,33 @@
 #include "sql/types/sql_time.h"
 
 struct sql_bucket {
-    sql_wide width;  /* nanoseconds; 0 for buckets of months */
-    sql_wide origin; /* local nanoseconds since 1970; for months: the start after midnight */
+    sql_wide width; /* nanoseconds; 0 for buckets of months */
+    /* Local nanoseconds since 1970; for buckets of months, the offset from the month's start. */
+    sql_wide origin;
     int64_t months;
     int64_t month_origin;         /* months since January of the year 0 */
     const struct time_zone *zone; /* NULL: UTC */
 };
 
-/* The position of the timestamp among the arguments of an entry of the registry, or -1 if the
- * entry does not bucket timestamps. The result has the type of that argument. */
+/* Returns the index of the timestamp argument of a bucketing function, or -1 if 'f' does not bucket
+ * timestamps. The function's result has the type of that argument. */
 int sql_bucket_time_argument(const struct sql_function *f);
-/* Whether it is time_bucket() of an integer or a date, which is its second argument. */
+/* Whether 'f' is time_bucket() of an integer or a date, which is then its second argument. */
 bool sql_is_count_bucket(const struct sql_function *f);
-/* The buckets of a call of such an entry. 'args' has a value for each argument of the entry. None
- * is null, and the timestamp is not read. Fails as the call would. */
+/* Derives the bucket definition from a call of a bucketing function. 'args' has a non-null value
+ * for each argument, but the timestamp is not read. Fails as the call itself would. */
 bool sql_bucket_of_call(struct sql_context *c, const struct sql_function *f,
                         const union sql_value *args, struct sql_bucket *out);
 
 /* The bucket of a time, from range[0] to before range[1]. All three are nanoseconds since 1970. */
 void sql_bucket_range(const struct sql_bucket *b, sql_wide utc, sql_wide range[2]);
-/* The first start of a bucket after a finite time. The buckets are not those of date_trunc(). */
+/* Returns the start of the first bucket after a finite time. Not valid for the buckets of
+ * date_trunc(). */
 int64_t sql_bucket_next(struct sql_context *c, const struct sql_bucket *b, int64_t code);
 
-/* Gap filling calls these two, and SQL cannot. The first takes a bound and a step to add. The second
- * is time_bucket() of a date with any width: the date on which the bucket starts. */
+/* Internal functions for gap filling, which SQL cannot call. The first adds a step to a bound. The
+ * second is time_bucket() of a date with any width, and returns the date on which the bucket
+ * starts. */
 extern const struct sql_function sql_gap_bound_function;
 extern const struct sql_function sql_gap_date_function;
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Parses the names of time units and fields, and gives the lengths of the units. */
 #include "sql/functions/time/sql_time_unit.h"
 
 #include "base/check.h"

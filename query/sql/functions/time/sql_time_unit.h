@@ -6,7 +6,7 @@
 #include "sql/types/sql_type.h"
 
 enum sql_time_unit {
-    SQL_UNIT_MICROSECOND, /* from here to SQL_UNIT_MILLENNIUM, by size */
+    SQL_UNIT_MICROSECOND, /* the units up to SQL_UNIT_MILLENNIUM are in ascending order of size */
     SQL_UNIT_MILLISECOND,
     SQL_UNIT_SECOND,
     SQL_UNIT_MINUTE,
@@ -22,7 +22,7 @@ enum sql_time_unit {
     SQL_UNIT_ZONE,
     SQL_UNIT_ZONE_HOUR,
     SQL_UNIT_ZONE_MINUTE,
-    SQL_UNIT_EPOCH, /* from here on, only extract() knows them */
+    SQL_UNIT_EPOCH, /* this and the following fields are valid only in extract() */
     SQL_UNIT_DOW,
     SQL_UNIT_ISODOW,
     SQL_UNIT_DOY,

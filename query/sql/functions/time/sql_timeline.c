@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Collects timestamped points and summaries of time ranges for an aggregate, and combines them in
+ * time order. */
 #include "sql/functions/time/sql_timeline.h"
 
 #include <stdlib.h>
@@ -31,7 +33,8 @@ static int compare_points(const void *a, const void *b)
                               : sql_compare_reals(p->value, q->value);
 }
 
-/* Each item starts with a point. Returns their number. */
+/* Sorts items that each begin with a struct sql_point, unless they are already in order. Returns
+ * their number. */
 static inline size_t sort_items(const struct sql_space *space, size_t item_size)
 {
     for (size_t at = item_size; at < space->size; at += item_size) {

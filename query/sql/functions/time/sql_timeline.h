@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The state of an aggregate that reads its rows in the order of their times.
  *
- * It collects points, which are rows, and stretches, which stand for the rows of a merged state.
+ * It collects points (single rows) and stretches (summaries of a time range, from merged states).
  * Both may come in any order. A timeline starts as zeros, and grows in the arena of the call. */
 #ifndef TIDEMARK_SQL_FUNCTIONS_TIME_SQL_TIMELINE_H
 #define TIDEMARK_SQL_FUNCTIONS_TIME_SQL_TIMELINE_H
@@ -15,16 +15,17 @@ struct sql_point {
 };
 
 bool sql_check_finite_time(struct sql_call *call, int64_t code);
-double sql_nanos_between(int64_t earlier, int64_t later); /* of finite times */
+double sql_nanos_between(int64_t earlier, int64_t later); /* both times must be finite */
 
-/* Fails unless the time is finite. */
+/* Appends a point. Fails unless its time is finite. */
 bool sql_points_add(struct sql_call *call, struct sql_space *points, struct sql_point p);
-/* Sorts them in place by time, then by value. */
+/* Sorts the points in place by time, then by value. */
 const struct sql_point *sql_points_sort(const struct sql_space *points, size_t *count);
 void sql_put_point(struct buf *out, struct sql_point p);
-struct sql_point sql_read_point(struct cursor *in); /* with a finite time */
+struct sql_point sql_read_point(struct cursor *in); /* the point's time must be finite */
 
-/* A timeline reads only the times of 'first' and 'last'. The rest belongs to its rules. */
+/* A summary of the points in one time range. The timeline itself reads only the times of 'first'
+ * and 'last'. The other fields are for the aggregate's sql_timeline_rules. */
 struct sql_stretch {
     struct sql_point first;
     struct sql_point last;
@@ -37,9 +38,10 @@ struct sql_stretch {
 };
 
 struct sql_timeline_rules {
-    /* Of at least one point. They are sorted. */
+    /* Summarizes one or more sorted points. */
     struct sql_stretch (*summarize)(const struct sql_point *points, size_t count);
-    /* Sets the members of 'total' other than 'last'. 'next' starts after its end. */
+    /* Extends 'total' by 'next', which starts after 'total' ends. Updates all members except
+     * 'last'. */
     void (*extend)(struct sql_stretch *total, const struct sql_stretch *next);
 };
 
@@ -49,8 +51,9 @@ struct sql_timeline {
 };
 
 bool sql_timeline_add(struct sql_call *call, struct sql_timeline *t, const struct sql_stretch *s);
-/* Joins everything into one stretch. False: the timeline is empty, or the statement has failed
- * because a stretch shares an instant with another or with a point. */
+/* Combines all points and summaries into one summary. Returns false if the timeline is empty. Also
+ * fails the statement and returns false if a summary's time range overlaps another summary or a
+ * point. */
 bool sql_timeline_join(struct sql_call *call, const struct sql_timeline *t,
                        const struct sql_timeline_rules *rules, struct sql_stretch *out);
 

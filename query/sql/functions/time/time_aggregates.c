@@ -54,7 +54,8 @@ static const struct sql_point *pick_point(const struct sql_point *left,
     return best;
 }
 
-/* The first and the last of the buckets have one point each. */
+/* Returns the index of the first point of an LTTB bucket. The first and the last bucket have one
+ * point each. */
 static size_t bucket_start(size_t bucket, size_t bucket_count, size_t point_count)
 {
     if (bucket == 0 || bucket >= bucket_count) {
@@ -112,7 +113,7 @@ struct range {
     bool present;
     int64_t first;
     int64_t last;
-    double unit; /* of elapsed(), in nanoseconds */
+    double unit; /* the result unit of elapsed(), in nanoseconds */
 };
 
 static void extend(struct range *r, int64_t code)
@@ -213,7 +214,8 @@ static const struct sql_aggregate times = {.state_size = sizeof(struct range),
                                            .finish = time_finish,
                                            .codec = &times_codec};
 
-/* The binder calls these for firstts(value) and its like, and adds the time of the row. */
+/* The binder calls these for firstts(value), lastts(value) and their variants, and adds the row's
+ * time as an argument. */
 #define TIME_OF(name, last, call_flags)                                                            \
     {name,                                                                                         \
      SQL_TIMESTAMPTZ,                                                                              \

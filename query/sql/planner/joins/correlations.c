@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Pulls correlated conditions up out of a subquery's plan, and adds the output columns that they
+ * need. */
 #include "sql/planner/joins/correlations.h"
 
 struct lifter {
     struct sql_program *program;
     const struct sql_expr *subquery;
-    bool changes; /* else it only looks */
+    bool changes; /* false: a dry run that leaves the plan unchanged */
     bool failed;
 };
 
@@ -53,7 +55,8 @@ static void refuse_slots(void *context, struct sql_expr **e)
 
 /* --- conditions --- */
 
-/* The operand of an equality that reads only the plan, if the other reads only the outer row. */
+/* If one operand of equality 'e' reads only the subquery and the other only the outer row, returns
+ * the index of the former. Otherwise returns SIZE_MAX. */
 static size_t inner_side_of(const struct lifter *l, const struct sql_expr *e)
 {
     for (size_t side = 0; side < 2 && sql_is_equality(e); side++) {
@@ -101,7 +104,7 @@ struct sql_expr *sql_output_value(struct sql_program *p, struct sql_plan *plan,
     const struct sql_expr *named = sql_stored_column_of(value);
     struct sql_expr *column = sql_plan_define(
         p, plan, named != NULL ? sql_info(p, named)->name : "?column?", value->type);
-    struct sql_list values = {0}; /* the binder may share the list */
+    struct sql_list values = {0}; /* copy the list, because the binder may have shared it */
     sql_list_extend(p->arena, &values, plan->values);
     sql_list_add(p->arena, &values, value);
     plan->values = values;
@@ -109,7 +112,8 @@ struct sql_expr *sql_output_value(struct sql_program *p, struct sql_plan *plan,
     return column;
 }
 
-/* A condition over the input of a projection, as one over its output. */
+/* Rewrites a condition over a projection's input as a condition over its output, adding output
+ * columns as needed. */
 static struct sql_expr *raise_condition(struct sql_program *p, struct sql_plan *plan,
                                         struct sql_expr *e)
 {

@@ -69,7 +69,8 @@ bool sql_reads_any(const struct sql_expr *e, struct sql_list columns)
 
 /* --- volatile functions --- */
 
-/* A query of WITH runs on behalf of its readers, so one with effects makes them unstable. */
+/* Whether the tree reads a WITH query in a statement with side effects. Reading may trigger those
+ * effects, so the tree must not be moved. */
 static bool reads_acting_query(const struct sql_program *p, const struct sql_plan *plan)
 {
     return p->has_effects && plan != NULL &&
@@ -164,7 +165,8 @@ static bool call_may_fail(const struct sql_expr *e)
     }
     if (e->args.count > 0 && sql_expr_at(e->args, 0)->type >= SQL_JSON && e->type != SQL_BOOL &&
         !sql_is_call(e, "row of") && !sql_is_call(e, "array of")) {
-        return true; /* the same names on documents, addresses and arrays */
+        /* On JSON, network addresses and arrays, even the functions listed above can fail. */
+        return true;
     }
     return !is_among(name, total, SQL_COUNT(total)) &&
            !(is_among(name, of_first, SQL_COUNT(of_first)) && varies_only_at(e, 0)) &&
@@ -208,7 +210,8 @@ bool sql_plan_may_fail(const struct sql_plan *plan, enum sql_overflows counted)
                 below_projections(plan->shared->plan)->kind == SQL_PLAN_RECURSIVE) ||
                (plan->kind == SQL_PLAN_EXPAND &&
                 (sql_plan_traits((struct sql_plan *)(uintptr_t)plan) & SQL_VARIES) != 0);
-    /* A lone comparison on a table has seen all its rows in any case. */
+    /* A single correlated equality directly above a scan is evaluated for every row anyway, so
+     * unnesting adds no new overflow. */
     bool sees_all = counted == SQL_OVERFLOWS_INNER && plan->kind == SQL_PLAN_FILTER &&
                     plan->left->kind == SQL_PLAN_SCAN && plan->conditions.count == 1 &&
                     sql_is_equality(plan->conditions.items[0]) &&

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Estimates the rows of the sets of a join graph. It adds logarithms, because the product of 64
- * tables exceeds a double. */
+/* Estimates the row count of joining any set of relations in a join graph. It adds logarithms,
+ * because the product of 64 table sizes can overflow a double. */
 #include <math.h>
 
 #include "sql/planner/joins/join_graph.h"
 
 static const double share_min = 1e-18;
 static const double rows_max = 1e18;
-static const double padded_share = 0.5; /* the samples do not have the nulls of an outer join */
+/* Guessed selectivity on null-extended columns, since samples lack an outer join's nulls. */
+static const double padded_share = 0.5;
 
 static struct sql_graph_member *member_at(const struct sql_graph_class *k, uint32_t index)
 {
@@ -16,7 +17,7 @@ static struct sql_graph_member *member_at(const struct sql_graph_class *k, uint3
 
 /* --- conditions that follow from others --- */
 
-/* Whether it compares that expression with a value that is the same for all rows. */
+/* Whether condition 'e' compares 'value' with something that is constant for all rows. */
 static bool is_bound_of(const struct sql_expr *e, const struct sql_expr *value)
 {
     return (e->kind == SQL_EXPR_COMPARE || (e->kind == SQL_EXPR_ANY && e->function == NULL)) &&
@@ -25,7 +26,8 @@ static bool is_bound_of(const struct sql_expr *e, const struct sql_expr *value)
            (sql_expr_at(e->args, 1)->traits & SQL_VARIES_BY_ROW) == 0 && !sql_may_fail(e);
 }
 
-/* Appends to 'to' what 'from' says about a value, for an equal one. */
+/* For each condition in 'from' that compares 'value' with a constant, appends the same condition on
+ * 'equal' to 'to'. */
 static void copy_bounds(struct sql_program *p, struct sql_list from, const struct sql_expr *value,
                         struct sql_expr *equal, struct sql_list *to)
 {
@@ -40,7 +42,8 @@ static void copy_bounds(struct sql_program *p, struct sql_list from, const struc
     }
 }
 
-/* The first member collects the bounds of all, and hands them back. */
+/* Copies each comparison with a constant to all members of an equivalence class, by way of the
+ * first member. */
 static void share_bounds(struct sql_join_graph *g, const struct sql_graph_class *k)
 {
     const struct sql_graph_member *first = member_at(k, 0);
@@ -56,7 +59,8 @@ static void share_bounds(struct sql_join_graph *g, const struct sql_graph_class 
     }
 }
 
-/* The join of an attached relation gets the bounds of its other keys. */
+/* For the relation of an outer or semi join, copies the constant bounds on the other input's join
+ * keys to its own keys. */
 static void attach_bounds(struct sql_join_graph *g, uint32_t index)
 {
     struct sql_plan *join = g->relations[index].join;
@@ -97,9 +101,10 @@ static void estimate_predicate(struct sql_join_graph *g, struct sql_graph_predic
     x->log_share = log(fmin(1, fmax(share, share_min) / fmax(implied_share, share_min)));
 }
 
-/* --- classes --- */
+/* --- equivalence classes --- */
 
-/* The bounds of a class have reduced the rows of each member, and so its values. */
+/* Estimates the distinct values of each member of an equivalence class. Its constant bounds reduce
+ * them in proportion to the rows. */
 static void estimate_class(struct sql_join_graph *g, struct sql_graph_class *k)
 {
     struct sql_program *p = g->program;
@@ -120,7 +125,8 @@ static void estimate_class(struct sql_join_graph *g, struct sql_graph_class *k)
     }
 }
 
-/* The combinations of several keys are at most the rows of the smaller table. */
+/* Returns the logarithm of a correction factor for two relations joined on several keys. The key
+ * combinations cannot outnumber the rows of the smaller table. */
 static double correction_of(const struct sql_join_graph *g, uint32_t earlier, uint32_t later)
 {
     uint64_t pair = sql_set_of(earlier) | sql_set_of(later);
@@ -190,7 +196,8 @@ void sql_join_graph_estimate(struct sql_join_graph *g)
     }
 }
 
-/* Each member but the one with the fewest values divides the rows by its values. */
+/* Returns the logarithm of an equivalence class's selectivity within 'set'. The rows are divided by
+ * the distinct count of each member except the smallest. */
 static double log_share_of(const struct sql_graph_class *k, uint64_t set)
 {
     double sum = 0;

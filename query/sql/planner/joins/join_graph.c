@@ -1,4 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Builds a join graph from a tree of joins. It flattens the tree into relations, reduces outer
+ * joins to inner joins where a condition rejects nulls, and groups equalities into equivalence
+ * classes. For a condition that may fail, it records the relations that must be joined first, so
+ * that reordering exposes it to no new rows. */
 #include "sql/planner/joins/join_graph.h"
 
 #include "sql/core/sql_guard.h"
@@ -6,7 +10,8 @@
 struct collector {
     struct sql_join_graph *graph;
     struct sql_list conditions;
-    uint64_t written[SQL_GRAPH_RELATIONS_MAX]; /* the set of each join, the lower ones first */
+    /* The relations under each join of the original tree, bottom-up. */
+    uint64_t written[SQL_GRAPH_RELATIONS_MAX];
     uint32_t written_count;
     uint32_t join_count;
 };
@@ -19,8 +24,9 @@ bool sql_join_can_move(const struct sql_plan *plan)
            plan->correlation.slots.count == 0 && plan->values.count == 0;
 }
 
-/* Whether a condition above an outer join removes all its padded rows. As an inner join it would
- * let conditions see rows without a partner, so none of these may fail. */
+/* Whether an outer join can become an inner join, because a condition above it rejects all
+ * null-extended rows. Conditions could then be pushed down to unmatched rows, so none of them may
+ * be able to fail. */
 static bool acts_as_inner(const struct collector *c, const struct sql_plan *join,
                           struct sql_list padded)
 {
@@ -32,7 +38,8 @@ static bool acts_as_inner(const struct collector *c, const struct sql_plan *join
         }
         rejects = rejects || sql_rejects_nulls(e, padded);
     }
-    /* Its own conditions on the kept input would also move below it. */
+    /* The join's own conditions on the preserved input would be pushed down too, so they must not
+     * be able to fail either. */
     for (uint32_t i = 0; i < join->conditions.count && rejects; i++) {
         rejects = !sql_may_fail(join->conditions.items[i]);
     }
@@ -93,7 +100,7 @@ uint64_t sql_join_graph_reads(const struct sql_join_graph *g, const struct sql_e
 
 /* --- what a condition needs --- */
 
-/* The set of the lowest written join that has these relations. */
+/* Returns the relations under the lowest join of the original tree that covers 'reads'. */
 static uint64_t scope_of(const struct collector *c, uint64_t reads)
 {
     for (uint32_t i = 0; i < c->written_count && !sql_set_is_single(reads); i++) {
@@ -104,8 +111,8 @@ static uint64_t scope_of(const struct collector *c, uint64_t reads)
     return reads;
 }
 
-/* Adds the relations that have removed rows of 'set' in the written plan, up to the join of 'scope'.
- * The conditions of that join count only 'with_own'. */
+/* Extends 'set' by the relations that filter its rows in the original plan, up to the join that
+ * covers 'scope'. That join's own conditions count only if 'with_own' is set. */
 static uint64_t add_guards(const struct collector *c, struct sql_list predicates, uint64_t set,
                            uint64_t scope, bool with_own)
 {
@@ -168,7 +175,7 @@ static void find_needs(const struct collector *c, struct sql_list predicates,
     x->needs = x->sides[0] | x->sides[1];
 }
 
-/* --- classes --- */
+/* --- equivalence classes --- */
 
 static bool joins_a_class(const struct sql_join_graph *g, const struct sql_graph_predicate *x)
 {
@@ -179,7 +186,8 @@ static bool joins_a_class(const struct sql_join_graph *g, const struct sql_graph
            sql_expr_at(e->args, 0)->type < SQL_INT2VECTOR && !sql_may_fail(e);
 }
 
-/* 'groups' has lists of equal expressions. Returns the one with the value, which may be new. */
+/* 'groups' holds lists of equal expressions. Returns the list that contains 'value', creating it if
+ * necessary. */
 static struct sql_list *group_of(struct sql_program *p, struct sql_list *groups,
                                  struct sql_expr *value)
 {
@@ -206,7 +214,8 @@ static void add_equality(struct sql_program *p, struct sql_list *groups, const s
     }
 }
 
-/* Two values of one relation become a condition on it. */
+/* Adds an equivalence class of 'values'. Two values from the same relation become an equality
+ * filter on that relation. */
 static void add_class(struct sql_join_graph *g, struct sql_list values)
 {
     struct sql_program *p = g->program;
@@ -234,7 +243,8 @@ static void add_class(struct sql_join_graph *g, struct sql_list values)
 
 /* --- the graph --- */
 
-/* Those that may fail come last, so that the others guard them. */
+/* Turns the collected conditions into predicates. Those that may fail come last, so that the others
+ * filter rows first. */
 static struct sql_list make_predicates(const struct collector *c)
 {
     struct sql_program *p = c->graph->program;

@@ -1,35 +1,38 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A group of adjacent joins as a graph, from which join_order.c builds a new tree.
  *
- * The inputs are its relations, and a set of relations is a word with a bit for each. Inner joins
- * commute. The padded input of an outer join, or the tested one of a semi join, is attached: it
- * keeps its conditions, and joins alone to any set that has the relations it requires.
+ * The inputs are its relations, and a set of relations is a 64-bit mask. Inner joins commute. The
+ * nullable input of an outer join, or the inner input of a semi join, is called attached. It keeps
+ * its join conditions, and is joined by itself to any set that has the relations it requires.
  *
- * Equalities between relations form classes. Two sets with members of one class are connected,
- * whether or not the query compares these two members. */
+ * Equalities between relations form equivalence classes. Two sets with members of one class are
+ * connected, whether or not the query compares these two members. */
 #ifndef TIDEMARK_SQL_PLANNER_JOINS_JOIN_GRAPH_H
 #define TIDEMARK_SQL_PLANNER_JOINS_JOIN_GRAPH_H
 
 #include "sql/planner/joins/join_planning.h"
 
-enum { SQL_GRAPH_RELATIONS_MAX = 64 }; /* a larger group has groups as its relations */
+/* In a larger join tree, subtrees count as single relations. */
+enum { SQL_GRAPH_RELATIONS_MAX = 64 };
 
 struct sql_graph_relation {
     struct sql_plan *plan;
-    struct sql_list conditions; /* that read only this relation */
-    struct sql_plan *join;      /* not NULL: it is attached by this join */
-    uint64_t written;           /* the set that it was attached to */
+    struct sql_list conditions; /* the conditions that read only this relation */
+    struct sql_plan *join;      /* the outer or semi join that attaches this relation, or NULL */
+    uint64_t written; /* the relations on the other side of 'join' in the query as written */
     uint64_t required;
-    double rows;       /* after its conditions */
-    double log_factor; /* by which it multiplies the rows of a set */
+    double rows; /* estimated rows after 'conditions' */
+    /* Logarithm of the factor by which joining this relation multiplies the row count. */
+    double log_factor;
 };
 
-/* A condition that belongs to no single relation and to no class. */
+/* A condition that belongs to no single relation and to no equivalence class. */
 struct sql_graph_predicate {
     struct sql_expr *condition;
     uint64_t reads;
-    uint64_t needs;    /* these, and the relations that keep rows from it if it may fail */
-    uint64_t sides[2]; /* of an equality: the same for each operand; else 0 */
+    /* 'reads', plus the relations that must filter rows first if the condition may fail. */
+    uint64_t needs;
+    uint64_t sides[2]; /* for an equality, the relations that each operand needs; otherwise 0 */
     double log_share;
 };
 
@@ -40,15 +43,16 @@ struct sql_graph_member {
 };
 
 struct sql_graph_class {
-    struct sql_list members; /* one for each relation, in their order */
+    struct sql_list members; /* struct sql_graph_member: one per relation, in relation order */
     uint64_t relations;
-    uint64_t by_time; /* the time-series tables whose member is their time */
+    uint64_t by_time; /* the time-series relations whose member is their time column */
 };
 
-/* Two relations with several classes in common have more pairs than independent keys would give. */
+/* Corrects the estimate for two relations joined on several keys, which match more rows than
+ * independent keys would. */
 struct sql_graph_correction {
     uint64_t pair;
-    uint32_t later; /* of the two. It takes only its largest correction. */
+    uint32_t later; /* the later relation of 'pair'; only its largest correction is applied */
     double log_factor;
 };
 
@@ -59,8 +63,9 @@ struct sql_join_graph {
     uint64_t attached;
     struct sql_list predicates;
     struct sql_list classes;
-    struct sql_list corrections; /* by 'later' */
-    struct sql_list rest;        /* unstable conditions, which stay above the group */
+    struct sql_list corrections; /* struct sql_graph_correction, sorted by 'later' */
+    /* Conditions that are volatile or have side effects, which stay above the joins. */
+    struct sql_list rest;
 };
 
 static inline uint64_t sql_set_of(uint32_t relation)
@@ -83,16 +88,18 @@ static inline bool sql_set_has(uint64_t set, uint64_t part)
     return (part & ~set) == 0;
 }
 
-/* The graph of a stable tree with conditions above it, in the program's arena. */
+/* Builds the graph of a join tree and the conditions above it, in the program's arena.
+ * sql_tree_is_unstable() must be false for the tree. */
 struct sql_join_graph *sql_join_graph_new(struct sql_program *p, struct sql_plan *top,
                                           struct sql_list conditions);
 uint64_t sql_join_graph_reads(const struct sql_join_graph *g, const struct sql_expr *e);
 
 /* --- graph_estimates.c --- */
 
-/* Adds the conditions that follow from the classes and from ORs, and sets all estimates. */
+/* Adds the conditions implied by equivalence classes and ORs, and sets all estimates. */
 void sql_join_graph_estimate(struct sql_join_graph *g);
-/* The same in whichever order the set is joined. */
+/* Estimates the rows of joining the relations in 'set'. The result does not depend on the join
+ * order. */
 double sql_join_graph_rows(const struct sql_join_graph *g, uint64_t set);
 
 #endif

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Chooses the tree for a join graph: with the fewest cross products, and then the lowest cost.
+/* Chooses the join order for a join graph: the tree with the fewest cross products, and then the
+ * lowest cost.
  *
- * For a few relations it finds the best tree of each subset from those of its parts. For more it
- * repeatedly joins the two connected trees whose result is smallest. */
+ * For a few relations it uses dynamic programming over all subsets. For more it greedily joins the
+ * two connected trees whose result is smallest. */
 #include <math.h>
 
 #include "sql/core/sql_check.h"
@@ -11,12 +12,12 @@
 
 enum { EXHAUSTIVE_RELATIONS_MAX = 10 };
 
-/* Relative to one row of output. */
+/* Hash join costs per row, relative to the cost of one output row. */
 static const double build_cost = 2;
 static const double probe_cost = 0.5;
 
 struct tree {
-    uint64_t set; /* 0: it cannot be built */
+    uint64_t set; /* the tree's relations; 0: no valid tree exists */
     const struct tree *left;
     const struct tree *right;
     double rows;
@@ -38,7 +39,8 @@ static bool may_join(const struct sql_join_graph *g, uint64_t left, uint64_t rig
             sql_set_has(left, g->relations[sql_set_first(right)].required));
 }
 
-/* Whether this join is the first to have all that the predicate needs. */
+/* Whether the join of 'left' and 'right' is the lowest that has all relations that the predicate
+ * needs. */
 static bool completes(const struct sql_join_graph *g, const struct sql_graph_predicate *x,
                       uint64_t left, uint64_t right)
 {
@@ -59,7 +61,8 @@ static size_t left_key_of(const struct sql_graph_predicate *x, uint64_t left, ui
 
 enum link { LINK_NONE, LINK_CONDITION, LINK_KEY, LINK_TIME };
 
-/* Time series that share their time are joined first, so that they can be merged. */
+/* Classifies how two sets of relations are connected. LINK_TIME marks time-series tables joined on
+ * time, which are joined first to allow a merge join. */
 static enum link link_between(const struct sql_join_graph *g, uint64_t left, uint64_t right)
 {
     enum link link = is_attached(g, right) ? LINK_KEY : LINK_NONE;
@@ -82,7 +85,8 @@ static enum link link_between(const struct sql_join_graph *g, uint64_t left, uin
     return link;
 }
 
-/* 'rows' is the estimate for both together, or 0 if it is not known yet. */
+/* Returns the join of two trees with its cost. 'rows' is the join's estimated output, or 0 if it is
+ * not known yet. */
 static struct tree join_trees(const struct sql_join_graph *g, const struct tree *left,
                               const struct tree *right, enum link link, double rows)
 {
@@ -111,7 +115,8 @@ static struct tree leaf_of(const struct sql_join_graph *g, uint32_t relation)
     return (struct tree){.set = sql_set_of(relation), .rows = g->relations[relation].rows};
 }
 
-/* The left input has the first relation, unless that is attached. So a tie keeps the written order. */
+/* Finds the best split of 'set' into two subtrees. The first relation goes left unless an outer or
+ * semi join attaches it, so ties keep the query's order. */
 static void find_best(const struct sql_join_graph *g, struct tree *trees, uint64_t set)
 {
     struct tree *best = &trees[set];

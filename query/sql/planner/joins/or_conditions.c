@@ -4,7 +4,8 @@
  *   (k AND a) OR (k AND b)           ──►   k AND (a OR b)
  *   (x1 AND y1) OR (x2 AND y2)       ──►   also x1 OR x2, for the table that these read
  *
- * Only a condition that cannot fail leaves its branch, where others may guard it. */
+ * A condition that may fail stays in its branch, where other conditions may protect it from the
+ * error. */
 #include "sql/planner/joins/join_planning.h"
 
 enum { BRANCH_SIZE_MAX = 1024 }; /* nodes of an expression */
@@ -27,7 +28,7 @@ static bool can_leave(const struct sql_expr *e)
     return (e->traits & SQL_HAS_SUBQUERY) == 0 && e->size <= BRANCH_SIZE_MAX && !sql_may_fail(e);
 }
 
-/* a = b is also b = a. */
+/* Whether 'list' contains 'e', treating a = b and b = a as the same. */
 static bool has_condition(struct sql_list list, const struct sql_expr *e)
 {
     for (uint32_t i = 0; i < list.count; i++) {
@@ -80,7 +81,7 @@ static void factor(struct sql_program *p, struct sql_expr *e, struct sql_list *o
             }
         }
         if (rest.count == 0) {
-            return; /* this branch holds */
+            return; /* this branch has only common conjuncts, so the remaining OR is always true */
         }
         sql_list_add(p->arena, &rests, sql_connect(p, SQL_EXPR_AND, rest));
     }

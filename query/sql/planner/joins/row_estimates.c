@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Estimates the rows of plan nodes, before and after conditions are pushed down.
  *
- * For a join it assumes that the side with fewer distinct keys has only keys of the other side. */
+ * For a join it assumes containment: every key of the side with fewer distinct keys also occurs on
+ * the other side. */
 #include <math.h>
 
 #include "sql/core/sql_guard.h"
@@ -53,7 +54,8 @@ static double scan_rows(struct sql_program *p, const struct sql_plan *plan, stru
     return fmin(rows, fmax(groups, 1) * (scan->buckets.count > 0 ? buckets_of_series : 1));
 }
 
-/* The combinations of values, which the rows of the largest table among them bound. */
+/* Estimates the distinct combinations of 'keys', capped by the row count of the largest table that
+ * they come from. */
 static double count_combinations(struct sql_program *p, struct sql_list keys, double unknown)
 {
     double product = 1;
@@ -71,7 +73,8 @@ static double count_combinations(struct sql_program *p, struct sql_list keys, do
     return fmax(1, fmin(product, bound));
 }
 
-/* A join's conditions, by what they read. "Left" is the input that an outer join keeps. */
+/* A join's conditions, classified by the inputs that they read. "Left" is the preserved input of an
+ * outer join. */
 struct join_terms {
     struct sql_list left_keys;
     struct sql_list right_keys;

@@ -14,7 +14,7 @@ enum { GUESSED_VALUES = 200, GUESSED_ITEMS = 10, SAMPLED_SIZE_MAX = 256, TRACED_
 static const double range_share = 1.0 / 3;
 static const double other_share = 0.25;
 
-/* The expression that a projection or a grouping gives a column, or NULL. */
+/* Returns the expression from which a projection or grouping computes 'column', or NULL. */
 static struct sql_expr *value_of(const struct sql_program *p, const struct sql_expr *column)
 {
     const struct sql_plan *plan = sql_info(p, column)->definer;
@@ -95,7 +95,7 @@ static double count_distinct(struct sql_program *p, const struct sql_expr *e, do
     for (uint32_t i = 0; i < e->args.count; i++) {
         count = fmax(count, count_distinct(p, e->args.items[i], unknown, steps));
     }
-    /* A bucket or a field of a time merges many values. */
+    /* A time bucket or extracted date field has far fewer distinct values than its input. */
     return sql_bucket_shape_of(e).form != SQL_BUCKET_NONE ? sqrt(count) : count;
 }
 
@@ -149,7 +149,7 @@ static double guess_share(struct sql_program *p, const struct sql_expr *e, doubl
 
 /* --- samples --- */
 
-/* The conditions that the samples of one scan can answer. */
+/* The conditions that can be evaluated on the samples of one scan. */
 struct sampled {
     const struct sql_plan *scan;
     struct sql_list conditions;
@@ -157,7 +157,8 @@ struct sampled {
     double guess;
 };
 
-/* The expression over the columns of one scan, which it notes. NULL: there is none. */
+/* Rewrites 'e' over the columns of a single scan, and records the scan and columns in 's'. Returns
+ * NULL if that is impossible. */
 static struct sql_expr *lower_to_scan(struct sql_program *p, struct sql_expr *e, struct sampled *s)
 {
     if (e->kind == SQL_EXPR_COLUMN) {
@@ -188,7 +189,7 @@ static struct sql_expr *lower_to_scan(struct sql_program *p, struct sql_expr *e,
     return is_same ? e : sql_expr_with(p, e, args);
 }
 
-/* A key that names its rows needs no sample. */
+/* Whether 'e' is an equality on a unique column, which needs no sample to estimate. */
 static bool is_lookup(const struct sql_program *p, const struct sql_expr *e)
 {
     const struct sql_expr *column = NULL;
@@ -197,7 +198,8 @@ static bool is_lookup(const struct sql_program *p, const struct sql_expr *e)
     return scan != NULL && is_unique_field(scan->scan.table, sql_info(p, column)->source);
 }
 
-/* False: the condition is left to a guess. */
+/* Adds 'e' to the conditions to evaluate on its scan's samples. Returns false if its selectivity
+ * must be guessed instead. */
 static bool add_sampled(struct sql_program *p, struct sql_list *groups, struct sql_expr *e,
                         double guess)
 {

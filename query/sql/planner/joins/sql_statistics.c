@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Estimates table row counts, reads column samples, and caches the samples per session and per
+ * node. */
 #include "sql/planner/joins/sql_statistics.h"
 
 #include <math.h>
@@ -24,7 +26,8 @@ enum {
     SHARED_TABLE_ROWS_MIN = 64 * 1024,
 };
 
-static const double growth_max = 1.25; /* of a table, until its samples are read again */
+/* A table is sampled again when its size has changed by this factor. */
+static const double growth_max = 1.25;
 
 /* --- row counts --- */
 
@@ -108,7 +111,7 @@ bool sql_statistics_are_stale(const struct sql_statistics *s, const struct tsdb_
 
 /* --- reading a sample --- */
 
-/* A value that is not null, and the run that it is from. */
+/* A non-null sampled value, and the run of adjacent rows that it came from. */
 struct sighting {
     uint64_t code;
     size_t run;
@@ -120,7 +123,7 @@ struct sampler {
     const struct table *table;
     struct sql_sample *sample;
     bool is_long;
-    int64_t from; /* the first time that no cold part has */
+    int64_t from; /* sampling starts at this time, after all parts in the object store */
     size_t run;
     size_t sighting_count;
     struct sighting sightings[SAMPLE_ROWS];
@@ -158,7 +161,8 @@ static void add_value(struct sampler *s, struct batch_tag v)
     sample->nulls[sample->count++] = v.null || is_dropped;
 }
 
-/* Adds the first rows of a query that has only its series, its times and its limit. */
+/* Adds one run of adjacent rows to the sample. The caller sets only the series, time range and
+ * limit of 'query'. */
 static void read_run(struct sampler *s, struct tsdb_query query)
 {
     const struct table *t = s->table;
@@ -187,10 +191,12 @@ static void read_run(struct sampler *s, struct tsdb_query query)
     s->run++;
 }
 
-/* Divides the times of a series into equal windows, and reads a run in each. */
+/* Divides the time range of a series into equal windows, and samples a run of adjacent rows in
+ * each. */
 static void read_series(struct sampler *s, const struct series *series, size_t run_count)
 {
-    static const double golden_ratio = 0.6180339887; /* its multiples spread evenly */
+    /* The fractional parts of its multiples are evenly spread. */
+    static const double golden_ratio = 0.6180339887;
     struct series_span span = {0};
     const struct scan_request all = {
         .table = (struct table *)(uintptr_t)s->table, .from = s->from, .until = INT64_MAX};
@@ -227,7 +233,7 @@ static int compare_sightings(const void *a, const void *b)
 }
 
 /* The estimator Duj1 of Haas and Stokes, which scales by the share of values that were seen once.
- * Adjacent rows often repeat a value, so all sightings within one run count as one. */
+ * Adjacent rows often repeat a value, so all occurrences within one run count as one. */
 static double estimate_distinct(struct sampler *s, bool is_whole)
 {
     struct sighting *seen = s->sightings;
@@ -319,7 +325,8 @@ static void free_shared(struct cached *item)
     mem_free(item);
 }
 
-/* The key changes before a sample is stale. It names no part, so a checkpoint evicts the sample. */
+/* Returns a sample's cache key. The key includes the table's size and the time, so it changes
+ * before the sample is stale. It matches no part, so a checkpoint evicts the sample. */
 static struct cache_key key_of_sample(const struct sql_sample *sample)
 {
     return (struct cache_key){.part = {.low = sample->table_id, .high = sample->table_version},

@@ -13,17 +13,19 @@
 
 #include "sql/planner/joins/correlations.h"
 
-/* To open a plan and look up a key takes about as long as to scan so many rows. */
+/* Opening a plan and looking up one key costs about as much as scanning this many rows. */
 static const double lookup_cost = 200;
-static const double cached_keys_max = 1000; /* whose results the executor remembers */
-static const double listed_rows_max = 64;   /* of an IN whose values serve as a list */
+/* The number of keys for which the executor caches subquery results. */
+static const double cached_keys_max = 1000;
+/* An IN subquery with at most this many rows is evaluated as a list, not joined. */
+static const double listed_rows_max = 64;
 
 /* A subquery without the steps at its top that a join does not need. */
 struct core {
     struct sql_outer_input *outer;
     const struct sql_expr *subquery;
     struct sql_plan *plan;
-    struct sql_expr *value; /* over its columns; NULL for EXISTS */
+    struct sql_expr *value; /* the subquery's result, over the columns of 'plan'; NULL for EXISTS */
     struct sql_lifted lifted;
 };
 
@@ -50,7 +52,7 @@ static bool peel_projections(struct sql_program *p, struct core *c)
     return true;
 }
 
-/* Where only the set of the values counts, order and duplicates do not. */
+/* Strips the top nodes that do not affect the set of result values, such as a sort or DISTINCT. */
 static void peel_to_set(struct sql_program *p, struct core *c)
 {
     while (peel_projections(p, c)) {
@@ -85,9 +87,10 @@ static bool begin(struct sql_program *p, struct core *c, struct sql_outer_input 
     return !sql_is_unstable(p, e);
 }
 
-/* --- whether it pays --- */
+/* --- whether a join is cheaper --- */
 
-/* The rows of the largest table in which an index, a tag or the time finds a key. 0: none does. */
+/* Returns the row count of the largest table in which one of 'keys' can be looked up by index, tag
+ * or time, or 0 if there is none. */
 static double indexed_rows(struct sql_program *p, struct sql_list keys)
 {
     double rows = 0;
@@ -115,7 +118,8 @@ static bool join_is_cheaper(struct sql_program *p, const struct core *c)
     return (keys <= cached_keys_max ? fmin(keys, runs) : runs) * lookup_cost >= inner_rows;
 }
 
-/* A list selects series and keeps the order of a scan, and a short one costs nothing. */
+/* Whether an IN subquery is better evaluated as a list than joined. A list can select series,
+ * preserves scan order, and is cheap if short. */
 static bool list_is_better(struct sql_program *p, const struct core *c, const struct sql_expr *left)
 {
     const struct sql_expr *column = NULL;
@@ -125,7 +129,8 @@ static bool list_is_better(struct sql_program *p, const struct core *c, const st
            sql_estimate_rows(p, c->plan) <= listed_rows_max;
 }
 
-/* A subquery without arguments computes all its rows in any case. */
+/* Returns the overflows that prevent unnesting. None do for an uncorrelated subquery, which
+ * computes all its rows anyway. */
 static enum sql_overflows overflows_of(const struct core *c)
 {
     return c->subquery->args.count > 0 ? SQL_OVERFLOWS_INNER : SQL_OVERFLOWS_NONE;
@@ -179,7 +184,8 @@ static struct sql_expr *wrap(struct sql_program *p, enum sql_expr_kind kind, str
     return sql_expr_new(p, kind, e->type, sql_list_of(p, e, second));
 }
 
-/* The comparisons of the fields of two rows, or of two values. None: they cannot be made. */
+/* Builds the comparison of two values, or one comparison per field of two rows. Returns an empty
+ * list if the types do not allow it. */
 static struct sql_list compare_fields(struct sql_program *p, uint8_t comparison,
                                       struct sql_expr *left, struct sql_expr *right)
 {
@@ -259,7 +265,8 @@ static bool can_group(struct sql_program *p, struct core *c, struct sql_plan *in
            join_is_cheaper(p, c);
 }
 
-/* The core is a grouping without keys. It gets the lifted ones, and is joined. */
+/* c->plan is an aggregation without GROUP BY. Groups it by the correlated keys and joins it to the
+ * outer input. */
 static void join_groups(struct sql_program *p, struct core *c)
 {
     c->lifted = sql_lift(p, c->subquery, c->plan->left);
@@ -270,7 +277,8 @@ static void join_groups(struct sql_program *p, struct core *c)
     (void)add_join(p, c, SQL_TEST_NONE);
 }
 
-/* What an aggregate gives for a row that may be padded. NULL: its result for no rows is unknown. */
+/* Returns an expression for an aggregate's result that is also correct for a null-extended row.
+ * Returns NULL if the aggregate's result for empty input is unknown. */
 static struct sql_expr *padded_result(struct sql_program *p, const struct sql_plan_call *call)
 {
     static const char *const null_if_empty[] = {
@@ -299,7 +307,8 @@ static void find_slots(void *context, struct sql_expr **e)
     s->is_found |= sql_reads_outer_row(s->subquery, *e);
 }
 
-/* The expression above the aggregates is evaluated for the outer rows, so it may fail. */
+/* Unnests a scalar aggregate subquery. The expression above the aggregates need not be error-free,
+ * because it is still evaluated only for the outer rows. */
 static struct sql_expr *join_aggregates(struct sql_program *p, struct core *c)
 {
     struct sql_list results = {0};
@@ -373,7 +382,8 @@ static struct sql_expr *join_only_row(struct sql_program *p, struct core *c)
     return sql_call_new(p, &only_row, type, sql_list_of(p, count, value));
 }
 
-/* With an index, each run stops after a few rows, while the join would sort all. */
+/* Unnests a LIMIT 1 subquery, unless its keys are indexed. With an index, each execution stops
+ * after a few rows, while the join would sort all rows. */
 static struct sql_expr *join_first_row(struct sql_program *p, struct core *c)
 {
     c->plan = c->plan->left;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the subqueries in filters, projections and groupings, and offers them to subquery_joins.c.
- * It works from the root down, so that an inner subquery is judged by all the rows it then serves. */
+ * It works from the root down, so that an inner subquery is costed with the rows that it must
+ * process after the outer subquery is unnested. */
 #include <math.h>
 
 #include "sql/core/sql_guard.h"
@@ -17,7 +18,8 @@ static void search_plan(struct sql_program *p, struct sql_plan *plan, double row
 
 static void prepare_plan(struct sql_program *p, struct sql_plan *plan);
 
-/* The binder may put one subquery in several places, as for BETWEEN. */
+/* Counts the references to each subquery. The binder may use one subquery in several places, as for
+ * BETWEEN. */
 static void count_uses(void *program, struct sql_expr **at)
 {
     const struct sql_expr *e = *at;
@@ -110,7 +112,8 @@ static void unnest_node(struct sql_program *p, struct sql_plan *plan, double row
     plan->left = u.input.plan;
 }
 
-/* A join would lose the order of its input, and read ahead of a volatile function. */
+/* Whether the node's subqueries may become joins. They may not if the input is sorted, because a
+ * join loses the order, or if it has a volatile function, because a join reads ahead. */
 static bool can_unnest(const struct sql_program *p, struct sql_plan *plan)
 {
     return (plan->kind == SQL_PLAN_FILTER || plan->kind == SQL_PLAN_PROJECT ||
@@ -119,7 +122,7 @@ static bool can_unnest(const struct sql_program *p, struct sql_plan *plan)
            p->plan_count < SQL_LIMIT_PLAN_NODES && !sql_tree_is_unstable(p, plan);
 }
 
-/* The conditions of an inner join are the same as a filter above it. */
+/* Moves an inner join's conditions with subqueries into an equivalent filter above the join. */
 static void move_subqueries_above(struct sql_program *p, struct sql_plan *plan)
 {
     struct sql_list lists[2] = {{0}, {0}};
@@ -138,7 +141,7 @@ static void move_subqueries_above(struct sql_program *p, struct sql_plan *plan)
 
 /* --- the tree --- */
 
-/* Whether a scan gives the order, so that a limit ends it early. */
+/* Whether a scan can produce the sort order, so that a limit stops the scan early. */
 static bool is_scan_order(const struct sql_program *p, const struct sql_plan *sort)
 {
     const struct sql_expr *column = NULL;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Fills a new table with the rows of a query: CREATE TABLE AS, and rewrites (sql_relations.h).
  *
- * Few rows become steps of the transaction. More than a transaction holds are committed in slices to
- * a hidden table, which the transaction's commit then turns into the new one. */
+ * A small result becomes steps of the transaction. A result too large for one transaction is
+ * committed in slices to a hidden table, which the transaction's commit then turns into the new
+ * one. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -17,7 +18,8 @@
 #include "tsdb/catalog/table_edit.h"
 
 enum {
-    KEPT_SIZE_MAX = TRANSACTION_SIZE_MAX / 2, /* with the earlier steps */
+    /* Most bytes that stay in the transaction, counting its earlier steps. */
+    KEPT_SIZE_MAX = TRANSACTION_SIZE_MAX / 2,
     SLICE_SIZE = 3 * LIMIT_MIB,
     PROGRESS_ROWS = 1000000,
     HIDDEN_NAME_SIZE = 32,
@@ -25,16 +27,17 @@ enum {
 
 struct fill {
     struct sql_execution *execution;
-    const struct table *removed; /* may be NULL */
+    const struct table *removed; /* the table being rewritten; NULL for a new table */
     struct table *added;
     struct sql_row_writer *writer;
-    struct buf requests;   /* blobs that wait */
-    uint64_t size_before;  /* of the writer, when they began */
-    uint64_t hidden_index; /* 0: there is no hidden table */
+    struct buf requests;   /* pending write requests, as blobs */
+    uint64_t size_before;  /* sql_row_writer_size() before the first pending request */
+    uint64_t hidden_index; /* log index at which the hidden table was created; 0: there is none */
     char hidden_name[HIDDEN_NAME_SIZE];
     struct view_successors views;
     uint64_t rows_reported;
-    size_t slice_rows; /* sql_trial.h; 0: the sizes decide */
+    /* Rows per slice, forced by tests (sql_trial.h); 0: slices are limited by bytes. */
+    size_t slice_rows;
 };
 
 static const struct table *authority_of(const struct fill *f)
@@ -47,7 +50,8 @@ static void name_hidden(const struct table *t, char name[HIDDEN_NAME_SIZE])
     (void)snprintf(name, HIDDEN_NAME_SIZE, "pg_rewrite_%" PRIu64, t->id);
 }
 
-/* It has only the fields, so nothing depends on it, and its names clash with none. */
+/* The copy has only the fields, without constraints or sequences, so it has no dependencies and
+ * causes no name clashes. */
 struct table *sql_relation_hidden_copy(const struct table *t, bool keeps_all)
 {
     struct table *hidden = table_copy(t);
@@ -84,7 +88,8 @@ void sql_relation_commit_hidden(struct sql_execution *x, struct buf *steps)
     buf_reset(steps);
 }
 
-/* No row may expire before the successors of the views have counted it. */
+/* Creates the hidden table. If there are materialized views, its rows do not expire, because the
+ * new views must count them first. */
 static bool begin_hidden(struct fill *f)
 {
     struct table *hidden = sql_relation_hidden_copy(f->added, f->views.items.count > 0);
@@ -104,7 +109,8 @@ static void put_hidden_step(const struct fill *f, struct bytes request, struct b
     transaction_put_step(steps, &(struct step){STEP_BASIS, buf_bytes(&body)});
     buf_reset(&body);
     buf_put_bytes(&body, request);
-    wire_put_str(&body, PB_WRITE_REQUEST_TABLE, f->hidden_name); /* the last one counts */
+    /* Overrides the table name: in protobuf, the last occurrence wins. */
+    wire_put_str(&body, PB_WRITE_REQUEST_TABLE, f->hidden_name);
     transaction_put_step(steps, &(struct step){STEP_WRITE, buf_bytes(&body)});
     buf_deinit(&body);
 }
@@ -149,7 +155,8 @@ static bool take_request(void *fill, struct bytes request)
     return (f->slice_rows == 0 && size < SLICE_SIZE) || commit_slices(f);
 }
 
-/* Frozen buckets can go only to hidden views, and those need the hidden table. */
+/* Flushes the last rows. If frozen buckets must be copied, a hidden table is created even for few
+ * rows, because the buckets can be loaded only into hidden views on it. */
 static bool finish_rows(struct fill *f)
 {
     if (!sql_row_writer_finish(f->writer)) {
@@ -162,7 +169,8 @@ static bool finish_rows(struct fill *f)
     return f->hidden_index == 0 || commit_slices(f);
 }
 
-/* A closed table cannot change, so reading it does not fix the snapshot. */
+/* Runs the query and writes its rows. The old table is closed to writers, so reading it need not
+ * freeze the transaction's snapshot. */
 static bool copy_rows(struct fill *f, struct sql_select *rows)
 {
     struct sql_execution *x = f->execution;
@@ -199,7 +207,9 @@ static bool copy_rows(struct fill *f, struct sql_select *rows)
     return !sql_failed(c);
 }
 
-/* Also if the snapshot has to stay, the exchanges need a catalog that has the hidden relations. */
+/* Advances the snapshot so that it shows the hidden table's rows. Even if the snapshot cannot
+ * advance, the node must catch up, because swapping the tables needs a catalog with the hidden
+ * relations. */
 static bool see_hidden_rows(struct sql_transaction *t, struct sql_context *c)
 {
     struct tsdb_view *now = sql_transaction_pin_newer(t, c, 0);
@@ -268,7 +278,7 @@ const struct table *sql_relation_fill(struct sql_execution *x, const struct tabl
                      .slice_rows = trial != NULL ? trial->fill_slice_rows : 0};
     bool ok = prepare(&f) && copy_rows(&f, rows) &&
               (f.hidden_index == 0 || see_hidden_rows(x->transaction, x->context));
-    if (f.hidden_index != 0) { /* it names the hidden table: see table_exchange.h */
+    if (f.hidden_index != 0) { /* closed_index identifies the hidden table; see table_exchange.h */
         added->declared.closed_index = f.hidden_index;
         added->declared.size = added->declared.size > 0 ? added->declared.size : 1;
     }

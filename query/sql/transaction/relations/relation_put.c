@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Putting and dropping relations (sql_relations.h). */
+/* Creates, replaces and drops relations as steps of a transaction (sql_relations.h). */
 #include "base/check.h"
 #include "base/hash.h"
 #include "proto/cluster_version.h"
@@ -37,7 +37,8 @@ void sql_relation_use_catalog(struct sql_execution *x, struct catalog *catalog)
     x->context->catalog = catalog;
 }
 
-/* The earlier holder may have added something that depends on the relation, without changing it. */
+/* A new exclusive lock refreshes the catalog, because the previous holder may have added a
+ * dependent object without changing the relation itself. */
 bool sql_relation_lock(struct sql_execution *x, const struct table *t, enum lock_mode mode)
 {
     sql_transaction_want_table(x->transaction, t, mode);
@@ -77,7 +78,8 @@ bool sql_relation_lock_both(struct sql_execution *x, const struct table *removed
            sql_transaction_take_locks(t, x->context);
 }
 
-/* The statement has looked at its catalog, so a surprise means that this was outdated. */
+/* Handles a refused definition. The statement has already checked its catalog, so an unexpected
+ * state means that the catalog was outdated, and the statement is rerun. */
 static bool fail_refusal(struct sql_execution *x, const struct err *e)
 {
     if (e->code == ERR_STATE || e->code == ERR_EXISTS || e->code == ERR_NOT_FOUND) {

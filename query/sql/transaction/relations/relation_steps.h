@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the sources of sql_relations.h share. Failures are in the execution's context. */
+/* Internal functions shared by the files that implement sql_relations.h. Errors are set in the
+ * execution's context. */
 #ifndef TIDEMARK_SQL_CHANGES_RELATIONS_RELATION_STEPS_H
 #define TIDEMARK_SQL_CHANGES_RELATIONS_RELATION_STEPS_H
 
 #include "sql/transaction/sql_relations.h"
 #include "sql/transaction/transaction_state.h"
 
-/* A rerun holds the locks of the run before it, so few can find a definition outdated. */
+/* Limit on reruns for an outdated definition. Few are needed, because a rerun keeps the locks of
+ * the previous run. */
 enum { SQL_DEFINITION_ATTEMPTS_MAX = 8 };
 
-/* Either table may be NULL. */
+/* Takes the locks needed to replace 'removed' by 'added'. Either may be NULL. */
 bool sql_relation_lock_both(struct sql_execution *x, const struct table *removed,
                             const struct table *added);
 bool sql_relation_finish(struct sql_execution *x, struct table *added);
-/* Adds the step. Returns the new table, or 'removed' if there is none. */
+/* Adds the step that replaces 'removed' by 'added'. Returns the new table, or 'removed' for a
+ * drop. */
 const struct table *sql_relation_exchange(struct sql_execution *x, const struct table *removed,
                                           const struct table *added, const char *authority);
 /* Finishes 'added', whose id is new, as the same relation as 'removed' without its rows. 'removed'
@@ -21,16 +24,18 @@ const struct table *sql_relation_exchange(struct sql_execution *x, const struct 
 bool sql_relation_succeed(struct sql_execution *x, const struct table *removed,
                           struct table *added);
 
-/* The hidden table that takes the rows for 't'; the caller's, and not finished. With 'keeps_all'
- * nothing expires from it. */
+/* Returns the unfinished definition of the hidden table that receives the rows for 't'. The caller
+ * owns it. With 'keeps_all', its rows do not expire. */
 struct table *sql_relation_hidden_copy(const struct table *t, bool keeps_all);
-/* Finishes and creates it. Returns the index of its closure; 0 after an error. */
+/* Finishes and creates the hidden table, closed to other sessions. Returns the log index of that
+ * closure, or 0 after an error. */
 uint64_t sql_relation_begin_hidden(struct sql_execution *x, struct table *hidden,
                                    const struct table *authority);
-/* Commits steps that change only hidden tables, apart from the transaction. Empties 'steps'. */
+/* Commits steps that change only hidden tables, separately from the open transaction. Empties
+ * 'steps'. */
 void sql_relation_commit_hidden(struct sql_execution *x, struct buf *steps);
 
-/* Makes it the context's until the statement ends. Takes the reference. */
+/* Makes 'catalog' the context's catalog until the statement ends. Takes over the reference. */
 void sql_relation_use_catalog(struct sql_execution *x, struct catalog *catalog);
 
 #endif

@@ -12,7 +12,7 @@
 #include "sql/types/sql_text.h"
 #include "tsdb/catalog/table_edit.h"
 
-/* Of the first row of a query. */
+/* The first row of a validation query, if there is one, formatted for an error message. */
 struct finding {
     bool is_found;
     char values[SQL_ERROR_TEXT_SIZE / 4];
@@ -34,7 +34,7 @@ static void describe(struct sql_inner *inner, const struct sql_query *query, str
     buf_deinit(&text);
 }
 
-/* Runs the text of 'inner', and ends that. */
+/* Runs the query in inner->text, stores its first row in 'out', and frees 'inner'. */
 static bool find(struct sql_execution *x, struct sql_inner *inner, struct finding *out)
 {
     struct sql_context *c = &inner->context;
@@ -103,7 +103,8 @@ bool sql_relation_validate_not_null(struct sql_execution *x, const struct table 
            (!finding.is_found || sql_fail_stored_nulls(x->context, t, field));
 }
 
-/* Each field between 'before' and 'after', with 'separator' between the fields. */
+/* Appends the constraint's field names, each wrapped in 'before' and 'after', joined by
+ * 'separator'. */
 static void put_fields(struct sql_inner *inner, const struct constraint *k, const char *before,
                        const char *after, const char *separator)
 {
@@ -114,7 +115,8 @@ static void put_fields(struct sql_inner *inner, const struct constraint *k, cons
     }
 }
 
-/* SELECT the key FROM t WHERE it can violate the constraint GROUP BY the key */
+/* Appends a query that groups the table by the constraint's key, over the rows that could violate
+ * the constraint. */
 static void put_keys(struct sql_inner *inner, const struct table *t, const struct constraint *k)
 {
     buf_printf(&inner->text, "SELECT ");
@@ -122,7 +124,9 @@ static void put_keys(struct sql_inner *inner, const struct table *t, const struc
     buf_printf(&inner->text, " FROM ");
     sql_inner_put_table(inner, t);
     buf_printf(&inner->text, " WHERE ");
-    if (k->is_partial) { /* as for a new row: also with a null key, and with all digits of times */
+    /* Evaluate the index condition as for a new row: even if the key is null, and with nanosecond
+     * times. */
+    if (k->is_partial) {
         buf_printf(&inner->text, "NULL::timestamptz(9) IS NULL AND CASE WHEN (%s\n) THEN ",
                    sql_index_condition(&inner->arena, k));
     }
@@ -167,7 +171,8 @@ static bool fail_key(struct sql_context *c, const struct table *t, const struct 
     return sql_name_constraint(c, t, k);
 }
 
-/* The right on the child admits closing its parent. */
+/* Closes the referenced table to other writers. The user's right on the child table 't' authorizes
+ * that. */
 static bool close_parent(struct sql_execution *x, const struct table *t, const struct table *parent)
 {
     struct sql_statement_run *s = x->transaction->statement;
@@ -193,7 +198,8 @@ bool sql_relation_validate(struct sql_execution *x, const struct table *t,
     struct finding finding = {0};
     if (k->kind == CONSTRAINT_CHECK) {
         begin_query(x, &inner, t);
-        /* The cast makes the check keep all digits of its times, as it does for a new row. */
+        /* The timestamptz(9) cast stops time literals from being rounded to microseconds, so the
+         * CHECK behaves as it does for a new row. */
         buf_printf(&inner.text, " WHERE NOT (%s\n) AND NULL::timestamptz(9) IS NULL", k->text);
     } else if (k->kind == CONSTRAINT_FOREIGN_KEY) {
         sql_inner_init(&inner, c);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Recreates the materialized views of a rewritten table on its replacement, and copies their frozen
+ * buckets. */
 #include "sql/transaction/relations/view_successors.h"
 
 #include "proto/cluster_version.h"
@@ -16,8 +18,8 @@ enum { LOAD_SIZE = LIMIT_MIB };
 
 struct successor {
     const struct table *old;
-    struct table *new;     /* finished */
-    uint64_t hidden_index; /* 0: it has no hidden view */
+    struct table *new;     /* the finished definition of the replacement view */
+    uint64_t hidden_index; /* log index at which its hidden view was created; 0: there is none */
 };
 
 /* --- the definitions --- */
@@ -36,7 +38,8 @@ static bool keeps_field(const struct view_successors *s, const char *name)
            (before.in_storage == 0) == (after.in_storage == 0);
 }
 
-/* A state view tests a primary tag when it computes a bucket, and any other when it is read. */
+/* Whether a tag stays primary or non-primary. That matters for a view with aggregate states, which
+ * filters on primary tags when it computes a bucket, and on other tags when it is read. */
 static bool keeps_primacy(const struct view_successors *s, const struct table *view,
                           const char *name)
 {
@@ -84,7 +87,8 @@ static bool check_view(const struct view_successors *s, const struct table *view
     return !sql_failed(c) && check_fields(s, view);
 }
 
-/* The right on the table admits closing its views. */
+/* Locks a materialized view and closes it to other sessions. The user's right on the rewritten
+ * table authorizes that. */
 static bool close_view(const struct view_successors *s, const struct table *view)
 {
     struct sql_execution *x = s->x;
@@ -102,7 +106,8 @@ static void release_table(void *t)
     table_unref(t);
 }
 
-/* 'parent' is the successor of the view that it is stacked on, or NULL. */
+/* Builds the replacement for 'view'. 'parent' is the replacement of the view that it is stacked on,
+ * or NULL. */
 static void add_successor(struct view_successors *s, const struct table *view,
                           const struct table *parent)
 {
@@ -128,7 +133,8 @@ static void add_successor(struct view_successors *s, const struct table *view,
     }
 }
 
-/* Of the views that read the table itself, or else that view. */
+/* Adds replacements for the views that are stacked on 'parent', or that read the table directly if
+ * 'parent' is NULL. */
 static void add_readers(struct view_successors *s, const struct catalog *catalog,
                         const struct successor *parent)
 {
@@ -168,7 +174,7 @@ bool view_successors_need_copy(const struct view_successors *s)
     return false;
 }
 
-/* The default of a new tag, in its text form. NULL: it is null, or there is an error. */
+/* Returns the default of a new tag as text. Returns NULL if the default is null, or on error. */
 static const struct bytes *default_of_tag(const struct view_successors *s, size_t place)
 {
     struct sql_execution *x = s->x;
@@ -198,8 +204,9 @@ static const struct bytes *default_of_tag(const struct view_successors *s, size_
     return kept;
 }
 
-/* A series keeps its first tags, so a new tag gets its default also in a series without rows. A tag
- * whose values come from the rows is unknown there, and null. */
+/* Decides where each tag of a copied bucket's series comes from. A series keeps the tags that it
+ * was created with, so a new tag gets its default even in a series that has only buckets. A tag
+ * whose values come from the rows is null in such a series. */
 static struct rollup_tag_source *tag_sources(const struct view_successors *s)
 {
     struct rollup_tag_source *tags = sql_new(s->x->arena, s->added->tag_count, sizeof *tags);
@@ -216,7 +223,7 @@ static struct rollup_tag_source *tag_sources(const struct view_successors *s)
     return tags;
 }
 
-/* Commits the records in 'body' to a hidden view, and empties it. */
+/* Commits the bucket records in 'body' to a hidden view, and empties 'body'. */
 static void load(const struct view_successors *s, const struct table *hidden, struct buf *body)
 {
     struct buf step = {0};
@@ -260,7 +267,8 @@ static void copy_buckets(const struct view_successors *s, const struct table *vi
     sql_view_engine_close(engine);
 }
 
-/* A successor keeps the cutoff, so that it hides the rest of an expired bucket too. */
+/* A replacement view keeps the old retention cutoff, so that the remainder of an expired bucket
+ * stays hidden. */
 bool view_successors_copy(struct view_successors *s)
 {
     struct sql_execution *x = s->x;
@@ -289,7 +297,8 @@ bool view_successors_exchange(struct view_successors *s)
     struct sql_execution *x = s->x;
     for (uint32_t i = 0; i < s->items.count && !sql_failed(x->context); i++) {
         const struct successor *item = s->items.items[i];
-        item->new->declared.closed_index = item->hidden_index; /* see table_exchange.h */
+        /* Identifies the hidden view; see table_exchange.h. */
+        item->new->declared.closed_index = item->hidden_index;
         (void)sql_relation_exchange(x, item->old, item->new, s->removed->name);
     }
     if (s->items.count > 0 && !sql_failed(x->context) && x->row_count > 0) {

@@ -4,8 +4,8 @@
  * A view's buckets belong to the series of one stored table, and a rewrite makes another. So each
  * view gets a successor: the same relation under a new id, which reads the new table. The refresher
  * computes its buckets again from the rows, and reads are exact meanwhile. Frozen buckets have no
- * rows, so they are copied. They come from the view of the state that the rows come from, and go to
- * hidden successors on the hidden table. The commit exchanges the table and all views at once.
+ * rows, so they are copied. They are read from the same snapshot as the rows, and go to hidden
+ * successors on the hidden table. The commit exchanges the table and all views at once.
  *
  *   begin ──► copy the rows ──► copy, if any are frozen ──► exchange the table ──► exchange
  *
@@ -20,14 +20,14 @@ struct view_successors {
     const struct table *removed; /* may be NULL */
     const struct table *added;
     struct sql_list converted; /* the names of the fields whose values change */
-    struct sql_list items;     /* each after the view that it is stacked on */
+    struct sql_list items;     /* struct successor; a stacked view follows the view that it reads */
 };
 
-/* The first four fields are set, and 'added' is finished. Locks and closes the views. Fails with
- * 2BP01 if one could not read the new table. */
+/* Locks the materialized views and closes them to other sessions. The caller has set the first four
+ * fields and finished 'added'. Fails with SQLSTATE 2BP01 if a view could not read the new table. */
 bool view_successors_begin(struct view_successors *s);
-/* Both use the execution's view, from which the rows were copied. The second needs all rows in the
- * hidden table. */
+/* These test for and copy frozen buckets, using the execution's read view, from which the rows were
+ * copied. Before the copy, all rows must be in the hidden table. */
 bool view_successors_need_copy(const struct view_successors *s);
 bool view_successors_copy(struct view_successors *s);
 bool view_successors_exchange(struct view_successors *s);
