@@ -108,3 +108,85 @@ TEST(body_encoding, zstd_is_read_whole_or_refused)
     }
     EXPECT_INT(unpack(BODY_ZSTD, BYTES(""), SIZE_MAX_USUAL), ERR_INVALID);
 }
+
+/* The decoder copies in three ways, depending on the distance. */
+TEST(body_encoding, a_copy_may_overlap_its_source_at_every_distance)
+{
+    enum { LITERAL_SIZE = 70 };
+    struct buf block = {0};
+    struct buf wanted = {0};
+    for (size_t distance = 1; distance <= LITERAL_SIZE; distance++) {
+        for (size_t size = 1; size <= 64; size++) {
+            buf_reset(&block);
+            buf_reset(&wanted);
+            for (size_t i = 0; i < LITERAL_SIZE + size; i++) {
+                buf_put_u8(&wanted, (uint8_t)(i < LITERAL_SIZE ? i : wanted.data[i - distance]));
+            }
+            buf_put_varint(&block, wanted.size);
+            buf_put_u8(&block, 60 << 2);
+            buf_put_u8(&block, LITERAL_SIZE - 1);
+            buf_put(&block, wanted.data, LITERAL_SIZE);
+            buf_put_u8(&block, (uint8_t)((size - 1) << 2 | 2));
+            buf_put_u16(&block, (uint16_t)distance);
+            expect_unpacked(BODY_SNAPPY, buf_bytes(&block), buf_bytes(&wanted));
+        }
+    }
+    buf_deinit(&block);
+    buf_deinit(&wanted);
+}
+
+TEST(body_encoding, every_truncated_block_is_refused)
+{
+    struct buf text = make_text(2000);
+    struct buf block = {0};
+    body_encoding_put_snappy(&block, buf_bytes(&text));
+    for (size_t size = 0; size < block.size; size++) {
+        EXPECT_INT(unpack(BODY_SNAPPY, bytes_of(block.data, size), SIZE_MAX_USUAL), ERR_INVALID);
+    }
+    buf_deinit(&block);
+    buf_deinit(&text);
+}
+
+TEST(body_encoding, the_highest_ratio_of_snappy_is_accepted)
+{
+    struct buf text = {0};
+    struct buf block = {0};
+    memset(buf_extend(&text, SIZE_MAX_USUAL), 'x', SIZE_MAX_USUAL);
+    body_encoding_put_snappy(&block, buf_bytes(&text));
+    EXPECT(block.size * 21 < text.size);
+    expect_unpacked(BODY_SNAPPY, buf_bytes(&block), buf_bytes(&text));
+    buf_deinit(&block);
+    buf_deinit(&text);
+}
+
+TEST(body_encoding, a_reused_buffer_keeps_nothing_of_the_last_body)
+{
+    struct buf out = {0};
+    EXPECT_OK(body_encoding_unpack(BODY_SNAPPY, BYTES("\3\10xyz"), SIZE_MAX_USUAL, &out, &err));
+    EXPECT_OK(body_encoding_unpack(BODY_SNAPPY, BYTES("\1\0q"), SIZE_MAX_USUAL, &out, &err));
+    EXPECT(bytes_equal(buf_bytes(&out), BYTES("q")));
+    EXPECT_ERR(body_encoding_unpack(BODY_SNAPPY, BYTES("\4\10xyz"), SIZE_MAX_USUAL, &out, &err),
+               ERR_INVALID);
+    EXPECT_UINT(out.size, 0);
+    buf_deinit(&out);
+}
+
+TEST(body_encoding, the_limit_applies_to_all_zstd_frames_together)
+{
+    uint8_t frames[128];
+    size_t first = ZSTD_compress(frames, sizeof frames, "abc", 3, 1);
+    REQUIRE(ZSTD_isError(first) == 0);
+    size_t second = ZSTD_compress(frames + first, sizeof frames - first, "def", 3, 1);
+    REQUIRE(ZSTD_isError(second) == 0);
+    expect_unpacked(BODY_ZSTD, bytes_of(frames, first + second), BYTES("abcdef"));
+    EXPECT_INT(unpack(BODY_ZSTD, bytes_of(frames, first + second), 5), ERR_RANGE);
+    EXPECT_CONTAINS(err.text, "send smaller batches");
+}
+
+/* Both frames hold one raw byte. They differ only in the window that they ask for. */
+TEST(body_encoding, a_zstd_window_above_32_mib_is_refused)
+{
+    expect_unpacked(BODY_ZSTD, BYTES("\x28\xb5\x2f\xfd\0\x78\x09\0\0x"), BYTES("x"));
+    EXPECT_INT(unpack(BODY_ZSTD, BYTES("\x28\xb5\x2f\xfd\0\x80\x09\0\0x"), SIZE_MAX_USUAL),
+               ERR_INVALID);
+}

@@ -71,3 +71,21 @@ TEST(data_format, only_separated_fields_may_be_csv)
     EXPECT(!data_format_may_be_csv(bytes_str("{a:1,b:2}")));
     EXPECT(!data_format_may_be_csv(bytes_str("m,t=a v=1")));
 }
+
+TEST(data_format, only_the_first_line_can_show_csv)
+{
+    EXPECT(data_format_may_be_csv(bytes_str("time\tvalue\n{")));
+    EXPECT(!data_format_may_be_csv(bytes_str("title\ntime,value\n")));
+    EXPECT(!data_format_may_be_csv(bytes_str("title\rtime,value\r")));
+}
+
+TEST(data_format, only_the_first_64_kib_are_read)
+{
+    enum { SAMPLE_SIZE = 64 * 1024 };
+    struct buf text = {0};
+    memset(buf_extend(&text, SAMPLE_SIZE), ' ', SAMPLE_SIZE);
+    buf_put_bytes(&text, bytes_str("{}"));
+    EXPECT_INT(data_format_guess(buf_bytes(&text)), DATA_FORMAT_UNKNOWN);
+    EXPECT_INT(data_format_guess(bytes_of(text.data + 2, SAMPLE_SIZE)), DATA_FORMAT_JSON);
+    buf_deinit(&text);
+}
