@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/io_twin.h"
-#include "node/disk/salvage_cold.h"
+#include "node/disk/salvage_state.h"
 #include "node/disk/storage.h"
 #include "node/disk/timeline_start.h"
 #include "proto/cluster_version.h"
@@ -26,46 +26,6 @@
 #include "tsdb/tsdb_rescue.h"
 #include "wal/wal_inspect.h"
 #include "wal/wal_promise.h"
-
-enum { SOURCES = 2, LINES_MAX = 200 /* losses listed in the report; the rest are only counted */ };
-
-/* One log of SRC, read entry by entry. */
-struct source {
-    const char *name;
-    enum wal_role role;
-    char dir[IO_PATH_MAX];
-    struct wal_visitor visitor;
-    struct wal_report report;
-    struct wal_inspection *inspection; /* NULL: the log is absent or unreadable */
-    struct wal_entry entry;            /* the next entry, if has_entry is set */
-    bool has_entry;
-    uint64_t kept;
-    uint64_t lost;
-    struct buf *text; /* the report, which gets the losses found while the log is inspected */
-};
-
-struct salvage {
-    const struct salvage_options *options;
-    struct salvage_figures *figures;
-    struct buf *text;
-    struct file *lock; /* the lock file of the source directory */
-    struct source sources[SOURCES];
-    struct storage *storage; /* the new data directory */
-    struct tsdb *db;
-    char from[IO_PATH_MAX]; /* SRC/tsdb */
-    struct salvage_cold cold;
-    struct tsdb_results results;
-    struct buf entry; /* the payload of the entry that is being built */
-    uint64_t term;
-    uint64_t until; /* the last index to apply; UINT64_MAX: no limit */
-    bool has_holes; /* the state lacks rows or entries that are older than its last entry */
-    struct {
-        uint64_t first, last; /* lowest and highest missing index */
-        uint64_t count;
-    } missing; /* entries that no log has */
-};
-
-enum { RAFT, LOCAL };
 
 /* --- preconditions --- */
 
@@ -125,152 +85,6 @@ static enum err_code check_target(struct salvage *s, struct err *e)
                        s->options->to);
     }
     return code;
-}
-
-/* --- the logs of SRC --- */
-
-static void put_loss(struct source *source, const char *what, uint64_t lsn, uint64_t first,
-                     uint64_t last)
-{
-    char text[WAL_LSN_TEXT_SIZE];
-    source->lost++;
-    if (source->lost > LINES_MAX) {
-        return;
-    }
-    buf_printf(source->text, "dropped: %s: %s at %s", source->name, what, wal_lsn_text(lsn, text));
-    if (first != 0) {
-        buf_printf(source->text, ", entries %" PRIu64 " to %" PRIu64, first, last);
-    }
-    buf_printf(source->text, "\n");
-}
-
-static bool note_slot(void *context, const struct wal_view *view)
-{
-    if (view->state == WAL_SLOT_LOST || view->state == WAL_SLOT_DOUBTED) {
-        put_loss(context, view->state == WAL_SLOT_LOST ? view->verdict : "doubted", view->lsn,
-                 view->index, view->index_last);
-    }
-    return true;
-}
-
-static void note_problem(void *context, const struct wal_problem *problem)
-{
-    if (problem->state == WAL_SLOT_LOST) {
-        put_loss(context, problem->what, problem->lsn, problem->index_first, problem->index_last);
-    }
-}
-
-/* Reads the next entry of a log. A read error is reported as a loss and ends that log. */
-static void next_entry(struct source *source)
-{
-    struct err why;
-    if (wal_inspection_next(source->inspection, &source->entry, &source->has_entry, &why) !=
-        ERR_OK) {
-        source->has_entry = false;
-        source->lost++;
-        buf_printf(source->text, "dropped: %s: the rest: %s\n", source->name, why.text);
-    }
-}
-
-/* Whether the source directory should have this log, as far as can be told. A standalone node, for
- * example, has no Raft log. */
-static bool was_begun(const struct salvage *s, const struct source *source,
-                      struct wal_extent *extent)
-{
-    bool exists = false;
-    enum err_code code =
-        wal_promise_read(s->options->io, s->options->from, source->role, extent, NULL);
-    if (code == ERR_OK) {
-        return extent->segment_last != 0;
-    }
-    return code != ERR_NOT_FOUND ||
-           (io_exists(s->options->io, source->dir, &exists, NULL) == ERR_OK && exists);
-}
-
-/* Reports segments that are missing at either end of the log. The inspection itself is not given
- * the expected extent, because it would reject a log that is longer than an outdated control file
- * says. */
-static void note_ends(struct source *source, const struct wal_extent *extent)
-{
-    uint64_t first = source->report.segment_first;
-    uint64_t last = first + source->report.segments - 1;
-    if (extent->segment_last != 0 &&
-        (first > extent->segment_first || last < extent->segment_last)) {
-        source->lost++;
-        buf_printf(source->text,
-                   "dropped: %s: expected segments %" PRIu64 " to %" PRIu64 ", found only %" PRIu64
-                   " to %" PRIu64 "\n",
-                   source->name, extent->segment_first, extent->segment_last, first, last);
-    }
-}
-
-static void open_source(struct salvage *s, struct source *source)
-{
-    struct err why;
-    struct wal_extent extent;
-    bool begun = was_begun(s, source, &extent);
-    source->text = s->text;
-    source->visitor =
-        (struct wal_visitor){.slot = note_slot, .problem = note_problem, .context = source};
-    enum err_code code = wal_inspection_open(s->options->io, source->dir, &source->visitor,
-                                             &source->report, &source->inspection, &why);
-    if (code == ERR_NOT_FOUND && !begun) {
-        return;
-    }
-    if (code != ERR_OK) {
-        buf_printf(s->text, "dropped: %s: all of it: %s\n", source->name, why.text);
-        source->lost++;
-        return;
-    }
-    if (source->lost > LINES_MAX) {
-        buf_printf(s->text, "dropped: %s: and %" PRIu64 " more\n", source->name,
-                   source->lost - LINES_MAX);
-    }
-    note_ends(source, &extent);
-    if (source->report.commit_stated > s->figures->commit) {
-        s->figures->commit = source->report.commit_stated;
-    }
-    next_entry(source);
-}
-
-static enum err_code open_sources(struct salvage *s, struct err *e)
-{
-    static const struct {
-        const char *name, *dir;
-        enum wal_role role;
-    } known[SOURCES] = {
-        [RAFT] = {"Raft log", "raft", WAL_RAFT}, [LOCAL] = {"local WAL", "wal", WAL_LOCAL}};
-    for (size_t i = 0; i < SOURCES; i++) {
-        struct source *source = &s->sources[i];
-        source->name = known[i].name;
-        source->role = known[i].role;
-        enum err_code code = io_join(source->dir, s->options->from, known[i].dir, e);
-        if (code != ERR_OK) {
-            return code;
-        }
-        open_source(s, source);
-    }
-    return ERR_OK;
-}
-
-/* Returns the log whose next entry has the lowest index, or NULL when both are exhausted. */
-static struct source *next_source(struct salvage *s)
-{
-    struct source *raft = &s->sources[RAFT];
-    struct source *local = &s->sources[LOCAL];
-    if (!raft->has_entry || !local->has_entry) {
-        return raft->has_entry ? raft : local->has_entry ? local : NULL;
-    }
-    return local->entry.index <= raft->entry.index ? local : raft;
-}
-
-static void step_over(struct salvage *s, uint64_t index)
-{
-    for (size_t i = 0; i < SOURCES; i++) {
-        if (s->sources[i].has_entry && s->sources[i].entry.index <= index) {
-            next_entry(&s->sources[i]);
-        }
-    }
 }
 
 /* --- the checkpoint --- */
@@ -522,8 +336,8 @@ static enum err_code apply_entries(struct salvage *s, struct err *e)
     s->has_holes |= gaps > tsdb_applied_index(s->db) && s->until > tsdb_applied_index(s->db);
     uint64_t before = index_before(s);
     uint64_t next = tsdb_applied_index(s->db) + 1;
-    struct source *source = next_source(s);
-    for (; source != NULL && source->entry.index <= s->until; source = next_source(s)) {
+    struct source *source = salvage_logs_next(s);
+    for (; source != NULL && source->entry.index <= s->until; source = salvage_logs_next(s)) {
         uint64_t index = source->entry.index;
         note_missing(s, next, lower(index - 1, before));
         enum err_code code = apply_entry(s, source, e);
@@ -531,7 +345,7 @@ static enum err_code apply_entries(struct salvage *s, struct err *e)
             return code;
         }
         next = index < next ? next : index + 1;
-        step_over(s, index);
+        salvage_logs_step_over(s, index);
     }
     /* The logs are exhausted, perhaps before --until. */
     bool ended = source == NULL && s->options->until != 0;
@@ -765,7 +579,7 @@ static enum err_code salvage(struct salvage *s, struct err *e)
         code = check_target(s, e);
     }
     if (code == ERR_OK) {
-        code = open_sources(s, e);
+        code = salvage_logs_open(s, e);
     }
     if (code == ERR_OK) {
         code = check_any(s, e);

@@ -27,7 +27,8 @@
 #include "base/log.h"
 #include "node/cluster/identity.h"
 #include "node/disk/recovery.h"
-#include "node/member/lane.h"
+#include "node/member/member_host.h"
+#include "node/member/member_progress.h"
 #include "proto/actor.h"
 #include "proto/command.h"
 #include "raft/repair.h"
@@ -37,42 +38,6 @@
 struct member;
 struct request_list;
 struct storage;
-
-/* The callbacks through which a member reaches threads, the network and the process. None of them
- * blocks. */
-struct member_host {
-    void *context;
-    /* Takes the job, runs its work() on its lane, and then its done() on the loop. */
-    void (*submit)(void *context, struct job *job);
-    /* Sends an encoded PeerMessage. Returns false if it was dropped, because the peer is not
-     * connected or its send queue is full. */
-    bool (*send)(void *context, uint64_t peer_id, struct bytes message);
-    /* Sets the peer addresses to keep links to, in addition to the peers that connect to us. */
-    void (*dial)(void *context, const char *const *addresses, size_t count);
-    /* The member answers each link offered by member_hello() with one of accept(), refuse() and
-     * ask(). */
-    void (*accept)(void *context, uint64_t offer);
-    void (*refuse)(void *context, uint64_t offer, const struct peer_refusal *refusal);
-    void (*ask)(void *context, uint64_t offer, uint64_t start_counter);
-    /* Our Hello changed: use member_make_hello() again. */
-    void (*hello_changed)(void *context);
-    /* Closes the link to a peer. The host reconnects by itself. */
-    void (*disconnect)(void *context, uint64_t peer_id, const char *reason);
-    /* A peer asks for our status: member_answer_status() is called, now or later. */
-    void (*status)(void *context, uint64_t peer_id, uint64_t token);
-    /* A peer has forwarded the cancel request of a SQL client. Returns whether a connection of this
-     * node has that key. May be NULL. */
-    bool (*cancel_statement)(void *context, uint32_t process_id, uint32_t secret);
-    /* Appends the response to a peer's request of member_ask_sessions(). May be NULL. */
-    void (*sessions)(void *context, struct bytes request, struct buf *response);
-    /* A setting was applied. */
-    void (*settings_changed)(void *context);
-    /* Whether any client call is still unanswered, which delays a clean stop. NULL counts as
-     * false. */
-    bool (*has_calls)(void *context);
-    /* The member is done: end the process with this code. Called once. */
-    void (*stopped)(void *context, int exit_code, const char *reason);
-};
 
 struct cold_store;
 struct object_stores;
@@ -319,32 +284,6 @@ void member_forward_cancel(struct member *m, uint32_t process_id, uint32_t secre
                            struct member_request *r);
 
 /* --- status and getters --- */
-
-/* Counters of corruption found and repaired since the node started. */
-struct member_damage {
-    uint64_t parts_found, parts_refilled;
-    uint64_t parts_waiting; /* corrupt parts that wait for a node with an intact copy */
-    uint64_t parts_dropped; /* corrupt parts that became obsolete before they were repaired */
-    uint64_t scrubbed;      /* bytes of logs and parts read by the scrubber */
-    /* Completed scrubber passes over all parts, and over all logs. */
-    uint64_t rounds_parts, rounds_logs;
-};
-
-/* The progress of installing a snapshot from other nodes. */
-struct member_snapshot {
-    uint64_t index; /* the snapshot's log index; 0: none is being installed */
-    struct tsdb_install_progress progress;
-    uint64_t size_fetched;
-    uint64_t ms; /* time since the installation began */
-    char from[LIMIT_NAME_SIZE_MAX + 1];
-};
-
-/* The clock problems that this node sees. All fields are 0 if there is none. */
-struct member_clock_faults {
-    uint64_t held_ms;   /* size of an untrusted forward jump of the voters' clocks */
-    uint64_t future_ms; /* how far the commit time is ahead of the voters' clocks */
-    int64_t skew_ms;    /* how far this node's clock is ahead of the voters' clocks */
-};
 
 struct member_status {
     enum member_state state;

@@ -8,272 +8,10 @@
 #include "base/mem.h"
 #include "tsdb/codec/shared_block.h"
 #include "tsdb/store/part_summary.h"
+#include "tsdb/store/row_merge_state.h"
 
-/* Up to this many sources keep their index pages and shared blocks for the next series. */
-enum { KEEPING_SOURCES_MAX = 32 };
-
-/* When a cold part's summary must be fetched, the summaries of this many further parts are
- * prefetched. */
-enum { SUMMARIES_AHEAD = 3 };
 /* Below this many rows, merging a piece of a block is faster than returning it as a run. */
 enum { ROW_RUN_ROWS_MIN = 32 };
-
-/* One input of the merge: a memtable or a part. */
-struct source {
-    bool is_part;
-    bool beneath; /* read only at times where a newer source has a row (row_merge_add_beneath()) */
-    enum dedup_rule rule;
-    struct memory_source memory;
-    struct part_source part;
-    struct rows head; /* the current batch */
-    size_t at;
-    bool keeps; /* keeps its cached pages between series (KEEPING_SOURCES_MAX) */
-    bool ended;
-    bool waits;     /* the part's next block has not been read yet */
-    int64_t begins; /* while 'waits' is set, a lower bound on the next row's time */
-    /* A cold part is opened only when its rows may be next. Until then 'part' is not in use. */
-    struct part *unopened;
-    uint64_t series_id;
-    size_t position; /* position in row_merge.sources */
-};
-
-struct row_merge {
-    struct row_range range;
-    bool keeps_all;          /* the rule is DEDUP_KEEP */
-    bool begun;              /* reading of the current series has started */
-    bool narrowed;           /* row_merge_set_times() has narrowed 'range' */
-    int64_t from, until;     /* the original time range */
-    struct source **sources; /* newest first; those beyond 'count' are kept for use again */
-    size_t count;
-    size_t kept;
-    size_t capacity;
-    struct hidden *hidden; /* the deleted time ranges of the current series */
-    size_t hidden_count;
-    size_t hidden_capacity;
-    struct series_tombstones tombstones; /* the row tombstones of the current series */
-    struct buf kept_rows;                /* a byte for each row of a block */
-    uint64_t rows_read;
-    bool stops_at_blocks;
-    bool stops_at_runs;
-    struct last_rows *last_rows; /* cache of last rows; may be NULL */
-    struct read_ahead ahead;
-    struct buf scratch;         /* block read buffer, lent to one source at a time */
-    struct part_source *reader; /* the source that has borrowed 'scratch', or NULL */
-};
-
-struct row_merge *row_merge_new(const struct row_range *range)
-{
-    struct row_merge *m = mem_zalloc(sizeof *m);
-    m->range = *range;
-    m->keeps_all = table_traits(range->table)->keeps_equal_times;
-    if (m->range.from < range->table->time_floor) {
-        m->range.from = range->table->time_floor;
-    }
-    return m;
-}
-
-void row_merge_set_times(struct row_merge *m, int64_t from, int64_t until)
-{
-    if (!m->narrowed) {
-        m->narrowed = true;
-        m->from = m->range.from;
-        m->until = m->range.until;
-    }
-    m->range.from = from > m->from ? from : m->from;
-    m->range.until = until < m->until ? until : m->until;
-}
-
-const struct row_range *row_merge_range(const struct row_merge *m)
-{
-    return &m->range;
-}
-
-void row_merge_keep_last(struct row_merge *m, struct last_rows *l)
-{
-    m->last_rows = l;
-}
-
-void row_merge_expect(struct row_merge *m, bool (*wants)(const void *context, uint64_t series_id),
-                      const void *context)
-{
-    m->ahead.wants = wants;
-    m->ahead.context = context;
-}
-
-void row_merge_stop_at_blocks(struct row_merge *m)
-{
-    m->stops_at_blocks = true;
-}
-
-void row_merge_stop_at_runs(struct row_merge *m)
-{
-    m->stops_at_runs = true;
-}
-
-/* Lends the block read buffer, which all parts share, to 'reader'. NULL only takes it back. */
-static void lend_scratch(struct row_merge *m, struct part_source *reader)
-{
-    if (m->reader != NULL) {
-        m->scratch = m->reader->scratch;
-        m->reader->scratch = (struct buf){0};
-    }
-    if (reader != NULL) {
-        reader->scratch = m->scratch;
-        m->scratch = (struct buf){0};
-    }
-    m->reader = reader;
-}
-
-static void end_source(struct source *s)
-{
-    if (!s->is_part) {
-        memory_source_deinit(&s->memory);
-    } else if (!s->keeps) {
-        part_source_release(&s->part);
-    }
-    rows_clear(&s->head);
-    s->at = 0;
-}
-
-void row_merge_begin(struct row_merge *m)
-{
-    lend_scratch(m, NULL);
-    for (size_t i = 0; i < m->count; i++) {
-        end_source(m->sources[i]);
-    }
-    m->count = 0;
-    m->begun = false;
-    m->ahead.part_count = 0;
-    m->hidden_count = 0;
-    m->tombstones.count = 0;
-}
-
-void row_merge_hide(struct row_merge *m, const struct tombstones *t, uint64_t series_id)
-{
-    CHECK(m->count == 0);
-    row_tombstones_find(tombstones_of_rows(t), series_id, &m->tombstones);
-    size_t count = tombstones_count(t);
-    if (count > 0) {
-        m->hidden = mem_grow(m->hidden, &m->hidden_capacity, count, sizeof *m->hidden);
-        m->hidden_count = tombstones_find(t, m->range.table->id, series_id, m->hidden);
-    }
-}
-
-void row_merge_close(struct row_merge *m)
-{
-    if (m == NULL) {
-        return;
-    }
-    row_merge_begin(m);
-    for (size_t i = 0; i < m->kept; i++) {
-        rows_deinit(&m->sources[i]->head);
-        part_source_deinit(&m->sources[i]->part);
-        mem_free(m->sources[i]);
-    }
-    buf_deinit(&m->scratch);
-    buf_deinit(&m->kept_rows);
-    mem_free(m->sources);
-    mem_free(m->hidden);
-    mem_free(m);
-}
-
-static struct source *add_source(struct row_merge *m, bool is_part)
-{
-    if (m->count == m->kept) {
-        m->sources = mem_grow(m->sources, &m->capacity, m->kept + 1, sizeof(struct source *));
-        struct source *s = mem_zalloc(sizeof *s);
-        rows_init(&s->head, m->range.table, m->range.places, m->range.place_count);
-        s->keeps = m->kept < KEEPING_SOURCES_MAX;
-        s->position = m->kept;
-        m->sources[m->kept++] = s;
-    }
-    struct source *s = m->sources[m->count++];
-    s->is_part = is_part;
-    s->beneath = false;
-    s->rule = DEDUP_OVERRIDE;
-    s->unopened = NULL;
-    s->ended = false;
-    s->waits = false;
-    s->at = 0;
-    return s;
-}
-
-void row_merge_add_memory(struct row_merge *m, const struct memory_series *series, uint64_t index)
-{
-    struct source *s = add_source(m, false);
-    struct memory_range range = {
-        .index = index,
-        .from = m->range.from,
-        .until = m->range.until,
-        .hidden = m->hidden,
-        .hidden_count = m->hidden_count,
-        .tombstones = m->tombstones.count > 0 ? &m->tombstones : NULL,
-    };
-    s->rule = series->rule;
-    memory_source_init(&s->memory, series, &range);
-}
-
-static void open_part(struct row_merge *m, struct source *s, struct part *part)
-{
-    const struct part_range range = {m->range.table->id, s->series_id, m->range.from,
-                                     m->range.until};
-    part_source_move(&s->part, part, &range);
-    s->part.last_rows = m->last_rows;
-    s->part.ahead = &m->ahead;
-}
-
-/* Opens a cold part, and prefetches the summaries of the next newer parts. Those usually have the
- * later rows and are needed next. */
-static void open_cold(struct row_merge *m, struct source *s)
-{
-    bool is_held = s->part.summary != NULL && s->part.part == s->unopened;
-    size_t ahead = !is_held && part_summary_plan(s->unopened) ? SUMMARIES_AHEAD : 0;
-    for (size_t i = 1; i <= ahead && i <= s->position; i++) {
-        const struct part *next = m->sources[s->position - i]->unopened;
-        if (next != NULL) {
-            (void)part_summary_plan(next);
-        }
-    }
-    open_part(m, s, s->unopened);
-    s->unopened = NULL;
-    s->waits = false;
-}
-
-/* Adds a part as a source. Returns NULL if it has no rows of the table in the time range. */
-static struct source *add_part(struct row_merge *m, struct part *part, uint64_t series_id)
-{
-    const struct extent *x = extents_find(part_extents(part), m->range.table->id);
-    if (x == NULL || x->time_last < m->range.from || x->time_first > m->range.until) {
-        return NULL;
-    }
-    struct source *s = add_source(m, true);
-    s->series_id = series_id;
-    if (part_is_cold(part)) {
-        s->unopened = part;
-        s->waits = true;
-        s->begins = x->time_first > m->range.from ? x->time_first : m->range.from;
-        m->ahead.part_count++;
-    } else {
-        open_part(m, s, part);
-    }
-    return s;
-}
-
-void row_merge_add_part(struct row_merge *m, struct part *part, uint64_t series_id)
-{
-    (void)add_part(m, part, series_id);
-}
-
-void row_merge_add_beneath(struct row_merge *m, struct part *part, uint64_t series_id)
-{
-    struct source *s = add_part(m, part, series_id);
-    if (s != NULL && s->unopened != NULL) {
-        open_cold(m, s);
-    }
-    if (s != NULL) {
-        s->beneath = true;
-    }
-}
 
 /* Removes deleted rows from a part's batch. Deletes up to the part's index_deletes were already
  * applied when it was written. */
@@ -302,7 +40,7 @@ static void remove_hidden(struct row_merge *m, struct source *s)
 /* Loads the next batch of a part. Deletes may leave it empty although more rows follow. */
 static enum err_code load_part(struct row_merge *m, struct source *s, struct err *e)
 {
-    lend_scratch(m, &s->part);
+    row_merge_lend_scratch(m, &s->part);
     uint64_t before = s->part.rows_read;
     enum err_code code = part_source_next(&s->part, &s->head, e);
     m->rows_read += s->part.rows_read - before;
@@ -337,7 +75,7 @@ static enum err_code load(struct row_merge *m, struct source *s, struct err *e)
         return ERR_OK;
     }
     if (s->unopened != NULL) {
-        open_cold(m, s);
+        row_merge_open_cold(m, s);
         return ERR_OK;
     }
     s->at = 0;
@@ -619,7 +357,7 @@ static enum err_code take_in_sequence(struct row_merge *m, struct rows *out, siz
         struct source *s = m->sources[i];
         if (s->unopened != NULL && s->begins < limits[i] &&
             out->count + SHARED_SERIES_ROWS_MAX <= max) {
-            open_cold(m, s);
+            row_merge_open_cold(m, s);
             look_ahead(m, s);
         }
         if (s->ended) {
@@ -716,7 +454,7 @@ static void open_first(struct row_merge *m)
         m->sources[i]->waits = m->sources[i]->unopened != NULL;
     }
     for (struct source *s = find_first(m); s != NULL && s->unopened != NULL; s = find_first(m)) {
-        open_cold(m, s);
+        row_merge_open_cold(m, s);
     }
 }
 
@@ -760,7 +498,7 @@ struct part_source *row_merge_whole_block(struct row_merge *m)
     if (!whole || !alone) {
         return NULL;
     }
-    lend_scratch(m, &first->part);
+    row_merge_lend_scratch(m, &first->part);
     return &first->part;
 }
 
