@@ -21,3 +21,4 @@ tidemark_program(NAME options_doc SOURCES config/main_options_doc.c DEPS node)
 tidemark_test(NAME membership LABEL sim CUNIT TIMEOUT 1200 DEPS node
     SOURCES test/membership/test_membership.c test/membership/world.c test/membership/directory.c
         test/membership/raft.c test/membership/steps.c test/membership/oracle.c)
+set_property(TEST unit.node.storage_trace APPEND PROPERTY LABELS slow)

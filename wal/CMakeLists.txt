@@ -10,3 +10,4 @@ target_compile_definitions(tidemark_wal_mutated PRIVATE TIDEMARK_WAL_MUTATIONS)
 target_link_libraries(tidemark_wal_mutated PUBLIC tidemark_base tidemark_io)
 tidemark_test(NAME mutations LABEL unit SOURCES test/mutations.c DEPS base io
     LIBS tidemark_wal_mutated CUNIT TIMEOUT 300)
+set_property(TEST unit.wal.wal_random APPEND PROPERTY LABELS slow)

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 tidemark_component(NAME sim DEPS base io proto wal raft tsdb rpc locks sql node testkit)
+foreach(name world safety_rules replacement damage damage_grid damage_crashes part_damage)
+    set_property(TEST unit.sim.${name} APPEND PROPERTY LABELS slow)
+endforeach()
 add_executable(simulator main_sim.c)
 tidemark_own_code(simulator)
 target_link_libraries(simulator PRIVATE tidemark_sim)
