@@ -10,6 +10,10 @@ target_link_libraries(simulator PRIVATE tidemark_sim)
 foreach(share 0 1)
     tidemark_add_ctest(sim.cluster.share-${share} sim 600 simulator --share ${share}/2)
 endforeach()
+# The sanitizers run no rest tier, so they keep both shares in the quick tier.
+if(NOT TIDEMARK_SANITIZE)
+    set_property(TEST sim.cluster.share-1 APPEND PROPERTY LABELS slow)
+endif()
 # One node, which goes in and out of Raft.
 tidemark_add_ctest(sim.alone sim 600 simulator --nodes 1 --share 0/4)
 # SQL on tables with constraints. scripts/nightly runs the full count.
