@@ -32,7 +32,7 @@ def from_recorded_answers():
 
 
 def from_unit_tests():
-    calls = (call for path in sorted(ROOT.glob("sql/test/test_*.c")) for call in re.findall(
+    calls = (call for path in sorted(ROOT.glob("query/sql/test/test_*.c")) for call in re.findall(
         rf'EXPECT_SQL\(\s*{C_STRINGS},\s*"(?!ERROR)', path.read_text()))
     return [ast.literal_eval(f"({call})") for call in calls if not re.search(r"\\[^\\n\"]", call)]
 
