@@ -80,6 +80,7 @@ static bool store_rest_of_row(struct sql_session *s, struct record_rows row,
     return true;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): each level halves the rows */
 static bool store_by_halves(struct sql_session *s, struct record_rows rows, struct sql_error *error)
 {
     if (run(s, &rows, error)) {
