@@ -422,6 +422,7 @@ enum err_code part_build_open(struct io *io, const char *dir, const struct part_
         return code;
     }
     part_writer_set_version(x->writer, part_versions[catalog_cluster_version(content->catalog)]);
+    part_writer_use_threads(x->writer);
     if (content->memory != NULL) {
         list_memory(x);
         choose_beneath(x);
@@ -440,10 +441,13 @@ enum err_code part_build_step(struct part_build *b, uint64_t *budget, bool *whol
     while (code == ERR_OK && b->at < b->count && part_writer_size(b->writer) - begin < *budget) {
         code = write_batch(b, e);
     }
+    if (code == ERR_OK) {
+        code = part_writer_sync(b->writer, e);
+    }
     uint64_t wrote = part_writer_size(b->writer) - begin;
     *budget -= wrote < *budget ? wrote : *budget;
     *whole = code == ERR_OK && b->at == b->count;
-    return code == ERR_OK ? part_writer_sync(b->writer, e) : code;
+    return code;
 }
 
 bool part_build_unreadable(const struct part_build *b)

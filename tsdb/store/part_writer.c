@@ -12,6 +12,7 @@
 #include "io/content_hash.h"
 #include "tsdb/codec/bundle.h"
 #include "tsdb/core/index_map.h"
+#include "tsdb/store/block_queue.h"
 
 /* When all tables together have buffered this many values, all their shared blocks are written. */
 enum { WAITING_VALUES_MAX = 1024 * 1024 };
@@ -46,6 +47,7 @@ struct part_writer {
     struct content_hash hash;
     struct buf pending; /* buffered output, which starts at file offset 'written' */
     uint64_t written;
+    struct block_queue *queue; /* the blocks that follow 'pending'; may be NULL */
     struct index_builder index;
     struct part_block last; /* the last single-series block; size 0: none yet */
     uint16_t version;
@@ -165,20 +167,21 @@ bool part_writer_encodes_like(const struct part_writer *w, const struct part *p,
            favours_size(x->version, t) == favours_size(w->version, t);
 }
 
-/* Adds the block that was just appended to w->pending to the index, the row count and the
- * extents. */
-static enum err_code add_block(struct part_writer *w, uint64_t table_id, struct part_block b,
-                               struct err *e)
+/* Appends the block to w->pending, and adds it to the index, the row count and the extents. */
+static enum err_code write_block(struct part_writer *w, const struct block_plan *p, struct err *e)
 {
-    CHECK(b.size <= w->pending.size);
-    b.offset = w->written + w->pending.size - b.size;
+    size_t before = w->pending.size;
+    block_plan_encode(p, &w->pending);
+    struct part_block b = p->entry;
+    b.size = (uint32_t)(w->pending.size - before);
+    b.offset = w->written + before;
     CHECK(part_block_follows(&b, w->last.size == 0 || b.table_id != 0 ? NULL : &w->last,
                              w->version >= PART_VERSION_EQUAL_TIMES));
     if (b.table_id == 0) {
         w->last = b;
     }
     w->info.row_count += b.row_count;
-    const struct extent more = {.table_id = table_id,
+    const struct extent more = {.table_id = p->table_id,
                                 .time_first = b.time_first,
                                 .time_last = b.time_last,
                                 .row_count = b.row_count,
@@ -189,38 +192,67 @@ static enum err_code add_block(struct part_writer *w, uint64_t table_id, struct 
     return code == ERR_OK ? ERR_OK : err_wrap(e, "writing %s", w->path);
 }
 
+static enum err_code write_queued(struct part_writer *w, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    for (struct block_plan oldest; code == ERR_OK && block_queue_pop(w->queue, &oldest);) {
+        code = write_block(w, &oldest, e);
+    }
+    return code;
+}
+
+/* Queues the block, or writes it once no earlier block is queued. */
+static enum err_code add_block(struct part_writer *w, struct block_plan p, struct err *e)
+{
+    p.has_small_steps = has_small_steps(w->version);
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && !block_queue_push(w->queue, &p)) {
+        struct block_plan oldest;
+        if (!block_queue_pop(w->queue, &oldest)) {
+            return write_block(w, &p, e);
+        }
+        code = write_block(w, &oldest, e);
+    }
+    return code;
+}
+
+void part_writer_use_threads(struct part_writer *w)
+{
+    CHECK(w->queue == NULL);
+    w->queue = block_queue_open();
+}
+
 enum err_code part_writer_add(struct part_writer *w, uint64_t series_id, const struct rows *rows,
                               size_t from, size_t to, struct err *e)
 {
-    size_t before = w->pending.size;
-    if (favours_size(w->version, rows->table)) {
-        block_encode_strands(series_id, rows, from, to, &w->pending);
-    } else {
-        block_encode(series_id, rows, from, to, has_small_steps(w->version), &w->pending);
-    }
     const struct part_block b = {
         .series_id = series_id,
         .time_first = rows->times[from],
         .time_last = rows->times[to - 1],
-        .size = (uint32_t)(w->pending.size - before),
         .row_count = (uint32_t)(to - from),
     };
-    return add_block(w, rows->table->id, b, e);
+    const struct block_plan p = {.form = favours_size(w->version, rows->table) ? FORM_STRANDS
+                                                                               : FORM_COLUMNS,
+                                 .table_id = rows->table->id,
+                                 .entry = b,
+                                 .rows = rows,
+                                 .from = from};
+    return add_block(w, p, e);
 }
 
 enum err_code part_writer_add_block(struct part_writer *w, uint64_t table_id,
                                     const struct block_header *h, struct bytes block, struct err *e)
 {
     CHECK(h->size == block.size);
-    buf_put_bytes(&w->pending, block);
     const struct part_block b = {
         .series_id = h->series_id,
         .time_first = h->time_first,
         .time_last = h->time_last,
-        .size = h->size,
         .row_count = h->row_count,
     };
-    return add_block(w, table_id, b, e);
+    const struct block_plan p = {
+        .form = FORM_ENCODED, .table_id = table_id, .entry = b, .encoded = block};
+    return add_block(w, p, e);
 }
 
 /* --- shared blocks --- */
@@ -242,12 +274,9 @@ static void note_kept(struct part_writer *w, struct waiting *x)
 static enum err_code add_shared(struct part_writer *w, struct waiting *x, struct err *e)
 {
     struct shared_rows *s = &x->shared;
-    size_t before = w->pending.size;
+    enum block_form form = x->is_bundle ? FORM_BUNDLE : FORM_SHARED;
     if (x->is_bundle) {
-        bundle_encode(s, &w->pending);
         note_kept(w, x);
-    } else {
-        shared_block_encode(s, has_small_steps(w->version), &w->pending);
     }
     x->is_bundle = false;
     x->tally = (struct bundle_tally){0};
@@ -255,7 +284,6 @@ static enum err_code add_shared(struct part_writer *w, struct waiting *x, struct
         .series_id = s->series_ids[0],
         .time_first = INT64_MAX,
         .time_last = INT64_MIN,
-        .size = (uint32_t)(w->pending.size - before),
         .row_count = (uint32_t)s->rows.count,
         .table_id = s->rows.table->id,
         .series_last = s->series_ids[s->rows.count - 1],
@@ -265,8 +293,11 @@ static enum err_code add_shared(struct part_writer *w, struct waiting *x, struct
         b.time_last = s->rows.times[i] > b.time_last ? s->rows.times[i] : b.time_last;
     }
     w->waiting_values -= count_values(&s->rows);
+    const struct block_plan p = {
+        .form = form, .table_id = b.table_id, .entry = b, .rows = &s->rows, .shared = s};
+    enum err_code code = add_block(w, p, e);
     rows_clear(&s->rows);
-    return add_block(w, b.table_id, b, e);
+    return code;
 }
 
 static void free_waiting(struct part_writer *w)
@@ -369,7 +400,11 @@ struct extents part_writer_take_extents(struct part_writer *w)
 
 enum err_code part_writer_sync(struct part_writer *w, struct err *e)
 {
-    enum err_code code = write_pending(w, e);
+    enum err_code code = write_queued(w, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = write_pending(w, e);
     if (code == ERR_OK) {
         code = file_sync(w->file, e);
     }
@@ -401,6 +436,9 @@ static enum err_code seal(struct part_writer *w, struct err *e)
 enum err_code part_writer_finish(struct part_writer *w, struct part_info *info, struct err *e)
 {
     enum err_code code = add_all_waiting(w, e);
+    if (code == ERR_OK) {
+        code = write_queued(w, e);
+    }
     if (code != ERR_OK) {
         return code;
     }
@@ -440,6 +478,7 @@ void part_writer_close(struct part_writer *w)
         file_close(w->file);
         (void)!io_unlink(w->io, w->path, NULL); /* if this fails, tsdb_clean() removes the file */
     }
+    block_queue_close(w->queue);
     content_hash_deinit(&w->hash);
     buf_deinit(&w->pending);
     index_builder_deinit(&w->index);

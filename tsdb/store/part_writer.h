@@ -20,6 +20,9 @@ MUST_CHECK enum err_code part_writer_open(struct io *io, const char *dir,
                                           struct err *e);
 /* Sets the format version, which defaults to PART_VERSION. Call it before adding any block. */
 void part_writer_set_version(struct part_writer *w, uint16_t version);
+/* Lets other threads encode the blocks. The tables of all rows must then outlive the writer. Its
+ * size and its rows may lack the newest blocks until the next sync. */
+void part_writer_use_threads(struct part_writer *w);
 /* Buffers all rows of a series for a shared block if they qualify, and then sets *taken. Series
  * must come in ascending id order. */
 MUST_CHECK enum err_code part_writer_share(struct part_writer *w, uint64_t series_id,
