@@ -63,13 +63,11 @@ size_t view_series_count(const struct tsdb_view *v, const struct table *t);
 bool view_cold_times(const struct tsdb_view *v, unsigned vgroup, uint64_t table_id,
                      struct extent *out);
 
-struct view_parts {
-    struct part *const *items; /* newest first */
-    size_t count;
-};
-
-/* Returns the parts of a VGroup. The cold parts are omitted if none has rows of the table at or
- * after time 'from', so that the cost of reading recent rows does not grow with the history. */
+/* The local parts of a VGroup that may have rows of the table at or after time 'from'. The cost of
+ * reading recent rows therefore does not grow with the history. */
+struct view_parts view_local_parts_from(const struct tsdb_view *v, unsigned vgroup,
+                                        uint64_t table_id, int64_t from);
+/* Like view_local_parts_from(), but returns all parts if a cold one may have such rows. */
 struct view_parts view_parts_from(const struct tsdb_view *v, unsigned vgroup, uint64_t table_id,
                                   int64_t from);
 /* Returns whether a cold part may have rows of the table in the inclusive time range. Reading such

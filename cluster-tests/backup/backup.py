@@ -132,6 +132,17 @@ class Backup(unittest.TestCase):
             self.assertLess(second["bytes_copied"], second["bytes"] / 10)
             self.assertEqual(restored_rows(self.folder), rows_of(node))
 
+    def test_a_backup_has_the_pages_of_its_manifest(self):
+        with SqlCluster(PROGRAMS) as node:
+            load(node, 0, 10)
+            backup(node, self.folder)
+            unpaged = len(parts_in(self.folder))
+            node.run("settings", "set", "ts.manifest.page_size", "256")
+            backup(node, self.folder)
+            self.assertGreater(len(parts_in(self.folder)), unpaged)
+            node.run("backup", "verify", self.folder)
+            self.assertEqual(restored_rows(self.folder), rows_of(node))
+
     def test_the_node_keeps_the_checkpoint_while_it_is_copied(self):
         with SqlCluster(PROGRAMS) as node:
             load(node, 0, 40000)  # more than the buffers between the two processes hold

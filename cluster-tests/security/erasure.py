@@ -126,6 +126,7 @@ class Case(unittest.TestCase):
         number, decimal, total, kept = 7_312_345_678_901, 8765.4321, 9_100_000_000_077, secret()
         self.sql(f"""
             SET CLUSTER SETTING ts.series.per_file = 16;
+            SET CLUSTER SETTING ts.manifest.page_size = '1KiB';
             CREATE TABLE r {REPLACING};
             ALTER TABLE r ADD old text;
             CREATE MATERIALIZED VIEW r_1d AS

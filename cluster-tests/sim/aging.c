@@ -26,6 +26,8 @@ struct aging {
     bool asked;
     bool made;            /* the table has been created */
     bool has_files;       /* the series file setting is applied, or this seed skips it */
+    bool has_pages;       /* the same for the size of manifest pages */
+    bool *setting;        /* the flag of the last setting proposed */
     uint64_t series_gone; /* highest count of removed series seen on any node */
     int64_t floor;        /* highest retention cutoff seen on any node */
     uint64_t next_us;
@@ -38,7 +40,9 @@ static void on_answer(struct member_request *r, const struct member_reply *reply
     bool done = reply->code == ERR_OK;
     a->world->counts.aging_writes += done && a->kind == COMMAND_WRITE ? 1 : 0;
     a->world->counts.tag_changes += done && a->kind == COMMAND_SET_TAGS ? 1 : 0;
-    a->has_files = a->has_files || (done && a->kind == COMMAND_SET_SETTING);
+    if (done && a->kind == COMMAND_SET_SETTING) {
+        *a->setting = true;
+    }
     a->made = a->made || done || reply->code == ERR_EXISTS;
 }
 
@@ -91,6 +95,14 @@ static void make_file_setting(struct aging *a, struct buf *out)
     const char count[] = {(char)('2' + random_below(&a->random, 8)), '\0'};
     wire_put_str(out, 1, "ts.series.per_file");
     wire_put_str(out, 2, count);
+    a->setting = &a->has_files;
+}
+
+static void make_page_setting(struct aging *a, struct buf *out)
+{
+    wire_put_str(out, 1, "ts.manifest.page_size");
+    wire_put_str(out, 2, random_chance(&a->random, 1, 2) ? "1KiB" : "4KiB");
+    a->setting = &a->has_pages;
 }
 
 static void make_write(struct aging *a, const struct node *n, struct buf *out)
@@ -140,6 +152,7 @@ void aging_open(struct world *w, bool on)
     a->random = random_seeded(w->seed * UINT64_C(0x9E3779B97F4A7C15) + 5);
     a->floor = INT64_MIN;
     a->has_files = w->seed % 3 == 0;
+    a->has_pages = w->seed % 5 < 2;
     a->next_us = on ? w->now_us + 3 * WORLD_SECOND : UINT64_MAX;
     w->aging = a;
 }
@@ -187,6 +200,9 @@ void aging_run(struct world *w)
     } else if (!a->has_files && tsdb_cluster_version(member_tsdb(n->member)) >= CLUSTER_VERSION_2) {
         a->kind = COMMAND_SET_SETTING;
         make_file_setting(a, &body);
+    } else if (!a->has_pages && tsdb_cluster_version(member_tsdb(n->member)) >= CLUSTER_VERSION_5) {
+        a->kind = COMMAND_SET_SETTING;
+        make_page_setting(a, &body);
     } else if (random_chance(&a->random, 1, 8)) {
         a->kind = COMMAND_SET_TAGS;
         make_tag_change(a, &body);

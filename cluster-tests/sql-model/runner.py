@@ -137,6 +137,7 @@ class Servers(contextlib.ExitStack):
         with connect(self.cluster, 0) as connection:
             # Histories expect an election only after a kill, and a sanitizer can stall a node.
             succeed(connection, "SET CLUSTER SETTING raft.election_timeout = '2s'")
+            succeed(connection, "SET CLUSTER SETTING ts.manifest.page_size = '4KiB'")
             succeed(connection, "ALTER SYSTEM SET wal_level = logical")
             succeed(connection, f"SELECT pg_create_logical_replication_slot('{SLOT}', 'json')")
             if self.store_flags:

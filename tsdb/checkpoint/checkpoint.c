@@ -132,6 +132,8 @@ static void close_made(struct freeze *f)
     f->series = NULL;
     list_plan_close(f->lists);
     f->lists = NULL;
+    page_plan_close(f->pages);
+    f->pages = NULL;
     compaction_task_deinit(&f->next);
 }
 
@@ -490,13 +492,11 @@ static bool has_file(const struct freeze *f, const struct part *p)
            tier_state_stage(tier_state_of(f->version), part_info(p)) != TIER_COLD;
 }
 
-static void put_manifest(const struct tsdb *db, struct freeze *f, struct buf *b)
+static void put_manifest(const struct tsdb *db, struct freeze *f, struct manifest_draft *d)
 {
+    struct buf *b = &d->bytes;
     struct part_list lists[VGROUP_COUNT];
     list_parts_then(db, f, lists);
-    /* Reset, because an earlier attempt may have run out of disk space. */
-    f->progress.parts_written = 0;
-    f->progress.parts_kept = 0;
     const struct tier_state *tier = tier_state_of(f->version);
     size_t count = series_plan_count(f->series) + list_plan_count(f->lists);
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
@@ -525,32 +525,60 @@ static void put_manifest(const struct tsdb *db, struct freeze *f, struct buf *b)
     }
     f->progress.parts_dropped = (unsigned)part_set_count(parts_before(f)) - f->progress.parts_kept;
     tombstones_encode(f->version->tombstones, b);
+    manifest_draft_end_region(d);
     compaction_task_encode(choose_next(db, f, lists), b);
+    manifest_draft_end_region(d);
     free_lists(lists);
     manifest_put_catalog(b, f->version->catalog, f->version->settings);
+    manifest_draft_end_region(d);
     buf_put_bytes(b, buf_bytes(&f->members));
     buf_put_bytes(b, buf_bytes(&f->sessions));
+    manifest_draft_end_region(d);
     manifest_put_series(b, f->version->catalog, f->index, series_plan_id_last(f->series));
+    manifest_draft_end_region(d);
     manifest_end(b, f->version->catalog, buf_bytes(&f->sections));
+    manifest_draft_end_region(d);
+}
+
+static enum err_code plan_pages(const struct tsdb *db, struct freeze *f, struct err *e)
+{
+    struct manifest_draft d = {0};
+    put_manifest(db, f, &d);
+    f->manifest_size = d.bytes.size;
+    if (f->manifest_size > LIMIT_MANIFEST_SIZE_MAX) {
+        buf_deinit(&d.bytes);
+        return err_set(e, ERR_FULL, "the manifest has %" PRIu64 " bytes, at most %d are allowed",
+                       f->manifest_size, LIMIT_MANIFEST_SIZE_MAX);
+    }
+    f->pages = page_plan_open(f->version, &d);
+    return ERR_OK;
+}
+
+static enum err_code write_pages(struct tsdb *db, struct freeze *f, uint64_t size_max,
+                                 struct err *e)
+{
+    enum err_code code = f->pages == NULL ? plan_pages(db, f, e) : ERR_OK;
+    for (uint64_t written = 0;
+         code == ERR_OK && written < size_max && !page_plan_is_written(f->pages);) {
+        uint64_t size = 0;
+        code = page_plan_write(f->pages, db->io, db->dir, &size, e);
+        written += size;
+        f->progress.bytes_written += size;
+    }
+    return code;
 }
 
 static enum err_code write_manifest(struct tsdb *db, struct freeze *f, struct err *e)
 {
-    struct buf b = {0};
-    put_manifest(db, f, &b);
+    const struct bytes file = page_plan_manifest(f->pages);
     char name[TSDB_NAME_SIZE];
     tsdb_manifest_name(f->index, name);
-    enum err_code code = ERR_OK;
-    if (b.size > LIMIT_MANIFEST_SIZE_MAX) {
-        code = err_set(e, ERR_FULL, "the manifest has %zu bytes, at most %d are allowed", b.size,
-                       LIMIT_MANIFEST_SIZE_MAX);
-    }
+    /* The part names must be durable before the manifest. */
+    enum err_code code = io_sync_dir(db->io, db->dir, e);
     if (code == ERR_OK) {
-        code = io_replace_file(db->io, db->dir, name, buf_bytes(&b), e);
+        code = io_replace_file(db->io, db->dir, name, file, e);
     }
-    f->manifest_size = b.size;
-    f->progress.bytes_written += code == ERR_OK ? b.size : 0;
-    buf_deinit(&b);
+    f->progress.bytes_written += code == ERR_OK ? file.size : 0;
     return code;
 }
 
@@ -577,11 +605,10 @@ enum err_code tsdb_checkpoint_step(struct tsdb *db, uint64_t size_max, struct ts
     if (code == ERR_OK && f->series != NULL && series_plan_is_written(f->series)) {
         code = write_lists(db, f, size_max, e);
     }
-    bool whole = f->lists != NULL && list_plan_is_written(f->lists);
-    if (code == ERR_OK && whole) {
-        /* The part names must be durable before the manifest. */
-        code = io_sync_dir(db->io, db->dir, e);
+    if (code == ERR_OK && f->lists != NULL && list_plan_is_written(f->lists)) {
+        code = write_pages(db, f, size_max, e);
     }
+    bool whole = f->pages != NULL && page_plan_is_written(f->pages);
     if (code == ERR_OK && whole) {
         code = write_manifest(db, f, e);
     }
@@ -589,7 +616,6 @@ enum err_code tsdb_checkpoint_step(struct tsdb *db, uint64_t size_max, struct ts
     if (code == ERR_NO_SPACE) {
         part_build_close(f->build);
         f->build = NULL;
-        compaction_task_deinit(&f->next);
         *out = f->progress;
     } else if (code != ERR_OK) {
         bool unreadable = f->progress.unreadable;
@@ -649,6 +675,7 @@ static struct part_set *parts_after(const struct tsdb *db, const struct freeze *
     }
     part_set_fill(s, PART_GROUP_LIST, files, list_count);
     mem_free(files);
+    part_set_fill(s, PART_GROUP_PAGE, page_plan_files(f->pages), page_plan_count(f->pages));
     s->index = f->index;
     compaction_task_mark(f->fate == MERGE_GOES_ON ? compaction_task(db->merge) : &f->next, s);
     tier_load_files(db, tier_state_of(f->version), parts_before(f), s);

@@ -18,6 +18,7 @@
 #define TIDEMARK_TSDB_CHECKPOINT_CHECKPOINT_H
 
 #include "tsdb/checkpoint/compaction_task.h"
+#include "tsdb/checkpoint/page_plan.h"
 #include "tsdb/series/series_plan.h"
 #include "tsdb/state/db.h"
 #include "tsdb/tier/list_plan.h"
@@ -69,8 +70,9 @@ struct freeze {
     uint64_t rows_made;
     struct series_plan *series;  /* NULL: not made yet */
     struct list_plan *lists;     /* NULL: not made yet */
+    struct page_plan *pages;     /* NULL: the manifest is not encoded yet */
     struct compaction_task next; /* the merge that this checkpoint plans */
-    uint64_t manifest_size;      /* bytes of the written manifest */
+    uint64_t manifest_size;      /* bytes of the manifest before it is cut into pages */
     struct tsdb_checkpoint progress;
     bool written;
 };

@@ -69,6 +69,12 @@ static void add_made(struct needed *n, const struct freeze *f)
     if (f->merged != NULL) {
         add_needed(n, part_info(f->merged)->hash);
     }
+    for (size_t i = 0; f->pages != NULL && i < page_plan_count(f->pages); i++) {
+        const struct part *file = page_plan_files(f->pages)[i];
+        if (file != NULL) {
+            add_needed(n, part_info(file)->hash);
+        }
+    }
     for (size_t i = 0; f->series != NULL && i < series_plan_count(f->series); i++) {
         const struct part *file = series_plan_file(f->series, i);
         if (file != NULL) {

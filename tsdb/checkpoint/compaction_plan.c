@@ -209,3 +209,23 @@ size_t compaction_find_worn(const struct merge_part *parts, size_t count)
     }
     return count;
 }
+
+uint64_t compaction_waste(const struct compaction_rules *r, uint64_t size, const struct extents *x)
+{
+    uint64_t gone = 0;
+    uint64_t expiring = 0;
+    for (size_t i = 0; i < x->count; i++) {
+        const struct extent *e = &x->items[i];
+        const struct table *t = compaction_rules_table(r, e->table_id);
+        if (t != NULL && t->internal) {
+            continue; /* the change log is consumed while its parts are new and merge anyway */
+        }
+        if (is_gone(t, e)) {
+            gone += e->size;
+        } else if (e->time_first < t->time_floor) {
+            expiring += e->size;
+        }
+    }
+    bool is_worth = gone > size / REWRITE_GAIN_SHARE && gone + 2 * expiring < size;
+    return is_worth && !compaction_is_gone(r, x) ? gone : 0;
+}

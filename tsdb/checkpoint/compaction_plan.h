@@ -25,6 +25,9 @@
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/store/extent.h"
 
+/* A rewrite that no user has asked for must free one byte in this many. */
+enum { REWRITE_GAIN_SHARE = 8 };
+
 struct compaction_rules {
     const struct table **tables; /* sorted by id; borrowed from the catalog */
     size_t table_count;
@@ -58,5 +61,8 @@ size_t compaction_count_newest(const struct merge_part *parts, size_t count);
 /* Returns the position of the oldest "worn" part, which is worth rewriting because at least half of
  * it has expired or was dropped. Returns 'count' if there is none. */
 size_t compaction_find_worn(const struct merge_part *parts, size_t count);
+/* Returns the bytes of dropped and wholly expired tables in a "wasteful" part, and otherwise 0. They
+ * take over an eighth of such a part, and most of the rest is not about to expire too. */
+uint64_t compaction_waste(const struct compaction_rules *r, uint64_t size, const struct extents *x);
 
 #endif

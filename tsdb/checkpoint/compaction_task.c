@@ -3,7 +3,8 @@
  *
  * A large backlog of new parts is merged first. Otherwise the order is: parts that a vacuum needs,
  * parts that hold up tombstones when many are pending, thawed parts, regular merges, half-expired
- * parts, and parts in the format of cluster version 1. */
+ * parts, and parts in the format of cluster version 1. From cluster version 5 on, a wasteful part
+ * goes before a merge that reads fewer bytes than the part's rewrite frees. */
 #include "tsdb/checkpoint/compaction_task.h"
 
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/codec/shared_block.h"
@@ -191,6 +193,36 @@ static struct part_choice find_merge(const struct merge_state *s)
     return newest.count > 0 ? newest : worn;
 }
 
+/* Finds the wasteful part whose rewrite frees the most, if that is more than 'c' reads. */
+static struct part_choice find_wasteful(const struct merge_state *s, struct part_choice c)
+{
+    struct part_choice found = {0};
+    if (catalog_cluster_version(s->catalog) < CLUSTER_VERSION_5) {
+        return found;
+    }
+    uint64_t most = 0;
+    for (size_t i = c.first; i < c.first + c.count; i++) {
+        most += part_info(s->parts[c.vgroup].items[i])->size;
+    }
+    struct compaction_rules rules;
+    compaction_rules_init(&rules, s->catalog, 1);
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < s->parts[i].count; j++) {
+            const struct part *p = s->parts[i].items[j];
+            uint64_t size = part_info(p)->size;
+            uint64_t waste = size > most && merge_state_allows(s, p)
+                                 ? compaction_waste(&rules, size, part_extents(p))
+                                 : 0;
+            if (waste > most) {
+                found = (struct part_choice){.vgroup = i, .first = j, .count = 1};
+                most = waste;
+            }
+        }
+    }
+    compaction_rules_deinit(&rules);
+    return found;
+}
+
 /* Narrows 'c' to the GATHERED_ONCE adjacent parts with the smallest total size, which need the
  * least disk space. */
 static struct part_choice find_smallest(const struct part_list *l, struct part_choice c)
@@ -237,6 +269,7 @@ struct compaction_task compaction_task_choose(const struct merge_state *s)
             urgent = find_undeleted(s); /* otherwise new deletes would soon be refused */
         }
         urgent = urgent.count > 0 ? urgent : find_thawed(s);
+        urgent = urgent.count > 0 ? urgent : find_wasteful(s, c);
         if (urgent.count > 0) {
             c = urgent;
         }

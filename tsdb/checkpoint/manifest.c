@@ -10,11 +10,12 @@
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/checkpoint/manifest_page.h"
 #include "tsdb/series/series_file.h"
 #include "tsdb/state/sections.h"
 #include "tsdb/tsdb_install.h"
 
-enum { HEADER_SIZE = 20, FORMAT_AT = 4, SIZE_AT = 8, CRC_AT = 16, PARTS_MAX = 65536 };
+enum { HEADER_SIZE = 20, FORMAT_AT = 4, PAGED_AT = 6, SIZE_AT = 8, CRC_AT = 16, PARTS_MAX = 65536 };
 
 /* Each cluster version has its own format, so that the header alone tells the version. */
 enum { FORMAT_ABOVE_VERSION = (int)MANIFEST_FORMAT_MIN - (int)CLUSTER_VERSION_MIN };
@@ -39,6 +40,7 @@ void manifest_deinit(struct manifest *m)
     buf_deinit(&m->configuration);
     buf_deinit(&m->series);
     buf_deinit(&m->sections);
+    buf_deinit(&m->layout);
     *m = (struct manifest){0};
 }
 
@@ -49,10 +51,9 @@ static uint16_t format_of(const struct catalog *c)
 
 /* --- writing --- */
 
-void manifest_begin(struct buf *out, uint64_t index, uint64_t term, size_t part_count)
+static void put_head(struct buf *out, uint64_t index, uint64_t term, size_t part_count)
 {
     CHECK(out->size == 0);
-    CHECK(part_count <= PARTS_MAX);
     buf_put_u32(out, MANIFEST_MAGIC);
     buf_put_u16(out, 0); /* manifest_end() fills in the format, size and checksum */
     buf_put_u16(out, 0);
@@ -64,7 +65,13 @@ void manifest_begin(struct buf *out, uint64_t index, uint64_t term, size_t part_
     buf_put_varint(out, part_count);
 }
 
-void manifest_put_part(struct buf *out, const struct part_info *p, const struct extents *x)
+void manifest_begin(struct buf *out, uint64_t index, uint64_t term, size_t part_count)
+{
+    CHECK(part_count <= PARTS_MAX);
+    put_head(out, index, term, part_count);
+}
+
+static void put_part(struct buf *out, const struct part_info *p)
 {
     buf_put_u8(out, (uint8_t)vgroup_number(p->vgroup));
     buf_put_u64(out, p->hash.low);
@@ -74,6 +81,12 @@ void manifest_put_part(struct buf *out, const struct part_info *p, const struct 
     buf_put_varint(out, p->index_from);
     buf_put_varint(out, p->index_until);
     buf_put_varint(out, p->index_deletes);
+}
+
+void manifest_put_part(struct buf *out, const struct part_info *p, const struct extents *x)
+{
+    CHECK(p->vgroup != PART_GROUP_PAGE);
+    put_part(out, p);
     extents_encode(x, out);
 }
 
@@ -120,14 +133,46 @@ static uint32_t checksum(struct bytes file)
     return crc32c(crc, file.data + HEADER_SIZE, file.size - HEADER_SIZE);
 }
 
+static void seal(struct buf *out, uint16_t format)
+{
+    bytes_put_u16(out->data + FORMAT_AT, format);
+    bytes_put_u64(out->data + SIZE_AT, out->size);
+    bytes_put_u32(out->data + CRC_AT, checksum(buf_bytes(out)));
+}
+
 void manifest_end(struct buf *out, const struct catalog *c, struct bytes sections)
 {
     CHECK(out->size >= HEADER_SIZE);
     CHECK(sections.size == 0 || catalog_cluster_version(c) >= CLUSTER_VERSION_2);
     buf_put_bytes(out, sections);
-    bytes_put_u16(out->data + FORMAT_AT, format_of(c));
-    bytes_put_u64(out->data + SIZE_AT, out->size);
-    bytes_put_u32(out->data + CRC_AT, checksum(buf_bytes(out)));
+    seal(out, format_of(c));
+}
+
+void manifest_begin_paged(struct buf *out, const struct manifest *outline,
+                          struct part *const *pages, size_t count)
+{
+    CHECK(count <= MANIFEST_PAGE_FILES_MAX);
+    put_head(out, outline->index, outline->term, outline->part_count + count);
+    bytes_put_u16(out->data + PAGED_AT, 1);
+    for (size_t i = 0; i < outline->part_count; i++) {
+        put_part(out, &outline->parts[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        put_part(out, part_info(pages[i]));
+    }
+}
+
+void manifest_put_page(struct buf *out, struct bytes before, size_t position)
+{
+    buf_put_blob(out, before);
+    buf_put_varint(out, position);
+}
+
+void manifest_end_paged(struct buf *out, struct bytes whole, size_t offset)
+{
+    CHECK(offset <= whole.size);
+    buf_put_blob(out, bytes_of(whole.data + offset, whole.size - offset));
+    seal(out, bytes_get_u16(whole.data + FORMAT_AT));
 }
 
 /* --- reading --- */
@@ -169,12 +214,46 @@ static void decode_part(struct cursor *in, struct part_info *p)
               p->size > INT64_MAX;
 }
 
-static enum err_code decode_parts(struct cursor *in, struct manifest *m, struct err *e)
+void manifest_outline(struct bytes whole, struct manifest *out, size_t starts[PART_GROUP_COUNT + 1])
+{
+    struct cursor in = cursor_of(whole);
+    (void)cursor_take(&in, HEADER_SIZE);
+    *out = (struct manifest){.index = cursor_u64(&in)};
+    out->term = cursor_u64(&in);
+    out->part_count = (size_t)cursor_varint(&in);
+    out->parts = mem_array(out->part_count + 1, sizeof *out->parts);
+    unsigned group = 0;
+    for (size_t i = 0; i < out->part_count; i++) {
+        size_t offset = whole.size - in.size;
+        decode_part(&in, &out->parts[i]);
+        extents_skip(&in);
+        CHECK(!in.bad);
+        while (group <= out->parts[i].vgroup) {
+            starts[group++] = offset;
+        }
+    }
+    while (group <= PART_GROUP_COUNT) {
+        starts[group++] = whole.size - in.size;
+    }
+}
+
+/* Whether the manifest of checkpoint 'index' may list the part. */
+static bool may_list(const struct part_info *p, uint64_t index, bool is_paged)
+{
+    if (p->vgroup == PART_GROUP_PAGE) {
+        return is_paged;
+    }
+    return p->vgroup == PART_GROUP_SERIES || p->index_deletes <= index;
+}
+
+static enum err_code decode_parts(struct cursor *in, bool is_paged, struct manifest *m,
+                                  struct err *e)
 {
     m->index = cursor_u64(in);
     m->term = cursor_u64(in);
     uint64_t count = cursor_varint(in);
-    in->bad = in->bad || count > PARTS_MAX || m->index == 0;
+    in->bad =
+        in->bad || count > PARTS_MAX + (is_paged ? MANIFEST_PAGE_FILES_MAX : 0U) || m->index == 0;
     if (!in->bad) {
         m->parts = mem_array((size_t)count + 1, sizeof *m->parts);
         m->extents = mem_array((size_t)count + 1, sizeof *m->extents);
@@ -182,9 +261,11 @@ static enum err_code decode_parts(struct cursor *in, struct manifest *m, struct 
     for (uint64_t i = 0; i < count && !in->bad; i++) {
         struct part_info *p = &m->parts[i];
         decode_part(in, p);
-        extents_decode(in, p->row_count, &m->extents[i]);
+        if (!is_paged) {
+            extents_decode(in, p->row_count, &m->extents[i]);
+        }
         m->part_count++;
-        in->bad = in->bad || (p->vgroup != PART_GROUP_SERIES && p->index_deletes > m->index);
+        in->bad = in->bad || !may_list(p, m->index, is_paged);
         if (i > 0 && p->vgroup == p[-1].vgroup) {
             in->bad = in->bad || p->index_until >= p[-1].index_from;
         } else {
@@ -354,6 +435,19 @@ static enum err_code decode_rest(struct cursor *in, struct manifest *m, struct e
     return code == ERR_OK ? decode_series(in, m, e) : code;
 }
 
+static enum err_code decode_layout(struct cursor *in, struct manifest *m, struct err *e)
+{
+    buf_put(&m->layout, in->data, in->size);
+    (void)cursor_blob(in);
+    for (size_t count = 0; !in->bad && in->size > 0; count++) {
+        uint64_t at = cursor_varint(in);
+        (void)cursor_blob(in);
+        in->bad = in->bad || count == MANIFEST_PAGE_FILES_MAX || at >= m->part_count ||
+                  at + PAGE_COPIES > m->part_count || m->parts[at].vgroup != PART_GROUP_PAGE;
+    }
+    return in->bad ? err_set(e, ERR_CORRUPT, "its list of pages is malformed") : ERR_OK;
+}
+
 static enum err_code decode(struct bytes file, bool only_parts, struct manifest *out, struct err *e)
 {
     *out = (struct manifest){0};
@@ -363,11 +457,13 @@ static enum err_code decode(struct bytes file, bool only_parts, struct manifest 
     }
     out->size = file.size;
     struct cursor in = cursor_of(bytes_of(file.data + HEADER_SIZE, file.size - HEADER_SIZE));
-    code = decode_parts(&in, out, e);
+    bool is_paged = manifest_cluster_version(file) >= CLUSTER_VERSION_5 &&
+                    bytes_get_u16(file.data + PAGED_AT) != 0;
+    code = decode_parts(&in, is_paged, out, e);
     if (code == ERR_OK && !only_parts) {
-        code = decode_rest(&in, out, e);
+        code = is_paged ? decode_layout(&in, out, e) : decode_rest(&in, out, e);
     }
-    if (code == ERR_OK && !only_parts) {
+    if (code == ERR_OK && !only_parts && !is_paged) {
         code = decode_sections(&in, bytes_get_u16(file.data + FORMAT_AT), out, e);
     }
     if (code != ERR_OK) {
@@ -392,6 +488,61 @@ uint32_t manifest_cluster_version(struct bytes file)
     return (uint32_t)bytes_get_u16(file.data + FORMAT_AT) - FORMAT_ABOVE_VERSION;
 }
 
+static enum err_code join_pages(struct io *io, const char *dir, const struct manifest *paged,
+                                struct buf *whole, struct err *e)
+{
+    struct cursor in = cursor_of(buf_bytes(&paged->layout));
+    enum err_code code = ERR_OK;
+    buf_put_bytes(whole, cursor_blob(&in));
+    while (code == ERR_OK && in.size > 0 && whole->size <= LIMIT_MANIFEST_SIZE_MAX) {
+        code = manifest_page_read(io, dir, &paged->parts[cursor_varint(&in)], whole, e);
+        buf_put_bytes(whole, cursor_blob(&in));
+    }
+    return code;
+}
+
+/* Adds the pages to the parts of 'm'. Cleanup and snapshots rely on the list of 'paged', so the two
+ * lists must agree. */
+static bool add_pages(struct manifest *m, const struct manifest *paged)
+{
+    size_t count = m->part_count;
+    bool agrees = m->layout.size == 0 && m->index == paged->index && m->term == paged->term &&
+                  count < paged->part_count && paged->parts[count].vgroup == PART_GROUP_PAGE;
+    for (size_t i = 0; i < count && agrees; i++) {
+        agrees = hash128_equal(m->parts[i].hash, paged->parts[i].hash);
+    }
+    if (agrees) {
+        struct extents *extents = mem_array(paged->part_count, sizeof *extents);
+        memcpy(extents, m->extents, count * sizeof *extents);
+        mem_free(m->extents);
+        m->extents = extents;
+        m->part_count = paged->part_count;
+        size_t capacity = count;
+        m->parts = mem_grow(m->parts, &capacity, m->part_count, sizeof *m->parts);
+        memcpy(m->parts + count, paged->parts + count, (m->part_count - count) * sizeof *m->parts);
+    }
+    return agrees;
+}
+
+/* Completes a paged manifest. After an error *m is zeroed. */
+static enum err_code read_pages(struct io *io, const char *dir, struct manifest *m, struct err *e)
+{
+    struct manifest paged = *m;
+    struct buf whole = {0};
+    *m = (struct manifest){0};
+    enum err_code code = join_pages(io, dir, &paged, &whole, e);
+    if (code == ERR_OK) {
+        code = decode(buf_bytes(&whole), false, m, e);
+    }
+    if (code == ERR_OK && !add_pages(m, &paged)) {
+        code = err_set(e, ERR_CORRUPT, "its pages are those of another checkpoint");
+        manifest_deinit(m);
+    }
+    buf_deinit(&whole);
+    manifest_deinit(&paged);
+    return code;
+}
+
 enum err_code manifest_read(struct io *io, const char *dir, uint64_t index, bool only_parts,
                             struct manifest *out, struct err *e)
 {
@@ -406,6 +557,9 @@ enum err_code manifest_read(struct io *io, const char *dir, uint64_t index, bool
     }
     if (code == ERR_OK) {
         code = decode(buf_bytes(&file), only_parts, out, e);
+        if (code == ERR_OK && out->layout.size > 0) {
+            code = read_pages(io, dir, out, e);
+        }
         if (code == ERR_OK && out->index != index) {
             code = err_set(e, ERR_CORRUPT, "it is that of index %" PRIu64, out->index);
             manifest_deinit(out);

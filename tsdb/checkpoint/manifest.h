@@ -2,7 +2,7 @@
 /* The manifest of a checkpoint: the list of its parts and series files, and all replicated state
  * that these do not hold.
  *
- *   file:    magic u32 "TMCK" | version u16 | zero u16 | size u64 | crc32c u32 | body[size - 20]
+ *   file:    magic u32 "TMCK" | version u16 | paged u16 | size u64 | crc32c u32 | body[size - 20]
  *   body:    index u64 | term u64
  *            | parts varint | (vgroup u8, hash u128, size varint, rows varint,
  *                              index_from varint, index_until varint, index_deletes varint,
@@ -20,8 +20,16 @@
  * manifest itself are those with higher ids than the files have. From format 8 on, the parts of
  * ordinary tables have VGroup 5, and are listed before the series files. The list files
  * (cold_list.h) come last, as VGroup 6. A cold part is listed only in the list files. A thawed part
- * is also listed in the manifest. The crc covers magic, version, zero, size and body. Equal states
- * encode to equal bytes. */
+ * is also listed in the manifest. The crc covers magic, version, paged, size and body. Equal states
+ * encode to equal bytes.
+ *
+ * From format 10 on, 'paged' may be 1. Ranges of the file above are then in pages (manifest_page.h),
+ * which are listed as the last group of parts:
+ *
+ *   body:    index u64 | term u64 | parts varint | (a part as above, without extents) ... | layout
+ *   layout:  blob | (position of a page's first copy in the list, varint | blob) ...
+ *
+ * The blobs and pages, joined in that order, are an unpaged manifest with the other parts. */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
 #define TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
 
@@ -36,11 +44,11 @@
 #include "tsdb/store/part.h"
 #include "tsdb/store/tombstones.h"
 
-enum { MANIFEST_FORMAT_MIN = 6, MANIFEST_FORMAT_MAX = 10 };
+enum { MANIFEST_FORMAT_MIN = 6, MANIFEST_FORMAT_MAX = 10, MANIFEST_PAGE_FILES_MAX = 2048 };
 
 /* A decoded manifest, which owns its members. A caller that takes over a member sets it to NULL. */
 struct manifest {
-    uint64_t size; /* file size in bytes */
+    uint64_t size; /* in bytes; after its pages were read, that of the unpaged manifest */
     uint64_t index;
     uint64_t term;
     struct part_info *parts;
@@ -58,10 +66,12 @@ struct manifest {
     uint64_t configuration_index;
     uint64_t series_id_next;
     struct buf sections; /* encoded */
+    struct buf layout;   /* empty unless the manifest has pages that were not read */
 };
 
 void manifest_deinit(struct manifest *m); /* accepts a zeroed struct */
-/* ERR_CORRUPT: the file is malformed. ERR_UNSUPPORTED: a newer version wrote it. */
+/* ERR_CORRUPT: the file is malformed. ERR_UNSUPPORTED: a newer version wrote it. A paged file
+ * gives only the index, the term, the parts without their extents, and the layout. */
 MUST_CHECK enum err_code manifest_decode(struct bytes file, struct manifest *out, struct err *e);
 /* Decodes only the index, term and parts, but still verifies the checksum of the whole file. */
 MUST_CHECK enum err_code manifest_decode_parts(struct bytes file, struct manifest *out,
@@ -69,7 +79,7 @@ MUST_CHECK enum err_code manifest_decode_parts(struct bytes file, struct manifes
 /* The cluster version of a file that manifest_decode() accepts. */
 uint32_t manifest_cluster_version(struct bytes file);
 /* Reads and decodes the manifest of checkpoint 'index'. ERR_NOT_FOUND, ERR_CORRUPT: the message
- * names the file. */
+ * names the file. The pages are read too, unless 'only_parts' is set. */
 MUST_CHECK enum err_code manifest_read(struct io *io, const char *dir, uint64_t index,
                                        bool only_parts, struct manifest *out, struct err *e);
 /* Adds the series of a manifest that lists series files to its catalog. 'files' are those files,
@@ -94,5 +104,17 @@ void manifest_put_series(struct buf *out, const struct catalog *c, uint64_t inde
                          uint64_t id_filed);
 /* The catalog's cluster version selects the format. 'sections' is empty at version 1. */
 void manifest_end(struct buf *out, const struct catalog *c, struct bytes sections);
+
+/* --- turning the result of manifest_end() into a paged manifest, in the order declared --- */
+
+/* Gets the index, the term and the parts without extents. 'starts' gets the offset of each group's
+ * parts, and then that of the list's end. */
+void manifest_outline(struct bytes whole, struct manifest *out,
+                      size_t starts[PART_GROUP_COUNT + 1]);
+void manifest_begin_paged(struct buf *out, const struct manifest *outline,
+                          struct part *const *pages, size_t count);
+void manifest_put_page(struct buf *out, struct bytes before, size_t position);
+/* The last page has ended at 'offset' of 'whole'. */
+void manifest_end_paged(struct buf *out, struct bytes whole, size_t offset);
 
 #endif

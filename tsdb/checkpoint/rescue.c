@@ -221,6 +221,10 @@ static enum err_code rescue_parts(struct rescue *r, struct err *e)
     size_t count = 0;
     uint64_t done = 0;
     uint64_t size = 0;
+    /* The new manifest is unpaged. Pages have no extents to free. */
+    while (m->part_count > 0 && m->parts[m->part_count - 1].vgroup == PART_GROUP_PAGE) {
+        m->part_count--;
+    }
     for (size_t i = 0; i < m->part_count; i++) {
         size += m->parts[i].size;
     }

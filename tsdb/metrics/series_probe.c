@@ -64,11 +64,10 @@ bool series_probe_finds(struct series_probe *p, const struct series *s)
         return false;
     }
     bool found = finds_in_memory(p, s);
-    const struct part_set *parts = p->view->version->parts;
-    size_t count = parts->local_counts[s->vgroup];
-    for (size_t i = 0; i < count && !found; i++) {
-        size_t at = (p->recent[s->vgroup] + i) % count;
-        found = finds_in_part(p, &p->sources[s->vgroup], parts->local[s->vgroup][at]);
+    const struct view_parts parts = view_local_parts_from(p->view, s->vgroup, r->table_id, r->from);
+    for (size_t i = 0; i < parts.count && !found; i++) {
+        size_t at = (p->recent[s->vgroup] + i) % parts.count;
+        found = finds_in_part(p, &p->sources[s->vgroup], parts.items[at]);
         p->recent[s->vgroup] = found ? at : p->recent[s->vgroup];
     }
     return found;

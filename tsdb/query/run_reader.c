@@ -31,12 +31,11 @@ struct run_reader {
 
 static bool fits_in_cache(const struct tsdb_view *v, const struct scan_request *r)
 {
-    const struct part_set *parts = v->version->parts;
     uint64_t row_count = 0;
-    for (size_t vgroup = 0; vgroup < VGROUP_COUNT; vgroup++) {
-        for (size_t i = 0; i < parts->local_counts[vgroup]; i++) {
-            const struct extent *x =
-                extents_find(part_extents(parts->local[vgroup][i]), r->table->id);
+    for (unsigned vgroup = 0; vgroup < VGROUP_COUNT; vgroup++) {
+        const struct view_parts parts = view_local_parts_from(v, vgroup, r->table->id, r->from);
+        for (size_t i = 0; i < parts.count; i++) {
+            const struct extent *x = extents_find(part_extents(parts.items[i]), r->table->id);
             bool is_read = x != NULL && x->time_last >= r->from && x->time_first <= r->until;
             row_count += is_read ? x->row_count : 0;
         }

@@ -102,11 +102,10 @@ static void add_blocks(struct series_span *x, struct part *p, const struct table
 static size_t add_parts(struct series_span *x, const struct tsdb_view *v,
                         const struct scan_request *r, const struct series *s)
 {
-    const struct part_set *parts = v->version->parts;
-    for (size_t i = 0; i < parts->local_counts[s->vgroup]; i++) {
-        struct part *p = parts->local[s->vgroup][i];
-        if (find_extent(p, r) != NULL) {
-            add_blocks(x, p, r->table, s->id);
+    const struct view_parts parts = view_local_parts_from(v, s->vgroup, r->table->id, r->from);
+    for (size_t i = 0; i < parts.count; i++) {
+        if (view_parts_overlap(&parts, i, r->from, r->until)) {
+            add_blocks(x, parts.items[i], r->table, s->id);
         }
     }
     struct extent cold;
@@ -116,7 +115,7 @@ static size_t add_parts(struct series_span *x, const struct tsdb_view *v,
         uint64_t series_count = series_set_count(r->table->series) / HASH_VGROUP_COUNT + 1;
         add_times(x, cold.time_first, cold.time_last, cold.row_count / series_count + 1);
     }
-    return parts->local_counts[s->vgroup];
+    return parts.count;
 }
 
 bool series_span_cold_until(const struct tsdb_view *v, const struct table *t, int64_t *out)
@@ -243,27 +242,28 @@ static void offer_part(struct newest *n, struct part *p, const struct table *t, 
 bool series_span_newest(const struct tsdb_view *v, const struct table *t, const struct series *s,
                         int64_t until, int64_t *from)
 {
-    struct newest n = {.until = until};
+    struct newest n = {.until = until, .time = INT64_MIN};
     struct view_memory memory[VIEW_MEMORY_MAX];
     size_t memory_count = view_find_memory(v, s, memory);
     for (size_t i = 0; i < memory_count; i++) {
         offer_memory(&n, memory[i].rows, memory[i].index);
     }
-    const struct part_set *parts = v->version->parts;
-    for (size_t i = 0; i < parts->local_counts[s->vgroup]; i++) {
-        offer_part(&n, parts->local[s->vgroup][i], t, s->id);
-    }
-    /* Check cold parts last, because a later local row makes reading them unnecessary. */
-    const struct view_parts more =
-        view_parts_from(v, s->vgroup, t->id, n.found ? n.time : INT64_MIN);
-    for (size_t i = 0; i < more.count && more.count > parts->local_counts[s->vgroup]; i++) {
-        if (part_is_cold(more.items[i])) {
-            offer_part(&n, more.items[i], t, s->id);
+    const struct view_parts local = view_local_parts_from(v, s->vgroup, t->id, n.time);
+    for (size_t i = 0; i < local.count && local.times[i].last_of_rest >= n.time; i++) {
+        if (view_parts_overlap(&local, i, n.time, until)) {
+            offer_part(&n, local.items[i], t, s->id);
         }
     }
-    bool reaches_cold =
-        view_parts_from(v, s->vgroup, t->id, n.from).count > parts->local_counts[s->vgroup];
-    *from = reaches_cold ? n.time : n.from;
+    /* Check cold parts last, because a later local row makes reading them unnecessary. */
+    const struct part_set *parts = v->version->parts;
+    struct extent cold;
+    bool has_cold = view_cold_times(v, s->vgroup, t->id, &cold);
+    for (size_t i = 0; has_cold && cold.time_last >= n.time && i < parts->counts[s->vgroup]; i++) {
+        if (part_is_cold(parts->items[s->vgroup][i])) {
+            offer_part(&n, parts->items[s->vgroup][i], t, s->id);
+        }
+    }
+    *from = has_cold && cold.time_last >= n.from ? n.time : n.from;
     return n.found;
 }
 

@@ -276,6 +276,18 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .cluster_version = CLUSTER_VERSION_3,
      .description = "Whether an HTTP write with rows that are older than the retention gets "
                     "InfluxDB's 400 (partial write) in place of 204. The other rows are stored."},
+    {.key = SETTING_KEY_MANIFEST_PAGE_SIZE,
+     .name = "ts.manifest.page_size",
+     .type = SETTING_BYTES,
+     .min = 256,
+     .max = GIB,
+     .initial = "64KiB",
+     .unit = "bytes",
+     .scope = "cluster",
+     .cluster_version = CLUSTER_VERSION_5,
+     .description =
+         "The maximum size of a page of the manifest. A checkpoint writes only the pages "
+         "that have changed. A manifest of over 128 times this size has larger pages."},
     {.key = SETTING_KEY_MEM_SEGMENT_SIZE,
      .name = "ts.mem_segment_size.max_limit",
      .type = SETTING_BYTES,

@@ -73,7 +73,7 @@ static enum err_code open_part(struct tsdb *db, const struct part_info *info, st
                                struct missing_parts *missing, struct err *e)
 {
     struct err why;
-    enum err_code code = part_open(db->io, db->dir, info, out, &why);
+    enum err_code code = part_open_lazily(db->io, db->dir, info, out, &why);
     if (code == ERR_NOT_FOUND) {
         missing->items = mem_grow(missing->items, &missing->capacity, missing->count + 1,
                                   sizeof *missing->items);

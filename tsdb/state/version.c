@@ -97,6 +97,9 @@ void part_set_unref(struct part_set *s)
     for (size_t i = 0; i < s->thawed_count; i++) {
         part_close(s->thawed[i]);
     }
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        table_parts_close(s->by_table[i]);
+    }
     mem_free(s->thawed);
     mem_free(s);
 }
@@ -133,6 +136,14 @@ static size_t position_in(struct part *const *parts, size_t count, uint64_t inde
     return low;
 }
 
+static void index_tables(struct part_set *s, unsigned group)
+{
+    if (group < VGROUP_COUNT) {
+        table_parts_close(s->by_table[group]);
+        s->by_table[group] = table_parts_open(s->local[group], s->local_counts[group]);
+    }
+}
+
 void part_set_replace(struct part_set *s, size_t position, struct part *p)
 {
     unsigned vgroup = part_info(p)->vgroup;
@@ -151,6 +162,7 @@ void part_set_replace(struct part_set *s, size_t position, struct part *p)
         local[at] = p;
     }
     s->items[vgroup][position] = p;
+    index_tables(s, vgroup);
     part_close(old);
 }
 
@@ -168,6 +180,7 @@ void part_set_fill(struct part_set *s, unsigned group, struct part *const *parts
             s->local[group][s->local_counts[group]++] = parts[i];
         }
     }
+    index_tables(s, group);
 }
 
 size_t part_set_position(const struct part_set *s, unsigned group, uint64_t index)

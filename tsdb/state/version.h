@@ -23,6 +23,7 @@
 #include "tsdb/store/memtable.h"
 #include "tsdb/store/part.h"
 #include "tsdb/store/reservations.h"
+#include "tsdb/store/table_parts.h"
 #include "tsdb/store/tombstones.h"
 
 /* One memory table for each VGroup. */
@@ -33,14 +34,15 @@ struct memory {
     struct reservations reservations;
 };
 
-/* The parts of each VGroup, the series files and the list files, newest first. */
+/* The parts of each VGroup and of the other groups (part.h), newest first. */
 struct part_set {
     unsigned references;
     struct part **items[PART_GROUP_COUNT]; /* one reference each */
     size_t counts[PART_GROUP_COUNT];
     struct part **local[PART_GROUP_COUNT]; /* those of 'items' that are not cold */
     size_t local_counts[PART_GROUP_COUNT];
-    uint64_t index; /* index of the checkpoint that produced this set */
+    struct table_parts *by_table[VGROUP_COUNT]; /* an index of 'local' */
+    uint64_t index;                             /* index of the checkpoint that produced this set */
     /* The local files of the thawed parts, for compaction and repair. 'items' has these parts as
      * cold ones. One reference each. */
     struct part **thawed;

@@ -145,14 +145,20 @@ bool view_cold_times(const struct tsdb_view *v, unsigned vgroup, uint64_t table_
     return x != NULL;
 }
 
+struct view_parts view_local_parts_from(const struct tsdb_view *v, unsigned vgroup,
+                                        uint64_t table_id, int64_t from)
+{
+    return table_parts_from(v->version->parts->by_table[vgroup], table_id, from);
+}
+
 struct view_parts view_parts_from(const struct tsdb_view *v, unsigned vgroup, uint64_t table_id,
                                   int64_t from)
 {
     const struct part_set *parts = v->version->parts;
     struct extent cold;
     return view_cold_times(v, vgroup, table_id, &cold) && cold.time_last >= from
-               ? (struct view_parts){parts->items[vgroup], parts->counts[vgroup]}
-               : (struct view_parts){parts->local[vgroup], parts->local_counts[vgroup]};
+               ? (struct view_parts){parts->items[vgroup], NULL, parts->counts[vgroup]}
+               : view_local_parts_from(v, vgroup, table_id, from);
 }
 
 bool view_touches_cold(const struct tsdb_view *v, uint64_t table_id, int64_t from, int64_t until)
@@ -178,14 +184,21 @@ static void add_memory_sources(const struct tsdb_view *v, const struct series *s
     }
 }
 
+static void add_part_sources(struct view_parts parts, const struct series *s, struct row_merge *m)
+{
+    const struct row_range *range = row_merge_range(m);
+    for (size_t i = 0; i < parts.count; i++) {
+        if (view_parts_overlap(&parts, i, range->from, range->until)) {
+            row_merge_add_part(m, parts.items[i], s->id);
+        }
+    }
+}
+
 void view_add_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m)
 {
     add_memory_sources(v, s, m);
     const struct row_range *range = row_merge_range(m);
-    const struct view_parts parts = view_parts_from(v, s->vgroup, range->table->id, range->from);
-    for (size_t i = 0; i < parts.count; i++) {
-        row_merge_add_part(m, parts.items[i], s->id);
-    }
+    add_part_sources(view_parts_from(v, s->vgroup, range->table->id, range->from), s, m);
 }
 
 void view_add_local_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m)
@@ -197,6 +210,11 @@ void view_add_local_sources(const struct tsdb_view *v, const struct series *s, s
     /* While a checkpoint is replacing thawed parts with their rewritten part, their local files
      * supply its rows. */
     size_t ending = v->version->frozen != NULL ? parts->thawed_count : 0;
+    const struct row_range *range = row_merge_range(m);
+    if (ending == 0 && range->from > range->table->time_floor) {
+        add_part_sources(view_local_parts_from(v, s->vgroup, range->table->id, range->from), s, m);
+        return;
+    }
     uint64_t index_before = UINT64_MAX;
     for (size_t i = 0; i <= count; i++) {
         uint64_t index = i < count ? part_info(local[i])->index_until : 0;

@@ -101,3 +101,13 @@ void extents_decode(struct cursor *in, uint64_t row_count, struct extents *out)
     }
     in->bad = in->bad || rows != row_count;
 }
+
+void extents_skip(struct cursor *in)
+{
+    for (uint64_t left = cursor_varint(in); left > 0 && !in->bad; left--) {
+        (void)cursor_varint(in);
+        (void)cursor_take(in, 2 * sizeof(int64_t));
+        (void)cursor_varint(in);
+        (void)cursor_varint(in);
+    }
+}

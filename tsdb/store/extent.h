@@ -43,5 +43,6 @@ void extents_encode(const struct extents *x, struct buf *out);
 /* Decodes extents. Sets in->bad if they are malformed, or if their rows do not add up to
  * 'row_count'. */
 void extents_decode(struct cursor *in, uint64_t row_count, struct extents *out);
+void extents_skip(struct cursor *in);
 
 #endif

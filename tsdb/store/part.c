@@ -4,6 +4,7 @@
 #include "tsdb/store/part.h"
 
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 
@@ -19,11 +20,25 @@
  * columns. */
 enum { READ_SIZE_MIN = 16 * 1024 };
 
+/* Where the index is, and how to read it. */
+struct footer {
+    uint16_t version; /* from the header */
+    uint64_t index_offset;
+    uint64_t own_count;
+    uint64_t shared_count;
+    uint32_t index_crc;
+};
+
+enum index_state { INDEX_UNREAD, INDEX_READ, INDEX_UNREADABLE };
+
 /* One opened instance of a part's file. After a repair reopens the file, the older instances stay
  * open for their readers until the part is closed. */
 struct content {
     struct content *before;
     struct part_file file; /* owns its file */
+    struct footer footer;
+    pthread_mutex_t mutex; /* held while the indexes are read on their first use */
+    _Atomic(enum index_state) state;
     struct part_indexes indexes;
 };
 
@@ -90,15 +105,6 @@ static enum err_code check_header(const uint8_t b[PART_HEADER_SIZE], const struc
     return ERR_OK;
 }
 
-/* Where the index is, and how to read it. */
-struct footer {
-    uint16_t version; /* from the header */
-    uint64_t index_offset;
-    uint64_t own_count;
-    uint64_t shared_count;
-    uint32_t index_crc;
-};
-
 static enum err_code check_footer(const uint8_t b[PART_FOOTER_SIZE], const struct part_info *info,
                                   struct footer *out, struct err *e)
 {
@@ -123,9 +129,9 @@ static enum err_code check_footer(const uint8_t b[PART_FOOTER_SIZE], const struc
     return ERR_OK;
 }
 
-static enum err_code read_indexes(const struct part_info *info, struct content *c,
-                                  const struct footer *f, struct err *e)
+static enum err_code read_indexes(const struct part_info *info, struct content *c, struct err *e)
 {
+    const struct footer *f = &c->footer;
     struct part_indexes *x = &c->indexes;
     x->version = f->version;
     x->own = (struct part_index){.file = &c->file,
@@ -190,27 +196,30 @@ static void close_content(struct content *c)
         file_close(c->file.file);
         part_index_deinit(&c->indexes.own);
         part_index_deinit(&c->indexes.shared);
+        (void)pthread_mutex_destroy(&c->mutex);
         mem_free(c);
         c = before;
     }
 }
 
 static enum err_code open_content(struct io *io, const char *dir, const struct part *p,
-                                  struct content **out, struct err *e)
+                                  bool is_lazy, struct content **out, struct err *e)
 {
     struct content *c = mem_zalloc(sizeof *c);
+    int failed = pthread_mutex_init(&c->mutex, NULL);
+    CHECK(failed == 0);
     c->file = (struct part_file){.cache = p->cache, .key.part = p->info.hash};
     char path[IO_PATH_MAX];
     enum err_code code = io_join(path, dir, p->name, e);
     if (code == ERR_OK) {
         code = io_open(io, path, IO_READ, &c->file.file, e);
     }
-    struct footer f = {0};
     if (code == ERR_OK) {
-        code = read_ends(&p->info, c->file.file, &f, e);
+        code = read_ends(&p->info, c->file.file, &c->footer, e);
     }
-    if (code == ERR_OK) {
-        code = read_indexes(&p->info, c, &f, e);
+    if (code == ERR_OK && (!is_lazy || p->info.size - c->footer.index_offset <= READ_SIZE_MIN)) {
+        code = read_indexes(&p->info, c, e);
+        atomic_init(&c->state, INDEX_READ);
     }
     if (code != ERR_OK) {
         (void)err_wrap(e, "part %s", p->name);
@@ -230,13 +239,13 @@ static struct part *new_part(const struct part_info *info)
     return p;
 }
 
-enum err_code part_open(struct io *io, const char *dir, const struct part_info *info,
-                        struct part **out, struct err *e)
+static enum err_code open_part(struct io *io, const char *dir, const struct part_info *info,
+                               bool is_lazy, struct part **out, struct err *e)
 {
     *out = NULL;
     struct part *p = new_part(info);
     struct content *c = NULL;
-    enum err_code code = open_content(io, dir, p, &c, e);
+    enum err_code code = open_content(io, dir, p, is_lazy, &c, e);
     if (code != ERR_OK) {
         part_close(p);
         return code;
@@ -244,6 +253,18 @@ enum err_code part_open(struct io *io, const char *dir, const struct part_info *
     atomic_init(&p->content, c);
     *out = p;
     return ERR_OK;
+}
+
+enum err_code part_open(struct io *io, const char *dir, const struct part_info *info,
+                        struct part **out, struct err *e)
+{
+    return open_part(io, dir, info, false, out, e);
+}
+
+enum err_code part_open_lazily(struct io *io, const char *dir, const struct part_info *info,
+                               struct part **out, struct err *e)
+{
+    return open_part(io, dir, info, info->vgroup < VGROUP_COUNT, out, e);
 }
 
 enum err_code part_read_range(struct io *io, const char *dir, struct part_info *info, struct err *e)
@@ -319,7 +340,7 @@ enum err_code part_reopen(struct io *io, const char *dir, struct part *p, struct
 {
     CHECK(!p->is_cold);
     struct content *c = NULL;
-    enum err_code code = open_content(io, dir, p, &c, e);
+    enum err_code code = open_content(io, dir, p, false, &c, e);
     if (code != ERR_OK) {
         return code;
     }
@@ -401,7 +422,7 @@ const struct extents *part_extents(const struct part *p)
     return &p->extents;
 }
 
-static const struct content *content_of(const struct part *p)
+static struct content *content_of(const struct part *p)
 {
     return atomic_load_explicit(&p->content, memory_order_acquire);
 }
@@ -420,10 +441,31 @@ struct part_cache *part_cache_of(const struct part *p)
     return p->cache;
 }
 
+static void read_indexes_once(struct part *p, struct content *c)
+{
+    (void)pthread_mutex_lock(&c->mutex);
+    if (atomic_load(&c->state) == INDEX_UNREAD) {
+        bool is_read = read_indexes(&p->info, c, NULL) == ERR_OK;
+        if (!is_read) {
+            part_set_damaged(p);
+        }
+        atomic_store(&c->state, is_read ? INDEX_READ : INDEX_UNREADABLE);
+    }
+    (void)pthread_mutex_unlock(&c->mutex);
+}
+
+static bool has_indexes(const struct part *p, struct content *c)
+{
+    if (c != NULL && atomic_load_explicit(&c->state, memory_order_acquire) == INDEX_UNREAD) {
+        read_indexes_once((struct part *)(uintptr_t)p, c);
+    }
+    return c != NULL && atomic_load_explicit(&c->state, memory_order_acquire) == INDEX_READ;
+}
+
 const struct part_indexes *part_indexes(const struct part *p)
 {
-    const struct content *c = content_of(p);
-    return c == NULL ? NULL : &c->indexes;
+    struct content *c = content_of(p);
+    return has_indexes(p, c) ? &c->indexes : NULL;
 }
 
 /* --- blocks --- */
@@ -539,8 +581,8 @@ static enum err_code verify_blocks(const struct part_index *x, struct err *e)
 
 enum err_code part_verify(struct part *p, struct err *e)
 {
-    const struct content *c = content_of(p);
-    if (c == NULL) {
+    struct content *c = content_of(p);
+    if (!has_indexes(p, c)) {
         return err_set(e, ERR_CORRUPT, "part %s: it could not be opened", p->name);
     }
     struct hash128 hash;

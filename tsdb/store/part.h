@@ -60,8 +60,9 @@ enum {
     PART_NAME_SIZE = 64,
 };
 
-/* A part belongs to a VGroup, or is a series file (series_file.h) or a list file (cold_list.h). */
-enum { PART_GROUP_SERIES = VGROUP_COUNT, PART_GROUP_LIST, PART_GROUP_COUNT };
+/* A part belongs to a VGroup, or is a series file (series_file.h), a list file (cold_list.h) or a
+ * page (manifest_page.h). Pages are the last group. */
+enum { PART_GROUP_SERIES = VGROUP_COUNT, PART_GROUP_LIST, PART_GROUP_PAGE, PART_GROUP_COUNT };
 
 #define PART_MAGIC UINT32_C(0x54504d54) /* "TMPT" */
 
@@ -91,6 +92,10 @@ struct part;
 /* Reads header, footer and index. ERR_CORRUPT names the file. */
 MUST_CHECK enum err_code part_open(struct io *io, const char *dir, const struct part_info *info,
                                    struct part **out, struct err *e);
+/* Like part_open(), but leaves a large index of a part with rows to the first part_indexes(). */
+MUST_CHECK enum err_code part_open_lazily(struct io *io, const char *dir,
+                                          const struct part_info *info, struct part **out,
+                                          struct err *e);
 /* Reads only the header of the file with info->hash, and sets the VGroup and the index range.
  * ERR_CORRUPT, ERR_IO, ERR_NOT_FOUND. */
 MUST_CHECK enum err_code part_read_range(struct io *io, const char *dir, struct part_info *info,
@@ -146,7 +151,7 @@ struct part_indexes {
 };
 
 /* Returns the block indexes, valid while the part is open. Returns NULL for a cold part, or if the
- * file could not be opened. */
+ * file or its index could not be read. A local part is then marked as damaged. */
 const struct part_indexes *part_indexes(const struct part *p);
 /* Reads bytes from the disk, bypassing cached data. A failure marks the part as corrupt. */
 MUST_CHECK enum err_code part_read_raw(struct part *p, uint64_t offset, void *dst, size_t size,

@@ -42,10 +42,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         uint32_t crc = crc32c(0, b.data, 16);
         bytes_put_u32(b.data + 16, crc32c(crc, b.data + 20, size - 20));
     }
-    if (manifest_decode(buf_bytes(&b), &m, &e) == ERR_OK) {
-        check_again(&m);
-    } else {
+    if (manifest_decode(buf_bytes(&b), &m, &e) != ERR_OK) {
         CHECK(e.text[0] != '\0');
+    } else if (m.layout.size == 0) {
+        check_again(&m);
     }
     manifest_deinit(&m);
     buf_deinit(&b);

@@ -3,28 +3,6 @@
 
 #include "tsdb/test/fixture_tier.h"
 
-TEST(cold_list, content_of_several_pieces_reads_back)
-{
-    struct fixture f = fixture_open_tiered(NULL);
-    const struct part_info info = {
-        .vgroup = PART_GROUP_LIST, .index_from = 1, .index_until = 2, .index_deletes = 2};
-    struct random r = random_seeded(1);
-    struct buf content = {0};
-    struct buf loaded = {0};
-    struct part *file = NULL;
-    while (content.size <= (size_t)2 * LIMIT_STRING_SIZE_MAX) {
-        buf_put_u8(&content, (uint8_t)random_below(&r, 256));
-    }
-    REQUIRE_OK(cold_list_write(f.io, "tsdb", &info, buf_bytes(&content), &file, &f.err));
-    EXPECT_UINT(part_info(file)->row_count, 3);
-    EXPECT_OK(cold_list_load(file, &loaded, &f.err));
-    EXPECT(bytes_equal(buf_bytes(&loaded), buf_bytes(&content)));
-    part_close(file);
-    buf_deinit(&content);
-    buf_deinit(&loaded);
-    fixture_close(&f);
-}
-
 TEST(cold_list, an_entry_reads_back_and_is_refused_when_cut_short)
 {
     struct tier_bucket *b = tier_bucket_open();

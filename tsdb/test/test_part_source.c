@@ -125,3 +125,30 @@ TEST(part_source, a_corrupt_shared_block_is_reported_and_repaired_from_a_corrupt
     buf_deinit(&replica);
     fixture_close(&f);
 }
+
+TEST(part_source, a_large_index_is_read_on_first_use_and_repaired_if_it_is_corrupt)
+{
+    struct fixture f = fixture_open(false);
+    struct tsdb_damage damage[TSDB_DAMAGE_MAX];
+    char path[IO_PATH_MAX];
+    EXPECT_OK(put_hosts(&f, 0, 2400, 1));
+    EXPECT_OK(checkpoint(&f, NULL));
+    struct hash128 before = state_hash(&f);
+    struct hash128 after;
+    const struct part *p = f.db->versions.current->parts->items[0][0];
+    uint64_t in_index = part_info(p)->size - PART_FOOTER_SIZE - 1;
+    path_of_part(p, path);
+    tsdb_close(f.db);
+    fake_disk_flip_bit(f.disk, path, in_index, 0);
+    REQUIRE_OK(open_at(&f, f.index));
+    EXPECT_UINT(tsdb_damaged(f.db, damage), 0);
+    struct tsdb_view *v = tsdb_view_pin(f.db);
+    EXPECT_ERR(tsdb_view_hash(v, &after, &f.err), ERR_CORRUPT);
+    REQUIRE_UINT(tsdb_damaged(f.db, damage), 1);
+    fake_disk_flip_bit(f.disk, path, in_index, 0);
+    EXPECT_OK(tsdb_part_repaired(f.db, damage[0].file.name, &f.err));
+    EXPECT_OK(tsdb_view_hash(v, &after, &f.err));
+    EXPECT_SAME_HASH(after, before);
+    tsdb_view_unpin(v);
+    fixture_close(&f);
+}

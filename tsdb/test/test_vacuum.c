@@ -99,3 +99,99 @@ TEST(vacuum, autovacuum_is_due_above_the_threshold_and_not_during_a_run)
     buf_deinit(&body);
     fixture_close(&f);
 }
+
+/* Writes rows of about 'size' bytes at the times from 1 to 'count'. */
+static void put_long_rows(struct fixture *f, const char *table, unsigned count, size_t size)
+{
+    struct random r = random_seeded(f->index);
+    struct buf row = {0};
+    for (unsigned i = 1; i <= count; i++) {
+        buf_reset(&row);
+        buf_printf(&row, "%u 1 - - ", i);
+        uint8_t *text = buf_extend(&row, size + 1);
+        for (size_t j = 0; j < size; j++) {
+            text[j] = (uint8_t)random_between(&r, '0', '~');
+        }
+        text[size] = '\0';
+        REQUIRE_OK(put_in(f, table, "a 1 -", (const char *)row.data));
+    }
+    buf_deinit(&row);
+}
+
+static void delete_until(struct fixture *f, const char *table, int64_t until)
+{
+    struct buf body = {0};
+    make_delete_request(&body, NULL, NULL, 0, until);
+    wire_put_str(&body, 3, table);
+    EXPECT_OK(apply_body(f, COMMAND_DELETE, buf_bytes(&body)));
+    buf_deinit(&body);
+}
+
+static size_t count_due(struct fixture *f)
+{
+    struct buf body = {0};
+    (void)tsdb_autovacuum_body(f->db, 5, &body);
+    struct cursor c = cursor_of(buf_bytes(&body));
+    size_t count = 0;
+    for (uint64_t id = 0, rows = 0; vacuum_next_table(&c, &id, &rows);) {
+        count++;
+    }
+    buf_deinit(&body);
+    return count;
+}
+
+TEST(vacuum, autovacuum_waits_until_the_dead_rows_of_all_tables_are_worth_a_large_rewrite)
+{
+    struct fixture f = fixture_open_two();
+    EXPECT_OK(create_table(&f, "second"));
+    EXPECT_OK(create_table(&f, "stays"));
+    put_long_rows(&f, "m", 200, 10000);
+    put_long_rows(&f, "second", 200, 10000);
+    put_long_rows(&f, "stays", 1400, 10000);
+    EXPECT_OK(checkpoint(&f, NULL));
+    delete_until(&f, "m", 180);
+    EXPECT_UINT(count_due(&f), 0);
+    EXPECT_OK(set_setting(&f, "autovacuum_vacuum_scale_factor", "0.05"));
+    EXPECT_UINT(count_due(&f), 1);
+    EXPECT_OK(set_setting(&f, "autovacuum_vacuum_scale_factor", "0.2"));
+    delete_until(&f, "second", 100);
+    delete_until(&f, "second", 180);
+    EXPECT_UINT(count_due(&f), 2);
+    fixture_close(&f);
+}
+
+/* One part with 100 rows, of which the table d.m has 'count'. */
+static struct fixture with_shared_part(unsigned count)
+{
+    struct fixture f = fixture_open(false);
+    EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_4));
+    EXPECT_OK(create_table(&f, "stays"));
+    put_long_rows(&f, "m", count, 200);
+    put_long_rows(&f, "stays", 100 - count, 200);
+    EXPECT_OK(checkpoint(&f, NULL));
+    return f;
+}
+
+static uint64_t rows_after_compaction(struct fixture *f, uint64_t table_id)
+{
+    EXPECT_OK(checkpoint(f, NULL));
+    EXPECT_OK(checkpoint(f, NULL));
+    EXPECT_UINT(tsdb_compaction_index(f->db), 0);
+    return vacuum_stored_amount(f->db->versions.current->parts, table_id).row_count;
+}
+
+TEST(vacuum, a_dropped_or_expired_table_with_an_eighth_of_a_part_needs_none_from_version_5_on)
+{
+    for (unsigned i = 0; i < 4; i++) {
+        unsigned count = i < 2 ? 20 : 5;
+        struct fixture f = with_shared_part(count);
+        uint64_t id = id_of_m(&f);
+        EXPECT_OK(i % 2 == 0 ? drop_table(&f, "m") : retain(&f, 1000));
+        expire(&f, 1000000);
+        EXPECT_UINT(rows_after_compaction(&f, id), count);
+        EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_5));
+        EXPECT_UINT(rows_after_compaction(&f, id), i < 2 ? 0 : count);
+        EXPECT_UINT(rows_after_compaction(&f, id + 1), 100 - count);
+        fixture_close(&f);
+    }
+}

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A list file: the cold and thawed parts whose last index lies in one range (cluster version 3).
  *
- * The file is a part (part.h) of the group PART_GROUP_LIST, so snapshots, backups, scrubbing and
+ * The file is a part (blob_part.h) of the group PART_GROUP_LIST, so snapshots, backups, scrubbing and
  * repair treat it like any other.
  *
  *   part:     index_from, index_until   the lowest and highest last index of its entries
- *   rows:     of series 1, at the times 0, 1, ...; column 1 has the content in pieces
  *   content:  entry ...                 by last index, and then by VGroup
  *   entry:    part (tier_steps.h) | index varint
  *
@@ -14,6 +13,7 @@
 #ifndef TIDEMARK_TSDB_TIER_COLD_LIST_H
 #define TIDEMARK_TSDB_TIER_COLD_LIST_H
 
+#include "tsdb/store/blob_part.h"
 #include "tsdb/tier/tier_state.h"
 
 struct manifest;
@@ -29,14 +29,6 @@ void cold_list_put_entry(struct buf *content, const struct tier_part *p);
 /* Decodes the next entry of a list file, leaving 'is_thawed' false. On success the caller owns
  * *extents. Returns false at the end, or with in->bad set if the entry is malformed. */
 bool cold_list_next(struct cursor *in, struct cold_entry *out, struct extents *extents);
-
-/* Writes 'content' as a list file for the index range in 'info'. The caller owns *out. Does not
- * sync the directory. */
-MUST_CHECK enum err_code cold_list_write(struct io *io, const char *dir,
-                                         const struct part_info *info, struct bytes content,
-                                         struct part **out, struct err *e);
-/* Appends the content of a list file. ERR_CORRUPT, ERR_IO. */
-MUST_CHECK enum err_code cold_list_load(struct part *file, struct buf *content, struct err *e);
 
 /* --- reading list files without an open tsdb --- */
 

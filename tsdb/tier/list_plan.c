@@ -160,7 +160,7 @@ enum err_code list_plan_write(struct list_plan *p, struct io *io, const char *di
                                    .index_from = file->index_first,
                                    .index_until = file->index_last,
                                    .index_deletes = file->index_last};
-    enum err_code code = cold_list_write(io, dir, &info, buf_bytes(&content), &file->made, e);
+    enum err_code code = blob_part_write(io, dir, &info, buf_bytes(&content), &file->made, e);
     buf_deinit(&content);
     if (code == ERR_OK) {
         *size = part_info(file->made)->size;

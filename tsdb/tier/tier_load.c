@@ -99,7 +99,7 @@ static enum err_code load_lists(const struct tsdb *db, uint64_t index, const str
     enum err_code code = ERR_OK;
     for (size_t i = parts->counts[PART_GROUP_LIST]; i-- > 0 && code == ERR_OK;) {
         buf_reset(&content);
-        code = cold_list_load(parts->items[PART_GROUP_LIST][i], &content, e);
+        code = blob_part_load(parts->items[PART_GROUP_LIST][i], &content, e);
         struct cursor in = cursor_of(buf_bytes(&content));
         struct cold_entry entry;
         struct extents extents;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Encodes and applies VACUUM commands, advances the vacuum run at each checkpoint, and decides
- * which tables are due for autovacuum. */
+/* Encodes and applies VACUUM commands, and advances the vacuum run at each checkpoint. */
 #include "tsdb/vacuum/vacuum.h"
 
 #include <stdlib.h>
@@ -15,8 +14,6 @@
 #include "tsdb/state/db.h"
 #include "tsdb/tier/tier_state.h"
 #include "tsdb/vacuum/vacuum_plan.h"
-
-enum { ALL = 1000 }; /* 100 %, in thousandths */
 
 /* Above this number of cold parts, a checkpoint normally does not compare each of them with the row
  * tombstones. */
@@ -309,6 +306,11 @@ struct stored_amount vacuum_stored_amount(const struct part_set *parts, uint64_t
     return sum;
 }
 
+struct stored_amount vacuum_local_amount(const struct part_set *parts, uint64_t table_id)
+{
+    return count_local(parts, table_id, 0);
+}
+
 static uint64_t decrease(uint64_t before, uint64_t after)
 {
     return before > after ? before - after : 0;
@@ -487,39 +489,7 @@ void vacuum_at_checkpoint(const struct tsdb *db, struct version *next,
     compaction_rules_deinit(&tables);
 }
 
-/* --- autovacuum --- */
-
-/* Estimates the rows removed by deletes that did not count them. Assumes that the rows of each
- * local part are spread evenly over its time range and over all series. */
-static double estimate_uncounted(const struct version *v, const struct table *t,
-                                 const struct undo_entry *deletes)
-{
-    double rows = 0;
-    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
-        for (size_t j = 0; j < v->parts->local_counts[i]; j++) {
-            const struct part *p = v->parts->local[i][j];
-            const struct extent *x = extents_find(part_extents(p), t->id);
-            if (x == NULL || part_info(p)->index_deletes >= deletes->index) {
-                continue;
-            }
-            int64_t first = deletes->first > x->time_first ? deletes->first : x->time_first;
-            int64_t last = deletes->last < x->time_last ? deletes->last : x->time_last;
-            if (first <= last) {
-                rows += (double)x->row_count * ((double)((uint64_t)last - (uint64_t)first) + 1) /
-                        ((double)((uint64_t)x->time_last - (uint64_t)x->time_first) + 1);
-            }
-        }
-    }
-    size_t all = series_set_count(t->series);
-    return deletes->series_count >= all ? rows : rows * (double)deletes->series_count / (double)all;
-}
-
-uint64_t vacuum_dead_rows(const struct version *v, const struct table *t)
-{
-    struct undo_entry total = undo_list_total(v->undo, t->id);
-    return total.row_count +
-           (total.series_count > 0 ? (uint64_t)estimate_uncounted(v, t, &total) : 0);
-}
+/* --- status --- */
 
 bool tsdb_vacuum_is_running(struct tsdb *db)
 {
@@ -553,37 +523,4 @@ uint64_t tsdb_erased_index(struct tsdb *db)
 uint64_t tsdb_cleaned_index(const struct tsdb *db)
 {
     return atomic_load(&db->index_cleaned);
-}
-
-static bool is_due(const struct version *v, const struct table *t)
-{
-    uint64_t dead = vacuum_dead_rows(v, t);
-    uint64_t threshold =
-        (uint64_t)settings_value(v->settings, SETTING_KEY_AUTOVACUUM_VACUUM_THRESHOLD);
-    uint64_t scale =
-        (uint64_t)settings_value(v->settings, SETTING_KEY_AUTOVACUUM_VACUUM_SCALE_FACTOR);
-    return dead > threshold &&
-           (row_tombstones_count(tombstones_of_rows(v->tombstones)) > ROW_TOMBSTONES_MANY ||
-            dead - threshold > count_local(v->parts, t->id, 0).row_count * scale / ALL);
-}
-
-bool tsdb_autovacuum_body(struct tsdb *db, uint64_t now_ms, struct buf *body)
-{
-    struct version *v = versions_pin(&db->versions);
-    size_t size = body->size;
-    bool is_free = !vacuum_state_is_running(v->vacuum) ||
-                   (v->vacuum->awaits_thaw && tsdb_cluster_version(db) >= CLUSTER_VERSION_4);
-    bool may_start = undo_list_count(v->undo) > 0 && is_free;
-    for (size_t i = 0; may_start && i < catalog_table_count(v->catalog); i++) {
-        const struct table *t = catalog_table(v->catalog, i);
-        if (is_due(v, t)) {
-            vacuum_put_table(body, t->id, 0);
-        }
-    }
-    version_unpin(v);
-    if (body->size > size) {
-        vacuum_put_order(
-            body, &(struct vacuum_order){.vacuums = true, .automatic = true, .time_ms = now_ms});
-    }
-    return body->size > size;
 }

@@ -53,6 +53,8 @@ void vacuum_at_checkpoint(const struct tsdb *db, struct version *next,
 
 /* Returns the rows and bytes of a table that the parts hold. */
 struct stored_amount vacuum_stored_amount(const struct part_set *parts, uint64_t table_id);
+/* The same for the local parts. */
+struct stored_amount vacuum_local_amount(const struct part_set *parts, uint64_t table_id);
 /* The deleted and replaced rows of a table that may still be stored, estimated. */
 uint64_t vacuum_dead_rows(const struct version *v, const struct table *t);
 bool tsdb_vacuum_is_running(struct tsdb *db);
