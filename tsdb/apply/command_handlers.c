@@ -346,6 +346,9 @@ static enum err_code apply_cluster_version(struct command_run *r, struct err *e)
     catalog_unref(v.catalog);
     v.catalog = catalog_with_cluster_version(db->versions.current->catalog, version);
     versions_put(&db->versions, v);
+    if (tsdb_cluster_version(db) < CLUSTER_VERSION_4) {
+        db->part_format_index = r->result->index;
+    }
     atomic_store(&db->cluster_version_index, r->result->index);
     atomic_store(&db->cluster_version, version);
     sections_update(db);

@@ -288,7 +288,7 @@ void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
     f->fate = fate_of_merge(db, order);
     f->lost = order->lost;
     f->series_id_next = db->series_id_next;
-    f->upgrade_index = tsdb_cluster_version_index(db);
+    f->upgrade_index = db->part_format_index;
     find_gone(db, f);
     move_tier(db, f, order->tier_steps);
     /* re-encode the tier state and the sections that change with every entry. */

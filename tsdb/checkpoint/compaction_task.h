@@ -60,7 +60,7 @@ struct lost_parts {
 /* The input for choosing a merge: the state after log index 'index'. */
 struct merge_state {
     uint64_t index;
-    uint64_t upgrade_index;        /* log index at which the cluster version was raised; 0: never */
+    uint64_t upgrade_index;        /* log index at which the format of parts changed; 0: never */
     const struct part_list *parts; /* one list for each VGroup */
     const struct catalog *catalog;
     const struct settings *settings;

@@ -50,6 +50,7 @@ struct tsdb {
     struct last_backup_state *last_backup;
     _Atomic uint32_t cluster_version; /* a copy of the current catalog's cluster version */
     _Atomic uint64_t cluster_version_index;
+    uint64_t part_format_index; /* the last raise of the version that changed the format of parts */
 
     _Atomic uint64_t applied_index;
     _Atomic uint64_t applied_term;

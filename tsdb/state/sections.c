@@ -30,11 +30,17 @@ static void encode_upgrade(const struct tsdb *db, struct buf *out)
     if (index != 0) {
         buf_put_varint(out, index);
     }
+    if (index != db->part_format_index) {
+        CHECK(tsdb_cluster_version(db) >= CLUSTER_VERSION_5);
+        buf_put_varint(out, db->part_format_index);
+    }
 }
 
 static void decode_upgrade(struct tsdb *db, struct cursor *in)
 {
     atomic_store(&db->cluster_version_index, cursor_varint(in));
+    bool differs = in->size > 0 && tsdb_cluster_version(db) >= CLUSTER_VERSION_5;
+    db->part_format_index = differs ? cursor_varint(in) : tsdb_cluster_version_index(db);
 }
 
 static void encode_commit_time(const struct tsdb *db, struct buf *out)

@@ -22,7 +22,9 @@
 struct tsdb;
 
 enum section {
-    SECTION_UPGRADE = 1, /* index varint: the entry that last raised the cluster version */
+    /* The entry that last raised the cluster version, varint. The last one that changed the format
+     * of parts follows, if that is another. */
+    SECTION_UPGRADE = 1,
     SECTION_COMMIT_TIME, /* time_us varint; current only in a checkpoint, and not hashed */
     SECTION_ACCESS,      /* tsdb/access/access_state.h */
     SECTION_ARCHIVE,     /* archive_state.h; current only in a checkpoint, and not hashed */

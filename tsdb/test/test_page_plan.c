@@ -182,7 +182,6 @@ TEST(page_plan, a_checkpoint_of_one_row_after_three_years_of_300_tables_writes_u
     EXPECT(tsdb_manifest_size(f.db) > 2700000);
     for (int i = 0; i < 12; i++) {
         uint64_t size = checkpoint_one_row(&f);
-        printf("SIZE %d %d\n", (int)size, (int)count_page_files(&f));
         EXPECT(size < 100000);
     }
     fixture_close(&f);

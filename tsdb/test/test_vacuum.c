@@ -190,6 +190,8 @@ TEST(vacuum, a_dropped_or_expired_table_with_an_eighth_of_a_part_needs_none_from
         expire(&f, 1000000);
         EXPECT_UINT(rows_after_compaction(&f, id), count);
         EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_5));
+        EXPECT_OK(checkpoint(&f, NULL));
+        restart(&f); /* the upgrade alone rewrites no part, before or after this */
         EXPECT_UINT(rows_after_compaction(&f, id), i < 2 ? 0 : count);
         EXPECT_UINT(rows_after_compaction(&f, id + 1), 100 - count);
         fixture_close(&f);
