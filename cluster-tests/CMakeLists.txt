@@ -111,6 +111,7 @@ cluster_python_test(sql.transactions sql/sql_transactions.py BUSY LONG SKIP_TEXT
 cluster_python_test(sql_http sql/sql_http.py)
 cluster_python_test(sql_parameters sql/sql_parameters.py BUSY SKIP_CODE)
 cluster_python_test(sql_server sql/sql_server.py BUSY SKIP_CODE CLASSES Cluster Standalone)
+cluster_python_test(paged_keys sql/paged_keys.py)
 cluster_python_test(sql_spill sql/sql_spill.py SKIP_CODE)
 cluster_python_test(table_kinds sql/table_kinds.py SKIP_CODE)
 foreach(client psql tools routing psycopg asyncpg sqlalchemy jdbc dashboards manual

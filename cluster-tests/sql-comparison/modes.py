@@ -5,6 +5,8 @@ plain     the defaults
 spill     so little memory that sorts, groups and joins keep their rows on disk
 portable  no vector instructions
 parallel  even small queries use several threads
+
+In every mode but plain, a node also keeps small indexes on disk.
 """
 
 import collections
@@ -30,12 +32,17 @@ def mode_of(number, chosen=None):
 def variables_of(mode):
     """For the environment of a node."""
     return {"TIDEMARK_VECTOR_INSTRUCTIONS": "off" if mode == "portable" else "on",
+            "TIDEMARK_TEST_PAGED_KEYS": "false" if mode == "plain" else "true",
             "TIDEMARK_TEST_PARALLEL": "true" if mode == "parallel" else "false"}
 
 
 def helper_threads(cluster, node):
     """How many threads the node has started for parts of queries. Release 0.3.0 does not say."""
     return web.metrics(cluster.https[node]).get("tidemark_sql_helper_threads_total", 0)
+
+
+def has_paged_index(cluster, node):
+    return web.metrics(cluster.https[node]).get("tidemark_index_disk_bytes", 0) > 0
 
 
 class Spills:

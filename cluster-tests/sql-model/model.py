@@ -189,6 +189,10 @@ def main():
     if arguments.mode == "parallel" and not test.outcomes["parallel queries"]:
         print("FAILED: no query ran in parallel")
         return 1
+    if (arguments.mode != "plain" and "relational" in test.families and test.passed >= BATCH_SEEDS
+            and not test.outcomes["histories beside a paged index"]):
+        print("FAILED: no index was paged")
+        return 1
     if not test.is_meaningful():
         print("FAILED: both servers refused too many statements, or a family missed its cases")
         return 1

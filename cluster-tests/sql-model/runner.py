@@ -286,6 +286,9 @@ class Run:
         threads = self.helper_threads()
         own = answers.ask(self.own, answers.dialect(text, postgres=False))
         self.outcomes["parallel queries"] += self.helper_threads() > threads
+        if not self.outcomes["histories beside a paged index"]:
+            self.outcomes["histories beside a paged index"] += modes.has_paged_index(
+                self.cluster, self.node)
         if found := answers.difference(own, expected, ordered):
             raise Difference(f"another answer ({own.error}, {expected.error})", found)
         if self.mode == "spill" and own.rows:

@@ -82,6 +82,7 @@ struct config {
     /* The size was set explicitly, so an existing data directory must match it. */
     bool wal_segment_size_given;
     bool test_small_segments; /* not in --help: lets tests have segments of 64 KiB */
+    bool test_paged_keys;     /* not in --help: small indexes are paged too */
     bool test_parallel;       /* not in --help: small queries use several threads too */
     /* Not in --help: memory limit of all SQL statements together; 0: the default. */
     uint64_t test_sql_memory;

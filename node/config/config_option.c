@@ -173,6 +173,8 @@ static const struct config_option options[] = {
      .help = "the memory of all SQL statements", .hidden = true, .exact_variable = true},
     {"test-parallel", OPTION_SWITCH, FIELD(test_parallel), .fallback = "false",
      .help = "lets small queries use several threads too", .hidden = true, .exact_variable = true},
+    {"test-paged-keys", OPTION_SWITCH, FIELD(test_paged_keys), .fallback = "false",
+     .help = "keeps small indexes on the disk too", .hidden = true, .exact_variable = true},
     {"test-log-keep", OPTION_NUMBER, FIELD(test_log_keep), .min = 1, .max = 1000,
      .fallback_help = "1024", .help = "log entries that are kept below a checkpoint",
      .hidden = true},

@@ -181,6 +181,7 @@ void member_load_state(struct member *m)
     member_series_forget(m);
     tier_mover_forget(m);
     member_load_settings(m);
+    member_keys_loaded(m);
     member_upgrade_applied(m, tsdb_cluster_version(m->db));
     member_nodes_load(m);
 }
@@ -244,6 +245,7 @@ static void copy_options(struct member *m, const struct member_options *o)
     }
     m->options.wal_level = o->wal_level;
     m->options.log_keep = o->log_keep != 0 ? o->log_keep : MEMBER_TRAILING_ENTRIES;
+    m->options.pages_all_keys = o->pages_all_keys;
     m->options.part_size = o->part_size != 0 ? o->part_size : COMMAND_PART_SIZE_MAX;
     m->options.series_budget = o->series_budget;
     m->options.rows_size_max = o->rows_size_max != 0 ? o->rows_size_max : UINT64_MAX;
@@ -329,6 +331,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         archiver_tick(m);
         member_autovacuum_tick(m);
         member_erasure_tick(m);
+        member_keys_tick(m);
         member_manage_tick(m);
         member_level_tick(m);
         member_mark(m);

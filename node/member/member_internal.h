@@ -19,6 +19,7 @@
 #include "node/member/checkpoint/member_checkpoint_schedule.h"
 #include "node/member/checkpoint/member_compaction.h"
 #include "node/member/checkpoint/member_erasure.h"
+#include "node/member/checkpoint/member_keys.h"
 #include "node/member/checkpoint/member_retention.h"
 #include "node/member/checkpoint/member_rollups.h"
 #include "node/member/checkpoint/member_series.h"
@@ -72,6 +73,7 @@ struct member_config {
     uint32_t cluster_version_new;
     uint32_t cluster_version_max;
     uint64_t log_keep;
+    bool pages_all_keys;
     size_t part_size; /* a larger write is split into fragments of this size */
     size_t cache_size_max;
     uint64_t rows_size_max;
@@ -146,6 +148,7 @@ struct member {
     struct member_rollups rollups;
     struct member_autovacuum autovacuum;
     struct member_erasure erasure;
+    struct member_keys keys;
     struct member_snapshots snapshot;
     struct archiver *archiver;
 

@@ -25,6 +25,7 @@ static void close_parts(struct member *m)
     member_level_close(m);
     member_apply_clear(m);
     member_divergence_close(m);
+    member_keys_stop(m);
     member_locks_stop(m);
     member_reply_all(m, ERR_UNAVAILABLE, "the node is stopping");
 }

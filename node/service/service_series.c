@@ -4,6 +4,7 @@
 #include "node/service/metrics_text.h"
 #include "node/service/service_internal.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/query/key_paging.h"
 #include "tsdb/series/series_limits.h"
 #include "tsdb/tsdb_series.h"
 
@@ -48,6 +49,9 @@ void service_series_metrics(const struct service *s, struct buf *out)
               "The memory of the indexes of ordinary tables.", tsdb_key_cache_size(db));
     put_value(out, "tidemark_index_memory_limit_bytes", METRICS_GAUGE,
               "The memory that this node has for those indexes.", tsdb_key_cache_limit(db));
+    put_value(out, "tidemark_index_disk_bytes", METRICS_GAUGE,
+              "The disk space of the indexes that do not fit into memory.",
+              key_paging_space(db)->size);
     catalog_unref(c);
 }
 

@@ -140,6 +140,7 @@ static const struct sample samples[] = {
     {"spill-size-max", {"1MiB", "2GiB", "3MiB"}, false},
     {"test-small-segments", {"true", "false", "true"}, true},
     {"test-parallel", {"true", "false", "true"}, true},
+    {"test-paged-keys", {"true", "false", "true"}, true},
     {"test-log-keep", {"1", "2", "3"}, true},
     {"test-cluster-version", {"1", "2", "1"}, true},
     {"test-sql-memory", {"1MiB", "2MiB", "3MiB"}, false},

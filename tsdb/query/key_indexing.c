@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Builds the in-memory key indexes of an ordinary table's parts and memtables on demand, and keeps
+/* Builds the key indexes of an ordinary table's parts and memtables on demand, and keeps
  * them in the key cache. */
 #include "tsdb/query/key_indexing.h"
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/store/key_sort.h"
 #include "tsdb/store/row_journal.h"
 #include "tsdb/view.h"
 
@@ -54,7 +55,10 @@ struct source {
 
 struct builder {
     const struct key_subject *subject;
-    struct key_index *index;
+    struct key_plan plan;
+    struct key_sort sort;
+    bool has_sort_failed;
+    struct key_index *index;   /* the entries that 'sort' does not have */
     struct key_entry *entries; /* with 'count' and 'null_count', the current batch */
     size_t count;
     size_t null_count;
@@ -68,6 +72,25 @@ static enum err_code check_stop(const struct key_subject *s, struct err *e)
                ? err_set(e, ERR_CANCELLED, "building an index of table \"%s\" was stopped",
                          s->table->name)
                : ERR_OK;
+}
+
+static enum err_code note_progress(void *builder, struct err *e)
+{
+    const struct builder *b = builder;
+    key_cache_note_progress(b->subject->view->key_cache);
+    return check_stop(b->subject, e);
+}
+
+/* Moves b->index to the disk. After the last piece, b->index is the result. */
+static enum err_code page_out(struct builder *b, bool is_last, struct err *e)
+{
+    struct key_index *next = is_last ? NULL : key_index_new(NULL);
+    enum err_code code = is_last ? key_sort_finish(&b->sort, b->index, b->plan.has_filter, &next, e)
+                                 : key_sort_add(&b->sort, b->index, e);
+    key_index_unref(b->index);
+    b->index = next;
+    b->has_sort_failed = code != ERR_OK && code != ERR_CANCELLED;
+    return code;
 }
 
 static void end_batch(struct builder *b)
@@ -93,8 +116,9 @@ static enum err_code add_row(struct builder *b, int64_t row_id, bool has_null, s
         return ERR_OK;
     }
     end_batch(b);
-    key_cache_note_progress(s->view->key_cache);
-    return check_stop(s, e);
+    bool is_full = b->plan.is_paged && key_index_resident_count(b->index) >= b->plan.piece_entries;
+    enum err_code code = is_full ? page_out(b, false, e) : ERR_OK;
+    return code == ERR_OK ? note_progress(b, e) : code;
 }
 
 /* Appends the key of a row version, or returns false if a key field is null. The row may have been
@@ -169,14 +193,24 @@ static enum err_code add_part(struct builder *b, struct part *p, struct err *e)
 }
 
 static enum err_code build(const struct key_subject *s, const struct source *from,
-                           struct key_use *use, struct err *e)
+                           struct key_use *use, bool *has_sort_failed, struct err *e)
 {
     bool extends = from->journal != NULL && use->index != NULL;
-    struct builder b = {.subject = s, .index = key_index_new(extends ? use->index : NULL)};
+    struct builder b = {
+        .subject = s, .plan = use->plan, .index = key_index_new(extends ? use->index : NULL)};
+    b.sort = (struct key_sort){.space = key_cache_space(s->view->key_cache),
+                               .entry_count = from->request.row_count,
+                               .check = note_progress,
+                               .self = &b};
     enum err_code code = from->journal != NULL
                              ? add_journal(&b, from, extends ? (size_t)use->coverage : 0, e)
                              : add_part(&b, from->part, e);
     end_batch(&b);
+    if (code == ERR_OK && b.plan.is_paged) {
+        code = page_out(&b, true, e);
+    }
+    key_sort_deinit(&b.sort);
+    *has_sort_failed = b.has_sort_failed;
     if (code != ERR_OK) {
         key_index_unref(b.index);
         b.index = NULL;
@@ -205,7 +239,8 @@ static size_t list_journals(const struct key_subject *s, const struct key_column
         size_t rows = j == NULL ? 0 : row_journal_count(j, i == 0 ? v->own_index : v->index);
         if (rows > 0) {
             out[count++] = (struct source){
-                .journal = j, .request = {row_journal_key_holder(j), columns, rows, rows}};
+                .journal = j,
+                .request = {row_journal_key_holder(j), columns, rows, rows, .extends = true}};
         }
     }
     return count;
@@ -225,14 +260,15 @@ static size_t list_parts(const struct key_subject *s, const struct key_columns *
         const struct extent *x = extents_find(part_extents(p), s->table->id);
         if (x != NULL) {
             out[count++] = (struct source){
-                .part = p, .request = {part_key_holder(p), columns, coverage, x->row_count}};
+                .part = p,
+                .request = {part_key_holder(p), columns, coverage, x->row_count, .extends = false}};
         }
     }
     return count;
 }
 
-static enum err_code add_index(struct key_indexes *x, const struct key_subject *s,
-                               const struct source *from, struct err *e)
+static enum err_code try_index(struct key_indexes *x, const struct key_subject *s,
+                               const struct source *from, bool *has_sort_failed, struct err *e)
 {
     struct key_use *use = &x->uses[x->count];
     enum key_outcome outcome = KEY_AGAIN;
@@ -244,7 +280,27 @@ static enum err_code add_index(struct key_indexes *x, const struct key_subject *
     }
     x->is_complete = outcome != KEY_FULL;
     x->count += x->is_complete ? 1 : 0;
-    return outcome == KEY_BUILD ? build(s, from, use, e) : ERR_OK;
+    return outcome == KEY_BUILD ? build(s, from, use, has_sort_failed, e) : ERR_OK;
+}
+
+/* A failure of the disk for paged indexes is no error. The second attempt replaces a bad file that
+ * the first has found, and the third does without the disk. */
+static enum err_code add_index(struct key_indexes *x, const struct key_subject *s,
+                               const struct source *from, struct err *e)
+{
+    for (int attempt = 1; attempt <= 3; attempt++) {
+        bool has_sort_failed = false;
+        enum err_code code = try_index(x, s, from, &has_sort_failed, e);
+        if (!has_sort_failed) {
+            return code;
+        }
+        key_cache_release(x->cache, &x->uses[--x->count]);
+        if (attempt == 2) {
+            key_space_pause(key_cache_space(x->cache), e);
+        }
+    }
+    x->is_complete = false;
+    return ERR_OK;
 }
 
 enum err_code key_indexes_init(struct key_indexes *x, const struct key_subject *s, struct err *e)
@@ -264,9 +320,10 @@ enum err_code key_indexes_init(struct key_indexes *x, const struct key_subject *
     }
     *x = (struct key_indexes){.cache = s->view->key_cache,
                               .uses = mem_array(count + 1, sizeof *x->uses),
-                              .is_complete = size <= key_cache_limit(s->view->key_cache)};
+                              .is_complete = true};
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < count && x->is_complete && code == ERR_OK; i++) {
+        sources[i].request.view_size = size;
         code = add_index(x, s, &sources[i], e);
     }
     mem_free(sources);

@@ -6,7 +6,7 @@
  * candidate. The index of a memtable is extended by the rows that came since its last use.
  *
  * The code of a single integer, time or bool has the order of its values. The code of any other key
- * is a hash. Codes are never stored. One thread. */
+ * is a hash. No code outlives the process. One thread. */
 #ifndef TIDEMARK_TSDB_QUERY_KEY_INDEXING_H
 #define TIDEMARK_TSDB_QUERY_KEY_INDEXING_H
 
@@ -31,7 +31,7 @@ struct key_indexes {
     struct key_cache *cache;
     struct key_use *uses;
     size_t count;
-    bool is_complete; /* false if the indexes do not all fit in memory; none is held then */
+    bool is_complete; /* false if an index fits neither memory nor disk; none is held then */
 };
 
 /* Acquires or builds the indexes. The key must be indexable. After ERR_CORRUPT, ERR_IO or

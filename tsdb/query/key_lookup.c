@@ -83,10 +83,11 @@ static enum err_code begin(struct key_lookup *l, struct err *e)
 
 /* Positions the walk at a key. It visits the newest rows first, because older rows are more often
  * deleted. */
-static void seek(struct key_lookup *l, struct bytes key)
+static enum err_code seek(struct key_lookup *l, struct bytes key, struct err *e)
 {
     int64_t code = key_code(l->subject.table, &l->fields, key);
-    (void)key_walk_seek(l->walk, code, code, true);
+    size_t count = 0;
+    return key_walk_seek(l->walk, (struct key_range){code, code, true}, &count, e);
 }
 
 static enum err_code search(struct key_lookup *l, struct bytes key, size_t limit,
@@ -115,11 +116,15 @@ static bool has_key(struct key_lookup *l, const struct found_row *row, struct by
 static enum err_code find_next(struct key_lookup *l, struct bytes key, struct found_row *out,
                                struct err *e)
 {
-    struct key_entry candidate;
     enum err_code code = ERR_OK;
     *out = (struct found_row){0};
-    while (code == ERR_OK && out->rows == NULL && key_walk_next(l->walk, &candidate)) {
-        code = row_lookup_find_id(need_rows(l), candidate.row_id, out, e);
+    while (code == ERR_OK && out->rows == NULL) {
+        const struct key_entry *candidate = NULL;
+        code = key_walk_next(l->walk, &candidate, e);
+        if (candidate == NULL) {
+            break;
+        }
+        code = row_lookup_find_id(need_rows(l), candidate->row_id, out, e);
         if (out->rows != NULL && !has_key(l, out, key)) {
             *out = (struct found_row){0};
         }
@@ -154,14 +159,18 @@ enum err_code key_lookup_count(struct key_lookup *l, struct bytes key, size_t li
         *count = matches.count;
         return code;
     }
-    struct key_entry candidate;
-    seek(l, key);
-    if (l->condition != NULL) {
+    code = seek(l, key, e);
+    if (code == ERR_OK && l->condition != NULL) {
         return count_whole_rows(l, key, limit, count, e);
     }
-    while (code == ERR_OK && *count < limit && key_walk_next(l->walk, &candidate)) {
+    while (code == ERR_OK && *count < limit) {
+        const struct key_entry *candidate = NULL;
+        code = key_walk_next(l->walk, &candidate, e);
+        if (candidate == NULL) {
+            break;
+        }
         struct bytes found;
-        code = key_walk_reread(l->walk, candidate.row_id, &found, e);
+        code = key_walk_reread(l->walk, candidate->row_id, &found, e);
         *count += bytes_equal(found, key) ? 1 : 0;
     }
     return code;
@@ -227,10 +236,12 @@ enum err_code key_lookup_repeats(struct key_lookup *l, struct bytes key, bool *r
     enum err_code code = begin(l, e);
     bool is_possible = true;
     if (l->walk != NULL) {
-        struct key_entry first;
-        struct key_entry second;
-        seek(l, key);
-        is_possible = key_walk_next(l->walk, &first) && key_walk_next(l->walk, &second);
+        code = seek(l, key, e);
+        for (int i = 0; i < 2 && code == ERR_OK && is_possible; i++) {
+            const struct key_entry *candidate = NULL;
+            code = key_walk_next(l->walk, &candidate, e);
+            is_possible = candidate != NULL;
+        }
     } else if (code == ERR_OK && ++l->search_count > SEARCHES_BEFORE_FRONTIERS) {
         is_possible = !is_beyond_frontier(l, key);
     }
@@ -259,8 +270,8 @@ enum err_code key_lookup_find(struct key_lookup *l, struct bytes key, struct fou
         return code;
     }
     if (l->walk != NULL) {
-        seek(l, key);
-        return find_next(l, key, out, e);
+        code = seek(l, key, e);
+        return code == ERR_OK ? find_next(l, key, out, e) : code;
     }
     struct key_matches matches;
     code = search(l, key, 1, &matches, e);

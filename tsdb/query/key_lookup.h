@@ -2,7 +2,7 @@
 /* Finds the rows of a view that have given values in some fields. row_key.h describes the keys.
  *
  * In an ordinary table it uses indexes (key_walk.h), and the first lookup builds them. Without
- * memory for them, and in other tables, it scans (key_search.h). It takes locks and may wait for
+ * space for them, and in other tables, it scans (key_search.h). It takes locks and may wait for
  * another thread, so it must not be left by longjmp().
  *
  * One thread. An overlay must not change while a lookup of its view is open. */

@@ -1,18 +1,31 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Merges the sorted runs of a view's key indexes into one ordered stream of candidate rows. */
+/* Reads a view's key indexes as one ordered stream of candidate rows, and recovers from bad
+ * pages. */
 #include "tsdb/query/key_walk.h"
 
 #include "base/mem.h"
+#include "tsdb/store/key_file.h"
+#include "tsdb/view.h"
 
 struct key_walk {
     struct key_subject subject;
     struct key_indexes indexes;
-    struct key_span *spans; /* the unread rest of each sorted run; none is empty */
-    size_t span_count;
-    bool descending;
+    struct key_merge merge;
+    struct key_range range;
+    size_t count; /* upper bound on the candidates in 'range' */
+    struct key_entry last;
+    bool has_last; /* the caller has got the candidates up to 'last' */
+    size_t rebuilds_left;
     struct row_lookup *rows; /* NULL: no row was reread yet */
     struct buf key;
 };
+
+static void merge_indexes(struct key_walk *w)
+{
+    for (size_t i = 0; i < w->indexes.count; i++) {
+        key_merge_add(&w->merge, w->indexes.uses[i].index);
+    }
+}
 
 enum err_code key_walk_open(const struct key_subject *s, struct key_walk **out, struct err *e)
 {
@@ -23,14 +36,11 @@ enum err_code key_walk_open(const struct key_subject *s, struct key_walk **out, 
     if (code != ERR_OK || !indexes.is_complete) {
         return code;
     }
-    size_t run_count = 0;
-    for (size_t i = 0; i < indexes.count; i++) {
-        run_count += key_index_run_count(indexes.uses[i].index);
-    }
     struct key_walk *w = mem_zalloc(sizeof *w);
     w->subject = *s;
     w->indexes = indexes;
-    w->spans = mem_array(run_count + 1, sizeof *w->spans);
+    w->rebuilds_left = indexes.count;
+    merge_indexes(w);
     *out = w;
     return ERR_OK;
 }
@@ -40,10 +50,10 @@ void key_walk_close(struct key_walk *w)
     if (w == NULL) {
         return;
     }
+    key_merge_deinit(&w->merge);
     key_indexes_deinit(&w->indexes);
     row_lookup_close(w->rows);
     buf_deinit(&w->key);
-    mem_free(w->spans);
     mem_free(w);
 }
 
@@ -65,56 +75,72 @@ size_t key_walk_null_count(const struct key_walk *w)
     return count;
 }
 
-size_t key_walk_seek(struct key_walk *w, int64_t low, int64_t high, bool descending)
+/* Replaces the index whose page has failed with the error 'e', and seeks the range again. */
+static enum err_code rebuild(struct key_walk *w, struct err *e)
 {
-    size_t count = 0;
-    w->span_count = 0;
-    w->descending = descending;
-    for (size_t i = 0; i < w->indexes.count && low <= high; i++) {
-        const struct key_index *x = w->indexes.uses[i].index;
-        for (size_t run = 0; run < key_index_run_count(x); run++) {
-            struct key_span s = key_index_find(x, run, low, high);
-            w->spans[w->span_count] = s;
-            w->span_count += s.first < s.end ? 1 : 0;
-            count += (size_t)(s.end - s.first);
+    key_merge_deinit(&w->merge);
+    key_indexes_deinit(&w->indexes);
+    while (w->rebuilds_left > 0) {
+        w->rebuilds_left--;
+        const struct err cause = *e;
+        enum err_code code = key_indexes_init(&w->indexes, &w->subject, e);
+        if (code != ERR_OK) {
+            return code;
         }
+        if (!w->indexes.is_complete) {
+            *e = cause;
+            return ERR_IO;
+        }
+        merge_indexes(w);
+        if (key_merge_seek(&w->merge, w->range, &w->count, e) == ERR_OK) {
+            return ERR_OK;
+        }
+        key_merge_deinit(&w->merge);
+        key_indexes_deinit(&w->indexes);
     }
-    return count;
+    key_space_pause(key_cache_space(w->subject.view->key_cache), e);
+    return ERR_IO;
 }
 
-static struct key_entry head_of(const struct key_walk *w, size_t span)
+/* A failed walk has no indexes, and must not pass for an empty one. */
+static enum err_code fail_again(const struct key_walk *w, struct err *e)
 {
-    return w->descending ? w->spans[span].end[-1] : *w->spans[span].first;
+    return err_set(e, ERR_IO, "could not read an index of table \"%s\": retry the statement",
+                   w->subject.table->name);
 }
 
-static bool comes_before(const struct key_walk *w, struct key_entry a, struct key_entry b)
+enum err_code key_walk_seek(struct key_walk *w, struct key_range range, size_t *count,
+                            struct err *e)
 {
-    return w->descending ? key_entry_is_before(b, a) : key_entry_is_before(a, b);
+    *count = 0;
+    if (!w->indexes.is_complete) {
+        return fail_again(w, e);
+    }
+    w->range = range;
+    w->has_last = false;
+    enum err_code code =
+        key_merge_seek(&w->merge, range, &w->count, e) == ERR_OK ? ERR_OK : rebuild(w, e);
+    *count = w->count;
+    return code;
 }
 
-bool key_walk_next(struct key_walk *w, struct key_entry *out)
+enum err_code key_walk_next(struct key_walk *w, const struct key_entry **out, struct err *e)
 {
-    if (w->span_count == 0) {
-        return false;
-    }
-    *out = head_of(w, 0);
-    for (size_t i = 1; i < w->span_count; i++) {
-        if (comes_before(w, head_of(w, i), *out)) {
-            *out = head_of(w, i);
+    *out = NULL;
+    enum err_code code = w->indexes.is_complete ? ERR_OK : fail_again(w, e);
+    while (code == ERR_OK && *out == NULL) {
+        const struct key_entry *entry = NULL;
+        if (key_merge_next(&w->merge, &entry, e) != ERR_OK) {
+            code = rebuild(w, e);
+        } else if (entry == NULL) {
+            break;
+        } else if (!w->has_last || key_range_is_before(&w->range, w->last, *entry)) {
+            w->last = *entry;
+            w->has_last = true;
+            *out = &w->last;
         }
     }
-    for (size_t i = w->span_count; i-- > 0;) {
-        struct key_span *s = &w->spans[i];
-        if (comes_before(w, *out, head_of(w, i))) {
-            continue;
-        }
-        s->first += w->descending ? 0 : 1;
-        s->end -= w->descending ? 1 : 0;
-        if (s->first == s->end) {
-            *s = w->spans[--w->span_count];
-        }
-    }
-    return true;
+    return code;
 }
 
 static struct row_lookup *open_rows(const struct key_subject *s)

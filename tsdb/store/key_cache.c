@@ -6,8 +6,18 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/store/key_file.h"
 
 enum { INDEX_OVERHEAD_SIZE = 512 }; /* bytes for an index's slot and the headers of its runs */
+
+/* Fractions of the cache's limit, as divisors. */
+enum {
+    SMALL_SHARE = 64, /* a part's index is small up to this size */
+    PIECE_SHARE = 16, /* the entries that a paged build or a paged journal keeps in memory */
+    /* Large indexes and filters leave this much for small indexes, and those leave half of it for
+     * paged ones. */
+    SPARE_SHARE = 4,
+};
 
 struct key_slot {
     struct key_holder *holder;
@@ -31,6 +41,7 @@ struct key_cache {
     size_t unused_size;
     struct key_slot *newest;
     struct key_slot *oldest;
+    struct key_space space;
 };
 
 static void lock(struct key_cache *c)
@@ -59,6 +70,7 @@ void key_cache_close(struct key_cache *c)
 {
     if (c != NULL) {
         CHECK(c->size == 0);
+        CHECK(c->space.file_count == 0);
         (void)pthread_cond_destroy(&c->progress);
         (void)pthread_mutex_destroy(&c->mutex);
         mem_free(c);
@@ -78,12 +90,28 @@ size_t key_cache_limit(const struct key_cache *c)
     return c->size_max;
 }
 
+struct key_space *key_cache_space(struct key_cache *c)
+{
+    return &c->space;
+}
+
 uint64_t key_cache_index_size(uint64_t row_count)
 {
     return INDEX_OVERHEAD_SIZE + (row_count * sizeof(struct key_entry));
 }
 
 /* --- slots --- */
+
+static struct key_file *file_of(const struct key_slot *s)
+{
+    return s->index != NULL ? key_index_file(s->index) : NULL;
+}
+
+static size_t measure(const struct key_slot *s)
+{
+    return (s->index != NULL ? key_cache_index_size(key_index_resident_count(s->index)) : 0) +
+           (file_of(s) != NULL ? key_file_memory_size(file_of(s)) : 0);
+}
 
 static void add_user(struct key_cache *c, struct key_slot *s)
 {
@@ -108,7 +136,9 @@ static void remove_user(struct key_cache *c, struct key_slot *s)
 
 static void resize(struct key_cache *c, struct key_slot *s, size_t size)
 {
-    CHECK(s->user_count > 0);
+    if (s->user_count == 0) {
+        c->unused_size = c->unused_size - s->size + size;
+    }
     c->size = c->size - s->size + size;
     s->size = size;
 }
@@ -172,6 +202,45 @@ static void give_slot(struct key_cache *c, struct key_slot *s)
     }
 }
 
+/* --- eviction --- */
+
+static void drop_files(struct key_cache *c, size_t count_max)
+{
+    for (struct key_slot *s = c->oldest; s != NULL && c->space.file_count > count_max;) {
+        struct key_slot *newer = s->newer;
+        if (file_of(s) != NULL) {
+            drop_slot(c, s);
+        }
+        s = newer;
+    }
+}
+
+void key_cache_drop_files(struct key_cache *c)
+{
+    lock(c);
+    drop_files(c, 0);
+    unlock(c);
+}
+
+/* Paged indexes go last, because they free little memory and take long to build. */
+static void evict(struct key_cache *c)
+{
+    for (struct key_slot *s = c->oldest; s != NULL && c->size > c->size_max;) {
+        struct key_slot *newer = s->newer;
+        if (file_of(s) != NULL) {
+            key_file_drop_filter(file_of(s));
+            resize(c, s, measure(s));
+        } else {
+            drop_slot(c, s);
+        }
+        s = newer;
+    }
+    while (c->size > c->size_max) {
+        CHECK(c->oldest != NULL);
+        drop_slot(c, c->oldest);
+    }
+}
+
 /* Reserves memory for a slot by evicting unused indexes. It evicts nothing if that would not free
  * enough. */
 static bool reserve(struct key_cache *c, struct key_slot *s, uint64_t size)
@@ -181,17 +250,74 @@ static bool reserve(struct key_cache *c, struct key_slot *s, uint64_t size)
         return false;
     }
     resize(c, s, (size_t)size);
-    while (c->size > c->size_max) {
-        drop_slot(c, c->oldest);
-    }
+    evict(c);
     return true;
+}
+
+/* --- choosing between memory and disk --- */
+
+/* Whether the slot can have that size without evicting anything, and without the spare memory. */
+static bool fits_freely(const struct key_cache *c, const struct key_slot *s, uint64_t size)
+{
+    return c->size - s->size + size <= c->size_max - (c->size_max / SPARE_SHARE);
+}
+
+/* Whether an index should keep 'entry_count' entries in memory, which gives it that size. A large
+ * index evicts no other, or two of them could rebuild each other in every statement. */
+static bool prefers_memory(const struct key_cache *c, const struct key_slot *s,
+                           const struct key_request *r, uint64_t entry_count, uint64_t size)
+{
+    bool is_tiny = entry_count <= key_space_page_entries(&c->space);
+    if (is_tiny || c->space.is_forced) {
+        return is_tiny;
+    }
+    if (key_cache_index_size(entry_count) >
+        c->size_max / (r->extends ? PIECE_SHARE : SMALL_SHARE)) {
+        return r->view_size <= c->size_max && fits_freely(c, s, size);
+    }
+    return c->size - c->unused_size - s->size + size <=
+           c->size_max - (c->size_max / SPARE_SHARE / 2);
+}
+
+static bool plan_paged(struct key_cache *c, struct key_slot *s, uint64_t row_count,
+                       struct key_plan *plan)
+{
+    bool has_filter = fits_freely(c, s, key_space_memory_size(&c->space, row_count, true));
+    uint64_t size = key_space_memory_size(&c->space, row_count, has_filter);
+    uint64_t piece = c->size_max / PIECE_SHARE / sizeof(struct key_entry);
+    for (piece = piece < row_count ? piece : row_count + 1; piece > 0; piece /= 2) {
+        if (reserve(c, s, size + key_cache_index_size(piece))) {
+            drop_files(c, KEY_CACHE_FILES_MAX - 1);
+            *plan = (struct key_plan){true, has_filter, (size_t)piece};
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Reserves the memory for a build. Returns false if there is none. */
+static bool plan_build(struct key_cache *c, struct key_slot *s, const struct key_request *r,
+                       struct key_plan *plan)
+{
+    bool keeps_file = r->extends && file_of(s) != NULL;
+    uint64_t entry_count =
+        keeps_file ? key_index_resident_count(s->index) + r->row_count - s->coverage : r->row_count;
+    uint64_t size =
+        key_cache_index_size(entry_count) + (keeps_file ? key_file_memory_size(file_of(s)) : 0);
+    if (prefers_memory(c, s, r, entry_count, size)) {
+        return reserve(c, s, size);
+    }
+    return (key_space_is_usable(&c->space) && plan_paged(c, s, r->row_count, plan)) ||
+           (r->view_size <= c->size_max && reserve(c, s, size));
 }
 
 /* --- use --- */
 
-static enum key_outcome decide(struct key_cache *c, struct key_slot *s, const struct key_request *r)
+static enum key_outcome decide(struct key_cache *c, struct key_slot *s, const struct key_request *r,
+                               struct key_plan *plan)
 {
-    if (s->index != NULL && s->coverage >= r->coverage) {
+    bool is_bad = file_of(s) != NULL && key_file_is_bad(file_of(s));
+    if (s->index != NULL && s->coverage >= r->coverage && !is_bad) {
         return KEY_READY;
     }
     if (s->is_building) {
@@ -199,7 +325,12 @@ static enum key_outcome decide(struct key_cache *c, struct key_slot *s, const st
         CHECK(failed == 0);
         return KEY_AGAIN;
     }
-    s->is_building = reserve(c, s, key_cache_index_size(r->row_count));
+    if (is_bad) {
+        key_index_unref(s->index);
+        s->index = NULL;
+        resize(c, s, 0);
+    }
+    s->is_building = plan_build(c, s, r, plan);
     return s->is_building ? KEY_BUILD : KEY_FULL;
 }
 
@@ -208,9 +339,11 @@ enum key_outcome key_cache_use(struct key_cache *c, const struct key_request *r,
 {
     lock(c);
     struct key_slot *s = take_slot(c, r);
-    enum key_outcome outcome = decide(c, s, r);
+    struct key_plan plan = {0};
+    enum key_outcome outcome = decide(c, s, r, &plan);
     if (outcome == KEY_READY || outcome == KEY_BUILD) {
-        *out = (struct key_use){s, s->index != NULL ? key_index_ref(s->index) : NULL, s->coverage};
+        *out = (struct key_use){s, s->index != NULL ? key_index_ref(s->index) : NULL, s->coverage,
+                                plan};
     } else {
         give_slot(c, s);
     }
@@ -236,11 +369,11 @@ void key_cache_finish(struct key_cache *c, struct key_use *use, struct key_index
         s->index = key_index_ref(built);
         s->coverage = coverage;
     }
-    resize(c, s, s->index != NULL ? key_cache_index_size(key_index_entry_count(s->index)) : 0);
+    resize(c, s, measure(s));
     unlock(c);
     key_cache_note_progress(c);
     key_index_unref(before);
-    *use = (struct key_use){s, built, coverage};
+    *use = (struct key_use){.slot = s, .index = built, .coverage = coverage};
 }
 
 void key_cache_release(struct key_cache *c, struct key_use *use)

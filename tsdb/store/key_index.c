@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An in-memory index made of immutable sorted runs, which are merged when they reach similar
- * sizes. */
+/* An index made of immutable sorted runs, which are merged when they reach similar sizes. */
 #include "tsdb/store/key_index.h"
 
 #include <stdatomic.h>
@@ -8,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/store/key_file.h"
 
 struct key_run {
     atomic_uint references;
@@ -18,6 +18,7 @@ struct key_run {
 struct key_index {
     atomic_uint references;
     size_t null_count;
+    struct key_file *file; /* one reference; may be NULL */
     struct key_run **runs; /* oldest first; one reference each */
     size_t run_count;
     size_t run_capacity;
@@ -126,10 +127,19 @@ struct key_index *key_index_new(const struct key_index *older)
     struct key_index *x = mem_zalloc(sizeof *x);
     atomic_init(&x->references, 1);
     x->null_count = older != NULL ? older->null_count : 0;
+    x->file = older != NULL && older->file != NULL ? key_file_ref(older->file) : NULL;
     for (size_t i = 0; older != NULL && i < older->run_count; i++) {
         (void)atomic_fetch_add_explicit(&older->runs[i]->references, 1, memory_order_relaxed);
         push_run(x, older->runs[i]);
     }
+    return x;
+}
+
+struct key_index *key_index_of_file(struct key_file *file, size_t null_count)
+{
+    struct key_index *x = key_index_new(NULL);
+    x->file = key_file_ref(file);
+    x->null_count = null_count;
     return x;
 }
 
@@ -145,6 +155,7 @@ void key_index_unref(struct key_index *x)
         for (size_t i = 0; i < x->run_count; i++) {
             unref_run(x->runs[i]);
         }
+        key_file_unref(x->file);
         mem_free(x->runs);
         mem_free(x);
     }
@@ -169,6 +180,16 @@ void key_index_add(struct key_index *x, struct key_entry *entries, size_t count,
 }
 
 size_t key_index_entry_count(const struct key_index *x)
+{
+    return key_index_resident_count(x) + (x->file != NULL ? key_file_entry_count(x->file) : 0);
+}
+
+struct key_file *key_index_file(const struct key_index *x)
+{
+    return x->file;
+}
+
+size_t key_index_resident_count(const struct key_index *x)
 {
     size_t count = 0;
     for (size_t i = 0; i < x->run_count; i++) {
@@ -207,10 +228,14 @@ static const struct key_entry *find_above(struct key_span s, int64_t code)
     return s.first;
 }
 
-struct key_span key_index_find(const struct key_index *x, size_t run, int64_t low, int64_t high)
+struct key_span key_index_run(const struct key_index *x, size_t run)
 {
     CHECK(run < x->run_count);
-    struct key_span s = span_of(x->runs[run]->entries, x->runs[run]->count);
+    return span_of(x->runs[run]->entries, x->runs[run]->count);
+}
+
+struct key_span key_span_find(struct key_span s, int64_t low, int64_t high)
+{
     if (low > INT64_MIN) {
         s.first = find_above(s, low - 1);
     }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An index in memory: pairs of a key code and a row id, in a few sorted runs.
+/* An index: pairs of a key code and a row id, in a few sorted runs in memory. A paged index has its
+ * older entries in a file (key_file.h).
  *
  * Adding entries adds a run and merges runs of similar size, so it takes logarithmic time for each
  * entry on average. A merge drops repeated entries, but several runs may have the same one.
@@ -26,11 +27,14 @@ static inline bool key_entry_is_before(struct key_entry a, struct key_entry b)
     return a.code < b.code || (a.code == b.code && a.row_id < b.row_id);
 }
 
+struct key_file;
 struct key_index;
 
 /* Returns an index that starts with the entries of 'older', which may be NULL. The caller owns one
  * reference. */
 struct key_index *key_index_new(const struct key_index *older);
+/* Returns an index that starts with the entries of a finished file, and shares that file. */
+struct key_index *key_index_of_file(struct key_file *file, size_t null_count);
 struct key_index *key_index_ref(struct key_index *x);
 void key_index_unref(struct key_index *x); /* NULL is fine */
 /* The entries may be in any order, and are overwritten. A row whose key has a null gets no entry,
@@ -39,6 +43,9 @@ void key_index_add(struct key_index *x, struct key_entry *entries, size_t count,
 
 size_t key_index_entry_count(const struct key_index *x);
 size_t key_index_null_count(const struct key_index *x);
+struct key_file *key_index_file(const struct key_index *x); /* NULL: the index is not paged */
+/* These count the entries and the runs in memory. */
+size_t key_index_resident_count(const struct key_index *x);
 size_t key_index_run_count(const struct key_index *x);
 
 /* A sorted range of entries, borrowed from the index. */
@@ -47,7 +54,8 @@ struct key_span {
     const struct key_entry *end;
 };
 
-/* The entries of one run with a code from 'low' to 'high', both included. */
-struct key_span key_index_find(const struct key_index *x, size_t run, int64_t low, int64_t high);
+struct key_span key_index_run(const struct key_index *x, size_t run);
+/* The entries with a code from 'low' to 'high', both included. */
+struct key_span key_span_find(struct key_span s, int64_t low, int64_t high);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include "tsdb/query/row_key.h"
 #include "tsdb/store/key_cache.h"
+#include "tsdb/store/key_file.h"
 #include "tsdb/test/ordinary_fixture.h"
 
 enum { KEYED_NULL = -999, KEYED_VALUES_MAX = 6, ID_OF_K = ID_OF_O + 1 };
@@ -186,6 +187,13 @@ UNUSED_OK static void limit_key_cache(struct fixture *f, size_t size)
 {
     key_cache_close(f->db->key_cache);
     f->db->key_cache = key_cache_new(size);
+}
+
+/* Before the first lookup, and after limit_key_cache(). */
+UNUSED_OK static void page_keys(struct fixture *f, bool is_forced)
+{
+    *key_cache_space(f->db->key_cache) =
+        (struct key_space){.io = f->io, .dir = "spill", .is_forced = is_forced};
 }
 
 /* 'second' may be NULL. */

@@ -11,7 +11,7 @@ static enum key_outcome use(struct key_cache *c, struct key_holder *h, uint64_t 
                             struct key_use *out)
 {
     enum key_outcome outcome =
-        key_cache_use(c, &(struct key_request){h, &columns, coverage, ROW_COUNT}, out);
+        key_cache_use(c, &(struct key_request){h, &columns, coverage, ROW_COUNT, 0, false}, out);
     if (outcome == KEY_BUILD) {
         struct key_entry entries[ROW_COUNT];
         for (int i = 0; i < ROW_COUNT; i++) {
@@ -62,7 +62,8 @@ TEST(key_cache, a_failed_build_keeps_the_earlier_index)
     struct key_holder h = {0};
     struct key_use held;
     EXPECT(touch(c, &h, 5) == KEY_BUILD);
-    REQUIRE(key_cache_use(c, &(struct key_request){&h, &columns, 6, 999}, &held) == KEY_BUILD);
+    REQUIRE(key_cache_use(c, &(struct key_request){&h, &columns, 6, 999, 0, false}, &held) ==
+            KEY_BUILD);
     EXPECT_UINT(held.coverage, 5);
     EXPECT_UINT(key_cache_size(c), key_cache_index_size(999));
     EXPECT(touch(c, &h, 4) == KEY_READY);

@@ -13,7 +13,7 @@ static void expect_entries(const struct key_index *x, bool has[CODE_COUNT][ROW_C
 {
     bool found[CODE_COUNT][ROW_COUNT] = {{false}};
     for (size_t run = 0; run < key_index_run_count(x); run++) {
-        struct key_span s = key_index_find(x, run, low, high);
+        struct key_span s = key_span_find(key_index_run(x, run), low, high);
         for (const struct key_entry *at = s.first; at < s.end; at++) {
             EXPECT(at == s.first || key_entry_is_before(at[-1], *at));
             found[at->code][at->row_id] = true;
@@ -59,7 +59,7 @@ TEST(key_index, versions_with_the_same_key_share_an_entry)
         key_index_add(x, &(struct key_entry){i % 2 == 0 ? INT64_MIN : INT64_MAX, 5}, 1, 0);
     }
     EXPECT_UINT(key_index_entry_count(x), 2);
-    struct key_span s = key_index_find(x, 0, INT64_MAX, INT64_MAX);
+    struct key_span s = key_span_find(key_index_run(x, 0), INT64_MAX, INT64_MAX);
     EXPECT(s.end == s.first + 1);
     key_index_unref(x);
 }

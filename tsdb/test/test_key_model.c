@@ -21,6 +21,7 @@ struct model {
 struct world {
     struct fixture f;
     struct random r;
+    enum { NEVER, IF_LARGE, ALWAYS } paging;
     size_t cache_size;
     size_t used[BLOCK_COUNT]; /* row ids are never reused */
     struct model current;
@@ -276,6 +277,14 @@ static void finish_checkpoint(struct world *w)
     }
 }
 
+static void set_up_cache(struct world *w)
+{
+    limit_key_cache(&w->f, w->cache_size);
+    if (w->paging != NEVER) {
+        page_keys(&w->f, w->paging == ALWAYS);
+    }
+}
+
 static void store(struct world *w)
 {
     struct buf body = {0};
@@ -285,7 +294,7 @@ static void store(struct world *w)
         close_overlay(w);
         close_old_view(w);
         checkpoint_and_restart(&w->f);
-        limit_key_cache(&w->f, w->cache_size);
+        set_up_cache(w);
     } else if (choice == 1) {
         vacuum_put_order(&body, &(struct vacuum_order){.vacuums = true, .time_ms = 1});
         vacuum_put_table(&body, ID_OF_K, 0);
@@ -326,7 +335,8 @@ TEST(key_model, lookups_agree_with_the_rows_of_every_view)
         w->f = fixture_open_keyed();
         w->r = random_seeded(seed);
         w->cache_size = sizes[seed % 3];
-        limit_key_cache(&w->f, w->cache_size);
+        w->paging = (unsigned)(seed / 3 % 3);
+        set_up_cache(w);
         EXPECT_OK(set_setting(&w->f, "ts.dedup.rule", seed % 2 == 0 ? "merge" : "discard"));
         for (int i = 0; i < ACTION_COUNT; i++) {
             test_context("seed %" PRIu64 ", action %d", seed, i);

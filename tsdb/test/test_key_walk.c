@@ -10,17 +10,22 @@ static const char *walk(struct fixture *f, int64_t low, int64_t high, bool desce
     const struct key_fields fields = fields_named(t, "id", NULL);
     struct tsdb_view *v = tsdb_view_pin(f->db);
     struct key_walk *w = NULL;
-    struct key_entry entry;
+    const struct key_entry *entry = NULL;
     REQUIRE_OK(key_walk_open(&(struct key_subject){v, t, &fields, {0}}, &w, &f->err));
     buf_reset(&f->text);
-    size_t left = w != NULL ? key_walk_seek(w, low, high, descending) : 0;
-    while (w != NULL && key_walk_next(w, &entry)) {
+    size_t left = 0;
+    if (w != NULL) {
+        EXPECT_OK(key_walk_seek(w, (struct key_range){low, high, descending}, &left, &f->err));
+        EXPECT_OK(key_walk_next(w, &entry, &f->err));
+    }
+    while (entry != NULL) {
         struct bytes key;
         EXPECT(left-- > 0);
-        EXPECT_OK(key_walk_reread(w, entry.row_id, &key, &f->err));
-        bool is_current = key.size > 0 && key_code(t, &fields, key) == entry.code;
-        buf_printf(&f->text, "%d:%d%s ", (int)entry.code, (int)(entry.row_id - FIRST_ROW_ID),
+        EXPECT_OK(key_walk_reread(w, entry->row_id, &key, &f->err));
+        bool is_current = key.size > 0 && key_code(t, &fields, key) == entry->code;
+        buf_printf(&f->text, "%d:%d%s ", (int)entry->code, (int)(entry->row_id - FIRST_ROW_ID),
                    is_current ? "*" : "");
+        EXPECT_OK(key_walk_next(w, &entry, &f->err));
     }
     buf_printf(&f->text, "%s", w == NULL ? "no index" : "");
     buf_put_u8(&f->text, 0);

@@ -6,6 +6,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "io/unlinked_file.h"
+
 #define FILE_PREFIX "spill-"
 #define SMALLER_QUERY "select fewer rows or columns"
 
@@ -39,54 +41,25 @@ bool sql_spill_space_fail(struct sql_context *c, const struct err *e)
     return false;
 }
 
-static enum err_code create_file(struct sql_spill_space *space, struct file **out, struct err *e)
-{
-    char name[sizeof FILE_PREFIX "18446744073709551615"];
-    char path[IO_PATH_MAX];
-    (void)snprintf(name, sizeof name, FILE_PREFIX "%" PRIu64, (uint64_t)++space->file_count);
-    enum err_code code = io_mkdir(space->io, space->dir, e);
-    if (code == ERR_OK || code == ERR_EXISTS) {
-        code = io_join(path, space->dir, name, e);
-    }
-    if (code == ERR_OK) {
-        code = io_open(space->io, path, IO_WRITE | IO_CREATE | IO_EXCL, out, e);
-    }
-    if (code == ERR_OK && io_unlink(space->io, path, e) != ERR_OK) {
-        file_close(*out);
-        return e->code;
-    }
-    return code;
-}
-
 struct file *sql_spill_space_create(struct sql_context *c)
 {
+    struct sql_spill_space *space = c->settings->spill;
+    char name[sizeof FILE_PREFIX "18446744073709551615"];
+    (void)snprintf(name, sizeof name, FILE_PREFIX "%" PRIu64, (uint64_t)++space->file_count);
     struct file *file = NULL;
     struct err e;
-    if (create_file(c->settings->spill, &file, &e) != ERR_OK) {
+    if (unlinked_file_create(space->io, space->dir, name, &file, &e) != ERR_OK) {
         sql_spill_space_fail(c, &e);
         return NULL;
     }
     return file;
 }
 
-static enum err_code check_reserve(struct sql_spill_space *space, uint64_t size, struct err *e)
-{
-    uint64_t free_size = 0;
-    uint64_t reserve = space->reserve;
-    enum err_code code = io_space(space->io, space->dir, &free_size, e);
-    if (code == ERR_OK && free_size < reserve + size) {
-        return err_set(e, ERR_NO_SPACE,
-                       "%s has %" PRIu64 " bytes free, and %" PRIu64 " are reserved for the log",
-                       space->dir, free_size, reserve);
-    }
-    return code;
-}
-
 bool sql_spill_space_take(struct sql_context *c, uint64_t size)
 {
     struct sql_spill_space *space = c->settings->spill;
     struct err e;
-    if (check_reserve(space, size, &e) != ERR_OK) {
+    if (unlinked_file_check_space(space->io, space->dir, size, space->reserve, &e) != ERR_OK) {
         return sql_spill_space_fail(c, &e);
     }
     if (atomic_fetch_add(&space->used, size) + size > space->size_max) {

@@ -409,6 +409,7 @@ static void compare_keyed_seed(uint64_t seed)
     sql_fixture_open(&f);
     EXPECT_OK(raise_cluster_version(&f.store, 3));
     limit_key_cache(&f.store, seed % 5 == 0 ? 1 : LIMIT_MIB);
+    page_keys(&f.store, seed % 2 == 1);
     create_keyed(&f.store, "k", ID_OF_O);
     const struct table *before = table_named(&f.store, "k");
     struct table *t = table_next_version(before);

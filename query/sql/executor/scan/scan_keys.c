@@ -2,7 +2,7 @@
 /* Reads an ordinary table through its indexes.
  *
  * An index only names candidates. The scan reads these rows by their ids and applies all its
- * filters. If the candidates are many, or the index has no memory, the scan reads the whole table.
+ * filters. If the candidates are many, or the index has no space, the scan reads the whole table.
  *
  * A scan in index key order proceeds in steps. Each step has all rows of a range of keys, in any
  * order, so the sort above can stop after any step. If that takes too long, the last step is a
@@ -66,6 +66,33 @@ static bool open_walk(struct sql_key_reader *k, const struct constraint *key, si
     return k->walk != NULL;
 }
 
+/* Returns an upper bound on the candidates in 'codes'. */
+static size_t seek_walk(struct sql_key_reader *k, struct query_range codes, bool descending)
+{
+    size_t count = 0;
+    struct err e;
+    bool was_paused = sql_guard_pause();
+    if (key_walk_seek(k->walk, (struct key_range){codes.low, codes.high, descending}, &count, &e) !=
+        ERR_OK) {
+        sql_fail_with(k->op->run->context, &e);
+    }
+    sql_guard_resume(was_paused);
+    return count;
+}
+
+/* Returns NULL at the end, and after it has failed the statement. */
+static const struct key_entry *next_candidate(struct sql_key_reader *k)
+{
+    const struct key_entry *entry = NULL;
+    struct err e;
+    bool was_paused = sql_guard_pause();
+    if (key_walk_next(k->walk, &entry, &e) != ERR_OK) {
+        sql_fail_with(k->op->run->context, &e);
+    }
+    sql_guard_resume(was_paused);
+    return entry;
+}
+
 /* --- row ids --- */
 
 static void add_row_id(struct sql_key_reader *k, int64_t row_id)
@@ -109,12 +136,11 @@ static void request_row_ids(struct sql_key_reader *k, struct tsdb_query *query)
  * 'count_max'. */
 static bool add_candidates(struct sql_key_reader *k, struct query_range codes, size_t count_max)
 {
-    if (k->count + key_walk_seek(k->walk, codes.low, codes.high, false) > count_max) {
+    if (k->count + seek_walk(k, codes, false) > count_max) {
         return false;
     }
-    struct key_entry entry;
-    while (key_walk_next(k->walk, &entry)) {
-        add_row_id(k, entry.row_id);
+    for (const struct key_entry *x = next_candidate(k); x != NULL; x = next_candidate(k)) {
+        add_row_id(k, x->row_id);
     }
     return true;
 }
@@ -292,19 +318,19 @@ static bool take_step(struct sql_key_reader *k, struct tsdb_query *query)
     if (k->step_size > k->budget) {
         return false;
     }
-    struct key_entry entry;
     int64_t last = 0;
-    bool has_more = false;
     k->count = 0;
-    (void)key_walk_seek(k->walk, k->rest.low, k->rest.high, descending);
-    while ((has_more = key_walk_next(k->walk, &entry)) &&
-           (k->count < k->step_size || entry.code == last)) {
-        add_row_id(k, entry.row_id);
-        last = entry.code;
+    (void)seek_walk(k, k->rest, descending);
+    const struct key_entry *entry = next_candidate(k);
+    while (entry != NULL && (k->count < k->step_size || entry->code == last)) {
+        add_row_id(k, entry->row_id);
+        last = entry->code;
+        entry = next_candidate(k);
     }
+    bool has_more = entry != NULL;
     if (has_more) {
         *(descending ? &k->step.low : &k->step.high) = last;
-        *(descending ? &k->rest.high : &k->rest.low) = entry.code;
+        *(descending ? &k->rest.high : &k->rest.low) = entry->code;
     }
     k->budget -= k->count < k->budget ? k->count : k->budget;
     k->step_size *= 2;

@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The paged indexes of a real node: corruption, erasure, a full disk and a restart.
+
+paged_keys.py PROGRAMS
+"""
+
+import contextlib
+import os
+import pathlib
+import signal
+import struct
+import tempfile
+import unittest
+
+from harness import Failure, SqlCluster, take_programs, web
+
+PROGRAMS = take_programs()
+MIB = 1024 * 1024
+ENTRY_SIZE = 16
+SECRET = 0x1122334455667788
+
+
+class PagedKeys(unittest.TestCase):
+    def start(self, programs=PROGRAMS):
+        flags = ["--wal-segment-size=4MiB", "--test-paged-keys"]
+        self.node = self.enterContext(SqlCluster(programs, 1, flags))
+        self.node.psql("CREATE TABLE t (k bigint PRIMARY KEY);"
+                       "INSERT INTO t SELECT generate_series(1, 1000); CHECKPOINT")
+        self.expect_key(500)
+
+    def files(self):
+        for link in pathlib.Path(f"/proc/{self.node.processes[0].pid}/fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                if os.readlink(link).startswith(f"{self.node.data(0)}/spill/"):
+                    yield link
+
+    def disk_size(self):
+        return web.metrics(self.node.https[0])["tidemark_index_disk_bytes"]
+
+    def expect_key(self, key):
+        self.assertRaisesRegex(Failure, "23505", self.node.psql, f"INSERT INTO t VALUES ({key})")
+
+    def test_a_corrupt_file_is_rebuilt_and_hides_no_key(self):
+        self.start()
+        damages = (lambda old: bytes(len(old)), lambda old: old[64:] + old[:64], lambda old: b"")
+        queries = {"INSERT INTO t VALUES (500) ON CONFLICT DO NOTHING RETURNING k": "",
+                   "SELECT k FROM t WHERE k = 500": "500",
+                   "SELECT k FROM t ORDER BY k DESC LIMIT 1": "1000"}
+        for damage in damages:
+            for query, answer in queries.items():
+                file, = self.files()
+                file.write_bytes(damage(file.read_bytes()))
+                self.assertEqual(self.node.psql(query), answer)
+            file, = self.files()
+            file.write_bytes(damage(file.read_bytes()))
+            self.expect_key(500)
+        self.node.wait("a warning for each file", lambda: len(self.node.log_lines(
+            0, 0, "index-file-damaged")) == len(damages) * (len(queries) + 1))
+
+    def test_an_erasure_leaves_no_key_in_a_file(self):
+        def copies():
+            return sum(struct.pack("<q", SECRET) in file.read_bytes() for file in self.files())
+
+        self.start()
+        insert = f"INSERT INTO t SELECT {SECRET} + generate_series(0, 9);"
+        delete = f"DELETE FROM t WHERE k >= {SECRET};"
+        self.node.psql(f"{insert} CHECKPOINT; {delete} {insert}")
+        self.expect_key(SECRET)
+        self.assertEqual(copies(), 2)  # of a part and of the memtable
+        self.node.psql(f"{delete} VACUUM (ERASE) t")
+        self.assertEqual(copies(), 0)
+        self.expect_key(500)
+        self.assertEqual((copies(), self.disk_size()), (0, 1000 * ENTRY_SIZE))
+
+    def test_the_files_give_way_when_the_disk_fills(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-keys-"))
+        for name, target in ("tidemarkd", "tidemarkd-faulty"), ("tidemark", "tidemark"):
+            os.symlink(os.path.abspath(os.path.join(PROGRAMS, target)), os.path.join(folder, name))
+        self.start(folder)
+        self.assertGreater(self.disk_size(), 0)
+        draft = pathlib.Path(self.node.folder, "fault")  # see testkit/lossy_io.h
+        draft.write_text(f"room {4 * MIB}\n")
+        draft.rename(self.node.data(0) + ".fault")
+        with contextlib.suppress(Failure):  # a write makes the node notice the fault
+            self.node.psql("INSERT INTO t VALUES (0)")
+        self.node.wait("the end of the files", lambda: self.disk_size() == 0)
+        self.assertEqual(self.node.psql("SELECT k FROM t WHERE k = 500"), "500")
+        self.assertEqual(self.disk_size(), 0)
+        self.node.wait("a warning", lambda: bool(self.node.log_lines(0, 0, "index-not-paged")))
+
+    def test_an_index_is_built_after_a_start_and_a_checkpoint_without_a_statement(self):
+        self.start()
+        self.node.stop(0, signal.SIGKILL)
+        self.node.start_all()
+        self.node.wait("the index", lambda: self.disk_size() == 1000 * ENTRY_SIZE)
+        self.node.psql("DELETE FROM t WHERE k > 600; VACUUM t")
+        self.node.wait("the new index", lambda: self.disk_size() == 600 * ENTRY_SIZE)
+
+
+if __name__ == "__main__":
+    unittest.main()
