@@ -35,6 +35,7 @@ cluster_c_test(cluster-tests.http operations/http.c BUSY)
 cluster_c_test(cluster-tests.refuse operations/refuse.c BUSY)
 cluster_python_test(memory_limits operations/memory_limits.py BUSY LONG SKIP_CODE
     ARGS ${TIDEMARK_SANITIZE})
+cluster_python_test(memory_budget operations/memory_budget.py BUSY ARGS ${TIDEMARK_SANITIZE})
 cluster_python_test(slow_queries operations/slow_queries.py BUSY SKIP_CODE)
 # libfaketime replaces the same calls as the sanitizers. Repair builds release 0.4.0 first.
 if(NOT TIDEMARK_SANITIZE)

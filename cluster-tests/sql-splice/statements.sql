@@ -187,6 +187,7 @@ SELECT node, sum(calls) FROM pg_stat_cluster_statements WHERE query LIKE '%node%
 SELECT relname, reason, sum(total), max(last_seen) FROM tidemark_write_account WHERE outcome = 'lost' GROUP BY 1, 2
 SELECT node, state, pg_cancel_backend(-1) FROM pg_stat_cluster_activity WHERE query LIKE '%node%'
 SELECT kind, relname, pg_size_pretty(bytes + cold_bytes) FROM pg_stat_disk ORDER BY bytes DESC
+SET LOCAL max_statement_memory = '64MB'; SHOW max_statement_memory
 SET LOCAL log_min_duration_statement = '2s'; SHOW log_min_duration_statement
 SELECT * FROM pg_stat_database d JOIN pg_stat_database_conflicts c USING (datid), pg_stat_bgwriter b
 SELECT * FROM pg_stat_user_tables FULL JOIN pg_stat_undo ON true

@@ -9,7 +9,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 
-enum { ASSURED_PART = 64, ASSURED_SIZE_MIN = 8 * LIMIT_MIB };
+enum { ASSURED_PART = 64, ASSURED_SIZE_MIN = 8 * LIMIT_MIB, SMALL_MESSAGE_SIZE = 16 * LIMIT_KIB };
 
 static struct {
     _Atomic uint64_t budget;
@@ -85,6 +85,11 @@ bool memory_pool_lends(size_t held, size_t more)
     }
     shrink_caches(more);
     return missing_for(more) == 0;
+}
+
+bool memory_pool_keeps_message(size_t held, size_t size)
+{
+    return size <= SMALL_MESSAGE_SIZE || memory_pool_lends(excess_over(held, size), 0);
 }
 
 size_t memory_pool_left(size_t held)

@@ -17,11 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum {
-    MEMORY_POOL_BASE_MIB = 4096, /* the budget for which the named limits are sized */
-    /* A message up to this size does not ask the pool, so that probes and admins get through. */
-    MEMORY_POOL_SMALL_SIZE = 64 * 1024,
-};
+enum { MEMORY_POOL_BASE_MIB = 4096 }; /* the budget for which the named limits are sized */
 
 void memory_pool_set_budget(uint64_t size); /* 0: none */
 uint64_t memory_pool_budget(void);
@@ -34,7 +30,10 @@ void memory_pool_review(size_t uncounted_size);
 /* Whether a borrower that holds 'held' bytes may keep them and allocate 'more'. The caller must
  * hold no lock of a cache. */
 bool memory_pool_lends(size_t held, size_t more);
-/* Estimates the bytes that such a borrower can still get. */
+/* Whether a server may keep a message of 'size' bytes, which 'held' includes. A small message
+ * always passes, so that probes and admins get through. So does a message that is alone. */
+bool memory_pool_keeps_message(size_t held, size_t size);
+/* Estimates the bytes that a borrower can still get. */
 size_t memory_pool_left(size_t held);
 
 struct memory_cache {

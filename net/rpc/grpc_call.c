@@ -3,6 +3,7 @@
  * use. grpc_call_request.c receives its request. */
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/memory_pool.h"
 #include "rpc/grpc_server_parts.h"
 #include "rpc/grpc_text.h"
 
@@ -470,7 +471,8 @@ static void queue_message(struct grpc_call *call, struct buf *body)
     if (before == 0) {
         call->taken_ms = net_loop_now_ms(&s->loop);
     }
-    if (s->stats.output_size + body->size > s->options.output_size_max) {
+    if (s->stats.output_size + body->size > s->options.output_size_max ||
+        !memory_pool_keeps_message(s->stats.output_size + body->size, body->size)) {
         buf_deinit(body);
         drop_output(call, false);
         s->stats.calls_cancelled++;

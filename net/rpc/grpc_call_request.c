@@ -3,6 +3,7 @@
  * messages to the handler. */
 #include <stdio.h>
 
+#include "base/memory_pool.h"
 #include "rpc/grpc_server_parts.h"
 #include "rpc/grpc_text.h"
 
@@ -289,7 +290,9 @@ static void make_room(struct grpc_call *call)
 {
     const struct grpc_server *s = call->server;
     struct grpc_call *next = LIST_FIRST(&s->calls);
-    while (s->stats.input_size > s->options.input_size_max && call->state != CALL_ENDED) {
+    while (call->state != CALL_ENDED &&
+           (s->stats.input_size > s->options.input_size_max ||
+            !memory_pool_keeps_message(s->stats.input_size, grpc_inbox_left(&call->inbox)))) {
         struct grpc_call *newest = next;
         next = LIST_NEXT(newest, server_entry);
         bool comes = newest->state == CALL_REQUEST && grpc_inbox_left(&newest->inbox) > 0;

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/memory_pool.h"
 #include "base/text/calendar.h"
 #include "io/io.h"
 #include "rpc/http_server_parts.h"
@@ -283,7 +284,8 @@ static struct http_refusal make_room(const struct http_conn *c)
                                                 "too many requests are in progress"};
     const struct http_server *s = c->server;
     struct http_request *next = LIST_FIRST(&s->requests);
-    while (s->stats.input_size > s->options.input_size_max) {
+    while (s->stats.input_size > s->options.input_size_max ||
+           !memory_pool_keeps_message(s->stats.input_size, c->request->body.size)) {
         struct http_request *newest = next;
         next = LIST_NEXT(newest, entry);
         if (newest == c->request) {

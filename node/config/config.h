@@ -76,6 +76,7 @@ struct config {
     bool reset_admin_password;
     bool metrics_without_login;
 
+    uint64_t memory_size; /* the memory budget in bytes; 0: what the process may use */
     /* Bytes that all SQL statements together may spill to disk; 0: no spilling. */
     uint64_t spill_size_max;
     uint64_t wal_segment_size; /* in bytes; applies when a data directory is created */

@@ -150,6 +150,9 @@ static const struct config_option options[] = {
     {"message-size-max", OPTION_SIZE, FIELD(message_size_max), .min = 64 * LIMIT_KIB,
      .max = LIMIT_MESSAGE_SIZE_MAX, .fallback = "4MiB",
      .help = "the maximum size of a client's request"},
+    {"memory", OPTION_SIZE, FIELD(memory_size), .min = 64 * LIMIT_MIB,
+     .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback_help = "that of the machine or cgroup",
+     .help = "the memory budget, which sizes the node's limits and caches", .exact_variable = true},
     {"spill-size-max", OPTION_SIZE, FIELD(spill_size_max),
      .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback = "32GiB",
      .help = "the disk space for sorts, groups and joins that exceed their memory, in all; 0 turns "
@@ -518,7 +521,7 @@ void config_option_format(const struct config_option *option, const struct confi
     case OPTION_NUMBER:
         if (option->forever && *(const uint64_t *)field == UINT64_MAX) {
             buf_printf(out, "forever");
-        } else {
+        } else if (*(const uint64_t *)field >= option->min) { /* less means that it is not set */
             format_number(*(const uint64_t *)field, numbers[option->kind].units, out);
         }
         break;

@@ -199,6 +199,8 @@ static enum err_code open_service(struct host *h, struct err *e)
         .address = c->listen_client,
         .tls = host_tls_context(h->tls),
         .message_size_max = c->message_size_max,
+        .put_host_metrics = host_metrics_put,
+        .host = h,
         .core_count = uv_available_parallelism(),
         .http_address = strcmp(c->listen_http, "off") == 0 ? NULL : c->listen_http,
         .http_may_be_taken = !c->listen_http_given,

@@ -56,6 +56,9 @@ extern const struct peer_events host_loop_net_events;
 /* Calls done() for the jobs that the lanes have finished. */
 void host_loop_take_finished(void *context);
 
+/* Appends the metrics of the lanes and of the memory budget. */
+void host_metrics_put(void *host, struct buf *out);
+
 void host_loop_open_signals(struct host *h);
 /* From now on, the loop ticks the member. It stops when the member has stopped. */
 void host_loop_open_turns(struct host *h);

@@ -7,10 +7,12 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/memory_pool.h"
 #include "node/disk/storage.h"
 #include "tsdb/cold/cold_wait.h"
 
-/* The pool has a thread for each core, within these bounds. */
+/* The pool has a thread for each core, within these bounds. The maximum grows with the memory
+ * budget, because each thread may parse a large request. */
 enum { POOL_THREADS_MIN = 2, POOL_THREADS_MAX = 8 };
 
 /* The threads of LANE_COLD, which mostly wait for the object store. */
@@ -28,12 +30,13 @@ struct worker {
     struct host_lanes *lanes;
     enum lane lane;
     uv_thread_t thread;
+    _Atomic uint64_t busy_ns;
 };
 
 struct host_lanes {
     struct storage *storage;
     struct queue queues[LANE_COUNT];
-    struct worker workers[LANE_COUNT + POOL_THREADS_MAX + COLD_THREADS];
+    struct worker *workers;
     size_t worker_count;
     /* The threads of the tiering lanes start only when they get their first job. */
     bool is_started[LANE_COUNT];
@@ -109,12 +112,14 @@ static void work(void *arg)
         if (jobs.first == NULL) {
             return; /* told to stop, and nothing is left */
         }
+        uint64_t began_ns = uv_hrtime();
         for (struct job *job = jobs.first; job != NULL; job = job->next) {
             job->work(job);
         }
         if (w->lane == LANE_LOG) {
             storage_sync(l->storage);
         }
+        w->busy_ns += uv_hrtime() - began_ns;
         give_back(l, &jobs);
     }
 }
@@ -167,7 +172,8 @@ static size_t count_pool_threads(void)
     if (cores < POOL_THREADS_MIN) {
         return POOL_THREADS_MIN;
     }
-    return cores < POOL_THREADS_MAX ? cores : POOL_THREADS_MAX;
+    size_t count_max = memory_pool_grown(POOL_THREADS_MAX);
+    return cores < count_max ? cores : count_max;
 }
 
 enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
@@ -196,7 +202,9 @@ enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
         rv = uv_cond_init(&l->queues[i].waiting);
         CHECK(rv == 0);
     }
-    for (size_t i = 0; i < LANE_POOL + count_pool_threads(); i++) {
+    size_t pool_count = count_pool_threads();
+    l->workers = mem_array(LANE_COUNT + pool_count + COLD_THREADS, sizeof *l->workers);
+    for (size_t i = 0; i < LANE_POOL + pool_count; i++) {
         if (i != LANE_TIER && i != LANE_COLD) {
             start_worker(l, i < LANE_POOL ? (enum lane)i : LANE_POOL);
         }
@@ -254,6 +262,18 @@ struct job *host_lanes_take(struct host_lanes *l)
     return first;
 }
 
+struct lane_load host_lanes_load(const struct host_lanes *l, enum lane lane)
+{
+    struct lane_load load = {0};
+    for (size_t i = 0; i < l->worker_count; i++) {
+        if (l->workers[i].lane == lane) {
+            load.thread_count++;
+            load.busy_us += l->workers[i].busy_ns / 1000;
+        }
+    }
+    return load;
+}
+
 static void on_closed(uv_handle_t *handle)
 {
     struct host_lanes *l = handle->data;
@@ -277,6 +297,7 @@ void host_lanes_close(struct host_lanes *l)
         int rv = uv_thread_join(&l->workers[i].thread);
         CHECK(rv == 0);
     }
+    mem_free(l->workers);
     CHECK(l->finished.first == NULL);
     for (size_t i = 0; i < LANE_COUNT; i++) {
         uv_cond_destroy(&l->queues[i].waiting);

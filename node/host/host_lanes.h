@@ -14,6 +14,11 @@ struct host_lanes;
 struct storage;
 struct uv_loop_s;
 
+struct lane_load {
+    uint64_t thread_count;
+    uint64_t busy_us; /* the time of all finished jobs, with their waits for the disk */
+};
+
 /* 'finished' is called on the loop when finished jobs wait in host_lanes_take(). */
 MUST_CHECK enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
                                          void (*finished)(void *context), void *context,
@@ -21,6 +26,7 @@ MUST_CHECK enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage 
 void host_lanes_submit(struct host_lanes *l, struct job *job);
 /* Returns the list of finished jobs, or NULL. The jobs of each lane keep their order. */
 struct job *host_lanes_take(struct host_lanes *l);
+struct lane_load host_lanes_load(const struct host_lanes *l, enum lane lane);
 /* Joins the worker threads. No job may be in flight. The loop must run once more to close the libuv
  * handles. */
 void host_lanes_close(struct host_lanes *l);

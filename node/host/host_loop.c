@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "node/host/host_internal.h"
 #include "node/member/commit/member_disk_space.h"
+#include "node/member/commit/member_memory.h"
 
 enum {
     HUNG_DISK_GRACE_MS = 3000,
@@ -259,13 +260,21 @@ static void done_give_back(struct job *job)
  * leave hundreds of megabytes unused. */
 static void give_back_memory(struct host *h)
 {
-    if (h->give_back_out || now_ms(h) < h->give_back_ms || h->asked_to_stop || h->stopped) {
+    enum { URGENT_PAUSE_MS = 500 };
+    bool is_urgent =
+        host_memory_tick(&h->memory, now_ms(h), h->stopped ? 0 : member_memory_reserve(h->member));
+    uint64_t early_ms = is_urgent ? GIVE_BACK_MS - URGENT_PAUSE_MS : 0;
+    if (h->give_back_out || now_ms(h) + early_ms < h->give_back_ms || h->asked_to_stop ||
+        h->stopped) {
         return;
     }
     h->give_back_out = true;
     h->give_back_ms = now_ms(h) + GIVE_BACK_MS;
-    h->give_back = (struct job){
-        .lane = LANE_POOL, .work = work_give_back, .done = done_give_back, .context = h};
+    h->give_back = (struct job){.lane = LANE_POOL,
+                                .first = is_urgent,
+                                .work = work_give_back,
+                                .done = done_give_back,
+                                .context = h};
     host_submit(h, &h->give_back);
 }
 
@@ -298,7 +307,6 @@ static void on_timer(uv_timer_t *timer)
     struct host *h = timer->data;
     watch_cold_store(h);
     give_back_memory(h);
-    host_memory_tick(&h->memory, now_ms(h));
     watch_certificates(h);
     member_tick(h->member, now_ms(h));
     service_tick(h->service);

@@ -12,11 +12,14 @@ struct host_memory {
     struct io *io;
     /* Bytes of memory that the node has; 0: unknown, and nothing is lent to caches. */
     uint64_t size;
-    uint64_t next_ms;
+    uint64_t uncounted_size; /* resident bytes that no allocation explains */
+    uint64_t looked_ms;
 };
 
 void host_memory_init(struct host_memory *m, struct io *io);
-void host_memory_tick(struct host_memory *m, uint64_t now_ms);
+/* Also reviews the memory pool, which must keep 'reserved_size' bytes free. Returns true if freed
+ * memory should return to the system soon. */
+bool host_memory_tick(struct host_memory *m, uint64_t now_ms, uint64_t reserved_size);
 
 /* Returns the limit in bytes for allocations plus the memory lent to caches. 'counted_size' is
  * their current sum. */

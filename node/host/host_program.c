@@ -10,12 +10,15 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/memory_pool.h"
 #include "base/version.h"
+#include "base/work_threads.h"
 #include "io/fatal_signal.h"
 #include "io/private_tmp.h"
 #include "node/archive/restore.h"
@@ -26,6 +29,7 @@
 #include "promql/promql_api.h"
 #include "s3/bucket_io.h"
 #include "s3/s3_store.h"
+#include "sql/session/memory_defaults.h"
 
 static int64_t wall_us(void *context)
 {
@@ -54,13 +58,39 @@ static void raise_file_limit(void)
     }
 }
 
+/* Sets the memory budget. Only a limited address space overrules --memory. */
+static void set_budget(struct host_options *o)
+{
+    uint64_t found = process_memory_size(o->io);
+    uint64_t size = o->config->memory_size > 0 ? o->config->memory_size : found;
+    if (found > 0 && size > found) {
+        log_warn(o->log, "node", "memory-budget-too-large",
+                 "bytes=%" PRIu64 " available_bytes=%" PRIu64, size, found);
+        size = process_address_space_size(o->io) > 0 ? found : size;
+    }
+    memory_pool_set_budget(size);
+    sql_memory_defaults_update();
+    o->series_budget = size / 2;
+}
+
+/* Each further core gets a thread that encodes blocks, as far as the memory allows. */
+static enum err_code run_with_threads(const struct host_options *o, int *exit_code, struct err *e)
+{
+    enum { BUDGET_PER_THREAD = 256 * LIMIT_MIB };
+    size_t wanted = uv_available_parallelism() - 1;
+    size_t fitting = memory_pool_budget() / BUDGET_PER_THREAD;
+    work_threads_start(wanted < fitting ? wanted : fitting, uv_hrtime);
+    enum err_code code = host_run(o, exit_code, e);
+    work_threads_stop();
+    return code;
+}
+
 /* Adapts the memory budgets to 'ulimit -v'. Under that limit, an allocation that does not fit ends
  * the node even if memory is free. */
 static enum err_code fit_address_space(struct host_options *o, struct err *e)
 {
     /* Rows get a third of the memory, scans may pin another third, and requests need the rest. */
     enum { ROWS_SHARE = 3 };
-    o->series_budget = process_memory_size(o->io) / 2;
     uint64_t size = process_address_space_size(o->io);
     if (size == 0) {
         return ERR_OK;
@@ -72,7 +102,7 @@ static enum err_code fit_address_space(struct host_options *o, struct err *e)
                        size / LIMIT_MIB, PROCESS_ADDRESS_SPACE_SIZE_MIN / LIMIT_MIB);
     }
     (void)mallopt(M_ARENA_MAX, 1); /* each further arena reserves 64 MiB at a time */
-    o->rows_size_max = process_memory_size(o->io) / ROWS_SHARE;
+    o->rows_size_max = memory_pool_budget() / ROWS_SHARE;
     log_info(o->log, "node", "address-space-limited", "bytes=%" PRIu64 " rows_bytes_max=%" PRIu64,
              size, o->rows_size_max);
     return ERR_OK;
@@ -154,7 +184,9 @@ static int run(const struct config *config, struct io *io, const char *notify_so
     if (private_tmp_refuse(config->external_dir, &e) != ERR_OK) {
         log_warn(&log, "node", "external-dir-temporary", "reason=\"%s\"", e.text);
     }
-    if (fit_address_space(&options, &e) != ERR_OK || host_run(&options, &exit_code, &e) != ERR_OK) {
+    set_budget(&options);
+    if (fit_address_space(&options, &e) != ERR_OK ||
+        run_with_threads(&options, &exit_code, &e) != ERR_OK) {
         log_error(&log, "node", "start-failed", "reason=\"%s\"", e.text);
         if (!log.json) { /* a person reads this output, so add a plain message */
             (void)fprintf(stderr, "tidemarkd: %s\n", e.text);

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "base/hash.h"
+#include "base/memory_pool.h"
 #include "ingest/metrics/metric_pairs.h"
 #include "ingest/metrics/metric_points.h"
 #include "node/member/commit/member_clock.h"
@@ -144,7 +145,8 @@ static enum err_code prepare(struct ingest_request *r, const struct catalog *cat
 {
     struct metric_request *m = r->state;
     struct metric_intake *intake = &m->service->intake;
-    if (atomic_load(&intake->held_size) > m->held_size_max) {
+    size_t held_size = atomic_load(&intake->held_size);
+    if (held_size > m->held_size_max || !memory_pool_lends(held_size, 0)) {
         return err_set(e, ERR_FULL, "too many samples wait to be stored: retry");
     }
     enum err_code code = decode(m, r->text, e);

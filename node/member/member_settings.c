@@ -16,6 +16,15 @@ static uint64_t scrub_period_ms(const struct settings *values)
     return period_ms == 0 && has_default_rate ? MEMBER_SCRUB_PERIOD_MS : (uint64_t)period_ms;
 }
 
+/* Asks the replicated state, because the member's copy records a reset as a change. */
+static bool is_set_by_user(const struct member *m, enum setting_key key)
+{
+    struct settings *values = m->db != NULL ? tsdb_settings(m->db) : NULL;
+    bool is_set = values != NULL && settings_changed(values, key) != 0;
+    settings_unref(values);
+    return is_set;
+}
+
 static void follow_settings(struct member *m)
 {
     struct member_settings *s = &m->settings;
@@ -43,6 +52,7 @@ static void follow_settings(struct member *m)
     if (s->memory_size_max > m->options.rows_size_max) {
         s->memory_size_max = m->options.rows_size_max;
     }
+    m->proposer.memory.is_limit_set = is_set_by_user(m, SETTING_KEY_MEM_SEGMENT_SIZE);
     member_schedule_interval_changed(m, interval_ms);
     if (m->replica != NULL && (heartbeat_ms != s->heartbeat_ms || election_ms != s->election_ms)) {
         struct event ev = {

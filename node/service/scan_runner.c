@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/memory_pool.h"
 #include "tsdb/cold/cold_wait.h"
 
 enum {
@@ -140,7 +141,8 @@ static void set_size(struct scan_task *t, uint64_t size)
 static void grant_memory(struct scan_runner *r)
 {
     while (!r->closing && !TAILQ_EMPTY(&r->memory_queue) &&
-           r->size + LIMIT_SCAN_SIZE_BEGIN <= r->size_max / 2) {
+           r->size + LIMIT_SCAN_SIZE_BEGIN <= r->size_max / 2 &&
+           (r->size == 0 || memory_pool_lends(r->size, LIMIT_SCAN_SIZE_BEGIN))) {
         struct scan_task *t = TAILQ_FIRST(&r->memory_queue);
         set_state(t, SCAN_TASK_READY);
         set_size(t, LIMIT_SCAN_SIZE_BEGIN);
@@ -167,8 +169,14 @@ static enum err_code account_memory(struct scan_task *t, struct err *e)
     const struct scan_runner *r = t->runner;
     uint64_t size = size_of(t);
     set_size(t, size > LIMIT_SCAN_SIZE_BEGIN ? size : LIMIT_SCAN_SIZE_BEGIN);
-    if (r->size <= r->size_max || size <= LIMIT_SCAN_SIZE_BEGIN) {
+    if (size <= LIMIT_SCAN_SIZE_BEGIN) {
         return ERR_OK;
+    }
+    if (r->size <= r->size_max) {
+        return memory_pool_lends(r->size, 0) ? ERR_OK
+                                             : err_set(e, ERR_FULL,
+                                                       "scan aborted: the node's memory is in use; "
+                                                       "retry later, or request less data");
     }
     return err_set(
         e, ERR_FULL,

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "base/memory_pool.h"
 #include "node/service/service_internal.h"
 #include "node/sql/sql_server.h"
 #include "proto/descriptors.h"
@@ -76,14 +77,13 @@ static void add_methods(struct service *s, size_t message_size_max)
     }
 }
 
-/* Scales a limit to this machine. The limits assume 4 GiB of memory and shrink in proportion below
- * that, so that clients are refused before the kernel kills the node. */
+/* Scales a limit in proportion to the node's memory. */
 size_t service_limit(const struct service *s, size_t limit)
 {
-    enum { FULL_MIB = 4096, LEAST = 16 };
+    enum { FULL_MIB = MEMORY_POOL_BASE_MIB, LEAST = 16 };
     uint64_t memory = s->memory_size / LIMIT_MIB;
     if (s->memory_size == 0 || memory >= FULL_MIB) {
-        return limit;
+        return memory_pool_grown(limit);
     }
     size_t share = (size_t)(limit * memory / FULL_MIB);
     return share > limit / LEAST ? share : limit / LEAST;
@@ -106,7 +106,9 @@ enum err_code service_open(const struct service_options *options, struct service
     s->started_us = io_monotonic_us(s->io);
     s->started_wall_us = (uint64_t)io_wall_us(s->io);
     s->start = io_entropy_u64(s->io) | 1;
-    s->memory_size = process_memory_size(s->io);
+    s->memory_size = memory_pool_budget() > 0 ? memory_pool_budget() : process_memory_size(s->io);
+    s->put_host_metrics = options->put_host_metrics;
+    s->host = options->host;
     s->core_count = options->core_count;
     scan_runner_init(&s->scans, s->io, service_limit(s, LIMIT_SCANS_SIZE_MAX));
     (void)snprintf(s->name, sizeof s->name, "%s", options->name);

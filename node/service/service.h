@@ -54,6 +54,8 @@ struct service_options {
     /* The password verifier for node/access/first_admin.h; NULL: none. */
     const struct scram_verifier *admin_verifier;
     bool reset_admin;
+    void (*put_host_metrics)(void *host, struct buf *out); /* may be NULL */
+    void *host;
     size_t core_count; /* CPU cores that the process may use; 0: unknown */
 
     /* S3 access for EXPORT and IMPORT; borrowed; may be NULL. */

@@ -119,7 +119,9 @@ struct service {
     size_t core_count;
     bool hides_metrics_names; /* /metrics names no table, view or slot */
     bool hashing;             /* a state hash is being computed */
-    uint64_t memory_size;     /* bytes of memory that this process may use; 0: unknown */
+    void (*put_host_metrics)(void *host, struct buf *out); /* may be NULL */
+    void *host;
+    uint64_t memory_size; /* bytes of memory that this process may use; 0: unknown */
     uint64_t started_us, started_wall_us;
     uint64_t start_count;
     uint64_t start; /* a random id of this process run; never 0 */

@@ -678,6 +678,9 @@ static void on_figures(struct figures *f)
         put_node(&text, f, &status);
         put_logs(&text, f);
         put_outer(&text, s, &f->process);
+        if (s->put_host_metrics != NULL) {
+            s->put_host_metrics(s->host, &text);
+        }
         put_sql(&text, s);
         put_certificates(&text, s);
         put_archive(&text, s->member);

@@ -8,6 +8,7 @@
 #include "rpc/net_address.h"
 #include "rpc/tls_session.h"
 #include "sql/core/sql_activity_wire.h"
+#include "sql/session/memory_defaults.h"
 #include "tsdb/account/write_account.h"
 
 static void cluster_status(void *service, bool voters_only,
@@ -27,12 +28,18 @@ void service_name_address(const struct service *s, const char *listen, uint16_t 
     (void)snprintf(dst, SERVICE_ADDRESS_SIZE, "%.*s:%u", (int)(colon - host), host, port);
 }
 
+static size_t shrunk_limit(const struct service *s, size_t limit)
+{
+    size_t scaled = service_limit(s, limit);
+    return scaled < limit ? scaled : limit;
+}
+
 /* Returns the limit on SQL connections. Under 'ulimit -v', their thread stacks must leave most of
  * the address space to allocations. */
 static size_t connections_max(const struct service *s)
 {
     enum { STACKS_SHARE = 8 };
-    size_t count = service_limit(s, SQL_LIMIT_CONNECTIONS);
+    size_t count = shrunk_limit(s, SQL_LIMIT_CONNECTIONS);
     uint64_t fitting = process_address_space_size(s->io) / STACKS_SHARE / SQL_LIMIT_STACK_SIZE;
     return fitting != 0 && fitting < count ? (size_t)fitting : count;
 }
@@ -50,7 +57,8 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
         .connections_max = connections_max(s),
         .process_id_base = (uint32_t)(io_entropy_u64(s->io) % INT32_MAX),
         .memory_size_max = options->sql_memory_size != 0 ? options->sql_memory_size
-                                                         : service_limit(s, SQL_LIMIT_TOTAL_MEMORY),
+                                                         : shrunk_limit(s, SQL_LIMIT_TOTAL_MEMORY) +
+                                                               sql_memory_total_growth(),
         .data_dir = options->data_dir,
         .spill_size_max = options->spill_size_max,
         .is_always_parallel = options->sql_always_parallel,

@@ -137,6 +137,7 @@ static const struct sample samples[] = {
     {"allow-archive-command", {"true", "false", "true"}, true},
     {"log-level", {"debug", "warn", "error"}, false},
     {"log-format", {"json", "text", "json"}, false},
+    {"memory", {"64MiB", "2GiB", "3GiB"}, false},
     {"spill-size-max", {"1MiB", "2GiB", "3MiB"}, false},
     {"test-small-segments", {"true", "false", "true"}, true},
     {"test-parallel", {"true", "false", "true"}, true},
@@ -646,6 +647,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "recovery-mode =                   # default (the setting ts.wal.recovery_mode)\n"
                "recovery-grace = 10s              # default\n"
                "message-size-max = 4MiB           # default\n"
+               "memory =                          # default (that of the machine or cgroup)\n"
                "spill-size-max = 32GiB            # default\n"
                "drain-limit = 90s                 # file t.toml\n"
                "archive-dir =                     # default (none)\n"

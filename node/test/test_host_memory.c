@@ -30,6 +30,6 @@ TEST(host_memory, a_tick_revokes_the_loans_that_do_not_fit)
     REQUIRE(idle_memory_borrow(&(struct idle_pass){0}, 1, 1, &loan));
     idle_memory_unpin(loan);
     m.size = 1000;
-    host_memory_tick(&m, 1);
+    (void)host_memory_tick(&m, 100, 0);
     EXPECT_UINT(idle_memory_size(), 0);
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "base/memory_pool.h"
 #include "node/member/member.h"
 #include "node/member/member_internal.h"
 #include "node/test/solo.h"
@@ -188,5 +189,28 @@ TEST(member_memory, a_checkpoint_is_proposed_without_a_tick_when_half_is_used)
         }
     }
     EXPECT(s.member->schedule.index_proposed > before);
+    solo_close(&s);
+}
+
+TEST(member_memory, an_overdrawn_pool_stalls_writes_above_half_of_the_limit)
+{
+    struct solo s;
+    open_for_large_writes(&s, 2 * SMALL_BUDGET);
+    s.hold[LANE_POOL] = true;
+    memory_pool_set_budget(1);
+    EXPECT(!member_memory_holds(s.member));
+    EXPECT_UINT(member_memory_reserve(s.member) + tsdb_memory_size(s.member->db),
+                member_memory_limit(s.member) / 2);
+    memory_pool_set_budget(0);
+    for (int64_t time = 0; member_memory_reserve(s.member) > 0; time += SOLO_ROWS_MAX) {
+        REQUIRE_OK(solo_write_rows(&s, time, SOLO_ROWS_MAX));
+    }
+    EXPECT(!member_memory_holds(s.member));
+    memory_pool_set_budget(1);
+    EXPECT(member_memory_holds(s.member));
+    s.hold[LANE_POOL] = false;
+    solo_run(&s, 1000);
+    EXPECT(!member_memory_holds(s.member));
+    memory_pool_set_budget(0);
     solo_close(&s);
 }

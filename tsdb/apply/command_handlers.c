@@ -242,6 +242,11 @@ static enum err_code change_setting(const struct version *v, struct bytes reques
     if (code == ERR_OK) {
         code = settings_find_at(c.name, catalog_cluster_version(v->catalog), &i, e);
     }
+    /* This default follows the memory of the nodes as long as the setting counts as unchanged. */
+    if (code == ERR_OK && c.reset && i == SETTING_KEY_MEM_SEGMENT_SIZE &&
+        catalog_cluster_version(v->catalog) >= CLUSTER_VERSION_5) {
+        index = 0;
+    }
     return code == ERR_OK
                ? settings_change(v->settings, c.name, c.reset ? NULL : &c.value, index, out, e)
                : code;

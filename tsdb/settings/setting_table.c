@@ -298,7 +298,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .scope = "cluster",
      .description =
          "The memory for rows that are not yet in a checkpoint. At half of it, a checkpoint starts "
-         "early. At the limit, new writes wait for free memory and are rejected after 10 s."},
+         "early. At the limit, new writes wait for free memory and are rejected after 10 s. "
+         "Unless you set it, it grows to a 64th of the smallest node's memory. The metric "
+         "tidemark_rows_memory_limit_bytes has the value in force."},
     {.key = SETTING_KEY_PARTITION_INTERVAL,
      .name = "ts.partition_interval",
      .type = SETTING_DURATION,

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/memory_pool.h"
 #include "proto/cluster_version.h"
 #include "tsdb/access/access.h"
 #include "tsdb/apply/definitions.h"
@@ -243,7 +244,7 @@ enum err_code tsdb_open(const struct tsdb_options *options, struct tsdb **out, s
     versions_init(&db->versions);
     db->last_rows = last_rows_new();
     db->cold = options->cold;
-    db->part_cache = part_cache_new(LIMIT_PART_CACHE_SIZE_MAX);
+    db->part_cache = part_cache_new(memory_pool_grown(LIMIT_PART_CACHE_SIZE_MAX));
     size_t keys_size =
         options->key_cache_size > 0 ? (size_t)options->key_cache_size : KEY_CACHE_SIZE_DEFAULT;
     db->key_cache = key_cache_new(keys_size);

@@ -8,9 +8,10 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/memory_pool.h"
 
 enum {
-    SHARDS = 64,
+    SHARDS = 64, /* a larger memory budget has more */
     SHARD_SIZE = LIMIT_LAST_ROWS_SIZE_MAX / SHARDS,
     LISTS = SHARD_SIZE / 128, /* gives about two narrow rows per hash chain */
     LISTS_SIZE = LISTS * sizeof(uint32_t),
@@ -41,26 +42,60 @@ struct shard {
 };
 
 struct last_rows {
-    struct shard shards[SHARDS];
+    struct memory_cache in_pool; /* must be the first field */
+    size_t shard_count;
+    struct shard shards[];
 };
 
 _Static_assert((SHARD_SIZE & (SHARD_SIZE - 1)) == 0, "doubling a capacity never passes it");
 _Static_assert(sizeof(struct last_rows_key) == 32, "keys are hashed as they are, without gaps");
 _Static_assert(sizeof(struct kept_row) % ALIGNMENT == 0, "what follows a row is aligned");
 
+static void free_shard(struct shard *s)
+{
+    mem_free(s->data);
+    s->data = NULL;
+    s->capacity = 0;
+}
+
+static size_t shrink(struct memory_cache *cache, size_t size)
+{
+    struct last_rows *l = (struct last_rows *)cache;
+    size_t freed = 0;
+    size_t left = 0;
+    for (struct shard *s = l->shards; s < l->shards + l->shard_count; s++) {
+        (void)pthread_mutex_lock(&s->mutex);
+        if (freed < size) {
+            freed += s->capacity;
+            free_shard(s);
+        }
+        left += s->capacity;
+        (void)pthread_mutex_unlock(&s->mutex);
+    }
+    return left;
+}
+
 struct last_rows *last_rows_new(void)
 {
-    struct last_rows *l = mem_zalloc(sizeof *l);
-    for (size_t i = 0; i < SHARDS; i++) {
+    size_t count = memory_pool_grown(SHARDS);
+    struct last_rows *l = mem_zalloc(sizeof *l + count * sizeof *l->shards);
+    l->shard_count = count;
+    for (size_t i = 0; i < l->shard_count; i++) {
         int failed = pthread_mutex_init(&l->shards[i].mutex, NULL);
         CHECK(failed == 0);
     }
+    l->in_pool.shrink = shrink;
+    memory_pool_add_cache(&l->in_pool);
     return l;
 }
 
 void last_rows_close(struct last_rows *l)
 {
-    for (size_t i = 0; l != NULL && i < SHARDS; i++) {
+    if (l == NULL) {
+        return;
+    }
+    memory_pool_remove_cache(&l->in_pool);
+    for (size_t i = 0; i < l->shard_count; i++) {
         (void)pthread_mutex_destroy(&l->shards[i].mutex);
         mem_free(l->shards[i].data);
     }
@@ -70,7 +105,7 @@ void last_rows_close(struct last_rows *l)
 static uint32_t *list_of(struct shard *s, uint64_t hash)
 {
     void *lists = s->data;
-    return (uint32_t *)lists + hash / SHARDS % LISTS;
+    return (uint32_t *)lists + (hash >> 32) % LISTS;
 }
 
 static struct kept_row *row_at(struct shard *s, uint32_t place)
@@ -132,7 +167,7 @@ void last_rows_put(struct last_rows *l, const struct last_rows_key *key, const s
         return;
     }
     uint64_t hash = hash64(bytes_of(key, sizeof *key));
-    struct shard *s = &l->shards[hash % SHARDS];
+    struct shard *s = &l->shards[(uint32_t)hash % l->shard_count];
     (void)pthread_mutex_lock(&s->mutex);
     if (s->data == NULL || size > SHARD_SIZE - s->size) {
         empty(s);
@@ -183,7 +218,7 @@ static void give(const struct kept_row *k, struct rows *rows)
 bool last_rows_find(struct last_rows *l, const struct last_rows_key *key, struct rows *rows)
 {
     uint64_t hash = hash64(bytes_of(key, sizeof *key));
-    struct shard *s = &l->shards[hash % SHARDS];
+    struct shard *s = &l->shards[(uint32_t)hash % l->shard_count];
     (void)pthread_mutex_lock(&s->mutex);
     uint32_t place = s->data == NULL ? 0 : *list_of(s, hash);
     while (place != 0 && !is_wanted(row_at(s, place), key, rows)) {
@@ -225,16 +260,14 @@ static void sweep_shard(struct shard *s, bool (*keeps)(const void *context, stru
         place += size;
     }
     if (s->size == LISTS_SIZE) {
-        mem_free(s->data);
-        s->data = NULL;
-        s->capacity = 0;
+        free_shard(s);
     }
 }
 
 void last_rows_sweep(struct last_rows *l, bool (*keeps)(const void *context, struct hash128 part),
                      const void *context)
 {
-    for (size_t i = 0; i < SHARDS; i++) {
+    for (size_t i = 0; i < l->shard_count; i++) {
         struct shard *s = &l->shards[i];
         (void)pthread_mutex_lock(&s->mutex);
         if (s->data != NULL) {

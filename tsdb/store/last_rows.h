@@ -7,7 +7,8 @@
  * and all views share it. row_merge.h decides on every read whether a write, a delete,
  * retention or the dedup rule hides the cached row.
  *
- * The cache holds at most LIMIT_LAST_ROWS_SIZE_MAX bytes. It is divided into shards, and a full
+ * The cache holds LIMIT_LAST_ROWS_SIZE_MAX bytes, or more with a large memory budget.
+ * It is divided into shards, and a full
  * shard is emptied. Any thread: each shard has a lock, which is held while a row is copied. */
 #ifndef TIDEMARK_TSDB_STORE_LAST_ROWS_H
 #define TIDEMARK_TSDB_STORE_LAST_ROWS_H

@@ -7,8 +7,13 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/memory_pool.h"
 
 enum { SHARDS = 8, SIZE_PER_LIST = 2 * 1024, CACHE_LINE_SIZE = 64 };
+
+/* The memory pool leaves a cache this part of its limit. A merge without a cache would decode each
+ * shared block once for each series. */
+enum { KEPT_PART = 4 };
 
 struct shard {
     pthread_mutex_t mutex;
@@ -21,9 +26,12 @@ struct shard {
 };
 
 struct part_cache {
+    struct memory_cache in_pool; /* must be the first field */
     size_t shard_size_max;
     struct shard shards[SHARDS];
 };
+
+static size_t shrink(struct memory_cache *cache, size_t size);
 
 struct part_cache *part_cache_new(size_t size_max)
 {
@@ -39,6 +47,8 @@ struct part_cache *part_cache_new(size_t size_max)
         int failed = pthread_mutex_init(&c->shards[i].mutex, NULL);
         CHECK(failed == 0);
     }
+    c->in_pool.shrink = shrink;
+    memory_pool_add_cache(&c->in_pool);
     return c;
 }
 
@@ -52,7 +62,11 @@ void cached_unref(struct cached *item)
 
 void part_cache_close(struct part_cache *c)
 {
-    for (size_t i = 0; c != NULL && i < SHARDS; i++) {
+    if (c == NULL) {
+        return;
+    }
+    memory_pool_remove_cache(&c->in_pool);
+    for (size_t i = 0; i < SHARDS; i++) {
         struct cached *item = c->shards[i].newest;
         while (item != NULL) {
             struct cached *older = item->older;
@@ -129,14 +143,9 @@ static void evict(struct shard *s, struct cached *item)
     cached_unref(item);
 }
 
-void part_cache_put(struct part_cache *c, struct cached *item)
+static void evict_down_to(struct shard *s, size_t size_max)
 {
-    atomic_init(&item->references, 1);
-    if (c == NULL || item->size > c->shard_size_max) {
-        return;
-    }
-    struct shard *s = lock_shard(c, hash_of(&item->key));
-    while (s->size + item->size > c->shard_size_max) {
+    while (s->size > size_max) {
         struct cached *oldest = s->oldest;
         CHECK(oldest != NULL);
         if (oldest->was_found) {
@@ -146,6 +155,31 @@ void part_cache_put(struct part_cache *c, struct cached *item)
             evict(s, oldest);
         }
     }
+}
+
+static size_t shrink(struct memory_cache *cache, size_t size)
+{
+    struct part_cache *c = (struct part_cache *)cache;
+    size_t kept = c->shard_size_max / KEPT_PART;
+    size_t share = (size + SHARDS - 1) / SHARDS;
+    size_t left = 0;
+    for (size_t i = 0; i < SHARDS; i++) {
+        struct shard *s = lock_shard(c, i);
+        evict_down_to(s, s->size > kept + share ? s->size - share : kept);
+        left += s->size > kept ? s->size - kept : 0;
+        (void)pthread_mutex_unlock(&s->mutex);
+    }
+    return left;
+}
+
+void part_cache_put(struct part_cache *c, struct cached *item)
+{
+    atomic_init(&item->references, 1);
+    if (c == NULL || item->size > c->shard_size_max) {
+        return;
+    }
+    struct shard *s = lock_shard(c, hash_of(&item->key));
+    evict_down_to(s, c->shard_size_max - item->size);
     struct cached **link = find_link(s, &item->key);
     if (*link == NULL) {
         atomic_init(&item->references, 2);

@@ -2,6 +2,7 @@
 #include "tsdb/store/part_cache.h"
 
 #include "base/mem.h"
+#include "base/memory_pool.h"
 #include "testkit/test.h"
 
 enum { ITEM_SIZE = 100, CACHE_SIZE = 80 * ITEM_SIZE };
@@ -59,5 +60,20 @@ TEST(part_cache, leaves_a_duplicate_or_oversized_item_to_its_reader)
     cached_unref(put(NULL, 3, ITEM_SIZE));
     EXPECT_UINT(released, 3);
     EXPECT_UINT(part_cache_size(c), ITEM_SIZE);
+    part_cache_close(c);
+}
+
+TEST(part_cache, an_overdrawn_pool_takes_back_three_quarters)
+{
+    struct part_cache *c = part_cache_new(2 * CACHE_SIZE);
+    for (uint64_t i = 0; i < 1000; i++) {
+        cached_unref(put(c, i, ITEM_SIZE));
+    }
+    memory_pool_set_budget(UINT32_MAX);
+    memory_pool_review(0);
+    EXPECT_UINT(part_cache_size(c), 2 * CACHE_SIZE);
+    EXPECT(!memory_pool_lends(0, UINT32_MAX));
+    EXPECT_UINT(part_cache_size(c), CACHE_SIZE / 2);
+    memory_pool_set_budget(0);
     part_cache_close(c);
 }

@@ -39,6 +39,11 @@ TEST(memory_pool, an_empty_pool_still_lends_the_assured_share)
     EXPECT_UINT(memory_pool_left(MIB), 7 * MIB);
     EXPECT(memory_pool_lends(MIB, 7 * MIB));
     EXPECT(!memory_pool_lends(MIB, 8 * MIB));
+    void *message = mem_alloc(MIB);
+    EXPECT(!memory_pool_keeps_message(30 * MIB, MIB));
+    EXPECT(memory_pool_keeps_message(30 * MIB, 30 * MIB));
+    EXPECT(memory_pool_keeps_message(30 * MIB, 100));
+    mem_free(message);
     memory_pool_set_budget(0);
 }
 

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/memory_pool.h"
 #include "node/member/member_internal.h"
 
 enum { NODE_SIZE_MIN = 32 * LIMIT_MIB }; /* less memory than any node needs to start */
@@ -46,10 +47,47 @@ uint64_t member_memory_key_cache_size(const struct member *m)
     return size == UINT64_MAX ? 0 : size / 8;
 }
 
+/* Unlike voter_size(), this counts all members, and is 0 until each has reported its memory. */
+static uint64_t smallest_member_size(struct member *m)
+{
+    uint64_t smallest = m->options.series_budget;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        uint64_t id = m->configuration.servers[i].id;
+        const struct peer *p = member_peer(m, id);
+        uint64_t budget = p != NULL ? p->series_budget : 0;
+        if (id != member_hard(m)->directory_id && budget < smallest) {
+            smallest = budget;
+        }
+    }
+    return 2 * smallest;
+}
+
+/* The value of ts.mem_segment_size.max_limit that is in force. */
+static uint64_t setting_size(const struct member *m)
+{
+    enum { DEFAULT_PART = 64 };
+    const struct member_memory *memory = &m->proposer.memory;
+    uint64_t grown = memory->is_limit_set ? 0 : memory->member_size / DEFAULT_PART;
+    return grown > m->settings.memory_size_max ? grown : m->settings.memory_size_max;
+}
+
 uint64_t member_memory_limit(const struct member *m)
 {
     uint64_t third = voter_size(m) / 3;
-    return third < m->settings.memory_size_max ? third : m->settings.memory_size_max;
+    return third < setting_size(m) ? third : setting_size(m);
+}
+
+uint64_t member_memory_reserve(const struct member *m)
+{
+    uint64_t owned = member_memory_limit(m) / 2;
+    uint64_t size = m->db != NULL ? tsdb_memory_size(m->db) : 0;
+    return size < owned ? owned - size : 0;
+}
+
+static bool has_overdrawn_pool(const struct member *m)
+{
+    size_t size = tsdb_memory_size(m->db);
+    return size > member_memory_limit(m) / 2 && !memory_pool_lends(size, 0);
 }
 
 /* Returns the memory of the rows, including proposed ones that are not applied yet. Rows of a very
@@ -67,7 +105,7 @@ static bool has_room_for(const struct member *m, uint64_t size)
 bool member_memory_wants_checkpoint(const struct member *m)
 {
     uint64_t size = m->proposer.memory.wanted_size;
-    return m->db != NULL && size > 0 && !has_room_for(m, size);
+    return m->db != NULL && ((size > 0 && !has_room_for(m, size)) || has_overdrawn_pool(m));
 }
 
 static bool is_full(const struct member *m)
@@ -81,7 +119,7 @@ static void refuse(struct member *m, struct member_request *r)
     if (member_memory_wants_checkpoint(m)) {
         member_reply_error(
             r, ERR_FULL,
-            "a large write waits for a checkpoint to free %zu MiB of memory: try again later",
+            "the write waits for a checkpoint to free %zu MiB of memory: try again later",
             tsdb_memory_size(m->db) / LIMIT_MIB);
         return;
     }
@@ -156,6 +194,7 @@ static void propose_waiting(struct member *m)
 void member_memory_poll(struct member *m)
 {
     m->proposer.memory.series_budget = member_memory_series_budget(m);
+    m->proposer.memory.member_size = smallest_member_size(m);
     if (m->proposer.memory.waiting.first == NULL) {
         m->proposer.memory.wanted_size = 0;
     }
@@ -184,7 +223,7 @@ void member_memory_poll(struct member *m)
 bool member_views_are_large(const struct member *m)
 {
     uint64_t size = m->db != NULL ? tsdb_retained_size(m->db) : 0;
-    uint64_t limit = m->settings.memory_size_max;
+    uint64_t limit = setting_size(m);
     return size > limit && (size / 3 > limit || size > node_size_of(m->options.series_budget) / 4);
 }
 

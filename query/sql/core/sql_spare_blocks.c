@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/memory_pool.h"
 
 /* Approximate bytes that one expiry call frees on the event loop. */
 enum { EXPIRY_STEP_SIZE = 8 * LIMIT_MIB };
@@ -21,10 +22,19 @@ struct spare {
 };
 
 struct sql_spare_blocks {
+    struct memory_cache in_pool; /* must be the first field */
     pthread_mutex_t mutex;
     TAILQ_HEAD(spares, spare) list; /* the newest first */
     atomic_size_t size;             /* may be read without the mutex */
 };
+
+static size_t shrink(struct memory_cache *cache, size_t size)
+{
+    struct sql_spare_blocks *s = (struct sql_spare_blocks *)cache;
+    size_t held = s->size;
+    sql_spare_blocks_trim(s, held > size ? held - size : 0);
+    return s->size;
+}
 
 struct sql_spare_blocks *sql_spare_blocks_open(void)
 {
@@ -32,11 +42,14 @@ struct sql_spare_blocks *sql_spare_blocks_open(void)
     int rv = pthread_mutex_init(&s->mutex, NULL);
     CHECK(rv == 0);
     TAILQ_INIT(&s->list);
+    s->in_pool.shrink = shrink;
+    memory_pool_add_cache(&s->in_pool);
     return s;
 }
 
 void sql_spare_blocks_close(struct sql_spare_blocks *s)
 {
+    memory_pool_remove_cache(&s->in_pool);
     sql_spare_blocks_trim(s, 0);
     pthread_mutex_destroy(&s->mutex);
     mem_free(s);

@@ -2,6 +2,7 @@
 /* The memory of a context (sql_context.h): its account, its blocks, and the arenas in them. */
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/memory_pool.h"
 #include "base/pages.h"
 #include "sql/core/sql_guard.h"
 #include "sql/core/sql_spare_blocks.h"
@@ -9,6 +10,9 @@
 enum { ALIGNMENT = 8, ARENA_BLOCK_SIZE_FIRST = 4 * 1024, MIDDLING_SIZE_MAX = 24 * LIMIT_MIB };
 /* Limits the memory wasted by rounding up blocks when an arena holds many large values. */
 enum { ROUNDED_ARENA_SIZE_MAX = 32 * LIMIT_MIB };
+
+/* The node's memory pool is asked once for this many bytes, because it reads many counters. */
+enum { LOAN_SIZE = 256 * LIMIT_KIB };
 
 /* Precedes the data of every allocation. */
 struct sql_block {
@@ -21,6 +25,9 @@ struct sql_block {
 _Static_assert(sizeof(struct sql_block) % sizeof(max_align_t) == 0, "the data is aligned");
 
 /* --- memory accounting --- */
+
+/* Stands for base/memory_pool.h in the result of sql_pool_resize(). */
+static const struct sql_memory_pool whole_node;
 
 static void add_used(struct sql_context *c, size_t size)
 {
@@ -66,6 +73,15 @@ static void trim_spares(const struct sql_memory_pool *pool)
     }
 }
 
+/* Whether the node has memory for the last 'size' bytes that were charged to the pool. */
+static bool node_lends(const struct sql_memory_pool *pool, size_t size)
+{
+    size_t after = root_of(pool)->used;
+    size_t before = after - size;
+    return before / LOAN_SIZE == after / LOAN_SIZE || pool->used <= pool->reserve ||
+           memory_pool_lends(before, size);
+}
+
 const struct sql_memory_pool *sql_pool_resize(struct sql_memory_pool *pool, size_t before,
                                               size_t after)
 {
@@ -83,12 +99,22 @@ const struct sql_memory_pool *sql_pool_resize(struct sql_memory_pool *pool, size
         atomic_fetch_sub(&pool->used, change);
         return pool->parent;
     }
+    if (!node_lends(pool, change)) {
+        add_to_pools(pool, 0 - change);
+        return &whole_node;
+    }
     trim_spares(pool);
     return NULL;
 }
 
 bool sql_fail_pool(struct sql_context *c, const struct sql_memory_pool *full)
 {
+    if (full == &whole_node) {
+        sql_fail(c, SQLSTATE_OUT_OF_MEMORY, "out of memory: the node's budget of %zu MiB is in use",
+                 (size_t)(memory_pool_budget() >> 20));
+        sql_hint(c, "Retry when the node is less busy, or give it more memory (--memory).");
+        return false;
+    }
     bool of_user = full->parent != NULL;
     sql_fail(
         c, SQLSTATE_OUT_OF_MEMORY, "out of memory: all statements %stogether may use %zu MiB%s",
@@ -112,8 +138,11 @@ size_t sql_memory_left(const struct sql_context *c)
     const struct sql_memory_pool *pool = c->settings->pool;
     size_t own = left_of(limit_of(c), c->memory_used);
     size_t shared = pool != NULL ? left_of(pool->limit, pool->used) : SIZE_MAX;
-    if (pool != NULL && pool->parent != NULL) {
-        size_t of_node = left_of(pool->parent->limit, pool->parent->used);
+    if (pool != NULL) {
+        const struct sql_memory_pool *root = root_of(pool);
+        size_t of_node = left_of(root->limit, root->used);
+        size_t lent = memory_pool_left(root->used);
+        of_node = of_node < lent ? of_node : lent;
         size_t reserved = left_of(pool->reserve, pool->used);
         of_node = of_node > reserved ? of_node : reserved;
         shared = shared < of_node ? shared : of_node;
@@ -129,7 +158,7 @@ bool sql_take_memory(struct sql_context *c, size_t size)
                  limit >> 20);
         sql_hint(c,
                  "Select a shorter time range, fewer groups or columns, or smaller values. "
-                 "Up to %d rows are computed at once.",
+                 "Up to %d rows are computed at once. An admin can raise max_statement_memory.",
                  SQL_LIMIT_BATCH_ROWS);
         return false;
     }

@@ -36,6 +36,7 @@ void sql_session_apply_variables(struct sql_session *s)
     bool logs_slow = strcmp(sql_variables_get(v, "log_min_duration_statement"), "-1") != 0;
     s->slow_ms = logs_slow ? (int64_t)sql_variables_get_ms(v, "log_min_duration_statement") : -1;
     s->stale_reads = is_on(s, "stale_reads");
+    s->settings.memory_limit = (size_t)sql_variables_get_size(v, "max_statement_memory");
     s->settings.work_memory = (size_t)sql_variables_get_size(v, "work_mem");
     sql_session_follow_commit_mode(s);
     const struct sql_encoding *encoding =
@@ -167,7 +168,10 @@ void sql_session_warn_of_path(struct sql_session *s, const char *name, const cha
 
 bool sql_session_may_change(struct sql_context *c, const char *name)
 {
-    return !sql_variable_needs_admin(name) || sql_need_admin(c, "change what the node logs");
+    bool is_memory = strcasecmp(name, "max_statement_memory") == 0;
+    return !sql_variable_needs_admin(name) ||
+           sql_need_admin(c, is_memory ? "change the memory of a statement"
+                                       : "change what the node logs");
 }
 
 bool sql_session_set(struct sql_session *s, struct sql_context *c, const char *name,

@@ -5,6 +5,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/duration.h"
+#include "sql/session/memory_defaults.h"
 #include "sql/session/sql_variables.h"
 #include "sql/session/time_settings.h"
 #include "sql/session/variable_definitions.h"
@@ -172,6 +173,21 @@ static bool read_size(struct sql_context *c, const struct sql_variable_definitio
     return true;
 }
 
+static bool read_statement_memory(struct sql_context *c, const struct sql_variable_definition *d,
+                                  const char *text, struct buf *out)
+{
+    int64_t size = 0;
+    if (!parameter_read_size(text, "kB", &size) ||
+        size / LIMIT_MIB < SQL_STATEMENT_MEMORY_MIB_MIN ||
+        size > (int64_t)SQL_STATEMENT_MEMORY_MIB_MAX * LIMIT_MIB) {
+        invalid(c, d, text);
+        sql_hint(c, "Give a size from %dMB to %dGB.", SQL_STATEMENT_MEMORY_MIB_MIN,
+                 SQL_STATEMENT_MEMORY_MIB_MAX / 1024);
+        return false;
+    }
+    return read_size(c, d, text, out);
+}
+
 static bool read_encoding(struct sql_context *c, const struct sql_variable_definition *d,
                           const char *text, struct buf *out)
 {
@@ -187,7 +203,6 @@ static bool read_encoding(struct sql_context *c, const struct sql_variable_defin
 }
 
 #define ISOLATION_LEVELS "read uncommitted|read committed|repeatable read"
-#define MEGABYTES(count) #count "MB"
 #define NO_EFFECT "Accepted for compatibility, and has no effect."
 
 static const struct sql_variable_definition definitions[] = {
@@ -268,6 +283,8 @@ static const struct sql_variable_definition definitions[] = {
     {"max_parallel_workers_per_gather", "0", read_integer, NULL, false, NO_EFFECT},
     {"max_running_statements", "0", NULL, NULL, false,
      "The cap on the user's statements that run at once on a node."},
+    {"max_statement_memory", sql_statement_memory_default, read_statement_memory, NULL, false,
+     "The memory of one statement. Only an admin may change it."},
     {"max_statement_time", "0", NULL, NULL, false,
      "The cap on the time of a statement, whatever statement_timeout is."},
     {"max_user_memory", "0", NULL, NULL, false,
@@ -317,7 +334,7 @@ static const struct sql_variable_definition definitions[] = {
      "Ends a session whose transaction takes longer than this."},
     {"vacuum_cost_delay", "0", read_timeout, NULL, false, NO_EFFECT},
     {"wal_segment_size", "", NULL, NULL, false, "The size of a log segment on this node."},
-    {"work_mem", MEGABYTES(256), read_size, NULL, false,
+    {"work_mem", sql_work_memory_default, read_size, NULL, false,
      "The memory of one sort, grouping or join, above which it spills rows to disk."},
     {"xmloption", "content", read_text, NULL, false, NO_EFFECT},
 };
@@ -329,5 +346,6 @@ const struct sql_variable_definition *sql_variable_definition_at(size_t index)
 
 bool sql_variable_needs_admin(const char *name)
 {
-    return ascii_is_word(bytes_str(name), "log_min_duration_statement");
+    return ascii_is_word(bytes_str(name), "log_min_duration_statement") ||
+           ascii_is_word(bytes_str(name), "max_statement_memory");
 }
