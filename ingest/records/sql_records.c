@@ -192,5 +192,9 @@ enum err_code sql_records_store(struct sql_session *s, struct sql_records *recor
     if (records->committed_size > KEPT_WRITES_SIZE_MAX) {
         sql_records_finish(s, records);
     }
+    if (!ok && sqlstate_is(error.state, SQLSTATE_LOCK_NOT_AVAILABLE)) {
+        return err_set(e, ERR_UNAVAILABLE, "the write has waited too long for a lock; retry. %s",
+                       error.hint);
+    }
     return ok ? ERR_OK : err_set(e, sql_records_code_of(error.state), "%s", error.message);
 }

@@ -223,9 +223,22 @@ static void on_lacks_tls(struct net_conn *net, struct bytes input, struct buf *o
     }
 }
 
+/* Whether the client has given the connection up while this process stood still. Its requests must
+ * not run now, because it has repeated them on another node and may have written newer values. */
+static bool was_abandoned(const struct server_conn *c)
+{
+    enum { PAUSE_MS = 1000 };
+    return (!c->greeted || net_loop_now_ms(&c->server->loop) - c->heard_ms >= PAUSE_MS) &&
+           net_conn_was_reset(&c->net.conn);
+}
+
 static void on_read(struct net_conn *net, struct bytes input)
 {
     struct server_conn *c = conn_of(net);
+    if (was_abandoned(c)) {
+        server_conn_end(c);
+        return;
+    }
     if (asks_for_sql(c, input)) {
         switch_to_sql(c);
         return;
@@ -357,7 +370,20 @@ static uint64_t idle_since_ms(const struct net_client *client)
     if (guard_is_stranger(c->server->options.guard, c->login)) {
         return 0;
     }
-    return LIST_EMPTY(&c->calls) ? c->idle_ms : NET_SERVER_BUSY;
+    const struct grpc_call *call;
+    LIST_FOREACH(call, &c->calls, conn_entry)
+    {
+        if (call->state >= CALL_OPEN || call->held) {
+            return NET_SERVER_BUSY;
+        }
+    }
+    if (LIST_EMPTY(&c->calls)) {
+        return c->idle_ms;
+    }
+    /* All calls wait for the rest of their requests. */
+    enum { STALLED_MS = 2000 };
+    bool has_stalled = net_loop_now_ms(&c->server->loop) - c->heard_ms >= STALLED_MS;
+    return has_stalled ? c->heard_ms : NET_SERVER_BUSY;
 }
 
 /* Closes an idle connection. The GOAWAY tells the client that it may reconnect. */

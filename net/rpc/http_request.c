@@ -280,6 +280,13 @@ void http_request_put_header(struct http_request *r, const char *name, const cha
     buf_printf(&r->headers, "%s: %s\r\n", name, value);
 }
 
+void http_request_follow_delivery(struct http_request *r, const struct http_delivery_ops *ops,
+                                  void *context)
+{
+    r->delivery_ops = ops;
+    r->delivery_context = context;
+}
+
 void http_request_answer(struct http_request *r, enum http_status status, const char *type,
                          struct bytes body)
 {
@@ -301,6 +308,11 @@ void http_request_answer(struct http_request *r, enum http_status status, const 
             .without_body = strcmp(r->head.method, "HEAD") == 0,
         };
         http_conn_answer(r->conn, &answer);
+        if (r->delivery_ops != NULL) {
+            CHECK(r->conn->delivery == NULL);
+            r->conn->delivery_ops = r->delivery_ops;
+            r->conn->delivery = r->delivery_ops->begin(r->delivery_context, r, r->conn->out.size);
+        }
     }
     http_request_free(r);
 }

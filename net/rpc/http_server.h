@@ -73,7 +73,8 @@ struct http_server_options {
     const struct log *log;   /* NULL: no logging */
     struct io *io;           /* the clock; NULL: responses have no Date header */
     const char *address;     /* "host:port"; port 0 picks a free port */
-    /* At the limit, a new connection evicts an idle one. 0: LIMIT_CONNECTIONS. */
+    /* At the limit, a new connection evicts the one that has waited longest for its client. Only GET
+     * and HEAD may keep the last few busy, so that probes get in. 0: LIMIT_CONNECTIONS. */
     size_t connections_max;
     /* Bytes of buffered bodies. Above it, the newest are rejected. 0: LIMIT_REQUESTS_SIZE. */
     size_t input_size_max;
@@ -148,6 +149,17 @@ bool http_request_end_with_input(struct http_request *r);
 /* The client's "address:port", and its TLS session or NULL. The request must not be cancelled. */
 const char *http_request_peer(const struct http_request *r);
 const struct tls_session *http_request_tls(const struct http_request *r);
+
+/* Accounts for a response from http_request_answer() until the socket has taken it. */
+struct http_delivery_ops {
+    /* Returns the argument of the other two, or NULL if they need not be called. */
+    void *(*begin)(void *context, const struct http_request *r, size_t size);
+    /* Called at least once a second. False closes the connection. */
+    bool (*may_continue)(void *delivery, uint64_t stalled_ms);
+    void (*end)(void *delivery);
+};
+void http_request_follow_delivery(struct http_request *r, const struct http_delivery_ops *ops,
+                                  void *context);
 
 /* Adds a copy of a response header. Call it before answering. The header must not contain a line
  * break. */

@@ -11,9 +11,14 @@
 #include "io/io.h"
 #include "rpc/http_server_parts.h"
 
-enum { KEEP_CAPACITY_MAX = 64 * 1024 };
+enum {
+    KEEP_CAPACITY_MAX = 64 * 1024,
+    PROBE_SHARE = 128, /* one in this many connections is kept for requests that only read */
+};
 
 #define NEVER UINT64_MAX
+
+static const struct http_refusal no_room = {HTTP_UNAVAILABLE, "too many requests are in progress"};
 
 static const unsigned allowed[] = {
     [HTTP_CONN_HEAD] = 1U << HTTP_CONN_HELD | 1U << HTTP_CONN_ANSWER | 1U << HTTP_CONN_LINGER,
@@ -24,11 +29,25 @@ static const unsigned allowed[] = {
     [HTTP_CONN_LINGER] = 0,
 };
 
+static void note_progress(struct http_conn *c)
+{
+    c->progress_ms = net_loop_now_ms(&c->server->loop);
+}
+
+static void end_delivery(struct http_conn *c)
+{
+    if (c->delivery != NULL) {
+        c->delivery_ops->end(c->delivery);
+        c->delivery = NULL;
+    }
+}
+
 /* Enters a state that times out after 'patience_ms'. 0 means no timeout. */
 static void set_state(struct http_conn *c, enum http_conn_state next, unsigned patience_ms)
 {
     CHECK((allowed[c->state] & 1U << next) != 0);
     c->state = next;
+    note_progress(c);
     c->due_ms = patience_ms == 0 ? NEVER : net_loop_now_ms(&c->server->loop) + patience_ms;
 }
 
@@ -280,8 +299,6 @@ static bool take_head(struct http_conn *c)
  * connection's. The oldest requests can thus always complete. */
 static struct http_refusal make_room(const struct http_conn *c)
 {
-    static const struct http_refusal no_room = {HTTP_UNAVAILABLE,
-                                                "too many requests are in progress"};
     const struct http_server *s = c->server;
     struct http_request *next = LIST_FIRST(&s->requests);
     while (s->stats.input_size > s->options.input_size_max ||
@@ -334,6 +351,15 @@ static struct http_refusal permit_request(struct http_request *r, struct err *wh
                                   : (struct http_refusal){guard_http_status(verdict), why->text};
 }
 
+/* A connection whose request is with a handler cannot be evicted. Writes that wait, such as for a
+ * lock, must therefore leave some connections to the probes. */
+static bool crowds_out_probes(const struct http_request *r)
+{
+    size_t count_max = r->server->options.connections_max;
+    return r->server->stats.requests_open >= count_max - (count_max / PROBE_SHARE) &&
+           count_max >= PROBE_SHARE && strcmp(r->route->method, "GET") != 0;
+}
+
 static bool take_body(struct http_conn *c)
 {
     struct err why;
@@ -347,6 +373,9 @@ static bool take_body(struct http_conn *c)
     }
     if (refusal.status == 0) {
         refusal = permit_request(c->request, &why);
+    }
+    if (refusal.status == 0 && crowds_out_probes(c->request)) {
+        refusal = no_room;
     }
     if (refusal.status != 0) {
         refuse(c, refusal, whole);
@@ -456,6 +485,9 @@ static void on_read(struct net_conn *net, struct bytes input)
     if (c->unread) {
         return;
     }
+    if (c->state == HTTP_CONN_HEAD || c->state == HTTP_CONN_BODY) {
+        note_progress(c);
+    }
     if (input.size > direct_size(c) || input.size == 0) {
         byte_queue_push(&c->in, input);
     } else {
@@ -518,12 +550,14 @@ static void on_fill(struct net_conn *net, struct buf *out)
         if (size > 0) {
             buf_put(out, c->out.data + c->out_taken, size);
             c->out_taken += size;
+            note_progress(c);
         }
         if (size < left) {
             return;
         }
         buf_reset(&c->out);
         c->out_taken = 0;
+        end_delivery(c);
         if (c->out.capacity > KEEP_CAPACITY_MAX) {
             buf_deinit(&c->out);
         }
@@ -562,6 +596,7 @@ static void on_accepted(void *owner, struct net_client *client)
     struct http_server *s = owner;
     struct http_conn *c = (struct http_conn *)client;
     c->server = s;
+    note_progress(c);
     c->known_ms = net_loop_now_ms(&s->loop);
     c->due_ms = net_loop_now_ms(&s->loop) + s->options.idle_ms;
 }
@@ -569,6 +604,7 @@ static void on_accepted(void *owner, struct net_client *client)
 void http_conn_end(struct http_conn *c)
 {
     net_server_remove(&c->server->net, &c->net); /* only the closed() callback follows */
+    end_delivery(c);
     (void)hold_head(c, 0);
     byte_queue_deinit(&c->in);
     buf_deinit(&c->out);
@@ -578,15 +614,15 @@ void http_conn_end(struct http_conn *c)
     }
 }
 
-/* A connection is idle while it waits for its next request. */
+/* A connection is idle while it waits for its client to send or to read. */
 static uint64_t idle_since_ms(const struct net_client *client)
 {
     const struct http_conn *c = (const struct http_conn *)client;
     if (guard_is_stranger(c->server->options.guard, c->login)) {
         return 0;
     }
-    bool idle = c->state == HTTP_CONN_HEAD && !c->begun;
-    return idle ? c->due_ms - c->server->options.idle_ms : NET_SERVER_BUSY;
+    bool busy = c->state == HTTP_CONN_HELD || (c->state == HTTP_CONN_OPEN && c->out.size == 0);
+    return busy ? NET_SERVER_BUSY : c->progress_ms;
 }
 
 static void evict(struct net_client *client)
@@ -603,6 +639,11 @@ static void sweep(struct net_client *client, uint64_t now_ms)
     if (!guard_is_stranger(o->guard, c->login)) {
         c->known_ms = now_ms;
     } else if (now_ms - c->known_ms > login_ms) {
+        http_conn_end(c);
+        return;
+    }
+    if (c->delivery != NULL &&
+        !c->delivery_ops->may_continue(c->delivery, now_ms - c->progress_ms)) {
         http_conn_end(c);
         return;
     }

@@ -38,6 +38,8 @@ struct http_request {
     char reason[80]; /* storage for an error text that includes a limit */
     void (*cancelled)(struct http_request *r, void *user);
     void *user;
+    const struct http_delivery_ops *delivery_ops; /* may be NULL */
+    void *delivery_context;
     struct buf headers;             /* the response headers, in wire format */
     LIST_ENTRY(http_request) entry; /* in server->requests while server != NULL */
 };
@@ -71,10 +73,13 @@ struct http_conn {
     bool input_ended; /* the client has half-closed the connection */
     bool streams;     /* a streamed response has begun, with no Content-Length */
     struct buf out;
-    size_t out_taken;  /* bytes of 'out' already passed to the socket */
-    uint64_t due_ms;   /* when the current state times out; UINT64_MAX: never */
-    uint64_t login;    /* login state, managed by the access guard */
-    uint64_t known_ms; /* start of the login timeout: when no login was last outstanding */
+    size_t out_taken;     /* bytes of 'out' already passed to the socket */
+    uint64_t due_ms;      /* when the current state times out; UINT64_MAX: never */
+    uint64_t login;       /* login state, managed by the access guard */
+    uint64_t known_ms;    /* start of the login timeout: when no login was last outstanding */
+    uint64_t progress_ms; /* when the state last changed, or the client sent or took bytes */
+    const struct http_delivery_ops *delivery_ops;
+    void *delivery; /* of the response in 'out'; may be NULL */
 };
 
 enum { HTTP_SPARES_MAX = 4, HTTP_SPARE_SIZE_MAX = 4 * LIMIT_MIB };

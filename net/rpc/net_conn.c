@@ -565,6 +565,39 @@ void net_conn_expect(struct net_conn *c, uint64_t size)
     }
 }
 
+void net_conn_reset_at_close(struct net_conn *c)
+{
+    const struct linger none = {.l_onoff = 1};
+    uv_os_fd_t fd = -1;
+    if (uv_fileno((uv_handle_t *)&c->tcp, &fd) == 0) {
+        (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &none, sizeof none);
+    }
+}
+
+/* All fields are 0 if the kernel does not answer. */
+static struct tcp_info tcp_info_of(const struct net_conn *c)
+{
+    struct tcp_info info = {0};
+    socklen_t size = sizeof info;
+    uv_os_fd_t fd = -1;
+    if (uv_fileno((const uv_handle_t *)&c->tcp, &fd) == 0) {
+        (void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
+    }
+    return info;
+}
+
+bool net_conn_was_reset(const struct net_conn *c)
+{
+    return tcp_info_of(c).tcpi_state == TCP_CLOSE;
+}
+
+bool net_conn_is_delivering(const struct net_conn *c, unsigned ms)
+{
+    struct tcp_info info = tcp_info_of(c);
+    /* A single segment may merely wait for a delayed acknowledgement. */
+    return info.tcpi_unacked > 1 && info.tcpi_last_ack_recv < ms;
+}
+
 void net_conn_finish(struct net_conn *c)
 {
     if (c->state != NET_CONN_OPEN) {

@@ -139,6 +139,12 @@ void net_conn_expect(struct net_conn *c, uint64_t size);
 void net_conn_finish(struct net_conn *c);
 void net_conn_close(struct net_conn *c);
 bool net_conn_is_open(const struct net_conn *c);
+/* Makes the close discard unsent output and reset the connection. */
+void net_conn_reset_at_close(struct net_conn *c);
+/* Whether the peer has reset the connection. Its earlier input may still be readable. */
+bool net_conn_was_reset(const struct net_conn *c);
+/* Whether output is in flight, and the peer's kernel has acknowledged some in the last 'ms'. */
+bool net_conn_is_delivering(const struct net_conn *c, unsigned ms);
 
 /* Returns the text of a status, such as "connection refused". 0 gives "closed by the other
  * side". */

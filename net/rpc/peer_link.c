@@ -281,8 +281,8 @@ static void on_refused(struct peer_link *link, const struct peer_welcome *w)
     }
     if (log_news_take(&n->news, now_ms(link), id, w->refusal.reason)) {
         log_warn(n->options.log, "rpc", "refused-by-peer",
-                 "address=%s peer=%016" PRIx64 " reason=\"%s\"", link->conn.peer, id,
-                 w->refusal.reason);
+                 "address=%s peer=%016" PRIx64 " reason=\"%s\" name=%s", link->conn.peer, id,
+                 w->refusal.reason, w->has_hello ? w->hello.name : "-");
     }
     struct peer_refusal refusal = w->refusal;
     peer_link_end(link, "refused by the other side");

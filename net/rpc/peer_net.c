@@ -158,11 +158,13 @@ void peer_link_is_down(struct peer_net *n, struct peer_link *link, const char *r
     if (n->closed || p == NULL || p->link != link) {
         return; /* this connection never became the peer's link */
     }
+    (void)snprintf(p->name, sizeof p->name, "%s", link->hello.name);
     p->link = NULL;
     if (!another_is_up(n, id)) {
         ask_whether_dead(n, p);
     }
-    log_info(n->options.log, "rpc", "link-down", "peer=%016" PRIx64 " reason=\"%s\"", id, reason);
+    log_info(n->options.log, "rpc", "link-down", "peer=%016" PRIx64 " reason=\"%s\" name=%s", id,
+             reason, link->hello.name);
     n->options.events->down(n->options.context, id, reason);
 }
 
@@ -173,7 +175,7 @@ void peer_refused_dial(struct peer_net *n, uint64_t id)
         return;
     }
     p->dead_until_ms = 0;
-    log_info(n->options.log, "rpc", "peer-dead", "peer=%016" PRIx64, id);
+    log_info(n->options.log, "rpc", "peer-dead", "peer=%016" PRIx64 " name=%s", id, p->name);
     n->options.events->dead(n->options.context, id);
 }
 

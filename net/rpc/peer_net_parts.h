@@ -60,8 +60,9 @@ LIST_HEAD(peer_link_list, peer_link);
 
 /* A node that has, or has had, a link. */
 struct peer {
-    uint64_t id;            /* 0: free slot */
-    struct peer_link *link; /* the established link, or NULL */
+    uint64_t id;                        /* 0: free slot */
+    struct peer_link *link;             /* the established link, or NULL */
+    char name[LIMIT_NAME_SIZE_MAX + 1]; /* from the last link that went down */
     char peer_address[LIMIT_ADDRESS_SIZE_MAX + 1];
     uint64_t dead_until_ms; /* until then, a refused connection means that the peer is dead */
     struct peer_stats stats;

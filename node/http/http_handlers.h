@@ -61,6 +61,12 @@ void http_language_answer(struct http_request *r, const struct sql_language_call
 
 /* Returns why the request may not be queued, if there is a reason: queries are off, the queue is
  * full, or the client has disconnected. */
-struct http_refusal http_language_admit(const struct service *s, struct http_request *r);
+struct http_refusal http_language_admit(struct service *s, struct http_request *r);
+
+/* --- http_unsent.c --- */
+
+/* Makes the request's response count toward its user until it is sent. Returns false if the query
+ * must be refused, because unsent responses hold too much memory. */
+bool http_unsent_admit(struct service *s, struct http_request *r);
 
 #endif

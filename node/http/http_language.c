@@ -16,7 +16,7 @@ struct query {
     char *database;
 };
 
-struct http_refusal http_language_admit(const struct service *s, struct http_request *r)
+struct http_refusal http_language_admit(struct service *s, struct http_request *r)
 {
     if (s->http_query_refusal != NULL) {
         return (struct http_refusal){HTTP_FORBIDDEN, s->http_query_refusal};
@@ -26,12 +26,12 @@ struct http_refusal http_language_admit(const struct service *s, struct http_req
         return (struct http_refusal){
             HTTP_BAD_REQUEST, "the client has closed its sending side, which cancels the request"};
     }
-    struct http_server_stats stats;
-    http_server_stats(s->http, &stats);
-    struct actor actor = http_request_pass(r)->actor;
-    if (sql_task_queue_is_full(&s->sql_calls, s->sql, actor) ||
-        (stats.output_size > service_limit(s, LIMIT_ANSWERS_SIZE) &&
-         !sql_server_is_admin(s->sql, actor))) {
+    if (!http_unsent_admit(s, r)) {
+        return (struct http_refusal){HTTP_UNAVAILABLE,
+                                     "responses that their clients have not read hold too much "
+                                     "memory; read or close them, or retry later"};
+    }
+    if (sql_task_queue_is_full(&s->sql_calls, s->sql, http_request_pass(r)->actor)) {
         return (struct http_refusal){
             HTTP_UNAVAILABLE,
             "too many SQL requests are in progress; retry later, or use the SQL port"};

@@ -30,7 +30,7 @@ static bool is_json(const char *type)
            (type[size] == '\0' || type[size] == ';' || type[size] == ' ');
 }
 
-static struct http_refusal judge(const struct service *s, struct http_request *r)
+static struct http_refusal judge(struct service *s, struct http_request *r)
 {
     if (http_request_parameter(r, "u") != NULL || http_request_parameter(r, "p") != NULL) {
         return (struct http_refusal){

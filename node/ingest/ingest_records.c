@@ -150,10 +150,11 @@ static void ignore_parameter(void *self, const char *name, const char *value)
 }
 
 /* Overrides the database's session defaults, such as timeouts. They do not affect plain tables,
- * which are written without a session, so they must not block ingest into other tables either. */
+ * which are written without a session, so they must not block ingest into other tables either.
+ * The lock timeout lets the sender learn why its write waits. */
 static const char session_options[] =
     "-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed "
-    "-c statement_timeout=0 -c lock_timeout=0 -c transaction_timeout=0 -c search_path=public";
+    "-c statement_timeout=0 -c lock_timeout=10s -c transaction_timeout=0 -c search_path=public";
 
 static bool open_session(struct ingest_records *r)
 {

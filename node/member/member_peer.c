@@ -282,8 +282,8 @@ static void store_start(struct member *m, uint64_t offer, const struct peer_hell
     size_t count = member_ids(m, ids);
     struct err e;
     if (member_store_peer_start(m, judgement, ids, count, &e) != ERR_OK) {
-        log_warn(m->log, "node", "start-not-stored", "peer=%016" PRIx64 " reason=\"%s\"",
-                 hello->directory_id, e.text);
+        log_warn(m->log, "node", "start-not-stored", "peer=%016" PRIx64 " reason=\"%s\" name=%s",
+                 hello->directory_id, e.text, hello->name);
         return;
     }
     accept_when_durable(m, offer, hello);
@@ -402,8 +402,8 @@ void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusa
     char text[IDENTITY_TEXT_SIZE];
     if (identity_judge_refusal(&standing, peer_id, refusal, text) == IDENTITY_GO_ON) {
         if (log_news_take(&m->news, m->now_ms, peer_id, refusal->reason)) {
-            log_warn(m->log, "node", "refused", "peer=%016" PRIx64 " reason=\"%s\"", peer_id,
-                     refusal->reason);
+            log_warn(m->log, "node", "refused", "peer=%016" PRIx64 " reason=\"%s\" name=%s",
+                     peer_id, refusal->reason, member_name_of(m, peer_id).text);
         }
         (void)snprintf(m->peers.refused, sizeof m->peers.refused, "refused by another node: %s",
                        refusal->reason);
@@ -596,6 +596,7 @@ void member_peer_tick(struct member *m)
     if (m->now_ms >= m->peers.progress_ms) {
         m->peers.progress_ms = m->now_ms + MEMBER_PROGRESS_MS;
         member_send_progress(m);
+        member_voters_tick(m);
     }
 }
 

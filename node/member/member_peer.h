@@ -84,6 +84,13 @@ struct peer {
     uint64_t index_awaited;
 };
 
+/* A voter from which this node hears nothing. */
+struct absent_voter {
+    uint64_t id;
+    uint64_t since_ms;
+    bool is_reported;
+};
+
 struct member_peers {
     struct peer items[MEMBER_PEERS_MAX];
     size_t count;
@@ -97,6 +104,10 @@ struct member_peers {
     uint64_t mistaken_ms; /* when another cluster last took us for its member; 0: never */
     uint64_t followed_id; /* the last leader that this process has followed; 0: none */
     uint64_t unproven_ms; /* before this time, a refusal triggers no further leadership transfer */
+
+    struct absent_voter absent[LIMIT_NODES_MAX];
+    size_t absent_count;
+    bool majority_is_lost;
 };
 
 /* These return the peer with this id, or NULL if it is unknown. */
@@ -132,7 +143,18 @@ void member_send_question(struct member *m, uint64_t peer_id,
 /* A response to the peer was dropped. Its link is closed at the next tick. */
 void member_response_lost(struct member *m, uint64_t peer_id);
 
+/* --- member_peer_voters.c --- */
+
+/* Logs the loss and the return of voters and of the majority. */
+void member_voters_tick(struct member *m);
+
 /* --- member_peer_nodes.c --- */
+
+struct member_name {
+    char text[LIMIT_NAME_SIZE_MAX + 1];
+};
+/* The name of a node, for messages; "-" if it is unknown. */
+struct member_name member_name_of(const struct member *m, uint64_t id);
 
 /* Copies the node list from the tsdb, which must be idle. */
 void member_nodes_load(struct member *m);

@@ -2,9 +2,28 @@
 /* Keeps the copy of the node list in the peer table in step with the replicated
  * state. The loop thread needs a copy, because the tsdb belongs to the apply
  * lane. */
+#include <stdio.h>
 #include <string.h>
 
 #include "node/member/member_internal.h"
+
+struct member_name member_name_of(const struct member *m, uint64_t id)
+{
+    const struct server *server = configuration_find(&m->configuration, id);
+    const struct tsdb_node *node = nodes_find(&m->peers.nodes, id);
+    const struct peer *peer = member_peer_find(m, id);
+    const char *text = "-";
+    if (server != NULL) {
+        text = server->address;
+    } else if (node != NULL && node->name[0] != '\0') {
+        text = node->name;
+    } else if (peer != NULL && peer->name[0] != '\0') {
+        text = peer->name;
+    }
+    struct member_name name;
+    (void)snprintf(name.text, sizeof name.text, "%.*s", (int)strcspn(text, "@"), text);
+    return name;
+}
 
 void member_nodes_load(struct member *m)
 {

@@ -107,6 +107,7 @@ struct service {
     struct sql_task_queue sql_calls; /* the requests of POST /api/v1/sql */
     /* A separate queue, so that slow queries do not delay writes. */
     struct sql_task_queue ingest_tasks;
+    LIST_HEAD(, unsent_response) unsent; /* see http_unsent.c */
     struct watcher *watchers;
     struct service_access access;
     struct write_account *account;

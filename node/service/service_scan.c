@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The gRPC methods that read rows: tidemark.v1.Data.Scan and Admin.StateHash. Both are tasks of
  * the scan runner (scan_runner.h). This file decodes their requests and sends their responses. */
+#include "node/member/commit/member_apply.h"
 #include "node/service/service_internal.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/tidemark/v1/data.fields.h"
@@ -180,6 +181,7 @@ static void on_state_hash(struct grpc_call *grpc, struct bytes message, void *co
     }
     struct hash_call *h = mem_zalloc(sizeof *h);
     call_begin(&h->task.call, service, grpc, release_hash);
+    member_apply_cut_at(service->member, index);
     scan_runner_start(&service->scans, &h->task, &hash_ops, true, index);
 }
 

@@ -41,9 +41,11 @@ static bool send_piece(void *query, struct bytes line)
     enum { PATIENCE_MS = 100 };
     struct sql_http_query *q = query;
     enum http_stream_state state = HTTP_STREAM_BUSY;
+    q->task.awaits_client = true;
     while (state == HTTP_STREAM_BUSY && sql_task_interruption(&q->task) == NULL) {
         state = http_stream_wait(q->options.stream, PATIENCE_MS);
     }
+    q->task.awaits_client = false;
     if (state == HTTP_STREAM_READY) {
         http_stream_write(q->options.stream, line);
     }

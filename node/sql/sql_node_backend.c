@@ -120,6 +120,12 @@ static enum err_code conclude(struct sql_node_backend *b, const struct sql_reque
     if (r->reply.code == ERR_OK) {
         return ERR_OK;
     }
+    if (r->reply.code == ERR_FENCED) {
+        return err_set(
+            e, ERR_FENCED,
+            "the change was refused, because its locks were lost: the leader changed, or "
+            "this node did not reach it in time; repeat the transaction");
+    }
     if (!is_failover(r->reply.code) || r->result.cold || r->gate_closed) {
         return err_set(e, r->reply.code, "%s", r->reply.text);
     }

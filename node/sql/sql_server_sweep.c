@@ -40,6 +40,17 @@ static uint64_t running_ms(struct connection *c, uint64_t now)
                            : sql_protocol_watch(c->protocol, now);
 }
 
+static void watch_task(struct connection *c, uint64_t now)
+{
+    const struct sql_server *s = c->server;
+    /* Only the loop ends the state ASKED, so the request stays valid. */
+    bool awaits_lock =
+        c->channel.state == CHANNEL_ASKED && c->channel.request->kind == SQL_REQUEST_LOCK;
+    /* Parked tasks leave a quarter of the connections to the SQL port. */
+    sql_task_watch(c->task, awaits_lock, s->connection_count < s->options.connections_max / 4 * 3,
+                   now);
+}
+
 static void watch_long_statement(struct connection *c)
 {
     struct pollfd socket = {.fd = c->fd, .events = POLLRDHUP};
@@ -171,6 +182,9 @@ void sql_server_sweep(void *owner)
     LIST_FOREACH(c, &s->connections, entry)
     {
         sql_channel_sweep(&c->channel);
+        if (c->task != NULL) {
+            watch_task(c, now);
+        }
         if (crowded && c->protocol != NULL) {
             sql_protocol_shorten_deadline(c->protocol, now);
         }

@@ -15,6 +15,17 @@ static const struct sql_ending crowded = {SQLSTATE_TOO_MANY_CONNECTIONS,
                                           "too many requests are in progress",
                                           "Retry later, or use the SQL port."};
 
+static const struct sql_ending in_the_way = {
+    SQLSTATE_TOO_MANY_CONNECTIONS, "too many requests wait for a lock or for their clients",
+    "See pg_locks and pg_stat_activity, and retry later."};
+
+enum {
+    PARKED_MAX = 32,     /* for each user */
+    PARK_AFTER_MS = 100, /* longer than a free lock takes */
+    /* How long a blocked task that cannot be parked may keep others waiting. */
+    BLOCKING_MS_MAX = 1000,
+};
+
 void sql_task_init(struct sql_task *t, const struct sql_task_options *options)
 {
     *t = (struct sql_task){.options = *options};
@@ -96,6 +107,7 @@ void sql_task_enqueue(struct sql_task *t, struct sql_task_queue *q, struct sql_s
         q->server = server;
         TAILQ_INIT(&q->waiting);
         TAILQ_INIT(&q->running);
+        TAILQ_INIT(&q->parked);
     }
     if (!t->is_ingest && sql_task_queue_is_full(q, server, t->options.actor)) {
         sql_task_end(t, &crowded);
@@ -128,6 +140,7 @@ struct actor sql_task_attach(struct sql_task *t, const struct sql_backend *backe
     t->backend.client = t->options.client;
     t->counters = counters;
     t->start_ms = backend->monotonic_ms(backend->self);
+    t->active_ms = t->start_ms;
     return t->options.actor;
 }
 
@@ -144,12 +157,55 @@ uint64_t sql_task_running_ms(const struct sql_task *t, uint64_t now_ms)
     return now_ms > t->start_ms ? now_ms - t->start_ms : 0;
 }
 
+static void park(struct sql_task *t)
+{
+    struct sql_task_queue *q = t->queue;
+    TAILQ_REMOVE(&q->running, t, entry);
+    TAILQ_INSERT_TAIL(&q->parked, t, entry);
+    q->running_count--;
+    q->parked_count++;
+    t->is_parked = true;
+}
+
+static void resume(struct sql_task *t)
+{
+    struct sql_task_queue *q = t->queue;
+    if (t->is_parked) {
+        TAILQ_REMOVE(&q->parked, t, entry);
+        TAILQ_INSERT_TAIL(&q->running, t, entry);
+        q->parked_count--;
+        q->running_count++;
+        t->is_parked = false;
+    }
+}
+
+void sql_task_watch(struct sql_task *t, bool awaits_lock, bool has_spare_threads, uint64_t now_ms)
+{
+    struct sql_task_queue *q = t->queue;
+    if (!awaits_lock && !t->awaits_client) {
+        t->active_ms = now_ms;
+        resume(t);
+        return;
+    }
+    if (q == NULL || t->is_parked || now_ms < t->active_ms + PARK_AFTER_MS) {
+        return;
+    }
+    if (has_spare_threads &&
+        count_of_user(&q->parked, q->parked_count, t->options.actor.user) < PARKED_MAX) {
+        park(t);
+        start_waiting(q);
+    } else if (q->waiting_count > 0 && now_ms >= t->active_ms + BLOCKING_MS_MAX) {
+        sql_task_end(t, &in_the_way);
+    }
+}
+
 void sql_task_finish(struct sql_task *t)
 {
     struct sql_task_queue *q = t->queue;
     CHECK(t->session == NULL);
     pthread_mutex_destroy(&t->mutex);
     if (q != NULL) {
+        resume(t);
         TAILQ_REMOVE(&q->running, t, entry);
     }
     t->options.done(t);

@@ -19,11 +19,13 @@ struct sql_server;
 struct sql_task;
 
 /* Runs up to SQL_LIMIT_HTTP_THREADS tasks of each user at once, oldest first. Only the tasks of
- * admins go beyond SQL_LIMIT_HTTP_SHARES times as many. A zeroed queue is ready for use. */
+ * admins go beyond SQL_LIMIT_HTTP_SHARES times as many. A task that waits for a lock or for its
+ * client is parked: it keeps its thread and leaves its place to the next. A zeroed queue is ready
+ * for use. */
 struct sql_task_queue {
     struct sql_server *server;
-    TAILQ_HEAD(sql_task_list, sql_task) waiting, running;
-    size_t waiting_count, running_count;
+    TAILQ_HEAD(sql_task_list, sql_task) waiting, running, parked;
+    size_t waiting_count, running_count, parked_count;
     bool is_starting; /* waiting tasks are being started */
 };
 
@@ -43,11 +45,14 @@ struct sql_task {
     /* The task stores ingested rows. It is exempt from the user's limits, and is queued however
      * long the queue is. Set this after sql_task_init(). */
     bool is_ingest;
+    atomic_bool awaits_client; /* run() sets it while the client reads nothing */
 
     /* The following fields are private. */
     TAILQ_ENTRY(sql_task) entry;
     struct sql_task_queue *queue;
     bool is_waiting;
+    bool is_parked;
+    uint64_t active_ms; /* when the task was last seen not to be blocked */
     bool is_of_admin;
     struct sql_ending refusal;
     struct err refusal_text;
@@ -72,6 +77,9 @@ struct actor sql_task_attach(struct sql_task *t, const struct sql_backend *backe
 /* Ends a task that has no thread, and finishes it. The message is copied. */
 void sql_task_refuse(struct sql_task *t, const char *state, const struct err *why);
 uint64_t sql_task_running_ms(const struct sql_task *t, uint64_t now_ms);
+/* Parks or resumes a task that has a thread, and may start others. Call it several times a second.
+ * 'has_spare_threads' says whether the server can afford another parked task. */
+void sql_task_watch(struct sql_task *t, bool awaits_lock, bool has_spare_threads, uint64_t now_ms);
 /* The task must have run, or have been ended. Calls done(). */
 void sql_task_finish(struct sql_task *t);
 

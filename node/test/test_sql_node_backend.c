@@ -243,6 +243,15 @@ TEST(sql_node_backend, remote_apply_waits_for_the_voters_that_answer)
     close_with_trace(f, NULL);
 }
 
+TEST(sql_node_backend, a_change_that_has_lost_its_locks_learns_the_cause_and_the_cure)
+{
+    struct fixture *f = fixture_open();
+    f->calls.locks->use_lease(f->calls.self, 7, false);
+    EXPECT_ERR(propose(f, "f"), ERR_FENCED);
+    EXPECT_CONTAINS(f->err.text, "did not reach it in time; repeat the transaction");
+    close_with_trace(f, NULL);
+}
+
 TEST(sql_node_backend, a_lock_holder_settles_its_change_or_gives_up_the_lease)
 {
     struct fixture *f = fixture_open();

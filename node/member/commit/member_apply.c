@@ -357,10 +357,12 @@ static void done_apply(struct job *job)
         go = false;
     }
     if (go) {
+        m->apply.is_held = b->entries[b->count - 1]->index == m->apply.cut_index;
         take_batch(m, b);
         go = !member_is_ending(m);
     }
     if (!go) {
+        m->apply.is_held = false;
         free_batch(m, b);
         return;
     }
@@ -387,6 +389,7 @@ static void done_apply(struct job *job)
         member_schedule_tick(m);
     }
     member_serve_reads(m);
+    m->apply.is_held = false;
     member_apply_pump(m);
     member_standalone_applied(m);
     member_recovery_applied(m);
@@ -431,6 +434,27 @@ static void submit_if_parsed(struct member *m, struct apply_batch *b)
     }
 }
 
+void member_apply_cut_at(struct member *m, uint64_t index)
+{
+    m->apply.cut_index = index;
+}
+
+/* Chooses the number of entries in the next batch, and takes their parse job. */
+static void size_batch(struct member *m, struct apply_batch *b)
+{
+    const struct entry_queue *q = &m->apply.queue;
+    uint64_t first = q->items[q->head]->index;
+    uint64_t count_max = m->apply.cut_index >= first ? m->apply.cut_index - first + 1 : UINT64_MAX;
+    if (count_max < m->apply.parser.entry_count) {
+        member_parse_clear(m); /* the entries of a job cannot be divided */
+    }
+    b->parse = member_parse_take(m, &b->count);
+    if (b->count == 0) {
+        size_t count = choose_count(q);
+        b->count = count < count_max ? count : (size_t)count_max;
+    }
+}
+
 static void start_batch(struct member *m)
 {
     struct entry_queue *q = &m->apply.queue;
@@ -446,8 +470,7 @@ static void start_batch(struct member *m)
         return;
     }
     struct apply_batch *b = new_batch(m);
-    b->parse = member_parse_take(m, &b->count);
-    b->count = b->count > 0 ? b->count : choose_count(q);
+    size_batch(m, b);
     for (size_t i = 0; i < b->count; i++) {
         b->entries[i] = q->items[q->head++];
     }
@@ -458,7 +481,7 @@ static void start_batch(struct member *m)
 
 void member_apply_pump(struct member *m)
 {
-    if (member_apply_queued(m) == 0 || member_is_ending(m)) {
+    if (member_apply_queued(m) == 0 || member_is_ending(m) || m->apply.is_held) {
         return;
     }
     if (m->apply.batch == NULL) {

@@ -30,8 +30,10 @@ struct member_apply {
     struct apply_batch *batch; /* on the apply lane, or waiting for its parse job; NULL: none */
     struct member_parser parser;
     struct apply_batch *free_batches;
-    uint64_t term;     /* term of the last applied entry */
-    bool copy_skipped; /* the last copy to the local WAL found the disk full */
+    uint64_t term;      /* term of the last applied entry */
+    bool copy_skipped;  /* the last copy to the local WAL found the disk full */
+    uint64_t cut_index; /* a batch ends with this entry; 0: none */
+    bool is_held;       /* the next batch waits until the reads at cut_index are served */
 };
 
 /* Queues a committed entry for applying, and takes over the caller's reference. */
@@ -40,6 +42,9 @@ void member_apply_push(struct member *m, struct entry *entry);
 void member_apply_pump(struct member *m);
 /* A parse job has ended: submits the batch that waits for it, if any. */
 void member_apply_parsed(struct member *m, const struct parse_job *job);
+/* Ends a batch at 'index', so that a read that waits for it sees exactly that state. Replaces the
+ * previous such request. */
+void member_apply_cut_at(struct member *m, uint64_t index);
 /* Drops the queued entries. */
 void member_apply_clear(struct member *m);
 bool member_is_checkpoint(const struct entry *entry);

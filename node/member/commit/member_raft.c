@@ -172,8 +172,9 @@ static void run_apply(struct member *m, struct action *a)
 static void run_role(struct member *m, const struct action *a)
 {
     static const char *const names[] = {"follower", "candidate", "leader"};
-    log_info(m->log, "raft", "role", "role=%s term=%" PRIu64 " leader=%016" PRIx64, names[a->role],
-             a->term, a->id);
+    log_info(m->log, "raft", "role",
+             "role=%s term=%" PRIu64 " leader=%016" PRIx64 " leader_name=%s", names[a->role],
+             a->term, a->id, member_name_of(m, a->id).text);
     if (a->id != 0) {
         m->peers.followed_id = a->id;
         member_leader_changed(m, a->id);
@@ -245,8 +246,9 @@ static void run_action(struct member *m, struct action *a)
     case ACTION_CUT_OK:
         break; /* log truncation is driven by checkpoints; see member_checkpoint.c */
     case ACTION_PEER_LOST:
-        log_warn(m->log, "raft", "peer-lost-entries", "peer=%016" PRIx64 " acknowledged=%" PRIu64,
-                 a->id, a->index);
+        log_warn(m->log, "raft", "peer-lost-entries",
+                 "peer=%016" PRIx64 " acknowledged=%" PRIu64 " name=%s", a->id, a->index,
+                 member_name_of(m, a->id).text);
         break;
     case ACTION_STOP:
         run_stop(m, a);

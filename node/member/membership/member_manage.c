@@ -329,7 +329,8 @@ static void reached(struct member *m, const struct manage *g)
         [MEMBER_ADD] = "add",         [MEMBER_PROMOTE] = "promote",   [MEMBER_REMOVE] = "remove",
         [MEMBER_REPLACE] = "replace", [MEMBER_MARK] = "read-replica",
     };
-    log_info(m->log, "node", "membership", "change=%s id=%016" PRIx64, names[g->change], g->id);
+    log_info(m->log, "node", "membership", "change=%s id=%016" PRIx64 " name=%s", names[g->change],
+             g->id, member_name_of(m, g->id).text);
     member_manage_end(m, ERR_OK, "");
 }
 
@@ -578,8 +579,8 @@ void member_manage_failed(struct member *m, const char *reason)
 {
     struct manage *g = m->membership.change;
     if (g != NULL && strcmp(g->problem, reason) != 0) {
-        log_warn(m->log, "node", "membership-waits", "id=%016" PRIx64 " reason=\"%s\"", g->id,
-                 reason);
+        log_warn(m->log, "node", "membership-waits", "id=%016" PRIx64 " reason=\"%s\" name=%s",
+                 g->id, reason, member_name_of(m, g->id).text);
         (void)snprintf(g->problem, sizeof g->problem, "%s", reason);
     }
 }

@@ -604,8 +604,8 @@ void member_repair_request(struct member *m, uint64_t peer_id, struct bytes ques
     struct repair_reply reply = {0};
     struct err e;
     if (repair_answer(&self, peer_id, question, &reply, &e) != ERR_OK) {
-        log_warn(m->log, "raft", "repair-question", "peer=%016" PRIx64 " reason=\"%s\"", peer_id,
-                 e.text);
+        log_warn(m->log, "raft", "repair-question", "peer=%016" PRIx64 " reason=\"%s\" name=%s",
+                 peer_id, e.text, member_name_of(m, peer_id).text);
     } else if (reply.term_first != 0) {
         raise_term_first(m, peer_id, question, reply.term_first);
     } else if (reply.need_count > 0 && m->repair.response == NULL) {

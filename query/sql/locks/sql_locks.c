@@ -291,7 +291,11 @@ static bool ask_leader(struct sql_locks *l, struct sql_context *c, struct lock_r
     enum err_code code = l->backend->locks->acquire(l->backend->self, &call, &e);
     sql_activity_set_lock_wait(l->activity, NULL);
     if (code == ERR_DEADLINE) {
-        return sql_fail(c, SQLSTATE_LOCK_NOT_AVAILABLE, "canceling statement due to lock timeout");
+        char subject[SUBJECT_SIZE];
+        sql_fail(c, SQLSTATE_LOCK_NOT_AVAILABLE, "canceling statement due to lock timeout");
+        sql_hint(c, "See pg_locks for the holder of the %s.",
+                 waits ? describe(request.locks[0], table, subject) : "lock");
+        return false;
     }
     if (code != ERR_OK) {
         return code == ERR_FENCED ? fail_lost(l, c) : sql_fail_with(c, &e);

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Warns when this node loses a voter or the majority of the voters, and logs their return. */
+#include <string.h>
+
+#include "node/member/member_internal.h"
+
+/* A link that is made again, or a pause of this node itself, causes no warning. */
+enum { GRACE_MS = 2 * MEMBER_PROGRESS_MS };
+
+static struct absent_voter absence_of(const struct member *m, uint64_t id)
+{
+    for (size_t i = 0; i < m->peers.absent_count; i++) {
+        if (m->peers.absent[i].id == id) {
+            return m->peers.absent[i];
+        }
+    }
+    return (struct absent_voter){.id = id, .since_ms = m->now_ms};
+}
+
+/* Returns whether the voter is absent now. */
+static bool watch_voter(const struct member *m, struct absent_voter *v)
+{
+    const struct peer *p = member_peer_find(m, v->id);
+    if (p != NULL && member_peer_is_lively(m, p)) {
+        if (v->is_reported) {
+            log_info(m->log, "node", "voter-back", "name=%s", member_name_of(m, v->id).text);
+        }
+        return false;
+    }
+    if (!v->is_reported && m->now_ms >= v->since_ms + GRACE_MS) {
+        v->is_reported = true;
+        log_warn(m->log, "node", "voter-lost", "name=%s reason=\"%s\"",
+                 member_name_of(m, v->id).text,
+                 p != NULL && p->connected ? "it does not respond" : "it is not connected");
+    }
+    return true;
+}
+
+static void watch_majority(struct member *m)
+{
+    size_t voters = configuration_voters(&m->configuration);
+    size_t present = voters;
+    struct buf names = {0};
+    for (size_t i = 0; i < m->peers.absent_count; i++) {
+        if (m->peers.absent[i].is_reported) {
+            buf_printf(&names, "%s%s", names.size > 0 ? "," : "",
+                       member_name_of(m, m->peers.absent[i].id).text);
+            present--;
+        }
+    }
+    bool is_lost = names.size > 0 && present <= voters / 2;
+    if (is_lost && !m->peers.majority_is_lost) {
+        log_warn(m->log, "node", "majority-lost",
+                 "missing=%.*s reason=\"%zu of %zu voters connected, %zu needed\"", (int)names.size,
+                 (const char *)names.data, present, voters, (voters / 2) + 1);
+    } else if (!is_lost && m->peers.majority_is_lost) {
+        log_info(m->log, "node", "majority-back", "connected=%zu voters=%zu", present, voters);
+    }
+    m->peers.majority_is_lost = is_lost;
+    buf_deinit(&names);
+}
+
+void member_voters_tick(struct member *m)
+{
+    if (m->state != MEMBER_RUNNING || !m->formed) {
+        return;
+    }
+    struct absent_voter absent[LIMIT_NODES_MAX];
+    size_t count = 0;
+    CHECK(m->configuration.count <= LIMIT_NODES_MAX);
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        if (s->role == SERVER_VOTER && s->id != member_hard(m)->directory_id) {
+            absent[count] = absence_of(m, s->id);
+            count += watch_voter(m, &absent[count]) ? 1 : 0;
+        }
+    }
+    memcpy(m->peers.absent, absent, count * sizeof *absent);
+    m->peers.absent_count = count;
+    watch_majority(m);
+}
