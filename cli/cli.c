@@ -382,6 +382,12 @@ static enum err_code load_credentials(struct cli *cli, struct err *e)
     return credentials_load(&source, &cli->credentials, e);
 }
 
+static void note_hang(void *cli, const char *address, bool waits)
+{
+    cli_note(cli, "the node at %s does not respond%s", address,
+             waits ? "; waiting, because no other node can take over this request" : "");
+}
+
 enum err_code cli_open_cluster(struct cli *cli, struct err *e)
 {
     if (cli->cluster != NULL) {
@@ -395,6 +401,8 @@ enum err_code cli_open_cluster(struct cli *cli, struct err *e)
         .endpoints = flag_text(cli->flags, "endpoints"),
         .timeout_ms = cli->timeout_ms,
         .authorization = cli->credentials.authorization,
+        .on_hang = note_hang,
+        .owner = cli,
     };
     enum err_code code = cluster_open(&options, &cli->cluster, e);
     cli->bad_endpoints = code == ERR_INVALID;

@@ -32,6 +32,7 @@ extern const struct cli_commands commands_of_nodes;
 extern const struct cli_commands commands_of_users;
 extern const struct cli_commands commands_of_upgrade;
 extern const struct cli_commands commands_of_state;
+extern const struct cli_commands commands_of_drill;
 /* Listed before commands_of_backup, because "backup" would also match "backup prune". */
 extern const struct cli_commands commands_of_pruning;
 extern const struct cli_commands commands_of_backup;

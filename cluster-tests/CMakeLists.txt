@@ -36,6 +36,9 @@ cluster_c_test(cluster-tests.refuse operations/refuse.c BUSY)
 cluster_python_test(memory_limits operations/memory_limits.py BUSY LONG SKIP_CODE
     ARGS ${TIDEMARK_SANITIZE})
 cluster_python_test(memory_budget operations/memory_budget.py BUSY ARGS ${TIDEMARK_SANITIZE})
+cluster_python_test(drill operations/drill.py BUSY)
+cluster_python_test(hung_nodes operations/hung_nodes.py CLASSES Clients Secured)
+cluster_python_test(slow_clients operations/slow_clients.py CLASSES Readers Waiters)
 cluster_python_test(slow_queries operations/slow_queries.py BUSY SKIP_CODE)
 # libfaketime replaces the same calls as the sanitizers. Repair builds release 0.4.0 first.
 if(NOT TIDEMARK_SANITIZE)

@@ -218,7 +218,7 @@ static enum err_code stream(struct copy *c, const struct buf *message,
                             struct err *e)
 {
     struct cluster_request request = {"/tidemark.v1.Admin/Backup", buf_bytes(message),
-                                      CLUSTER_SLOW};
+                                      CLUSTER_RESUMED};
     forget_first(c);
     c->code = ERR_OK;
     enum err_code code = cluster_stream(c->progress.cli->cluster, &request, take, c, e);
@@ -443,6 +443,11 @@ static enum cli_exit run_backup(struct cli *cli)
         note_archived(&c);
     } else {
         exit = cli_fail(cli, &e);
+        if (exit == CLI_UNREACHABLE && cli->credentials.authorization[0] != '\0' &&
+            c.first == NULL) {
+            cli_note(cli, "a cluster with users needs a leader for a backup; without one, stop a "
+                          "node and copy its data directory");
+        }
         if (c.progress.moved > 0) {
             cli_note(cli, "run the command again to resume the backup");
         }

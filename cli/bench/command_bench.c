@@ -73,12 +73,7 @@ static struct grpc_channel *channel_of(struct bench *b, const struct worker *w, 
 {
     struct grpc_channel **channel = &b->channels[w->connection][w->endpoint];
     if (*channel == NULL) {
-        struct grpc_channel_options options = {
-            .loop = grpc_blocking_loop(cluster_loop(b->cli->cluster)),
-            .tls = cluster_tls(b->cli->cluster),
-            .address = cluster_endpoints(b->cli->cluster)->addresses[w->endpoint],
-            .authorization = b->cli->credentials.authorization,
-        };
+        struct grpc_channel_options options = cluster_channel_options(b->cli->cluster, w->endpoint);
         if (grpc_channel_open(&options, channel, e) != ERR_OK) {
             return NULL;
         }

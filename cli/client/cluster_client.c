@@ -14,7 +14,24 @@
 #include "proto/wire_message.h"
 #include "rpc/tls_context.h"
 
-enum { CONNECT_MS = 1000, QUICK_ATTEMPT_MS = 3000, EXPLAIN_MS = 1000 };
+enum {
+    CONNECT_MS = 1000,
+    QUICK_ATTEMPT_MS = 3000,
+    EXPLAIN_MS = 1000,
+    STEP_MS = 100,
+    HANG_REPORT_MS = 10 * 1000,
+    PROBE_EVERY_MS = 300,
+};
+
+/* What the client knows about the hangs of one endpoint. */
+struct hang_watch {
+    struct cluster *cluster;
+    size_t endpoint;
+    bool insists;       /* calls that were sent wait for the node */
+    bool has_rows;      /* attempt_rows() decides whether to leave, and reports */
+    bool has_hung;      /* since a caller last cleared this */
+    uint64_t report_ms; /* the earliest time of the next report */
+};
 
 struct cluster {
     struct endpoint_list endpoints;
@@ -23,6 +40,15 @@ struct cluster {
     struct tls_context *tls; /* owned; NULL: no TLS */
     uint64_t timeout_ms;
     const char *authorization;
+    void (*on_hang)(void *owner, const char *address, bool waits);
+    void *owner;
+    struct hang_watch watches[ENDPOINTS_MAX];
+    struct {
+        struct grpc_channel *channel; /* owned; may be NULL */
+        size_t endpoint;
+        struct grpc_pending call;
+        uint64_t start_ms;
+    } probe;
 };
 
 /* What all attempts of one call share. */
@@ -42,6 +68,11 @@ enum err_code cluster_open(const struct cluster_options *options, struct cluster
     struct cluster *c = mem_zalloc(sizeof *c);
     c->timeout_ms = options->timeout_ms;
     c->authorization = options->authorization;
+    c->on_hang = options->on_hang;
+    c->owner = options->owner;
+    for (size_t i = 0; i < ENDPOINTS_MAX; i++) {
+        c->watches[i] = (struct hang_watch){.cluster = c, .endpoint = i};
+    }
     enum err_code code = endpoint_list_parse(&c->endpoints, options->endpoints, e);
     if (code == ERR_OK) {
         code = grpc_blocking_open(&c->blocking, e);
@@ -54,6 +85,13 @@ enum err_code cluster_open(const struct cluster_options *options, struct cluster
     return ERR_OK;
 }
 
+static void end_probe(struct cluster *c)
+{
+    grpc_pending_clear(&c->probe.call);
+    grpc_channel_close(c->probe.channel);
+    c->probe.channel = NULL;
+}
+
 void cluster_close(struct cluster *c)
 {
     if (c == NULL) {
@@ -62,6 +100,7 @@ void cluster_close(struct cluster *c)
     for (size_t i = 0; i < ENDPOINTS_MAX; i++) {
         grpc_channel_close(c->channels[i]);
     }
+    end_probe(c);
     grpc_blocking_close(c->blocking);
     tls_context_close(c->tls);
     mem_free(c);
@@ -107,22 +146,99 @@ uint64_t cluster_now_ms(struct cluster *c)
     return grpc_blocking_now_ms(c->blocking);
 }
 
+/* --- channels, and nodes that hang --- */
+
+static void report_hang(struct hang_watch *w, bool waits)
+{
+    struct cluster *c = w->cluster;
+    if (c->on_hang != NULL && cluster_now_ms(c) >= w->report_ms) {
+        w->report_ms = cluster_now_ms(c) + HANG_REPORT_MS;
+        c->on_hang(c->owner, c->endpoints.addresses[w->endpoint], waits);
+    }
+}
+
+static bool leaves_hung(void *watch, bool has_sent_calls)
+{
+    struct hang_watch *w = watch;
+    bool has_other = w->cluster->endpoints.given > 1 || w->endpoint > 0;
+    bool leaves = has_other && !(has_sent_calls && (w->insists || w->has_rows));
+    w->has_hung = true;
+    if (leaves || !has_other || !w->has_rows) {
+        report_hang(w, !leaves);
+    }
+    return leaves;
+}
+
+void cluster_insist(struct cluster *c, size_t endpoint, bool insists)
+{
+    c->watches[endpoint].insists = insists;
+}
+
+struct grpc_channel_options cluster_channel_options(struct cluster *c, size_t endpoint)
+{
+    return (struct grpc_channel_options){
+        .loop = grpc_blocking_loop(c->blocking),
+        .address = c->endpoints.addresses[endpoint],
+        .authorization = c->authorization,
+        .connect_ms = CONNECT_MS,
+        .tls = c->tls,
+        .leaves_hung = leaves_hung,
+        .context = &c->watches[endpoint],
+    };
+}
+
+static bool on_probe_hung(void *watch, bool has_sent_calls)
+{
+    (void)has_sent_calls;
+    report_hang(watch, true);
+    return false;
+}
+
+void cluster_probe(struct cluster *c, size_t endpoint)
+{
+    if (c->probe.channel == NULL || c->probe.endpoint != endpoint) {
+        struct grpc_channel_options options = cluster_channel_options(c, endpoint);
+        options.authorization = NULL;
+        options.leaves_hung = on_probe_hung;
+        end_probe(c);
+        c->probe.endpoint = endpoint;
+        if (grpc_channel_open(&options, &c->probe.channel, NULL) != ERR_OK) {
+            return;
+        }
+    }
+    uint64_t age_ms = cluster_now_ms(c) - c->probe.start_ms;
+    if (c->probe.call.outcome.unprocessed && age_ms >= CONNECT_MS) {
+        report_hang(&c->watches[endpoint], true); /* not even its kernel answers */
+    }
+    if (c->probe.call.call == NULL && age_ms >= PROBE_EVERY_MS) {
+        c->probe.start_ms += age_ms;
+        grpc_pending_start(&c->probe.call, c->probe.channel,
+                           &(struct grpc_call_request){.path = "/grpc.health.v1.Health/Check"});
+    }
+    cluster_wait(c, 1);
+}
+
 struct grpc_channel *cluster_channel(struct cluster *c, size_t endpoint, struct err *e)
 {
     CHECK(endpoint < c->endpoints.count);
     if (c->channels[endpoint] == NULL) {
-        struct grpc_channel_options options = {
-            .loop = grpc_blocking_loop(c->blocking),
-            .address = c->endpoints.addresses[endpoint],
-            .authorization = c->authorization,
-            .connect_ms = CONNECT_MS,
-            .tls = c->tls,
-        };
+        struct grpc_channel_options options = cluster_channel_options(c, endpoint);
         if (grpc_channel_open(&options, &c->channels[endpoint], e) != ERR_OK) {
             return NULL;
         }
     }
     return c->channels[endpoint];
+}
+
+void cluster_start(struct cluster *c, size_t endpoint, const struct cluster_request *request,
+                   uint64_t timeout_ms, struct grpc_pending *p)
+{
+    struct grpc_channel *channel = cluster_channel(c, endpoint, NULL);
+    CHECK(channel != NULL); /* the list holds only valid addresses */
+    grpc_pending_start(p, channel,
+                       &(struct grpc_call_request){.path = request->path,
+                                                   .message = request->message,
+                                                   .deadline_ms = cluster_now_ms(c) + timeout_ms});
 }
 
 void cluster_limit_timeout(struct cluster *c, uint64_t timeout_ms)
@@ -206,9 +322,12 @@ static bool try_again(struct trial *t, size_t endpoint, const struct grpc_outcom
     /* Count only the user's endpoints. A redirect may name a dead leader while the node that sent
      * it is alive. */
     size_t given = endpoint < c->endpoints.given ? 1 : 0;
-    t->unreachable = outcome->unprocessed ? t->unreachable + given : 0;
+    /* A node that hangs may come back before the timeout. */
+    bool is_absent = outcome->unprocessed && !c->watches[endpoint].has_hung;
+    t->unreachable = is_absent ? t->unreachable + given : 0;
     t->failures++;
-    if (!outcome->unprocessed && outcome->status != GRPC_DEADLINE_EXCEEDED) {
+    if (!outcome->unprocessed && !c->watches[endpoint].has_hung &&
+        outcome->status != GRPC_DEADLINE_EXCEEDED) {
         (void)err_set(&t->response, grpc_status_to_err(outcome->status), "%s: %s",
                       grpc_status_name(outcome->status), outcome->message);
         t->responder = endpoint;
@@ -224,13 +343,90 @@ static bool try_again(struct trial *t, size_t endpoint, const struct grpc_outcom
     if (verdict == RETRY_ELSEWHERE) {
         endpoint_list_failed(&c->endpoints, endpoint, outcome->leader);
     }
-    uint64_t delay = named || outcome->unprocessed ? 0 : retry_delay_ms(t->failures);
+    uint64_t delay = named || is_absent ? 0 : retry_delay_ms(t->failures);
     if (cluster_now_ms(c) + delay >= t->deadline_ms) {
         give_up(t, e);
         return false;
     }
     cluster_wait(c, delay);
     return true;
+}
+
+/* A write of rows whose first node hangs, and its repeats on the other nodes. */
+struct rows_attempt {
+    struct grpc_pending first, repeat;
+    size_t endpoint, repeat_endpoint;
+    bool is_refused; /* a repeat could store rows twice */
+};
+
+static bool has_succeeded(const struct grpc_pending *p)
+{
+    return p->is_done && p->outcome.status == GRPC_OK;
+}
+
+static void repeat_rows(struct trial *t, struct rows_attempt *a,
+                        const struct grpc_call_request *call)
+{
+    struct cluster *c = t->cluster;
+    const struct grpc_outcome *last = &a->repeat.outcome;
+    if (a->repeat.is_done && retry_judge(last->status) == RETRY_NEVER) {
+        a->is_refused = true;
+        report_hang(&c->watches[a->endpoint], true);
+        return;
+    }
+    cluster_wait(c, a->repeat.is_done ? STEP_MS : 0);
+    a->repeat_endpoint = (a->repeat_endpoint + 1) % c->endpoints.given;
+    if (a->repeat_endpoint == a->endpoint || a->first.is_done) {
+        return;
+    }
+    struct buf message = {0};
+    buf_put_bytes(&message, call->message);
+    wire_put_uint(&message, PB_WRITE_LINES_REQUEST_REPEATED, 1);
+    cluster_start(c, a->repeat_endpoint,
+                  &(struct cluster_request){.path = call->path, .message = buf_bytes(&message)},
+                  c->timeout_ms, &a->repeat);
+    buf_deinit(&message);
+    t->ambiguous = true;
+}
+
+/* Makes one attempt of CLUSTER_ROWS at the current endpoint. */
+static enum err_code attempt_rows(struct trial *t, const struct grpc_call_request *call,
+                                  struct buf *answer, struct grpc_outcome *outcome, struct err *e)
+{
+    struct cluster *c = t->cluster;
+    struct rows_attempt a = {.endpoint = c->endpoints.current,
+                             .repeat_endpoint = c->endpoints.current};
+    struct hang_watch *w = &c->watches[a.endpoint];
+    bool was_ambiguous = t->ambiguous;
+    w->has_rows = true;
+    grpc_pending_start(&a.first, c->channels[a.endpoint], call);
+    while (!a.first.is_done && !has_succeeded(&a.repeat)) {
+        if (w->has_hung && !a.is_refused && a.repeat.call == NULL) {
+            repeat_rows(t, &a, call);
+        }
+        grpc_blocking_step(c->blocking, STEP_MS);
+    }
+    /* A repeat that is still open must not land after the caller's next write. */
+    while (has_succeeded(&a.first) && a.repeat.call != NULL) {
+        grpc_blocking_step(c->blocking, STEP_MS);
+    }
+    w->has_rows = false;
+    t->ambiguous = a.is_refused ? was_ambiguous : t->ambiguous;
+    const struct grpc_pending *result = has_succeeded(&a.repeat) ? &a.repeat : &a.first;
+    *outcome = result->outcome;
+    if (has_succeeded(result)) {
+        buf_put_bytes(answer, buf_bytes(&result->reply));
+    }
+    if (!a.first.is_done) {
+        report_hang(w, false);
+        c->endpoints.current = a.repeat_endpoint;
+    }
+    if (!a.first.is_done || (w->has_hung && outcome->status == GRPC_DEADLINE_EXCEEDED)) {
+        grpc_channel_abandon(c->channels[a.endpoint]);
+    }
+    grpc_pending_clear(&a.first);
+    grpc_pending_clear(&a.repeat);
+    return grpc_outcome_err(outcome, e);
 }
 
 enum err_code cluster_call(struct cluster *c, const struct cluster_request *request,
@@ -254,8 +450,11 @@ enum err_code cluster_call_repeating(struct cluster *c, const struct cluster_req
         }
         call.message = trial.ambiguous ? repeat : request->message;
         call.deadline_ms = attempt_deadline_ms(&trial, request->manner);
+        c->watches[endpoint].has_hung = false;
         enum err_code code =
-            grpc_client_call_sync(c->blocking, channel, &call, answer, &outcome, e);
+            request->manner == CLUSTER_ROWS
+                ? attempt_rows(&trial, &call, answer, &outcome, e)
+                : grpc_client_call_sync(c->blocking, channel, &call, answer, &outcome, e);
         if (code == ERR_OK || !try_again(&trial, endpoint, &outcome, e)) {
             if (ambiguous != NULL) {
                 *ambiguous = trial.ambiguous;
@@ -269,6 +468,8 @@ enum err_code cluster_call_repeating(struct cluster *c, const struct cluster_req
 struct stream {
     struct cluster *cluster;
     struct grpc_client_call *call; /* NULL once the call has ended */
+    size_t endpoint;
+    bool is_resumed; /* see CLUSTER_RESUMED */
     cluster_take *take;
     void *context;
     struct buf taken;       /* copy of the message that take() is processing */
@@ -349,6 +550,7 @@ static void run_stream(struct stream *s, uint64_t patience_ms)
     s->begun_ms = cluster_now_ms(c);
     s->heard_ms = s->begun_ms;
     while (s->call != NULL && !s->stopped) {
+        cluster_insist(c, s->endpoint, s->working || (s->used && !s->is_resumed));
         uint64_t quiet = s->working ? 0 : cluster_now_ms(c) - s->heard_ms;
         if (quiet >= (s->started ? c->timeout_ms : patience_ms)) {
             grpc_client_call_cancel(s->call);
@@ -394,14 +596,21 @@ enum err_code cluster_stream(struct cluster *c, const struct cluster_request *re
         .path = request->path, .message = request->message, .streams = true};
     for (;;) {
         size_t endpoint = c->endpoints.current;
-        struct stream s = {.cluster = c, .take = take, .context = context, .e = e};
+        struct stream s = {.cluster = c,
+                           .endpoint = endpoint,
+                           .is_resumed = request->manner == CLUSTER_RESUMED,
+                           .take = take,
+                           .context = context,
+                           .e = e};
         struct grpc_channel *channel = cluster_channel(c, endpoint, e);
         if (channel == NULL) {
             return e->code;
         }
         s.call = grpc_channel_call(channel, &call, &events, &s);
         CHECK(s.call != NULL); /* the channel has no other call, so it cannot be full */
+        c->watches[endpoint].has_hung = false;
         run_stream(&s, c->timeout_ms / 2 + 1);
+        cluster_insist(c, endpoint, false);
         buf_deinit(&s.taken);
         if (s.code == ERR_OK || !may_begin_anew(&trial, &s, &begun)) {
             return s.code;

@@ -6,6 +6,9 @@
  * A call fails at once if no endpoint accepts a connection. After a timeout, the error is the last
  * response of a live node, with that node's status message.
  *
+ * The client leaves a node that hangs (grpc_client.h) if the user has given another endpoint, and
+ * if the call can be repeated. Otherwise it reports the hang and waits.
+ *
  * For use by one thread. */
 #ifndef TIDEMARK_CLI_CLIENT_CLUSTER_CLIENT_H
 #define TIDEMARK_CLI_CLIENT_CLUSTER_CLIENT_H
@@ -26,6 +29,9 @@ struct cluster_options {
     const char *endpoints;     /* "a:7070,b:7070" */
     uint64_t timeout_ms;       /* limit for one call, including all retries */
     const char *authorization; /* borrowed; as in struct grpc_channel_options */
+    /* Reports a node that hangs, at most once in ten seconds. May be NULL. */
+    void (*on_hang)(void *owner, const char *address, bool waits);
+    void *owner;
 };
 
 /* Creates the client without connecting. Returns ERR_INVALID for a malformed address. */
@@ -42,6 +48,10 @@ bool cluster_login_has_failed(const struct cluster *c);
 enum cluster_manner {
     CLUSTER_QUICK, /* try another node if an attempt takes more than a few seconds */
     CLUSTER_SLOW,  /* one attempt may use the whole timeout */
+    /* Like CLUSTER_SLOW, for a write that has the field 'repeated'. It leaves a hung node only once
+     * another has accepted it with that field set, so a hang stores no row twice. */
+    CLUSTER_ROWS,
+    CLUSTER_RESUMED, /* a stream that its caller resumes on another node */
 };
 
 struct cluster_request {
@@ -117,6 +127,16 @@ struct endpoint_list *cluster_endpoints(struct cluster *c);
 /* Returns the channel to an endpoint, and opens it on first use. 'c' owns the channel. Returns NULL
  * and sets 'e' if no socket is available. */
 struct grpc_channel *cluster_channel(struct cluster *c, size_t endpoint, struct err *e);
+/* The options for a further channel to an endpoint, which must be closed before 'c'. */
+struct grpc_channel_options cluster_channel_options(struct cluster *c, size_t endpoint);
+/* Starts one attempt without waiting for it. */
+void cluster_start(struct cluster *c, size_t endpoint, const struct cluster_request *request,
+                   uint64_t timeout_ms, struct grpc_pending *p);
+/* Sets whether calls wait for this endpoint even if it hangs. */
+void cluster_insist(struct cluster *c, size_t endpoint, bool insists);
+/* Reports the endpoint if it hangs, for a caller that waits for it on a connection of its own.
+ * Call it ten times a second during that wait. It blocks only for a moment. */
+void cluster_probe(struct cluster *c, size_t endpoint);
 struct grpc_blocking *cluster_loop(struct cluster *c);
 uint64_t cluster_now_ms(struct cluster *c);
 /* Lowers the timeout of later calls to at most 'timeout_ms'. */

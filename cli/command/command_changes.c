@@ -216,7 +216,7 @@ static enum err_code read_stream(struct consumer *c, struct err *e)
     wire_put_uint(&request, PB_READ_CHANGES_REQUEST_AFTER_LSN, c->complete_lsn);
     wire_put_uint(&request, PB_READ_CHANGES_REQUEST_FOLLOW, 1);
     const struct cluster_request call = {"/tidemark.v1.Changes/ReadChanges", buf_bytes(&request),
-                                         CLUSTER_SLOW};
+                                         CLUSTER_RESUMED};
     buf_reset(&c->line);
     c->heard = false;
     c->confirm_ms = now_ms() + CONFIRM_MS;

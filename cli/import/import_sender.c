@@ -351,7 +351,7 @@ static enum err_code call_and_wait(struct import_sender *s, struct batch *b, str
     wire_put_uint(&b->message, PB_WRITE_LINES_REQUEST_REPEATED, 1);
     struct cluster_request request = {.path = paths[s->options.method],
                                       .message = bytes_of(b->message.data, size),
-                                      .manner = CLUSTER_SLOW};
+                                      .manner = CLUSTER_ROWS};
     bool is_repeated = false;
     enum err_code code = cluster_call_repeating(
         s->options.cluster, &request, buf_bytes(&b->message), &b->answer, &is_repeated, e);

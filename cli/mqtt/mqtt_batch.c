@@ -310,7 +310,7 @@ static enum err_code send_members(struct mqtt_batch *b, const struct mqtt_route 
 {
     buf_reset(&b->request);
     buf_reset(&b->answer);
-    struct cluster_request request = {.manner = CLUSTER_SLOW};
+    struct cluster_request request = {.manner = CLUSTER_ROWS};
     if (route->format == MQTT_LINES) {
         request.path = "/tidemark.v1.Data/WriteLines";
         put_lines_request(b, route);

@@ -10,6 +10,7 @@
 
 enum {
     ENDPOINT_TIMEOUT_MS = 3000, /* connection timeout per endpoint if there are several */
+    GREETING_TIMEOUT_MS = 1200, /* the same up to the login, at the first try */
     STARTING_PAUSE_MS = 100,
     /* Truncates an error's detail, so that its hint still fits. */
     DETAIL_SIZE_MAX = ERR_TEXT_SIZE / 3,
@@ -197,11 +198,20 @@ enum err_code sql_connection_run(struct sql_connection *c, struct bytes statemen
 
 /* --- connecting --- */
 
+/* A statement cannot move to another node, so a hang is only reported. */
+static bool keep_waiting(void *connection)
+{
+    const struct sql_connection *c = connection;
+    cluster_probe(c->cli->cluster, c->endpoint);
+    return true;
+}
+
 static enum err_code connect_to(struct sql_connection *c, const char *address, uint64_t timeout_ms,
                                 bool *answered, struct err *e)
 {
     int fd = -1;
-    enum err_code code = pg_switch_connect(address, timeout_ms, &fd, e);
+    enum err_code code =
+        pg_switch_connect(address, c->is_impatient ? GREETING_TIMEOUT_MS : timeout_ms, &fd, e);
     if (code != ERR_OK) {
         return code;
     }
@@ -213,6 +223,7 @@ static enum err_code connect_to(struct sql_connection *c, const char *address, u
         return code;
     }
     *answered = true;
+    pg_switch_set_timeout(fd, timeout_ms);
     const struct credentials *credentials = &c->cli->credentials;
     const char *const parameters[] = {"user",
                                       credentials->user[0] != 0 ? credentials->user : "root",
@@ -242,7 +253,11 @@ static enum err_code connect_to(struct sql_connection *c, const char *address, u
     code = exchange(c, e);
     scram_deinit(&c->scram);
     if (code == ERR_OK) {
-        pg_switch_wait_forever(fd);
+        pg_switch_set_timeout(fd, 0);
+        c->endpoint = endpoint_list_add(cluster_endpoints(c->cli->cluster), address);
+        c->stream.owner = c;
+        c->stream.keep_waiting = keep_waiting;
+        c->stream.watches_input = true;
     } else {
         sql_connection_close(c);
     }
@@ -292,7 +307,7 @@ enum err_code sql_connection_open(struct sql_connection *c, struct cluster *clus
     const struct endpoint_list *endpoints = cluster_endpoints(cluster);
     uint64_t end_ms = cluster_now_ms(cluster) + c->cli->timeout_ms;
     bool hurry = endpoints->given > 1 && c->cli->timeout_ms > ENDPOINT_TIMEOUT_MS;
-    for (;;) {
+    for (c->is_impatient = hurry;; c->is_impatient = false) {
         bool answered = false;
         enum err_code code = try_endpoints(
             c, endpoints, hurry ? ENDPOINT_TIMEOUT_MS : c->cli->timeout_ms, &answered, e);
@@ -300,7 +315,7 @@ enum err_code sql_connection_open(struct sql_connection *c, struct cluster *clus
             return code;
         }
         cluster_wait(cluster, answered ? STARTING_PAUSE_MS : 0);
-        if (!answered || cluster_now_ms(cluster) >= end_ms) {
+        if ((!answered && !c->is_impatient) || cluster_now_ms(cluster) >= end_ms) {
             return e->code;
         }
     }

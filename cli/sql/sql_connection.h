@@ -23,6 +23,8 @@ struct sql_connection {
 
     struct pg_stream stream;
     bool connected;
+    size_t endpoint;
+    bool is_impatient; /* a node that is silent before the login is left after about a second */
     struct scram scram;
     uint32_t login_step;   /* the last enum pg_authentication of the server */
     bool password_refused; /* the server has rejected the password */

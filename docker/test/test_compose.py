@@ -425,13 +425,53 @@ def expect_clean_end(cluster, node):
 
 def faults(cluster, load):
     network = cluster.network()
-    with_fault(cluster, load, "killed", lambda c, n: docker("kill", c), lambda c, n: docker("start", c))
     with_fault(cluster, load, "paused", lambda c, n: docker("pause", c),
                lambda c, n: docker("unpause", c))
     with_fault(cluster, load, "cut off", lambda c, n: docker("network", "disconnect", network, c),
                lambda c, n: docker("network", "connect", "--alias", n, network, c))
     with_fault(cluster, load, "stopped", lambda c, n: stop(cluster, c, n),
                lambda c, n: docker("start", c))
+
+
+def watched_drill(cluster, disturb):
+    """Calls disturb(database) during a watch. Returns the exit code and the report."""
+    command = cluster.client_command("drill", "--yes", "--watch=5m", "--timeout=60s", "--format=json")
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                          env=cluster.environment) as drill:
+        try:
+            notes = ""
+            while "watching" not in notes:
+                if not (line := drill.stderr.readline()):
+                    raise Failure(f"the drill has ended early: {notes}")
+                notes += line
+            disturb(re.search(r"drill_\w+", notes)[0])
+            drill.send_signal(signal.SIGINT)
+            report = json.loads(drill.communicate(timeout=PROGRAM_SECONDS)[0])
+            return drill.returncode, report
+        finally:
+            drill.kill()
+
+
+def drills(cluster, load):
+    """The drill passes, also with a killed container, and misses a row that is removed."""
+    def kill_leader(_database):
+        with_fault(cluster, load, "killed", lambda c, n: docker("kill", c),
+                   lambda c, n: docker("start", c))
+
+    def remove_row(database):
+        number = cluster.psql("n1", f"SELECT min(n) FROM {database}.writes")
+        cluster.psql("n1", f"DELETE FROM {database}.writes WHERE n = {number}")
+
+    cluster.client("drill", "--yes", "--timeout=60s")
+    code, report = watched_drill(cluster, kill_leader)
+    if code != 0 or sum(event["event"] == "leader" for event in report["events"]) < 2:
+        raise Failure(f"the drill with a killed leader: exit code {code}, {report}")
+    code, report = watched_drill(cluster, remove_row)
+    if (code, report["rows_lost"]) != (1, 1):
+        raise Failure(f"the drill with a removed row: exit code {code}, {report}")
+    if "drill_" in cluster.client("db", "list").stdout:
+        raise Failure("a drill has left its database")
+    say("the drill passes, also through a kill, and notices a removed row")
 
 
 def restart_all(cluster):
@@ -473,6 +513,7 @@ def play(cluster, folder, full):
     try:
         load.start()
         rows_go_on(cluster, load)
+        drills(cluster, load)
         faults(cluster, load)
         summary = load.end()
     finally:

@@ -116,17 +116,21 @@ static void on_message(void *context, struct bytes message)
     }
 }
 
+static void copy_outcome(const struct grpc_result *r, struct grpc_outcome *out)
+{
+    out->status = r->status;
+    out->unprocessed = r->unprocessed;
+    out->no_effect = r->no_effect;
+    (void)snprintf(out->message, sizeof out->message, "%s", r->message);
+    (void)snprintf(out->leader, sizeof out->leader, "%s", r->leader == NULL ? "" : r->leader);
+}
+
 static void on_done(void *context, const struct grpc_result *r)
 {
     struct waiter *w = context;
     w->done = true;
     w->code = grpc_result_err(r, w->e);
-    w->outcome.status = r->status;
-    w->outcome.unprocessed = r->unprocessed;
-    w->outcome.no_effect = r->no_effect;
-    (void)snprintf(w->outcome.message, sizeof w->outcome.message, "%s", r->message);
-    (void)snprintf(w->outcome.leader, sizeof w->outcome.leader, "%s",
-                   r->leader == NULL ? "" : r->leader);
+    copy_outcome(r, &w->outcome);
 }
 
 static const struct grpc_client_events events = {.message = on_message, .done = on_done};
@@ -183,4 +187,42 @@ enum err_code grpc_client_call_sync(struct grpc_blocking *b, struct grpc_channel
         *outcome = w.outcome;
     }
     return code;
+}
+
+/* --- calls that do not block --- */
+
+static void on_pending_message(void *pending, struct bytes message)
+{
+    buf_put_bytes(&((struct grpc_pending *)pending)->reply, message);
+}
+
+static void on_pending_done(void *pending, const struct grpc_result *r)
+{
+    struct grpc_pending *p = pending;
+    p->call = NULL;
+    p->is_done = true;
+    copy_outcome(r, &p->outcome);
+}
+
+void grpc_pending_start(struct grpc_pending *p, struct grpc_channel *c,
+                        const struct grpc_call_request *request)
+{
+    static const struct grpc_client_events pending_events = {on_pending_message, on_pending_done};
+    grpc_pending_clear(p);
+    p->call = grpc_channel_call(c, request, &pending_events, p);
+    CHECK(p->call != NULL);
+}
+
+void grpc_pending_clear(struct grpc_pending *p)
+{
+    if (p->call != NULL) {
+        grpc_client_call_cancel(p->call);
+    }
+    buf_deinit(&p->reply);
+    *p = (struct grpc_pending){0};
+}
+
+enum err_code grpc_outcome_err(const struct grpc_outcome *o, struct err *e)
+{
+    return grpc_result_err(&(struct grpc_result){.status = o->status, .message = o->message}, e);
 }

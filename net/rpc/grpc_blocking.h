@@ -47,6 +47,21 @@ MUST_CHECK enum err_code grpc_client_call_sync(struct grpc_blocking *b, struct g
                                                struct buf *reply, struct grpc_outcome *outcome,
                                                struct err *e);
 
+/* A unary call that proceeds while its owner steps the loop. A zeroed struct is idle. */
+struct grpc_pending {
+    struct grpc_client_call *call; /* NULL: no call is open */
+    bool is_done;                  /* 'outcome' and 'reply' are set */
+    struct grpc_outcome outcome;
+    struct buf reply;
+};
+/* Clears 'p' and starts a call. The channel must have fewer than calls_max calls. */
+void grpc_pending_start(struct grpc_pending *p, struct grpc_channel *c,
+                        const struct grpc_call_request *request);
+/* Cancels the call if it is open, frees the reply, and makes 'p' idle. */
+void grpc_pending_clear(struct grpc_pending *p);
+/* Like grpc_result_err(). */
+enum err_code grpc_outcome_err(const struct grpc_outcome *o, struct err *e);
+
 struct grpc_reader {
     /* Called for each message. Returning false cancels the call with ERR_CANCELLED. */
     bool (*message)(void *context, struct bytes message);

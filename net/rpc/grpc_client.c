@@ -169,6 +169,7 @@ static void start_sweep(struct grpc_channel *c)
                             : c->options.keepalive_timeout_ms;
     unsigned every = shortest / SWEEPS_PER_TIME;
     every = every > SWEEP_MS_MAX ? SWEEP_MS_MAX : every < SWEEP_MS_MIN ? SWEEP_MS_MIN : every;
+    every = c->options.leaves_hung != NULL ? CLIENT_WATCH_MS : every;
     net_timer_init(&c->sweep_timer, &c->loop, on_sweep, c);
     net_timer_start(&c->sweep_timer, every, every);
 }

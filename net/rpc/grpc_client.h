@@ -48,6 +48,12 @@ struct grpc_channel_options {
     unsigned backoff_max_ms;       /* longest reconnection delay. 0: 1,000 */
     unsigned keepalive_ms;         /* silence during open calls before a ping is sent. 0: 30,000 */
     unsigned keepalive_timeout_ms; /* wait for a response to the ping. 0: 20,000 */
+    /* If set, this is called ten times a second while calls
+     * wait and the server has ignored a ping or the handshake for over a second. A server that is
+     * merely slow with a call answers pings. True resets the connection. After false, it
+     * stays until both keepalive times have passed. */
+    bool (*leaves_hung)(void *context, bool has_sent_calls);
+    void *context;
 };
 
 /* The outcome of a call. Its pointers are valid only during done(). */
@@ -95,6 +101,10 @@ MUST_CHECK enum err_code grpc_channel_open(const struct grpc_channel_options *op
 /* Closes the channel. Open calls end without done(). The memory is freed in later iterations of the
  * loop. Accepts NULL. */
 void grpc_channel_close(struct grpc_channel *c);
+
+/* Resets the channel's connections. Their calls end with UNAVAILABLE. Must not be called from a
+ * callback. */
+void grpc_channel_abandon(struct grpc_channel *c);
 
 /* Whether the server has refused a connection because it had no TLS. */
 bool grpc_channel_needs_tls(const struct grpc_channel *c);

@@ -7,7 +7,13 @@
 #include "base/mem.h"
 #include "rpc/grpc_client_parts.h"
 
-enum { TEXT_SIZE = 64 };
+enum {
+    PING_SWEEPS = 3,
+    HUNG_SWEEPS = 12,
+    /* Each hang doubles the patience for a while, so that a slow path works in the end. */
+    HANG_DOUBLINGS_MAX = 4,
+    HANG_MEMORY_MS = 30 * 1000,
+};
 
 static struct grpc_client_call *call_of(nghttp2_session *session, int32_t stream_id)
 {
@@ -132,6 +138,7 @@ static void on_read(struct net_conn *net, struct bytes input)
     struct client_conn *c = conn_of(net);
     c->heard_ms = net_loop_now_ms(&c->channel->loop);
     c->pinged_ms = 0;
+    c->silent_sweeps = 0;
     ssize_t used = nghttp2_session_mem_recv(c->session, input.data, input.size);
     if (used < 0) {
         lose(c, c->needs_tls
@@ -179,6 +186,7 @@ static void on_connected(struct net_conn *net)
 {
     struct client_conn *c = conn_of(net);
     c->heard_ms = net_loop_now_ms(&c->channel->loop);
+    c->silent_sweeps = 0;
     open_session(c);
     net_conn_mark(net);
     channel_connected(c->channel);
@@ -304,8 +312,61 @@ void client_conn_reset(struct client_conn *c, struct grpc_client_call *call)
     net_conn_mark(&c->net);
 }
 
+static void abandon(struct client_conn *c)
+{
+    struct grpc_channel *channel = c->channel;
+    channel->hang_count += channel->hang_count < HANG_DOUBLINGS_MAX ? 1 : 0;
+    channel->hang_ms = net_loop_now_ms(&channel->loop);
+    if (net_conn_is_open(&c->net)) {
+        net_conn_reset_at_close(&c->net);
+    }
+    lose(c, "the node does not respond");
+}
+
+void grpc_channel_abandon(struct grpc_channel *c)
+{
+    while (!LIST_EMPTY(&c->conns)) {
+        abandon(LIST_FIRST(&c->conns));
+    }
+}
+
+/* Counts sweeps and not time, so that a pause of this process is not blamed on the server. */
+static void watch_for_hang(struct client_conn *c, uint64_t now_ms)
+{
+    struct grpc_channel *channel = c->channel;
+    bool has_sent_calls = !LIST_EMPTY(&c->calls);
+    bool shakes_hands = c->session == NULL && c->net.state == NET_CONN_OPEN;
+    if (!has_sent_calls && !(shakes_hands && !TAILQ_EMPTY(&channel->waiting))) {
+        c->silent_sweeps = 0;
+        return;
+    }
+    if (++c->silent_sweeps == PING_SWEEPS && has_sent_calls) {
+        (void)nghttp2_submit_ping(c->session, NGHTTP2_FLAG_NONE, NULL);
+        net_conn_mark(&c->net);
+    }
+    if (c->silent_sweeps > PING_SWEEPS &&
+        net_conn_is_delivering(&c->net, PING_SWEEPS * CLIENT_WATCH_MS)) {
+        c->silent_sweeps = PING_SWEEPS; /* the ping waits behind a request on a slow link */
+    }
+    if (now_ms - channel->hang_ms > HANG_MEMORY_MS) {
+        channel->hang_count = 0;
+    }
+    if (c->silent_sweeps < (unsigned)HUNG_SWEEPS << channel->hang_count) {
+        return;
+    }
+    uint64_t silent_ms = (uint64_t)c->silent_sweeps * CLIENT_WATCH_MS;
+    if (channel->options.leaves_hung(channel->options.context, has_sent_calls) ||
+        silent_ms > (uint64_t)channel->keepalive_ms + channel->options.keepalive_timeout_ms) {
+        abandon(c);
+    }
+}
+
 void client_conn_sweep(struct client_conn *c, uint64_t now_ms)
 {
+    if (c->channel->options.leaves_hung != NULL) {
+        watch_for_hang(c, now_ms);
+        return;
+    }
     if (c->session == NULL || LIST_EMPTY(&c->calls)) {
         return;
     }

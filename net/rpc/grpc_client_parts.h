@@ -20,6 +20,7 @@ enum {
     /* Bytes of headers and trailers kept per call. */
     CLIENT_TRAILERS_SIZE_MAX = LIMIT_HEADERS_SIZE_MAX,
     CLIENT_METADATA_MAX = 16,
+    CLIENT_WATCH_MS = 100, /* the interval of sweeps that watch for a hung server */
 };
 
 struct client_conn;
@@ -71,9 +72,10 @@ struct client_conn {
     nghttp2_session *session; /* NULL before it is connected */
     struct client_call_list calls;
     uint64_t heard_ms;
-    uint64_t pinged_ms; /* when the unanswered ping was sent; 0: none */
-    bool greeted;       /* the server's SETTINGS frame has arrived */
-    bool needs_tls;     /* the server has rejected the connection for lacking TLS */
+    uint64_t pinged_ms;     /* when the unanswered ping was sent; 0: none */
+    unsigned silent_sweeps; /* since the last input, while calls were waiting */
+    bool greeted;           /* the server's SETTINGS frame has arrived */
+    bool needs_tls;         /* the server has rejected the connection for lacking TLS */
     LIST_ENTRY(client_conn) entry;
 };
 LIST_HEAD(client_conn_list, client_conn);
@@ -102,6 +104,8 @@ struct grpc_channel {
     struct client_wait_list waiting;
     unsigned failures;     /* consecutive failed connection attempts */
     unsigned keepalive_ms; /* ping interval; grows when the server sends ENHANCE_YOUR_CALM */
+    unsigned hang_count;   /* connections that were abandoned in quick succession */
+    uint64_t hang_ms;      /* when the last of them was abandoned */
     char last_failure[ERR_TEXT_SIZE]; /* why the last connection attempt failed */
     nghttp2_session_callbacks *callbacks;
     nghttp2_option *h2_options;

@@ -55,11 +55,22 @@ static size_t unread_size(const struct pg_stream *s)
     return s->in.size - s->in_used;
 }
 
-static bool receive_into(int fd, struct buf *in)
+static bool wait_for(const struct pg_stream *s, short event)
 {
+    struct pollfd wanted = {.fd = s->fd, .events = event};
+    return poll(&wanted, 1, PG_STREAM_WAIT_MS) > 0;
+}
+
+static bool receive_into(const struct pg_stream *s, struct buf *in)
+{
+    while (s->watches_input && !wait_for(s, POLLIN)) {
+        if (!s->keep_waiting(s->owner)) {
+            return false;
+        }
+    }
     ssize_t size;
     do {
-        size = recv(fd, in->data + in->size, in->capacity - in->size, 0);
+        size = recv(s->fd, in->data + in->size, in->capacity - in->size, 0);
     } while (size < 0 && errno == EINTR);
     in->size += size > 0 ? (size_t)size : 0;
     return size > 0;
@@ -68,7 +79,7 @@ static bool receive_into(int fd, struct buf *in)
 static bool feed_session(struct pg_stream *s)
 {
     buf_reset(&s->sealed_in);
-    bool open = receive_into(s->fd, &s->sealed_in);
+    bool open = receive_into(s, &s->sealed_in);
     tls_session_feed(s->tls, buf_bytes(&s->sealed_in));
     return open;
 }
@@ -76,7 +87,7 @@ static bool feed_session(struct pg_stream *s)
 static bool receive(struct pg_stream *s)
 {
     if (s->tls == NULL) {
-        return receive_into(s->fd, &s->in);
+        return receive_into(s, &s->in);
     }
     size_t size = 0;
     enum tls_result result;
@@ -164,12 +175,6 @@ bool pg_stream_has_input(const struct pg_stream *s)
     return unread_size(s) > 0;
 }
 
-static bool wait_for(const struct pg_stream *s, short event)
-{
-    struct pollfd wanted = {.fd = s->fd, .events = event};
-    return poll(&wanted, 1, PG_STREAM_WAIT_MS) > 0;
-}
-
 static bool send_all(struct pg_stream *s, struct bytes data)
 {
     size_t sent = 0;
@@ -246,7 +251,7 @@ enum err_code pg_stream_request_tls(struct pg_stream *s, struct tls_context *con
     pg_put_u32(&s->out, 2 * sizeof(uint32_t));
     pg_put_u32(&s->out, PG_CODE_SSL);
     uint8_t answer = 0;
-    if (!pg_stream_flush(s) || !receive_into(s->fd, &(struct buf){&answer, 0, 1})) {
+    if (!pg_stream_flush(s) || !receive_into(s, &(struct buf){&answer, 0, 1})) {
         return err_set(e, ERR_UNAVAILABLE, "no answer to the request for TLS");
     }
     if (answer != 'S') {
@@ -282,6 +287,6 @@ void pg_stream_finish(struct pg_stream *s)
     for (size_t i = 0; open && i < FINISH_READS_MAX; i++) {
         s->in.size = 0;
         s->in_used = 0;
-        open = wait_for(s, POLLIN) && receive_into(s->fd, &s->in);
+        open = wait_for(s, POLLIN) && receive_into(s, &s->in);
     }
 }

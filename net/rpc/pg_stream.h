@@ -26,6 +26,7 @@ struct pg_stream {
     void *owner; /* passed to the callbacks below, which may be NULL */
     /* Called while the other side does not read. False ends the flush. */
     bool (*keep_waiting)(void *owner);
+    bool watches_input; /* keep_waiting() is also called while the other side sends nothing */
     /* Called before the input buffer gets that capacity. False refuses a growth. */
     bool (*may_buffer)(void *owner, size_t capacity);
 };

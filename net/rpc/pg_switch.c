@@ -16,7 +16,7 @@ enum { FRAME_HEAD_SIZE = 9, FRAME_SIZE_MAX = 255, FRAMES_MAX = 8 };
 static const char request[] = "TIDEMARK SQL/1\r\n";
 static const uint8_t answer[FRAME_HEAD_SIZE] = {0, 0, 0, 0xf1};
 
-static void set_timeout(int fd, uint64_t ms)
+void pg_switch_set_timeout(int fd, uint64_t ms)
 {
     const struct timeval timeout = {(time_t)(ms / 1000), (suseconds_t)(ms % 1000 * 1000)};
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
@@ -31,7 +31,7 @@ static int connect_to(const struct addrinfo *a, uint64_t timeout_ms, struct err 
         (void)err_set(e, ERR_UNAVAILABLE, "socket: %s", strerror(errno));
         return -1;
     }
-    set_timeout(fd, timeout_ms);
+    pg_switch_set_timeout(fd, timeout_ms);
     if (connect(fd, a->ai_addr, a->ai_addrlen) == 0) {
         return fd;
     }
@@ -105,11 +105,6 @@ enum err_code pg_switch_connect(const char *address, uint64_t timeout_ms, int *f
         (void)close(*fd);
     }
     return code;
-}
-
-void pg_switch_wait_forever(int fd)
-{
-    set_timeout(fd, 0);
 }
 
 bool pg_switch_is_request(struct bytes input)

@@ -15,11 +15,11 @@
 #include "base/bytes.h"
 
 /* Connects to "host:port" and switches. The caller owns *fd. Its reads time out as the connecting
- * does, until pg_switch_wait_forever(). ERR_UNAVAILABLE: the server is unreachable.
+ * does, until pg_switch_set_timeout(). ERR_UNAVAILABLE: the server is unreachable.
  * ERR_UNSUPPORTED: the server has declined. */
 MUST_CHECK enum err_code pg_switch_connect(const char *address, uint64_t timeout_ms, int *fd,
                                            struct err *e);
-void pg_switch_wait_forever(int fd);
+void pg_switch_set_timeout(int fd, uint64_t ms); /* 0: none */
 
 bool pg_switch_is_request(struct bytes input);
 /* Confirms the switch to the client. Returns a duplicate of the socket, which the caller owns, or
