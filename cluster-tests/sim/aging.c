@@ -152,7 +152,7 @@ void aging_open(struct world *w, bool on)
     a->random = random_seeded(w->seed * UINT64_C(0x9E3779B97F4A7C15) + 5);
     a->floor = INT64_MIN;
     a->has_files = w->seed % 3 == 0;
-    a->has_pages = w->seed % 5 < 2;
+    a->has_pages = w->seed % 5 > 2;
     a->next_us = on ? w->now_us + 3 * WORLD_SECOND : UINT64_MAX;
     w->aging = a;
 }

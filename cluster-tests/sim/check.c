@@ -14,6 +14,7 @@
 #include "sim/read_replicas.h"
 #include "sim/tier/tiering.h"
 #include "sim/world.h"
+#include "tsdb/checkpoint/manifest.h"
 #include "tsdb/tsdb_install.h"
 #include "tsdb/vacuum/vacuum.h"
 
@@ -85,6 +86,15 @@ static void count_merge(struct node *n)
     n->bytes_merged = merged;
 }
 
+static bool has_pages(struct bytes file)
+{
+    struct manifest m;
+    bool has = manifest_decode_parts(file, &m, NULL) == ERR_OK && m.part_count > 0 &&
+               m.parts[m.part_count - 1].vgroup == PART_GROUP_PAGE;
+    manifest_deinit(&m);
+    return has;
+}
+
 /* Checks that a checkpoint's manifest is byte-identical on all nodes (safety-rules.md E2). */
 static void check_checkpoint(struct node *n, uint64_t index)
 {
@@ -105,6 +115,7 @@ static void check_checkpoint(struct node *n, uint64_t index)
             world_fail(w, "%s has another checkpoint %" PRIu64 " than others", n->name, index);
         }
         w->counts.checkpoints++;
+        w->counts.paged_checkpoints += has_pages(buf_bytes(&manifest)) ? 1 : 0;
         count_merge(n);
     }
     buf_deinit(&manifest);

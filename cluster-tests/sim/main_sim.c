@@ -44,6 +44,7 @@ static void add(struct world_counts *total, const struct world_counts *one)
     total->partitions += one->partitions;
     total->elections += one->elections;
     total->checkpoints += one->checkpoints;
+    total->paged_checkpoints += one->paged_checkpoints;
     total->merges += one->merges;
     total->fail_stops += one->fail_stops;
     total->full_disks += one->full_disks;
@@ -78,19 +79,19 @@ static void print(const char *label, const struct world_counts *c)
                  " (power %" PRIu64 ") lost tails %" PRIu64 " damages %" PRIu64 " repaired %" PRIu64
                  " (running %" PRIu64 " repaired %" PRIu64 ") wipes %" PRIu64 " rollbacks %" PRIu64
                  " partitions %" PRIu64 " checkpoints %" PRIu64 " (merges %" PRIu64
-                 ") fail-stops %" PRIu64 " full disks %" PRIu64 " levels %" PRIu64 " aging %" PRIu64
-                 " (tags %" PRIu64 " expiries %" PRIu64 " removed series %" PRIu64
+                 " paged %" PRIu64 ") fail-stops %" PRIu64 " full disks %" PRIu64 " levels %" PRIu64
+                 " aging %" PRIu64 " (tags %" PRIu64 " expiries %" PRIu64 " removed series %" PRIu64
                  ") finalized %" PRIu64 " (crossed by snapshot %" PRIu64 ") transactions %" PRIu64
                  " (reads %" PRIu64 ") transfers %" PRIu64 " (refused %" PRIu64 " vacuums %" PRIu64
                  ") locked commits %" PRIu64 " (fenced %" PRIu64 ")\n",
                  label, c->commits, c->acked_writes, c->large_writes, c->acked_deletes,
                  c->acked_reads, c->unknown, c->elections, c->crashes, c->power_failures,
                  c->lost_tails, c->damages, c->repairs, c->hurts, c->hurts_repaired, c->wipes,
-                 c->rollbacks, c->partitions, c->checkpoints, c->merges, c->fail_stops,
-                 c->full_disks, c->level_changes, c->aging_writes, c->tag_changes, c->expiries,
-                 c->removed_series, c->finalizations, c->crossing_snapshots, c->transactions,
-                 c->transaction_reads, c->transfers, c->conflicts, c->vacuums, c->locked_commits,
-                 c->fenced);
+                 c->rollbacks, c->partitions, c->checkpoints, c->merges, c->paged_checkpoints,
+                 c->fail_stops, c->full_disks, c->level_changes, c->aging_writes, c->tag_changes,
+                 c->expiries, c->removed_series, c->finalizations, c->crossing_snapshots,
+                 c->transactions, c->transaction_reads, c->transfers, c->conflicts, c->vacuums,
+                 c->locked_commits, c->fenced);
 }
 
 static void print_replicas(const struct world_counts *c)

@@ -11,6 +11,8 @@
 #include "sim/test/change_case.h"
 #include "sim/test/damage_case.h"
 #include "testkit/fake_disk_damage.h"
+#include "tsdb/checkpoint/manifest.h"
+#include "tsdb/checkpoint/manifest_page.h"
 #include "tsdb/store/part.h"
 #include "wal/wal_inspect.h"
 #include "wal/wal_segment.h"
@@ -397,6 +399,38 @@ TEST(part_damage, parts_that_nobody_reads_are_refilled)
         EXPECT(d.parts_refilled > 0);
         EXPECT_UINT(d.parts_waiting, 0);
         EXPECT_OK(read_state(n));
+        end_scene(w);
+    }
+}
+
+static void corrupt_page(struct node *n, size_t number)
+{
+    struct manifest m;
+    REQUIRE(damage_read_manifest(n, &m));
+    REQUIRE(m.part_count >= (number + 1) * PAGE_COPIES);
+    for (size_t i = 0; i < PAGE_COPIES; i++) {
+        const struct part_info *copy = &m.parts[m.part_count - 1 - number * PAGE_COPIES - i];
+        char name[PART_NAME_SIZE];
+        EXPECT_UINT(copy->vgroup, PART_GROUP_PAGE);
+        part_name(copy->hash, name);
+        EXPECT_UINT(flip_all(n, name, IN_BLOCK, 5), 1);
+    }
+    manifest_deinit(&m);
+}
+
+TEST(part_damage, one_or_all_nodes_recover_after_losing_both_copies_of_a_page)
+{
+    for (size_t count = 1; count <= 3; count += 2) {
+        struct world *w = world_create(
+            &(struct world_options){.seed = count, .calm = true, .versions = WORLD_NEWEST});
+        world_run_for(w, 4 * WORLD_SECOND);
+        set(w, "ts.manifest.page_size", "1KiB");
+        world_run_for(w, 12 * WORLD_SECOND);
+        for (size_t i = 0; i < count; i++) {
+            node_crash(&w->nodes[i], false);
+            corrupt_page(&w->nodes[i], i);
+            node_start(&w->nodes[i]);
+        }
         end_scene(w);
     }
 }

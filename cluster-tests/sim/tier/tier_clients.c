@@ -82,6 +82,9 @@ void tier_clients_set_up(struct tier_clients *c)
     } else {
         buf_printf(&text, "SET CLUSTER SETTING ts.partition_interval = '1m'; "
                           "SET CLUSTER SETTING ts.tier.cold_after = '1m'");
+        if (c->world->seed % 2 == 0 && !c->world->calm) {
+            buf_printf(&text, "; SET CLUSTER SETTING ts.manifest.page_size = '2KiB'");
+        }
     }
     c->is_setting_up = true;
     send_built(c, TIER_WRITER, &text);
