@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 set(fake test/fake_server.c test/fake_data.c test/fake_admin.c)
-tidemark_component(NAME cli DEPS base io proto wal rpc csv s3 TEST_PROGRAMS tidemark
+tidemark_component(NAME cli DEPS base io proto wal rpc csv s3 LIBS yaml TEST_PROGRAMS tidemark
     TEST_SOURCES ${fake} test/program.c ../formats/csv/test/random_file.c)
 tidemark_program(NAME tidemark SOURCES main.c DEPS cli)
 

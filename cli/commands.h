@@ -23,6 +23,7 @@ extern const struct cli_commands commands_of_sql;
 extern const struct cli_commands commands_of_import;
 extern const struct cli_commands commands_of_influx;
 extern const struct cli_commands commands_of_prometheus;
+extern const struct cli_commands commands_of_rules;
 struct cli_commands commands_of_mqtt(void);
 extern const struct cli_commands commands_of_export;
 extern const struct cli_commands commands_of_scan;

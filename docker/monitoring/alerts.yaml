@@ -1,18 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 # Prometheus alert rules for nodes that are scraped under the job name "tidemark".
-# After a change, run: promtool test rules alerts_test.yaml
+# The nodes make the same checks themselves. Where they cannot compute a rule's expression, a
+# comment "node:" gives theirs. After a change, run scripts/health-checks, and
+# promtool test rules alerts_test.yaml
 groups:
   - name: tidemark
     rules:
       # A node that is down exports nothing, so its last report tells whether it is a read replica.
       - alert: TidemarkDown
+        # node: peer_down == 1
         expr: >-
           up{job="tidemark"} == 0
           unless on (job, instance) last_over_time(tidemark_read_replica[7d]) == 1
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot be scraped"
+          summary: "{{ $labels.instance }} cannot be reached"
           description: The node is down, or it is reading its logs at startup. Check its log.
 
       - alert: TidemarkNoLeader
@@ -80,13 +83,14 @@ groups:
           description: The cluster has one replica less. Check the node's disk and its log.
 
       - alert: TidemarkReadReplicaDown
+        # node: peer_replica_down == 1
         expr: >-
           up{job="tidemark"} == 0
           and on (job, instance) last_over_time(tidemark_read_replica[7d]) == 1
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: The read replica {{ $labels.instance }} cannot be scraped
+          summary: The read replica {{ $labels.instance }} cannot be reached
           description: The voters do not wait for it. Start it, and it catches up by itself.
 
       - alert: TidemarkReadReplicaBehind
@@ -111,6 +115,7 @@ groups:
 
       # A node reports the term 0 while it starts.
       - alert: TidemarkFrequentElections
+        # node: none
         expr: changes((tidemark_raft_term > 0)[1h:]) > 5
         labels: {severity: warning}
         annotations:
@@ -118,6 +123,7 @@ groups:
           description: Each election pauses writes. Check the network and the disk latency.
 
       - alert: TidemarkRestarting
+        # node: none
         expr: changes(process_start_time_seconds{job="tidemark"}[30m]) > 2
         labels: {severity: warning}
         annotations:
@@ -134,6 +140,7 @@ groups:
 
       # The short range ends the alert when the growth has stopped, as after an import.
       - alert: TidemarkDiskFilling
+        # node: none
         expr: >-
           predict_linear(tidemark_disk_free_bytes[6h], 24 * 3600) < 0
           and predict_linear(tidemark_disk_free_bytes[1h], 24 * 3600) < 0
@@ -145,6 +152,7 @@ groups:
 
       # The threshold is the bound of a bucket. Inside a bucket, the quantile is only a guess.
       - alert: TidemarkSlowDisk
+        # node: none
         expr: histogram_quantile(0.99, rate(tidemark_log_sync_seconds_bucket[5m])) > 0.131072
         for: 10m
         labels: {severity: warning}
@@ -155,6 +163,8 @@ groups:
       # increase() misses what a node finds before its first scrape, and most corruption is found at
       # startup. So a count above 0 also fires if its series or its process is new.
       - alert: TidemarkCorruptionFound
+        # node: increase(tidemark_log_holes_found_total[1h]) > 0
+        # node: or increase(tidemark_parts_damaged_total[1h]) > 0
         expr: >-
           increase(tidemark_log_holes_found_total[1h]) > 0
           or increase(tidemark_parts_damaged_total[1h]) > 0
@@ -190,6 +200,9 @@ groups:
             Read the log of the job that runs tidemark backup, or schedule one as in docs/backup.md.
 
       - alert: TidemarkArchiveFailing
+        # node: tidemark_archive_failing == 1
+        # node: or tidemark_archive_waiting_bytes / tidemark_archive_keep_bytes > 0.5
+        # node: unless tidemark_archive_on == 0
         expr: >-
           (tidemark_archive_failing == 1
            or tidemark_archive_waiting_bytes > tidemark_archive_keep_bytes / 2)
@@ -219,6 +232,8 @@ groups:
 
       # A backup or a stopped node blocks deleting, which only costs space in the bucket.
       - alert: TidemarkTieringBlocked
+        # node: tidemark_tier_blocked{work="cooling"} == 1
+        # node: or tidemark_tier_blocked{work="thawing"} == 1
         expr: >-
           tidemark_tier_blocked{work!="deleting"} == 1
           or (tidemark_tier_blocked offset 1d == 1 and min_over_time(tidemark_tier_blocked[1d]) == 1)
@@ -310,3 +325,51 @@ groups:
             The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in
             {{ $value | humanizeDuration }}
           description: After that, new connections fail. Renew it as docs/tls.md describes.
+
+      - alert: TidemarkRuleFailing
+        # node: none
+        expr: tidemark_rules_failing > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} rules that fail"
+          description: Their alerts neither fire nor resolve. SHOW RULES gives the errors.
+
+      - alert: TidemarkRuleRunsMissed
+        expr: increase(tidemark_rule_runs_missed_total[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps skipping runs of rules"
+          description: SHOW RULES gives their durations. Narrow the slow ones, or run them less often.
+
+      - alert: TidemarkRuleStoreFailing
+        expr: tidemark_rule_store_failing > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot load rules or commit alerts"
+          description: The log message rule-store-failed gives the reason.
+
+      - alert: TidemarkReceiverFailing
+        expr: tidemark_receivers_failing > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot deliver alerts"
+          description: SHOW RECEIVERS names the receiver and the reason.
+
+      - alert: TidemarkReceiversDiffer
+        expr: tidemark_receivers_differ > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has other receivers than another voter"
+          description: Give all nodes the same --webhook and --alertmanager options.
+
+      - alert: TidemarkNotificationsDropped
+        expr: increase(tidemark_notifications_dropped_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has given up undelivered alerts"
+          description: A receiver has failed for a day, or too many alerts waited. See SHOW RECEIVERS.

@@ -373,3 +373,28 @@ tests:
         eval_time: 2m
         exp_samples:
           - {labels: '{alertname="TidemarkCertificateExpiring", instance="bad"}', value: 1}
+
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_rules_failing{instance="bad"}', values: 1+1x20}
+      - {series: 'tidemark_rules_failing{instance="good"}', values: 0x20}
+      - {series: 'tidemark_rule_runs_missed_total{instance="bad"}', values: 1+1x20}
+      - {series: 'tidemark_rule_runs_missed_total{instance="good"}', values: 0x20}
+      - {series: 'tidemark_rule_store_failing{instance="bad"}', values: 1+1x20}
+      - {series: 'tidemark_rule_store_failing{instance="good"}', values: 0x20}
+      - {series: 'tidemark_receivers_failing{instance="bad"}', values: 1+1x20}
+      - {series: 'tidemark_receivers_failing{instance="good"}', values: 0x20}
+      - {series: 'tidemark_receivers_differ{instance="bad"}', values: 1+1x20}
+      - {series: 'tidemark_receivers_differ{instance="good"}', values: 0x20}
+      - {series: 'tidemark_notifications_dropped_total{instance="bad"}', values: 1+1x20}
+      - {series: 'tidemark_notifications_dropped_total{instance="good"}', values: 0x20}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="TidemarkRuleFailing", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkRuleRunsMissed", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkRuleStoreFailing", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkReceiverFailing", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkReceiversDiffer", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkNotificationsDropped", instance="bad"}', value: 1}

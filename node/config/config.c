@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "base/mem.h"
 #include "base/text/toml.h"
 #include "io/object_url.h"
 #include "node/config/config_option.h"
@@ -30,7 +31,10 @@ static enum err_code set_from(struct config *c, size_t at, const char *text,
         unused = *c;
         into = &unused;
     }
-    enum err_code code = config_option_set(&options[at], text, into, e);
+    bool adds = options[at].kind == OPTION_RECEIVERS && c->sources[at] == source;
+    char *joined = adds ? mem_format("%s,%s", (const char *)c + options[at].offset, text) : NULL;
+    enum err_code code = config_option_set(&options[at], adds ? joined : text, into, e);
+    mem_free(joined);
     if (code == ERR_OK && into == c) {
         c->sources[at] = source;
     }
@@ -214,7 +218,8 @@ static enum err_code value_text(const struct config_option *option, const struct
         buf_printf(text, "%s", entry->boolean ? "true" : "false");
         break;
     case TOML_ARRAY:
-        if (option->kind != OPTION_PEERS && option->kind != OPTION_HOSTS) {
+        if (option->kind != OPTION_PEERS && option->kind != OPTION_HOSTS &&
+            option->kind != OPTION_RECEIVERS) {
             return err_set(e, ERR_INVALID, "expected one value, not an array");
         }
         for (size_t i = 0; i < entry->item_count; i++) {
@@ -469,6 +474,22 @@ static enum config_command command_of(const struct config *c)
     return c->print_config ? CONFIG_PRINT : CONFIG_RUN;
 }
 
+static enum err_code read_receivers(struct config *c, struct err *e)
+{
+    struct bytes unknown;
+    if (receivers_add(&c->receivers, c->alertmanagers, false, e) != ERR_OK) {
+        return err_wrap(e, "--alertmanager");
+    }
+    if (receivers_add(&c->receivers, c->webhooks, true, e) != ERR_OK) {
+        return err_wrap(e, "--webhook");
+    }
+    (void)receivers_select(&c->receivers, c->receivers.health, &unknown);
+    return unknown.size == 0 ? ERR_OK
+                             : err_set(e, ERR_INVALID,
+                                       "--notify-health names an unknown receiver: define it with "
+                                       "--webhook NAME=URL or --alertmanager NAME=URL");
+}
+
 enum err_code config_load(const struct config_input *input, struct config *out, struct err *e)
 {
     set_defaults(out);
@@ -492,6 +513,9 @@ enum err_code config_load(const struct config_input *input, struct config *out, 
     }
     if (code == ERR_OK) {
         code = check_buckets(out, e);
+    }
+    if (code == ERR_OK) {
+        code = read_receivers(out, e);
     }
     if (code == ERR_OK) {
         code = check_object_store(out, e);

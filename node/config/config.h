@@ -17,11 +17,12 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "io/io.h"
+#include "node/config/receivers.h"
 #include "node/disk/control.h"
 #include "wal/wal.h"
 
 enum {
-    CONFIG_OPTIONS_MAX = 48,
+    CONFIG_OPTIONS_MAX = 64,
     CONFIG_HOSTS_SIZE = 2 * LIMIT_KIB,
     CONFIG_FILE_SIZE_MAX = 256 * LIMIT_KIB,
     CONFIG_TEST_SEGMENT_SIZE_MIN = 64 * LIMIT_KIB, /* the minimum with --test-small-segments */
@@ -77,6 +78,11 @@ struct config {
     bool metrics_without_login;
 
     uint64_t memory_size; /* the memory budget in bytes; 0: what the process may use */
+    char alertmanagers[RECEIVER_OPTION_SIZE];
+    char webhooks[RECEIVER_OPTION_SIZE];
+    struct receivers receivers; /* has the URLs of those two */
+    uint64_t test_alert_speed;  /* not in --help */
+
     /* Bytes that all SQL statements together may spill to disk; 0: no spilling. */
     uint64_t spill_size_max;
     uint64_t wal_segment_size; /* in bytes; applies when a data directory is created */

@@ -64,6 +64,18 @@ static const struct config_option options[] = {
      .value_help = "DIR",
      .help = "the only directory in which the SQL statements EXPORT and IMPORT write and read "
              "files, or off"},
+    {"alertmanager", OPTION_RECEIVERS, FIELD(alertmanagers), .fallback_help = "none",
+     .help = "receivers of alerts that are Alertmanagers; the flag and a name may repeat",
+     .exact_variable = true},
+    {"webhook", OPTION_RECEIVERS, FIELD(webhooks), .fallback_help = "none",
+     .help = "receivers of alerts that take JSON; the flag and a name may repeat",
+     .exact_variable = true},
+    {"notify-health", OPTION_RECEIVERS, FIELD(receivers.health), .fallback_help = "none",
+     .value_help = "NAME,...", .help = "the receivers of alerts about the cluster's health",
+     .exact_variable = true},
+    {"notify-ca-file", OPTION_TEXT, FIELD(receivers.ca_file), .fallback_help = "the system's",
+     .value_help = "FILE", .help = "the CA certificates that verify receivers",
+     .exact_variable = true},
     {"allow-buckets", OPTION_TEXT, FIELD(allow_buckets), .fallback_help = "none",
      .value_help = "URL,...",
      .help = "the only places in which EXPORT and IMPORT may use a bucket, each as s3://bucket or "
@@ -178,6 +190,9 @@ static const struct config_option options[] = {
      .help = "lets small queries use several threads too", .hidden = true, .exact_variable = true},
     {"test-paged-keys", OPTION_SWITCH, FIELD(test_paged_keys), .fallback = "false",
      .help = "keeps small indexes on the disk too", .hidden = true, .exact_variable = true},
+    {"test-alert-speed", OPTION_NUMBER, FIELD(test_alert_speed), .min = 1, .max = 1000,
+     .fallback_help = "1", .help = "divides the waiting times of health alerts", .hidden = true,
+     .exact_variable = true},
     {"test-log-keep", OPTION_NUMBER, FIELD(test_log_keep), .min = 1, .max = 1000,
      .fallback_help = "1024", .help = "log entries that are kept below a checkpoint",
      .hidden = true},
@@ -475,6 +490,7 @@ enum err_code config_option_set(const struct config_option *option, const char *
     case OPTION_ADDRESS:
     case OPTION_LISTEN:
     case OPTION_HOSTS:
+    case OPTION_RECEIVERS:
         return set_text(option, text, field, e);
     case OPTION_PEERS:
         return set_peers(text, field, e);
@@ -512,6 +528,9 @@ void config_option_format(const struct config_option *option, const struct confi
     case OPTION_LISTEN:
     case OPTION_HOSTS:
         buf_printf(out, "%s", (const char *)field);
+        break;
+    case OPTION_RECEIVERS:
+        receivers_print_option(field, out);
         break;
     case OPTION_PEERS:
         format_peers(field, out);
@@ -554,6 +573,8 @@ const char *config_option_value_name(const struct config_option *option)
         return "HOST:PORT,...";
     case OPTION_HOSTS:
         return "HOST,...";
+    case OPTION_RECEIVERS:
+        return "NAME=URL,...";
     case OPTION_SIZE:
         return "SIZE";
     case OPTION_DURATION:

@@ -8,16 +8,17 @@
 
 enum option_kind {
     OPTION_TEXT,
-    OPTION_NAME,     /* a node name: letters, digits, '.', '_', '-' */
-    OPTION_ADDRESS,  /* host:port */
-    OPTION_LISTEN,   /* host:port, or off */
-    OPTION_PEERS,    /* addresses, separated by commas */
-    OPTION_HOSTS,    /* host names without ports, separated by commas */
-    OPTION_SIZE,     /* bytes, with KiB, MiB or GiB */
-    OPTION_DURATION, /* parsed by base/text/duration.h; stored in milliseconds */
-    OPTION_NUMBER,   /* without a unit */
-    OPTION_CHOICE,   /* one of 'choices'; stored as its index */
-    OPTION_SWITCH,   /* true or false; as a flag, the flag alone is true */
+    OPTION_NAME,      /* a node name: letters, digits, '.', '_', '-' */
+    OPTION_ADDRESS,   /* host:port */
+    OPTION_LISTEN,    /* host:port, or off */
+    OPTION_PEERS,     /* addresses, separated by commas */
+    OPTION_HOSTS,     /* host names without ports, separated by commas */
+    OPTION_RECEIVERS, /* a list of receivers.h; a repeated flag adds to it */
+    OPTION_SIZE,      /* bytes, with KiB, MiB or GiB */
+    OPTION_DURATION,  /* parsed by base/text/duration.h; stored in milliseconds */
+    OPTION_NUMBER,    /* without a unit */
+    OPTION_CHOICE,    /* one of 'choices'; stored as its index */
+    OPTION_SWITCH,    /* true or false; as a flag, the flag alone is true */
 };
 
 struct config_option {

@@ -221,6 +221,8 @@ static enum err_code open_service(struct host *h, struct err *e)
         .hides_metrics_names = c->metrics_names == CONFIG_OFF,
         .admin_verifier = has_admin ? &admin : NULL,
         .reset_admin = c->reset_admin_password,
+        .receivers = &c->receivers,
+        .alert_speed = c->test_alert_speed,
     };
     enum err_code code = service_open(&options, &h->service, e);
     return code == ERR_OK ? ERR_OK : fail_to_listen(e, "clients");

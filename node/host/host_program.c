@@ -25,6 +25,7 @@
 #include "node/config/restore_flags.h"
 #include "node/disk/salvage.h"
 #include "node/host/host.h"
+#include "node/service/alerting.h"
 #include "node/service/process_stats.h"
 #include "promql/promql_api.h"
 #include "s3/bucket_io.h"
@@ -387,6 +388,7 @@ static enum err_code load(const struct host_program *program, struct config *con
 int host_program_run(const struct host_program *program)
 {
     promql_register_sql_function();
+    alerting_register_sql();
     struct config *config = &(struct config){0};
     struct err e;
     struct archive_replay_options archive = {.shelf.io = program->io};

@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "node/http/http_handlers.h"
+#include "node/service/alerting.h"
 #include "promql/promql_api.h"
 #include "rpc/http_pairs.h"
 
@@ -15,6 +16,19 @@ static bool is_form(const char *type)
 {
     static const char form[] = "application/x-www-form-urlencoded";
     return type != NULL && strncasecmp(type, form, sizeof form - 1) == 0;
+}
+
+static void refuse(struct sql_language_call *call, const char *state, const char *message)
+{
+    promql_language.refuse(call, state, message);
+}
+
+static const struct sql_language *language_of(const char *endpoint)
+{
+    static const struct sql_language rules = {
+        .name = "promql", .respond = alerting_serve_prometheus, .refuse = refuse};
+    return strcmp(endpoint, "rules") == 0 || strcmp(endpoint, "alerts") == 0 ? &rules
+                                                                             : &promql_language;
 }
 
 static void finish(void *query, const struct sql_language_call *call)
@@ -42,7 +56,7 @@ void http_prometheus_read(struct http_request *r, struct bytes body, void *conte
         *q = (struct query){r, endpoint};
         http_language_run(s, r,
                           &(struct http_language_options){
-                              .language = &promql_language,
+                              .language = language_of(endpoint),
                               .database = database,
                               .body = body,
                               .body_is_form = is_form(http_request_header(r, "content-type")),

@@ -473,31 +473,37 @@ static void done_records(void *owner)
     advance(in, ANSWERING);
 }
 
+static struct sql_endpoint client_of(const struct call *c)
+{
+    if (c->http != NULL) {
+        return service_http_client(c->http);
+    }
+    return c->grpc != NULL ? service_sql_client(grpc_call_peer(c->grpc)) : (struct sql_endpoint){0};
+}
+
 static enum ingest_state insert_records(struct ingest *in)
 {
     struct call *c = &in->call;
     CHECK(in->records == NULL);
     in->records = mem_alloc(sizeof *in->records);
-    ingest_records_init(in->records,
-                        &(struct ingest_records_options){
-                            .actor = c->actor,
-                            .client = c->http != NULL ? service_http_client(c->http)
-                                                      : service_sql_client(grpc_call_peer(c->grpc)),
-                            .database = in->options.database,
-                            .unit_ns = in->options.unit_ns,
-                            .now_ns = in->options.now_ns,
-                            .catalog = in->catalog,
-                            .series_limits = &in->options.series_limits,
-                            .future = in->options.future,
-                            .overlap = in->options.overlap,
-                            .is_repeated = in->request.is_repeated,
-                            .refusals = &in->refusals,
-                            .doubts = in->request.doubts,
-                            .tally = &in->tally,
-                            .parse = parse_records,
-                            .done = done_records,
-                            .owner = in,
-                        });
+    ingest_records_init(in->records, &(struct ingest_records_options){
+                                         .actor = c->actor,
+                                         .client = client_of(c),
+                                         .database = in->options.database,
+                                         .unit_ns = in->options.unit_ns,
+                                         .now_ns = in->options.now_ns,
+                                         .catalog = in->catalog,
+                                         .series_limits = &in->options.series_limits,
+                                         .future = in->options.future,
+                                         .overlap = in->options.overlap,
+                                         .is_repeated = in->request.is_repeated,
+                                         .refusals = &in->refusals,
+                                         .doubts = in->request.doubts,
+                                         .tally = &in->tally,
+                                         .parse = parse_records,
+                                         .done = done_records,
+                                         .owner = in,
+                                     });
     in->records->table = table_of(&in->request);
     c->job_out = true;
     sql_task_enqueue(&in->records->task, &c->service->ingest_tasks, c->service->sql);
@@ -544,8 +550,9 @@ static void fail(struct ingest *in)
 {
     const struct err *e = &in->err;
     CHECK(e->code != ERR_OK);
-    if (!call_is_open(&in->call) || !service_account_failure(&in->call, in->options.database,
-                                                             table_of(&in->request), e->code)) {
+    if (!call_is_open(&in->call) || in->request.caller != NULL ||
+        !service_account_failure(&in->call, in->options.database, table_of(&in->request),
+                                 e->code)) {
         write_tally_deinit(&in->tally); /* the writer will send the records again */
     }
     in->request.protocol->fail(&in->call, e);
@@ -632,12 +639,44 @@ static void release(struct call *c)
     if (in->request.protocol->release != NULL) {
         in->request.protocol->release(in->request.state);
     }
+    if (in->request.caller != NULL) {
+        in->request.caller->done(in->request.caller->owner);
+    }
     mem_free(in);
 }
 
 static void note_refusal(void *context, uint64_t line, const char *reason)
 {
     ingest_refusals_add(&((struct ingest *)context)->refusals, line, reason, false);
+}
+
+static void fail_caller(struct call *c, enum err_code code, const char *text, const char *leader)
+{
+    (void)leader;
+    (void)err_set(&ingest_request_of(c)->caller->error, code, "%s", text);
+}
+
+static void drop_caller(struct call *c)
+{
+    fail_caller(c, ERR_CANCELLED, "the write was cancelled", NULL);
+}
+
+static void begin_call(struct call *c, struct service *s, const struct ingest_request *request)
+{
+    static const struct call_transport to_caller = {fail_caller, drop_caller};
+    if (request->caller != NULL) {
+        call_init(c, s->member, &to_caller, release);
+        c->service = s;
+        c->actor = request->caller->actor;
+        request->caller->call = c;
+        return;
+    }
+    if (request->http != NULL) {
+        call_begin_http(c, s, request->http, release);
+    } else {
+        call_begin(c, s, request->grpc, release);
+    }
+    service_account_take_over(c);
 }
 
 void ingest_start(struct service *s, const struct ingest_request *request)
@@ -657,12 +696,7 @@ void ingest_start(struct service *s, const struct ingest_request *request)
                                         .refused = note_refusal,
                                         .context = in};
     in->batch = line_batch_open();
-    if (request->http != NULL) {
-        call_begin_http(&in->call, s, request->http, release);
-    } else {
-        call_begin(&in->call, s, request->grpc, release);
-    }
-    service_account_take_over(&in->call);
+    begin_call(&in->call, s, request);
     advance(in, ROUTING);
 }
 

@@ -64,11 +64,21 @@ struct ingest_protocol {
     void (*release)(void *state);
 };
 
+/* A part of the node that writes in the name of a user. It sets the first three fields. */
+struct ingest_caller {
+    struct actor actor;
+    void (*done)(void *owner); /* called once, possibly before ingest_start() returns */
+    void *owner;
+    struct call *call; /* for call_abandon(), until done() */
+    struct err error;
+};
+
 struct ingest_request {
     const struct ingest_protocol *protocol;
-    /* Either 'grpc' or 'http' is set, and owns the memory of 'text' and 'database'. */
+    /* One of these three is set, and owns the memory of 'text' and 'database'. */
     struct grpc_call *grpc;
     struct http_request *http;
+    struct ingest_caller *caller;
     struct bytes text;
     struct bytes database;
     /* The database and retention policy that a line protocol request names. May be empty. */

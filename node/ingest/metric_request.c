@@ -11,6 +11,7 @@
 #include "base/memory_pool.h"
 #include "ingest/metrics/metric_pairs.h"
 #include "ingest/metrics/metric_points.h"
+#include "ingest/prometheus/remote_write.h"
 #include "node/member/commit/member_clock.h"
 #include "tsdb/catalog/catalog.h"
 
@@ -412,6 +413,9 @@ static void fail(struct call *c, const struct err *e)
 static struct bytes read_option(const struct ingest_request *r, const char *parameter,
                                 const char *header)
 {
+    if (r->caller != NULL) {
+        return bytes_str("");
+    }
     const char *value = r->http != NULL ? http_request_parameter(r->http, parameter)
                                         : grpc_call_metadata(r->grpc, header);
     if (value == NULL && r->http != NULL) {
@@ -420,7 +424,7 @@ static struct bytes read_option(const struct ingest_request *r, const char *para
     return bytes_str(value != NULL ? value : "");
 }
 
-/* Starts the ingest and takes ownership of 'm'. The caller has set r.text, and r.http or r.grpc. */
+/* Starts the ingest and takes ownership of 'm'. The caller has set r.text, and the transport. */
 static void start(struct service *s, struct metric_request *m, struct ingest_request r)
 {
     static const struct ingest_protocol protocol = {.prepare = prepare,
@@ -496,6 +500,25 @@ void metric_request_serve(struct service *s, struct grpc_call *grpc, struct byte
     struct metric_request *m = mem_alloc(sizeof *m);
     *m = (struct metric_request){.protocol = protocol, .database = mem_strdup(database)};
     start(s, m, (struct ingest_request){.grpc = grpc, .text = message});
+}
+
+static void answer_caller(struct call *c, const struct metric_outcome *outcome)
+{
+    if (outcome->message != NULL) {
+        call_fail(c, ERR_INVALID, outcome->message, NULL);
+    } else {
+        call_end(c);
+    }
+}
+
+void metric_request_write(struct service *s, struct ingest_caller *caller, struct bytes message,
+                          const char *database)
+{
+    static const struct metric_protocol protocol = {.decode = remote_write_read_1,
+                                                    .answer = answer_caller};
+    struct metric_request *m = mem_alloc(sizeof *m);
+    *m = (struct metric_request){.protocol = &protocol, .database = mem_strdup(database)};
+    start(s, m, (struct ingest_request){.caller = caller, .text = message});
 }
 
 bool metric_request_has_type(const struct http_request *http, const char *content_type)

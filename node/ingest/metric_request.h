@@ -33,6 +33,9 @@ void metric_request_post(struct service *s, struct http_request *http, struct by
 /* Handles a metrics request over gRPC. The service must be ready. */
 void metric_request_serve(struct service *s, struct grpc_call *grpc, struct bytes message,
                           const struct metric_protocol *protocol, const char *database);
+/* Stores a prometheus.WriteRequest for the node itself. A dropped sample is an error. */
+void metric_request_write(struct service *s, struct ingest_caller *caller, struct bytes message,
+                          const char *database);
 bool metric_request_has_type(const struct http_request *http, const char *content_type);
 /* Whether the Content-Type is that of protobuf, or missing. */
 bool metric_request_is_protobuf(const struct http_request *http);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/memory_pool.h"
+#include "node/service/alerting.h"
 #include "node/service/service_internal.h"
 #include "node/sql/sql_server.h"
 #include "proto/descriptors.h"
@@ -146,6 +147,7 @@ enum err_code service_open(const struct service_options *options, struct service
         service_close(s);
         return code;
     }
+    s->alerting = alerting_open(s, options);
     *out = s;
     return ERR_OK;
 }
@@ -218,6 +220,9 @@ void service_tick(struct service *s)
 {
     end_pauses(s, io_monotonic_us(s->io));
     service_access_tick(s);
+    if (s->alerting != NULL) {
+        alerting_tick(s->alerting);
+    }
     write_account_tick(s->account, io_monotonic_us(s->io));
     struct member_status status = service_member_status(s);
     scan_runner_tick(&s->scans, s->member);
@@ -273,6 +278,8 @@ void service_close_server(struct service *s)
         end_pauses(s, UINT64_MAX);
         sql_server_close(s->sql);
         s->sql = NULL;
+        alerting_close(s->alerting);
+        s->alerting = NULL;
         grpc_health_close(s->health);
         grpc_reflection_close(s->reflection);
         CHECK(s->watchers == NULL); /* closing the server has ended all WatchSettings calls */

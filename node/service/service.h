@@ -56,7 +56,9 @@ struct service_options {
     bool reset_admin;
     void (*put_host_metrics)(void *host, struct buf *out); /* may be NULL */
     void *host;
-    size_t core_count; /* CPU cores that the process may use; 0: unknown */
+    const struct receivers *receivers; /* borrowed; may be NULL */
+    uint64_t alert_speed;              /* --test-alert-speed; 0: 1 */
+    size_t core_count;                 /* CPU cores that the process may use; 0: unknown */
 
     /* S3 access for EXPORT and IMPORT; borrowed; may be NULL. */
     const struct object_stores *buckets;

@@ -109,6 +109,7 @@ struct service {
     struct sql_task_queue ingest_tasks;
     LIST_HEAD(, unsent_response) unsent; /* see http_unsent.c */
     struct watcher *watchers;
+    struct alerting *alerting; /* NULL: closed */
     struct service_access access;
     struct write_account *account;
     struct scan_runner scans;
@@ -234,6 +235,8 @@ void service_end_watches(struct service *s);
 
 /* Collects the statistics into 'f'. 'done' is then called on the loop, and must free 'f'. */
 void service_read_figures(struct service *s, struct figures *f, void (*done)(struct figures *f));
+/* Appends all metrics that 'reader' may see, as GET /metrics returns them. */
+void service_put_metrics(const struct figures *f, struct actor reader, struct buf *out);
 enum service_role service_role_of(const struct member *m, const struct member_status *s);
 
 /* Status messages, allocated in the arena. */

@@ -8,6 +8,7 @@
 #include "base/version.h"
 #include "node/archive/archiver.h"
 #include "node/member/tier/member_tier.h"
+#include "node/service/alerting.h"
 #include "node/service/metrics_text.h"
 #include "node/service/readiness.h"
 #include "node/service/service_account.h"
@@ -661,6 +662,31 @@ static void put_tier(struct buf *out, const struct member *m)
 
 /* --- the request --- */
 
+void service_put_metrics(const struct figures *f, struct actor reader, struct buf *out)
+{
+    struct service *s = f->service;
+    struct member_status status = service_member_status(s);
+    put_info(out, &status);
+    put_role(out, service_role_of(s->member, &status));
+    put_node(out, f, &status);
+    put_logs(out, f);
+    put_outer(out, s, &f->process);
+    if (s->put_host_metrics != NULL) {
+        s->put_host_metrics(s->host, out);
+    }
+    put_sql(out, s);
+    put_certificates(out, s);
+    put_archive(out, s->member);
+    put_backup(out, s->member);
+    put_tier(out, s->member);
+    service_slots_metrics(s, out);
+    service_series_metrics(s, out);
+    service_intake_metrics(s, out);
+    service_account_metrics(s, reader, out);
+    service_rollup_metrics(s, out);
+    alerting_put_metrics(s->alerting, out);
+}
+
 struct scrape {
     struct figures figures; /* must be the first field */
     struct http_request *request;
@@ -669,28 +695,9 @@ struct scrape {
 static void on_figures(struct figures *f)
 {
     struct scrape *scrape = (struct scrape *)f;
-    struct service *s = f->service;
     struct buf text = {0};
     if (!http_request_is_cancelled(scrape->request)) {
-        struct member_status status = service_member_status(s);
-        put_info(&text, &status);
-        put_role(&text, service_role_of(s->member, &status));
-        put_node(&text, f, &status);
-        put_logs(&text, f);
-        put_outer(&text, s, &f->process);
-        if (s->put_host_metrics != NULL) {
-            s->put_host_metrics(s->host, &text);
-        }
-        put_sql(&text, s);
-        put_certificates(&text, s);
-        put_archive(&text, s->member);
-        put_backup(&text, s->member);
-        put_tier(&text, s->member);
-        service_slots_metrics(s, &text);
-        service_series_metrics(s, &text);
-        service_intake_metrics(s, &text);
-        service_account_metrics(s, http_request_pass(scrape->request)->actor, &text);
-        service_rollup_metrics(s, &text);
+        service_put_metrics(f, http_request_pass(scrape->request)->actor, &text);
     }
     http_request_answer(scrape->request, HTTP_OK, METRICS_TEXT_TYPE, buf_bytes(&text));
     buf_deinit(&text);

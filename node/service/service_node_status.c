@@ -9,6 +9,7 @@
 #include "base/version.h"
 #include "node/archive/archiver.h"
 #include "node/member/tier/member_tier.h"
+#include "node/service/alerting.h"
 #include "node/service/readiness.h"
 #include "node/service/service_internal.h"
 #include "node/sql/sql_server.h"
@@ -377,6 +378,7 @@ static void describe_health(struct arena *a, const struct service *service,
     bool expired = expiry.state == CERTIFICATE_EXPIRED;
     r->healthy = readiness_is_healthy(s, service->draining) && !expired;
     r->message = join_texts(a, s->message, expired ? expiry.text : "");
+    r->message = join_texts(a, r->message, alerting_warning(service->alerting));
     r->security_warning = join_texts(a, service_access_warning(service), expiry.text);
 }
 

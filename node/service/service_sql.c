@@ -2,6 +2,7 @@
 /* Starts the SQL server, and connects it to the other services, such as the cluster status. */
 #include <stdio.h>
 
+#include "node/service/alerting.h"
 #include "node/service/service_internal.h"
 #include "node/sql/sql_limits.h"
 #include "node/sql/sql_server.h"
@@ -54,6 +55,7 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
         .tls = options->tls,
         .external_dir = options->external_dir,
         .buckets = options->buckets,
+        .receivers = options->receivers,
         .connections_max = connections_max(s),
         .process_id_base = (uint32_t)(io_entropy_u64(s->io) % INT32_MAX),
         .memory_size_max = options->sql_memory_size != 0 ? options->sql_memory_size
@@ -116,6 +118,8 @@ void service_sessions_asked(struct service *s, struct bytes request, struct buf 
     if (request.size > 0 && request.data[0] == SQL_ACTIVITY_WRITE_ACCOUNT) {
         buf_put_u8(response, SQL_ACTIVITY_WRITE_ACCOUNT);
         write_account_encode(s->account, response);
+    } else if (request.size > 0 && request.data[0] == SQL_ACTIVITY_ALERTS) {
+        alerting_respond(s->alerting, request, response);
     } else if (s->sql != NULL) {
         sql_server_respond(s->sql, request, response);
     }

@@ -142,7 +142,7 @@ void call_answer(struct call *c, enum http_status status, const char *type, stru
 
 void call_fail_write(struct call *c, enum err_code code, const char *text, const char *leader)
 {
-    if (code == ERR_PERMISSION && call_is_open(c) &&
+    if (code == ERR_PERMISSION && call_is_open(c) && (c->http != NULL || c->grpc != NULL) &&
         (c->http != NULL ? http_request_pass(c->http) : grpc_call_pass(c->grpc))->unchecked) {
         call_fail(c, ERR_UNAVAILABLE, SERVICE_FIRST_USER_TEXT, leader);
     } else {

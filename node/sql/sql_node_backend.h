@@ -110,6 +110,7 @@ struct sql_node_backend {
     void *node;
     struct io *io;
     struct sql_id_pool *ids;
+    const struct receivers *receivers;        /* borrowed; may be NULL */
     const char *data_dir;                     /* may be NULL */
     const char *(*interruption)(void *owner); /* why the statement must stop, or NULL */
     void *owner;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/mem.h"
+#include "sql/core/sql_activity_wire.h"
 
 struct question {
     struct member_request request; /* must be the first field */
@@ -48,6 +49,17 @@ static void take_reply(struct member_request *r, const struct member_reply *repl
     close_one(s);
 }
 
+static void ask_self(struct member *m, const char *name, struct bytes request, struct buf *result)
+{
+    const struct member_host *host = member_host(m);
+    struct buf response = {0};
+    host->sessions(host->context, request, &response);
+    buf_put_str(result, name);
+    buf_put_str(result, "");
+    buf_put_blob(result, buf_bytes(&response));
+    buf_deinit(&response);
+}
+
 void sql_peer_survey_run(struct member *m, struct bytes request, uint64_t deadline_ms,
                          void (*done)(void *context, struct bytes result), void *context)
 {
@@ -58,6 +70,9 @@ void sql_peer_survey_run(struct member *m, struct bytes request, uint64_t deadli
     s->done = done;
     s->context = context;
     buf_put_str(&s->result, own.name);
+    if (request.size > 0 && request.data[0] == SQL_ACTIVITY_ALERTS) {
+        ask_self(m, own.name, request, &s->result);
+    }
     for (size_t i = 0; i < members->count; i++) {
         const struct server *server = &members->servers[i];
         if (server->id == own.directory_id) {

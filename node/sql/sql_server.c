@@ -263,6 +263,7 @@ static struct connection *new_connection(struct sql_server *s, int fd)
         .node = &c->channel,
         .io = s->options.io,
         .ids = &s->ids,
+        .receivers = s->options.receivers,
         .data_dir = s->options.data_dir,
         .interruption = interruption,
         .owner = c,

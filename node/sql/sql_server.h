@@ -36,7 +36,8 @@ struct sql_server_options {
     const char *external_dir; /* borrowed; NULL: EXPORT and IMPORT may use no files */
     /* borrowed; NULL: EXPORT and IMPORT may use no S3 buckets. */
     const struct object_stores *buckets;
-    struct write_account *account; /* borrowed; may be NULL */
+    struct write_account *account;     /* borrowed; may be NULL */
+    const struct receivers *receivers; /* borrowed; may be NULL */
     size_t connections_max;
     /* The first process id for connections. A random value keeps the ids of different nodes
      * apart. */

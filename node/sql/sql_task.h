@@ -46,6 +46,7 @@ struct sql_task {
      * long the queue is. Set this after sql_task_init(). */
     bool is_ingest;
     atomic_bool awaits_client; /* run() sets it while the client reads nothing */
+    bool is_of_admin; /* it may exceed the node's limit of connections; a queue sets this */
 
     /* The following fields are private. */
     TAILQ_ENTRY(sql_task) entry;
@@ -53,7 +54,6 @@ struct sql_task {
     bool is_waiting;
     bool is_parked;
     uint64_t active_ms; /* when the task was last seen not to be blocked */
-    bool is_of_admin;
     struct sql_ending refusal;
     struct err refusal_text;
     uint64_t start_ms;

@@ -39,9 +39,7 @@ static const struct endpoint endpoints[] = {
     {"status/buildinfo", NULL,
      "{\"application\":\"Tidemark\",\"version\":\"" PROMETHEUS_VERSION
      "\",\"revision\":\"" TIDEMARK_VERSION "\"}"},
-    /* No rules are evaluated, and no exemplars are stored. */
-    {"rules", NULL, "{\"groups\":[]}"},
-    {"alerts", NULL, "{\"alerts\":[]}"},
+    /* No exemplars are stored. */
     {"query_exemplars", NULL, "[]"},
 };
 

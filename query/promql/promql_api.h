@@ -3,7 +3,7 @@
  *
  *   query, query_range                            promql_queries.c
  *   series, labels, label/NAME/values, metadata   promql_listings.c
- *   status/buildinfo, rules, alerts, query_exemplars
+ *   status/buildinfo, query_exemplars
  *
  * A request is one statement. The argument of the call is its path after /api/v1/, unescaped. */
 #ifndef TIDEMARK_SQL_PROMQL_PROMQL_API_H

@@ -10,6 +10,7 @@
 #include "base/text/ascii.h"
 #include "base/utf8.h"
 #include "tsdb/access/access_state.h"
+#include "tsdb/catalog/hidden_database.h"
 
 static const struct {
     unsigned right;
@@ -217,6 +218,9 @@ static bool has_grant_in(const struct access *a, uint64_t user, struct bytes dat
 unsigned access_rights(const struct access *a, struct actor actor, struct bytes database,
                        struct bytes table)
 {
+    if (database_is_hidden_from(database, actor)) {
+        return 0;
+    }
     if (access_is_admin(a, actor)) {
         return ACCESS_ALL;
     }

@@ -5,6 +5,7 @@
 #include "proto/rollup_change.h"
 #include "proto/table_steps.h"
 #include "tsdb/access/access_change.h"
+#include "tsdb/catalog/hidden_database.h"
 #include "tsdb/catalog/policy_links.h"
 
 enum need {
@@ -117,6 +118,10 @@ enum err_code command_rights_check(const struct access *a, struct actor actor,
                                    const struct command *command, struct err *e)
 {
     const struct rule *rule = &rules[command->kind];
+    if (command_is_metadata(command->kind) &&
+        database_is_hidden_from(command_object(command).database, actor)) {
+        return err_set(e, ERR_INVALID, "the name of the database holds a slash or a backslash");
+    }
     if (access_is_admin(a, actor) || !access_knows(a, actor)) {
         return access_need_login(a, actor, e);
     }

@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "base/text/ascii.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/hidden_database.h"
 
 enum err_code schema_check_name_size(uint32_t cluster_version, const char *what, size_t size,
                                      struct err *e)
@@ -55,7 +56,7 @@ static bool is_identifier(struct bytes name)
 enum err_code schema_check_database(uint32_t cluster_version, struct bytes name, struct err *e)
 {
     enum err_code code = value_check_name("database", name, e);
-    if (code != ERR_OK) {
+    if (code != ERR_OK || (cluster_version >= CLUSTER_VERSION_5 && database_is_hidden(name))) {
         return code;
     }
     if (has_quote_or_outer_blank(name)) {

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/hidden_database.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
@@ -31,7 +32,8 @@ static void put_column(struct buf *b, const struct column *c)
 
 static bool is_wanted(const struct tsdb *db, const struct table *t)
 {
-    return change_log_is_recording(db) && !t->declared.is_filling;
+    return change_log_is_recording(db) && !t->declared.is_filling &&
+           !database_is_hidden(bytes_str(t->database));
 }
 
 static const struct column *column_at(const struct section *s, size_t i)
@@ -311,6 +313,9 @@ static const struct database *database_at(const struct catalog *c, size_t i)
 
 static void add_database(struct tsdb *db, enum change_kind kind, const struct database *d)
 {
+    if (database_is_hidden(bytes_str(d->name))) {
+        return;
+    }
     database_encode(d, CLUSTER_VERSION_2, change_log_draft(db));
     change_log_add(db, kind);
 }
@@ -319,6 +324,9 @@ static void add_database(struct tsdb *db, enum change_kind kind, const struct da
 static void add_table(struct tsdb *db, enum change_kind kind, const struct table *old,
                       const struct table *t)
 {
+    if (database_is_hidden(bytes_str(t->database))) {
+        return;
+    }
     struct buf *b = change_log_draft(db);
     if (old != NULL) {
         table_encode(old, b);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/mem.h"
+#include "tsdb/catalog/hidden_database.h"
 #include "tsdb/catalog/temporary_catalog.h"
 #include "tsdb/settings/settings.h"
 
@@ -37,6 +38,9 @@ unsigned sql_rights_on(const struct sql_settings *s, const char *database, const
 
 bool sql_may_see(const struct sql_settings *s, const char *database, const char *table)
 {
+    if (database_is_hidden_from(bytes_str(database), s->actor)) {
+        return false;
+    }
     return !sql_has_users(s) || database_is_temporary(database) ||
            access_may_see(s->access, s->actor, bytes_str(database), bytes_str(table));
 }
@@ -96,6 +100,10 @@ bool sql_need_admin(struct sql_context *c, const char *action)
 bool sql_need_rights(struct sql_context *c, unsigned rights, const char *database,
                      const char *table)
 {
+    if (database_is_hidden_from(bytes_str(database), c->settings->actor)) {
+        return sql_fail(c, SQLSTATE_INVALID_CATALOG_NAME, "database \"%s\" does not exist",
+                        database);
+    }
     if (!sql_has_users(c->settings)) {
         return true;
     }

@@ -22,6 +22,7 @@ enum sql_activity_action {
     /* The response is this action as a u8, then write_account_encode(). That byte tells an empty
      * account from the empty response of release 0.4.0. */
     SQL_ACTIVITY_WRITE_ACCOUNT,
+    SQL_ACTIVITY_ALERTS, /* see node/alerts/alert_report.h; the asking node responds too */
 };
 
 struct sql_activity_request {

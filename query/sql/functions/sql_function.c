@@ -65,23 +65,25 @@ static const struct sql_function_set *const sets[] = {
 };
 /* clang-format on */
 
-/* The set of another component, which follows the built-in sets. */
-static const struct sql_function_set *registered;
+/* The sets of other components, which follow the built-in sets. */
+static const struct sql_function_set *registered[2];
 
 void sql_function_set_register(const struct sql_function_set *set)
 {
-    if (registered != set) {
-        CHECK(registered == NULL);
-        registered = set;
+    size_t i = registered[0] == NULL || registered[0] == set ? 0 : 1;
+    if (registered[i] != set) {
+        CHECK(registered[i] == NULL);
+        registered[i] = set;
     }
 }
 
 const struct sql_function_set *sql_function_set_at(size_t index)
 {
-    if (index == SQL_COUNT(sets)) {
-        return registered;
+    if (index < SQL_COUNT(sets)) {
+        return sets[index];
     }
-    return index < SQL_COUNT(sets) ? sets[index] : NULL;
+    index -= SQL_COUNT(sets);
+    return index < SQL_COUNT(registered) ? registered[index] : NULL;
 }
 
 size_t sql_function_arity(const struct sql_function *f)

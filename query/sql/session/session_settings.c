@@ -13,6 +13,7 @@
 #include "sql/session/variable_definitions.h"
 #include "sql/types/sql_encoding.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/hidden_database.h"
 #include "tsdb/settings/parameter.h"
 
 static bool is_on(const struct sql_session *s, const char *name)
@@ -84,7 +85,8 @@ bool sql_session_follow_node(struct sql_session *s)
 static bool has_database(const struct sql_session *s, const char *name)
 {
     struct catalog *catalog = s->backend.catalog(s->backend.self);
-    bool found = catalog_has_database(catalog, bytes_str(name));
+    bool found =
+        catalog_has_database(catalog, bytes_str(name)) && !database_is_hidden(bytes_str(name));
     catalog_unref(catalog);
     return found;
 }

@@ -7,6 +7,7 @@
 #include "sql/core/sql_guard.h"
 #include "sql/core/sql_hints.h"
 #include "sql/session/session_state.h"
+#include "sql/session/sql_rule_hooks.h"
 #include "sql/session/with_statement.h"
 
 static const struct sql_statement_set *const sets[] = {
@@ -23,12 +24,43 @@ static const struct sql_statement_set *const sets[] = {
     &sql_rollup_statements,      &sql_refresh_statements,     &sql_absent_statements,
 };
 
+static struct sql_rule_hooks rule_hooks;
+
+void sql_rule_hooks_register(const struct sql_rule_hooks *hooks)
+{
+    if (rule_hooks.export == NULL) {
+        rule_hooks = *hooks;
+    }
+}
+
+const struct sql_rule_hooks *sql_rule_hooks(void)
+{
+    return &rule_hooks;
+}
+
+const char *sql_execution_words(struct sql_execution *x)
+{
+    return sql_portal_of(x)->prepared->parsed->kind->words;
+}
+
+/* Returns NULL after the last set. */
+static const struct sql_statement_set *set_at(size_t i)
+{
+    if (i < SQL_COUNT(sets)) {
+        return sets[i];
+    }
+    i -= SQL_COUNT(sets);
+    return i < SQL_COUNT(rule_hooks.statements) ? rule_hooks.statements[i] : NULL;
+}
+
 const struct sql_statement_kind *sql_statement_kind_at(size_t index)
 {
-    for (size_t i = 0; i < SQL_COUNT(sets); index -= sets[i++]->count) {
-        if (index < sets[i]->count) {
-            return &sets[i]->kinds[index];
+    const struct sql_statement_set *set = NULL;
+    for (size_t i = 0; (set = set_at(i)) != NULL; i++) {
+        if (index < set->count) {
+            return &set->kinds[index];
         }
+        index -= set->count;
     }
     return NULL;
 }
@@ -140,9 +172,10 @@ static const struct sql_statement_kind *accept_kind(struct sql_parser *p)
         return &sql_query_kind;
     }
     const struct sql_statement_kind *best = NULL;
-    for (size_t i = 0; i < SQL_COUNT(sets); i++) {
-        for (size_t k = 0; k < sets[i]->count; k++) {
-            const struct sql_statement_kind *kind = &sets[i]->kinds[k];
+    const struct sql_statement_set *set = NULL;
+    for (size_t i = 0; (set = set_at(i)) != NULL; i++) {
+        for (size_t k = 0; k < set->count; k++) {
+            const struct sql_statement_kind *kind = &set->kinds[k];
             if (sql_at(p, kind->words) &&
                 (best == NULL || strlen(kind->words) > strlen(best->words))) {
                 best = kind;

@@ -9,6 +9,7 @@
 #include "proto/wire.h"
 #include "sql/access/sql_rights.h"
 #include "sql/session/database_settings.h"
+#include "sql/session/sql_rule_hooks.h"
 #include "sql/statements/definitions.h"
 #include "sql/types/sql_encoding.h"
 #include "tsdb/catalog/policy_links.h"
@@ -291,6 +292,9 @@ static void create_database(struct sql_execution *x, const struct database_chang
         sql_notice_ignored(x, d->ignored);
         sql_notice_ignored(x, d->owner != NULL ? "OWNER" : NULL);
         tell_of_collation(x, d);
+        if (sql_rule_hooks()->clear_database != NULL && x->backend->actor.user != ACTOR_NODE) {
+            sql_rule_hooks()->clear_database(x, d->name);
+        }
     } else if (!d->tolerant) {
         sql_fail(x->context, SQLSTATE_DUPLICATE_DATABASE, "database \"%s\" already exists",
                  d->name);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* DROP TABLE, DROP [MATERIALIZED] VIEW, DROP INDEX and DROP SEQUENCE. */
+#include "sql/session/sql_rule_hooks.h"
 #include "sql/tables/table_changes.h"
 
 struct drop_statement {
@@ -75,7 +76,12 @@ static void run_drop(struct sql_execution *x)
             sql_removal_add_relation(&r, found[i].table);
         }
     }
-    sql_removal_run(&r);
+    bool warns = sql_removal_run(&r) && sql_rule_hooks()->warn_of_readers != NULL;
+    for (uint32_t i = 0; warns && i < s->names.count; i++) {
+        if (found[i].index == NULL && found[i].table != NULL) {
+            sql_rule_hooks()->warn_of_readers(x, found[i].table);
+        }
+    }
 }
 
 static const struct sql_statement_kind kinds[] = {

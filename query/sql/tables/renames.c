@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Renames relations, columns and constraints, also in the stored texts that name them. */
+#include "sql/session/sql_rule_hooks.h"
 #include "sql/tables/table_changes.h"
 
 void rename_constraint(struct sql_execution *x, const struct table *t, const struct constraint *k,
@@ -52,6 +53,9 @@ void rename_relation(struct sql_execution *x, struct sql_named named, const char
     }
     draft_rename_in_views(&d, NULL, name);
     table_edit_rename(d.table, name);
+    if (sql_rule_hooks()->warn_of_readers != NULL) {
+        sql_rule_hooks()->warn_of_readers(x, t);
+    }
     const struct catalog *catalog = c->catalog;
     for (size_t i = 0;
          named.kind == SQL_RELATION_SEQUENCE && i < catalog_table_count(catalog) && sql_continue(c);

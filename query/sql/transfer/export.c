@@ -6,6 +6,7 @@
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/core/sql_strings.h"
 #include "sql/parser/sql_print.h"
+#include "sql/session/sql_rule_hooks.h"
 #include "sql/session/sql_session.h"
 #include "sql/statements/definitions.h"
 #include "sql/tables/sql_dependents.h"
@@ -247,6 +248,14 @@ static void export_buckets(struct exporter *e, struct buf *meta)
     }
 }
 
+static void export_rules(struct sql_execution *x, struct buf *meta)
+{
+    const struct export_tree *tree = x->tree;
+    if (tree->database != NULL && sql_rule_hooks()->export != NULL) {
+        sql_rule_hooks()->export(x, tree->database, meta);
+    }
+}
+
 /* meta.sql comes last, because it holds the number of rows of each table. */
 static uint64_t export_tables(struct exporter *e)
 {
@@ -258,6 +267,7 @@ static uint64_t export_tables(struct exporter *e)
     bool has_rows = !transfer_has(e->options, TRANSFER_META_ONLY);
     print_head(e->x, &meta);
     export_print_relations(e, plan->tables, tree->database == NULL, &meta);
+    export_rules(e->x, &meta);
     for (uint32_t i = 0; has_rows && i < plan->tables.count && sql_continue(c); i++) {
         const struct table *t = plan->tables.items[i];
         char dir[EXPORT_TABLE_DIR_SIZE] = "";

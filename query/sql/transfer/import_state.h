@@ -39,6 +39,7 @@ struct import_statement {
         /* Statements with this role or a later one run after the rows are loaded. */
         IMPORT_ADDS_CONSTRAINT,
         IMPORT_COMMENTS,
+        IMPORT_CREATES_RULES,
         IMPORT_SETS_DATABASE,
     } role;
     /* NULL for a statement that sets a sequence or a database setting. */

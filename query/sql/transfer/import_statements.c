@@ -87,6 +87,10 @@ static bool classify(const struct importer *im, struct sql_parser p, struct impo
         s->role = IMPORT_CREATES_TABLE;
         return true;
     }
+    if (sql_at(&p, "create alert") || sql_at(&p, "create rules")) {
+        s->role = IMPORT_CREATES_RULES;
+        return true;
+    }
     s->has_buckets = sql_accept(&p, "create materialized view");
     if (s->has_buckets || sql_accept(&p, "create sequence") || sql_accept(&p, "create view")) {
         s->role = IMPORT_CREATES_RELATION;

@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Walks the YAML of a rule file, and writes its groups as SQL. */
+#include "cli/rules/rule_file.h"
+
+#include <yaml.h>
+
+#include "base/check.h"
+#include "base/text/quote.h"
+
+/* libyaml takes quadratic time for deep nesting and for many anchors. */
+enum { DEPTH_MAX = 32, ANCHORS_MAX = 1000, KEYS_MAX = 128 };
+
+/* The first error stays, and the walk then ends early. */
+struct reader {
+    struct rule_file *file;
+    struct buf *out;
+    yaml_document_t document;
+    struct err error;
+};
+
+/* A mapping, with the keys that "<<" merges into it. */
+struct fields {
+    const yaml_node_t *node;
+    size_t count;
+    const yaml_node_t *keys[KEYS_MAX], *values[KEYS_MAX];
+};
+
+static void fail(struct reader *r, const yaml_node_t *at, const char *message, const char *subject)
+{
+    if (r->error.code == ERR_OK) {
+        (void)err_set(&r->error, ERR_INVALID, "line %zu: %s%.100s", at->start_mark.line + 1,
+                      message, subject);
+    }
+}
+
+static const yaml_node_t *node_at(struct reader *r, int index)
+{
+    return yaml_document_get_node(&r->document, index);
+}
+
+static const char *text_of(struct reader *r, const yaml_node_t *n)
+{
+    if (n->type != YAML_SCALAR_NODE ||
+        strlen((const char *)n->data.scalar.value) != n->data.scalar.length) {
+        fail(r, n, "expected a text; put quotes around one that begins with { or [", "");
+    }
+    return r->error.code == ERR_OK ? (const char *)n->data.scalar.value : "";
+}
+
+static bool is_null(struct reader *r, const yaml_node_t *n)
+{
+    if (n == NULL || n->type != YAML_SCALAR_NODE ||
+        n->data.scalar.style != YAML_PLAIN_SCALAR_STYLE) {
+        return n == NULL;
+    }
+    const char *text = text_of(r, n);
+    return text[0] == '\0' || strcmp(text, "~") == 0 || strcmp(text, "null") == 0;
+}
+
+static size_t find(struct reader *r, const struct fields *f, const char *key)
+{
+    size_t i = 0;
+    while (i < f->count && strcmp(text_of(r, f->keys[i]), key) != 0) {
+        i++;
+    }
+    return i;
+}
+
+static const yaml_node_t *get(struct reader *r, const struct fields *f, const char *key)
+{
+    size_t i = find(r, f, key);
+    return i < f->count && !is_null(r, f->values[i]) ? f->values[i] : NULL;
+}
+
+/* Returns the value of the key "<<", or NULL. */
+static const yaml_node_t *add_own_fields(struct reader *r, struct fields *f, const yaml_node_t *n)
+{
+    const yaml_node_t *merged = NULL;
+    size_t first = f->count;
+    for (const yaml_node_pair_t *p = n->data.mapping.pairs.start; p < n->data.mapping.pairs.top;
+         p++) {
+        const yaml_node_t *key = node_at(r, p->key);
+        size_t i = find(r, f, text_of(r, key));
+        if (merged == NULL && strcmp(text_of(r, key), "<<") == 0) {
+            merged = node_at(r, p->value);
+        } else if (i == KEYS_MAX || (i >= first && i < f->count)) {
+            fail(r, key, i == KEYS_MAX ? "too many keys at " : "repeated key ", text_of(r, key));
+        } else if (i == f->count) {
+            f->keys[i] = key;
+            f->values[f->count++] = node_at(r, p->value);
+        }
+    }
+    return merged;
+}
+
+/* Adds the keys that 'f' lacks. 'n' may be NULL. */
+static void add_fields(struct reader *r, struct fields *f, const yaml_node_t *n)
+{
+    f->node = n;
+    for (size_t depth = 0; !is_null(r, n) && r->error.code == ERR_OK; depth++) {
+        if (n->type != YAML_MAPPING_NODE || depth == DEPTH_MAX) {
+            fail(r, n, "expected keys with values", "");
+        } else {
+            n = add_own_fields(r, f, n);
+        }
+    }
+}
+
+/* 'known' ends with NULL. */
+static void check_keys(struct reader *r, const struct fields *f, const char *const *known)
+{
+    for (size_t i = 0; i < f->count; i++) {
+        const char *const *k = known;
+        while (*k != NULL && strcmp(*k, text_of(r, f->keys[i])) != 0) {
+            k++;
+        }
+        if (*k == NULL) {
+            fail(r, f->keys[i], "unknown key ", text_of(r, f->keys[i]));
+        }
+    }
+}
+
+/* Returns NULL after the last item. 'list' may be NULL. */
+static const yaml_node_t *item_at(struct reader *r, const yaml_node_t *list, size_t i)
+{
+    if (list != NULL && list->type != YAML_SEQUENCE_NODE) {
+        fail(r, list, "expected a list", "");
+    }
+    if (list == NULL || r->error.code != ERR_OK ||
+        list->data.sequence.items.start + i == list->data.sequence.items.top) {
+        return NULL;
+    }
+    return node_at(r, list->data.sequence.items.start[i]);
+}
+
+/* Does nothing if 'n' is NULL. */
+static void put_text(struct reader *r, const char *before, const yaml_node_t *n)
+{
+    if (n == NULL) {
+        return;
+    }
+    buf_printf(r->out, "%s", before);
+    quote_put(r->out, bytes_str(is_null(r, n) ? "" : text_of(r, n)), '\'', '\'');
+    if (r->out->size > RULE_FILE_SIZE_MAX) {
+        fail(r, n, "the rules have more than 4 MiB; split the file", "");
+    }
+}
+
+static void put_required(struct reader *r, const char *before, const struct fields *f,
+                         const char *key)
+{
+    if (get(r, f, key) == NULL) {
+        fail(r, f->node, "missing key ", key);
+    }
+    put_text(r, before, get(r, f, key));
+}
+
+static void put_pairs(struct reader *r, const char *before, const yaml_node_t *own,
+                      const yaml_node_t *inherited)
+{
+    struct fields pairs = {0};
+    add_fields(r, &pairs, own);
+    add_fields(r, &pairs, inherited);
+    for (size_t i = 0; i < pairs.count; i++) {
+        put_text(r, i == 0 ? before : ", ", pairs.keys[i]);
+        put_text(r, " = ", pairs.values[i]);
+    }
+    buf_printf(r->out, "%s", pairs.count > 0 ? ")" : "");
+}
+
+static void put_limit(struct reader *r, const yaml_node_t *n)
+{
+    if (n != NULL) {
+        const char *text = text_of(r, n);
+        if (text[0] == '\0' || text[strspn(text, "0123456789")] != '\0') {
+            fail(r, n, "the limit must be a whole number", "");
+        }
+        buf_printf(r->out, " LIMIT %s", text);
+    }
+}
+
+static void put_rule(struct reader *r, const struct fields *group, const yaml_node_t *n)
+{
+    static const char *const of_record[] = {"record", "expr", "labels", NULL};
+    static const char *const of_alert[] = {
+        "alert", "expr", "labels", "annotations", "for", "keep_firing_for", NULL};
+    struct fields rule = {0};
+    add_fields(r, &rule, n);
+    bool records = get(r, &rule, "record") != NULL;
+    check_keys(r, &rule, records ? of_record : of_alert);
+    *(records ? &r->file->record_count : &r->file->alert_count) += 1;
+    put_required(r, records ? "RECORD " : "ALERT ", &rule, records ? "record" : "alert");
+    put_text(r, " FOR ", get(r, &rule, "for"));
+    put_text(r, " KEEP FIRING FOR ", get(r, &rule, "keep_firing_for"));
+    put_text(r, " OFFSET ", get(r, group, "query_offset"));
+    put_limit(r, get(r, group, "limit"));
+    if (!records && r->file->receivers.size > 0) {
+        buf_printf(r->out, " NOTIFY ");
+        buf_put_bytes(r->out, r->file->receivers);
+    }
+    put_pairs(r, " LABELS (", get(r, &rule, "labels"), get(r, group, "labels"));
+    put_pairs(r, " ANNOTATIONS (", get(r, &rule, "annotations"), NULL);
+    put_required(r, " AS PROMQL ", &rule, "expr");
+}
+
+static void put_group(struct reader *r, const yaml_node_t *n)
+{
+    static const char *const keys[] = {"name",  "interval", "query_offset", "limit", "labels",
+                                       "rules", NULL};
+    struct fields group = {0};
+    add_fields(r, &group, n);
+    check_keys(r, &group, keys);
+    const yaml_node_t *rules = get(r, &group, "rules");
+    if (item_at(r, rules, 0) == NULL) {
+        return;
+    }
+    put_required(r, r->file->group_count++ == 0 ? "GROUP " : ", GROUP ", &group, "name");
+    put_text(r, " EVERY ", get(r, &group, "interval"));
+    for (size_t i = 0; (n = item_at(r, rules, i)) != NULL; i++) {
+        buf_printf(r->out, "%s", i == 0 ? " (" : ", ");
+        put_rule(r, &group, n);
+    }
+    buf_put_u8(r->out, ')');
+}
+
+static void put_document(struct reader *r, const yaml_node_t *root)
+{
+    struct fields top = {0};
+    add_fields(r, &top, root);
+    const yaml_node_t *n = get(r, &top, "spec");
+    if (n != NULL) {
+        top.count = 0;
+        add_fields(r, &top, n);
+    }
+    check_keys(r, &top, (const char *const[]){"groups", NULL});
+    for (size_t i = 0; (n = item_at(r, get(r, &top, "groups"), i)) != NULL; i++) {
+        put_group(r, n);
+    }
+}
+
+static void open_parser(yaml_parser_t *parser, struct bytes text)
+{
+    int ok = yaml_parser_initialize(parser);
+    CHECK(ok == 1);
+    yaml_parser_set_input_string(parser, text.size > 0 ? text.data : (const uint8_t *)"",
+                                 text.size);
+}
+
+/* Leaves syntax errors to the parser. */
+static bool is_modest(struct bytes text)
+{
+    yaml_parser_t parser;
+    yaml_token_t token;
+    size_t anchors = 0;
+    bool ok = true;
+    open_parser(&parser, text);
+    while (ok && yaml_parser_scan(&parser, &token) == 1 && token.type != YAML_NO_TOKEN) {
+        anchors += token.type == YAML_ANCHOR_TOKEN ? 1 : 0;
+        ok = anchors <= ANCHORS_MAX && parser.flow_level <= DEPTH_MAX;
+        yaml_token_delete(&token);
+    }
+    yaml_parser_delete(&parser);
+    return ok;
+}
+
+/* Returns false after the last document. */
+static bool read_document(struct reader *r, yaml_parser_t *parser)
+{
+    if (yaml_parser_load(parser, &r->document) != 1) {
+        const char *problem = parser->problem != NULL ? parser->problem : "out of memory";
+        if (parser->error == YAML_READER_ERROR) {
+            (void)err_set(&r->error, ERR_INVALID, "byte %zu: %s", parser->problem_offset, problem);
+        } else {
+            (void)err_set(&r->error, ERR_INVALID, "line %zu: %s", parser->problem_mark.line + 1,
+                          problem);
+        }
+        return false;
+    }
+    const yaml_node_t *root = yaml_document_get_root_node(&r->document);
+    put_document(r, root);
+    yaml_document_delete(&r->document);
+    return root != NULL && r->error.code == ERR_OK;
+}
+
+enum err_code rule_file_read(struct rule_file *f, struct bytes text, struct err *e)
+{
+    struct reader r = {.file = f, .out = &f->statement};
+    yaml_parser_t parser;
+    if (!is_modest(text)) {
+        return err_set(e, ERR_INVALID, "the file has more than %d levels of brackets or %d anchors",
+                       DEPTH_MAX, ANCHORS_MAX);
+    }
+    buf_printf(r.out, "CREATE OR REPLACE RULES ");
+    quote_put(r.out, bytes_str(f->name), '\'', '\'');
+    buf_printf(r.out, " (");
+    open_parser(&parser, text);
+    for (bool more = true; more;) {
+        more = read_document(&r, &parser);
+    }
+    yaml_parser_delete(&parser);
+    buf_put_u8(r.out, ')');
+    if (r.error.code == ERR_OK && f->group_count == 0) {
+        return err_set(e, ERR_INVALID,
+                       "the file has no rules; DROP RULES removes those of an earlier load");
+    }
+    return r.error.code == ERR_OK ? ERR_OK : err_set(e, ERR_INVALID, "%s", r.error.text);
+}

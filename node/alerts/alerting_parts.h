@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The parts of a node's alerting. The loop owns them all. Another thread gets a copy of what it
+ * needs, and wakes the loop when it is done. */
+#ifndef TIDEMARK_NODE_ALERTS_ALERTING_PARTS_H
+#define TIDEMARK_NODE_ALERTS_ALERTING_PARTS_H
+
+#include "node/alerts/alert_ledger.h"
+#include "node/alerts/scheduler.h"
+#include "node/rules/rule_store.h"
+#include "node/service/alerting.h"
+#include "node/service/service_internal.h"
+#include "rpc/net_wake.h"
+
+enum { ALERTING_JUMP_MS_MIN = 2000 }; /* a smaller step of the clock is ignored */
+
+/* --- rule_states.c: the rules that the leader has loaded --- */
+
+struct rule_state {
+    struct rule *rule;
+    struct alert_set alerts;
+    struct alert_set failure;  /* TidemarkRuleFailing, whose source is the complement of the id */
+    struct sightings recorded; /* the series of the last run, if 'knows_recorded' is set */
+    bool knows_recorded;
+    int64_t held_until_ms; /* monotonic; after an outage, its alerts stand still until then */
+    int64_t run_ms;        /* 0: it has not run on this leader */
+    uint64_t duration_us;
+    char *error; /* of the last run; may be NULL */
+};
+
+struct rule_states {
+    bool is_loaded;
+    uint64_t generation;       /* grows when the states are forgotten, which voids running work */
+    struct rule_list rules;    /* in the order in which they run, with the paused ones */
+    struct rule_state *states; /* of the rules that are not paused, sorted by id */
+    size_t count;
+    struct scheduler scheduler; /* has a job for each group */
+    struct alert_ledger ledger;
+    uint64_t run_count;
+};
+
+struct alerting {
+    struct service *service;
+    const struct receivers *receivers;
+    int64_t speed; /* tests divide the fixed periods of health checks and outages by it */
+    struct net_loop loop;
+    struct net_wake wake;
+    struct net_timer timer;       /* runs while there are rules */
+    int64_t now_ms, monotonic_ms; /* of this turn */
+    int64_t sweep_ms;             /* monotonic */
+    uint64_t term;                /* one more than the term in which this node leads; else 0 */
+    struct rule_states rules;
+    struct alert_ledger health_ledger;
+    struct rule_runs *runs;
+    struct rule_sync *sync;
+    struct health *health;
+    struct sender *senders[RECEIVER_URLS_MAX];
+    struct receiver_survey *survey;
+};
+
+struct rule_state *rule_states_find(const struct rule_states *s, uint64_t id); /* or NULL */
+/* Takes the rules. The alerts of rules that are gone or paused resolve. */
+void rule_states_replace(struct alerting *a, struct rule_list *rules);
+void rule_states_load_alerts(struct alerting *a, struct bytes stored);
+void rule_states_forget(struct rule_states *s);
+/* Applies the result of an alerting rule, and appends the samples of the metric ALERTS. */
+void rule_state_update(struct alerting *a, struct rule_state *s, const struct sightings *seen,
+                       int64_t time_ms, struct buf *samples);
+/* Ends a run. 'error' is "" after a success. */
+void rule_state_conclude(struct alerting *a, struct rule_state *s, const char *error);
+
+/* --- rule_runs.c: runs the groups that are due --- */
+
+struct rule_runs *rule_runs_open(struct alerting *a);
+void rule_runs_advance(struct rule_runs *r);
+/* Takes the samples, and writes them as the rule's author. Nobody waits for the result. */
+void rule_runs_write(struct rule_runs *r, struct rule *rule, struct buf *samples);
+void rule_runs_close(struct rule_runs *r);
+
+/* --- rule_sync.c: loads rules and alerts from the store, and commits changed alerts --- */
+
+struct rule_sync *rule_sync_open(struct alerting *a);
+void rule_sync_advance(struct rule_sync *s);
+bool rule_sync_is_failing(const struct rule_sync *s);
+void rule_sync_close(struct rule_sync *s);
+
+/* --- health.c --- */
+
+struct health *health_open(struct alerting *a, const char *data_dir);
+void health_advance(struct health *h);
+void health_close(struct health *h);
+
+/* --- sender.c: delivers to one URL --- */
+
+struct sender_status {
+    uint64_t sent_count, failed_count; /* requests */
+    struct err error;                  /* of the last request */
+};
+
+struct sender *sender_open(struct alerting *a, size_t url);
+void sender_advance(struct sender *s);
+const struct sender_status *sender_status(const struct sender *s);
+void sender_close(struct sender *s);
+/* Sends one request, and blocks for up to ten seconds. Any thread. */
+MUST_CHECK enum err_code sender_post_once(struct io *io, const struct receivers *r, size_t url,
+                                          struct bytes body, struct err *e);
+
+/* --- receiver_survey.c: compares this node's receivers with those of the other voters --- */
+
+struct receiver_survey *receiver_survey_open(struct alerting *a);
+void receiver_survey_advance(struct receiver_survey *s);
+bool receiver_survey_differs(const struct receiver_survey *s);
+void receiver_survey_close(struct receiver_survey *s);
+
+#endif

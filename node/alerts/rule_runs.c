@@ -1,0 +1,367 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs the rules of a group one after another. A rule's query is a SQL task of its author. Its
+ * samples then take the path of remote write, so that the next rule can read them.
+ *
+ *   READY ──► QUERYING ──► WRITING ──► READY for the next rule */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "node/alerts/alerting_parts.h"
+#include "node/ingest/metric_request.h"
+#include "node/rules/rule_query.h"
+#include "node/sql/sql_server.h"
+#include "sql/session/sql_language.h"
+#include "tsdb/access/access.h"
+
+enum { TIMEOUT_MS_MIN = 10 * 1000, TIMEOUT_MS_MAX = 60 * 1000 };
+
+enum step { READY, QUERYING, WRITING };
+
+struct run {
+    struct sql_task task; /* must be the first field */
+    struct run *next;
+    struct alerting *alerting;
+    uint64_t generation;
+    bool is_scheduled; /* otherwise it only writes the last samples of a rule that has ended */
+    struct rule_list rules;
+    size_t position;
+    int64_t time_ms;
+    int64_t clock_ms; /* the wall clock minus the monotonic one at the start */
+    enum step step;
+    bool is_waiting; /* for the task or the write */
+
+    /* Of the current rule. The task has these while it runs. */
+    uint64_t start_us;
+    struct rule_query query;
+    struct sightings recorded;
+    bool knows_recorded;
+    struct buf samples;
+    struct sql_error error;
+    struct ingest_caller caller;
+};
+
+struct rule_runs {
+    struct alerting *alerting;
+    struct run *first;
+};
+
+static const struct rule *rule_of(const struct run *run)
+{
+    return run->rules.items[run->position];
+}
+
+static void fail(struct run *run, const char *what, const char *why)
+{
+    if (run->error.message[0] == '\0') {
+        (void)snprintf(run->error.message, sizeof run->error.message, "%s%.300s", what, why);
+    }
+}
+
+/* --- on the task's thread --- */
+
+/* A new leader computes the last run again, to learn which series need a stale marker. */
+static void recall_recorded(struct sql_execution *x, struct run *run)
+{
+    struct rule_query last = {
+        .rule = run->query.rule, .time_ms = run->query.time_ms, .repeats_last = true};
+    if (rule_query_run(&last, x->context->settings, x->view)) {
+        run->recorded = last.seen;
+        run->knows_recorded = true;
+        last.seen = (struct sightings){0};
+    }
+    rule_query_deinit(&last);
+}
+
+static void run_query(struct sql_execution *x, void *argument)
+{
+    struct run *run = argument;
+    if (!rule_query_run(&run->query, x->context->settings, x->view)) {
+        x->context->error = run->query.error;
+    } else if (run->query.rule->records && !run->knows_recorded) {
+        recall_recorded(x, run);
+    }
+    x->row_count = run->query.seen.count;
+}
+
+static void run_task(struct sql_task *t)
+{
+    struct run *run = (struct run *)t;
+    const struct rule *r = rule_of(run);
+    const struct rule_query *q = &run->query;
+    char timeout[24];
+    int64_t timeout_ms = r->every_ms > TIMEOUT_MS_MIN ? r->every_ms : TIMEOUT_MS_MIN;
+    (void)snprintf(timeout, sizeof timeout, "%" PRId64,
+                   timeout_ms < TIMEOUT_MS_MAX ? timeout_ms : TIMEOUT_MS_MAX);
+    const struct sql_startup_parameter parameters[] = {{"database", r->database},
+                                                       {"application_name", "rule"},
+                                                       {"default_transaction_read_only", "on"},
+                                                       {"stale_reads", "off"},
+                                                       {"statement_timeout", timeout}};
+    const struct sql_client client = rule_quiet_client(&run->error);
+    const struct sql_language_work work = {bytes_str(r->query), true, run_query, run};
+    /* A rule has no client that waits, and one thread needs the least CPU time. */
+    t->backend.helpers = NULL;
+    struct sql_language_call call = {
+        .session = sql_task_open_session(t, &client, parameters, SQL_COUNT(parameters))};
+    bool ok = call.session != NULL && sql_language_run(&call, &work, &run->error);
+    sql_task_close_session(t);
+    if (ok && r->records) {
+        for (size_t i = 0; i < q->seen.count; i++) {
+            sighting_put_sample(&run->samples, q->seen.items[i], q->time_ms);
+        }
+        sightings_put_stale(&run->samples, &run->recorded, &q->seen, q->time_ms);
+    }
+}
+
+/* --- on the loop --- */
+
+static void resume(void *argument)
+{
+    struct run *run = argument;
+    run->is_waiting = false;
+    net_wake_send(&run->alerting->wake);
+}
+
+static void end_task(struct sql_task *t)
+{
+    const struct sql_ending *why = t->ending;
+    if (why != NULL) {
+        fail((struct run *)t, "", why->message);
+    }
+    resume(t);
+}
+
+/* Returns NULL if the current rule was changed, paused or dropped, or this node no longer leads. */
+static struct rule_state *state_of(const struct run *run)
+{
+    const struct rule_states *all = &run->alerting->rules;
+    struct rule_state *s = rule_states_find(all, rule_of(run)->id);
+    bool is_current = run->is_scheduled && run->generation == all->generation && s != NULL;
+    return is_current && bytes_equal(s->rule->encoded, rule_of(run)->encoded) ? s : NULL;
+}
+
+/* A rule from before the first user runs as the oldest admin. */
+static bool find_author(struct run *run, struct actor *out)
+{
+    struct access *access = member_access(run->alerting->service->member);
+    size_t count = 0;
+    const struct access_user *users = access != NULL ? access_users(access, &count) : NULL;
+    *out = (struct actor){.user = rule_of(run)->author};
+    for (size_t i = 0; i < count && out->user == 0; i++) {
+        out->user = users[i].admin ? users[i].id : 0;
+    }
+    bool exists = access == NULL || access_knows(access, *out);
+    access_unref(access);
+    if (!exists) {
+        fail(run, "", "the rule's author was dropped; replace the rule as another user");
+    }
+    return exists;
+}
+
+/* The rules of a dropped database are deleted soon. Until then, a write would create it again. */
+static bool has_database(const struct run *run)
+{
+    struct tsdb *db = member_tsdb(run->alerting->service->member);
+    struct catalog *c = db != NULL ? tsdb_catalog(db) : NULL;
+    bool exists = c != NULL && catalog_has_database(c, bytes_str(rule_of(run)->database));
+    catalog_unref(c);
+    return exists;
+}
+
+static void start_query(struct run *run)
+{
+    struct service *service = run->alerting->service;
+    struct rule_state *s = state_of(run);
+    struct sql_task_options options = {.run = run_task, .done = end_task};
+    run->step = QUERYING;
+    run->start_us = io_monotonic_us(service->io);
+    if (s == NULL || !has_database(run) || !find_author(run, &options.actor)) {
+        run->step = WRITING;
+        return;
+    }
+    run->query =
+        (struct rule_query){.rule = rule_of(run), .time_ms = run->time_ms - s->rule->offset_ms};
+    run->recorded = s->recorded;
+    run->knows_recorded = s->knows_recorded;
+    s->recorded = (struct sightings){0};
+    s->knows_recorded = false;
+    run->is_waiting = true;
+    sql_task_init(&run->task, &options);
+    run->task.is_of_admin = true; /* clients that take all connections must not stop the rules */
+    sql_server_run(service->sql, &run->task);
+}
+
+static void start_write(struct run *run)
+{
+    run->caller = (struct ingest_caller){.done = resume, .owner = run};
+    if (run->samples.size > 0 && has_database(run) && find_author(run, &run->caller.actor)) {
+        run->is_waiting = true;
+        metric_request_write(run->alerting->service, &run->caller, buf_bytes(&run->samples),
+                             rule_of(run)->database);
+    }
+}
+
+static void take_result(struct run *run)
+{
+    struct alerting *a = run->alerting;
+    struct rule_state *s = state_of(run);
+    run->step = WRITING;
+    /* After a jump of the clock, the run's time does not fit the timers of the alerts. */
+    bool has_jumped = llabs(a->now_ms - a->monotonic_ms - run->clock_ms) >= ALERTING_JUMP_MS_MIN;
+    if (s == NULL || run->error.message[0] != '\0') {
+        return;
+    }
+    if (!s->rule->records && a->monotonic_ms >= s->held_until_ms && !has_jumped) {
+        if (alert_ledger_fits(&a->rules.ledger, &s->alerts, &run->query.seen)) {
+            rule_state_update(a, s, &run->query.seen, run->time_ms, &run->samples);
+        } else {
+            fail(run, "",
+                 "the alerts of all rules would take more than 32 MiB; aggregate them, or shorten "
+                 "their annotations");
+        }
+    }
+    start_write(run);
+}
+
+static void clear_rule(struct run *run)
+{
+    rule_query_deinit(&run->query);
+    sightings_deinit(&run->recorded);
+    buf_deinit(&run->samples);
+    run->knows_recorded = false;
+    run->error = (struct sql_error){0};
+    run->caller.error.code = ERR_OK;
+}
+
+static void conclude(struct run *run, struct rule_state *s)
+{
+    struct alerting *a = run->alerting;
+    struct bytes unknown;
+    if (run->caller.error.code != ERR_OK) {
+        fail(run, "cannot store the rule's samples: ", run->caller.error.text);
+    }
+    bool ok = run->error.message[0] == '\0';
+    if (s->rule->records && (ok || run->knows_recorded)) {
+        struct sightings *kept = ok ? &run->query.seen : &run->recorded;
+        sightings_deinit(&s->recorded);
+        s->recorded = *kept;
+        s->knows_recorded = true;
+        *kept = (struct sightings){0};
+    }
+    (void)receivers_select(a->receivers, s->rule->receivers, &unknown);
+    if (unknown.size > 0) {
+        fail(run, "the options of the leader lack a receiver of NOTIFY ", s->rule->receivers);
+    }
+    s->run_ms = run->time_ms;
+    s->duration_us = io_monotonic_us(a->service->io) - run->start_us;
+    a->rules.run_count++;
+    rule_state_conclude(a, s, run->error.message);
+}
+
+static void end_rule(struct run *run)
+{
+    struct rule_state *s = state_of(run);
+    if (s != NULL) {
+        conclude(run, s);
+    }
+    clear_rule(run);
+    run->position++;
+    run->step = READY;
+}
+
+static void interrupt(struct run *run)
+{
+    if (run->is_waiting && run->step == QUERYING) {
+        sql_task_cancel(&run->task);
+    } else if (run->is_waiting) {
+        call_abandon(run->caller.call);
+    }
+}
+
+/* Returns whether the run has ended. */
+static bool advance(struct run *run)
+{
+    static void (*const steps[])(struct run *run) = {
+        [READY] = start_query, [QUERYING] = take_result, [WRITING] = end_rule};
+    if (run->generation != run->alerting->rules.generation) {
+        interrupt(run);
+    }
+    while (!run->is_waiting && run->position < run->rules.count) {
+        steps[run->step](run);
+    }
+    return !run->is_waiting;
+}
+
+static struct run *add_run(struct rule_runs *r)
+{
+    struct run *run = mem_zalloc(sizeof *run);
+    run->alerting = r->alerting;
+    run->generation = r->alerting->rules.generation;
+    run->clock_ms = r->alerting->now_ms - r->alerting->monotonic_ms;
+    run->next = r->first;
+    r->first = run;
+    return run;
+}
+
+static void remove_run(struct run **link)
+{
+    struct run *run = *link;
+    CHECK(!run->is_waiting);
+    *link = run->next;
+    if (run->is_scheduled) {
+        scheduler_finish(&run->alerting->rules.scheduler, rule_group_key(run->rules.items[0]));
+    }
+    clear_rule(run);
+    rule_list_deinit(&run->rules);
+    mem_free(run);
+}
+
+struct rule_runs *rule_runs_open(struct alerting *a)
+{
+    return mem_dup(&(struct rule_runs){.alerting = a}, sizeof(struct rule_runs));
+}
+
+void rule_runs_advance(struct rule_runs *r)
+{
+    struct rule_states *all = &r->alerting->rules;
+    for (struct run **link = &r->first; *link != NULL;) {
+        if (advance(*link)) {
+            remove_run(link);
+        } else {
+            link = &(*link)->next;
+        }
+    }
+    int64_t time_ms = 0;
+    for (const struct scheduled_job *job;
+         (job = scheduler_start(&all->scheduler, r->alerting->now_ms, &time_ms)) != NULL;) {
+        struct run *run = add_run(r);
+        run->is_scheduled = true;
+        run->time_ms = time_ms;
+        for (size_t i = 0; i < job->count; i++) {
+            rule_list_add(&run->rules, rule_ref(all->rules.items[job->first + i]));
+        }
+        if (advance(run)) {
+            remove_run(&r->first);
+        }
+    }
+}
+
+void rule_runs_write(struct rule_runs *r, struct rule *rule, struct buf *samples)
+{
+    struct run *run = add_run(r);
+    rule_list_add(&run->rules, rule_ref(rule));
+    run->samples = *samples;
+    *samples = (struct buf){0};
+    run->step = WRITING;
+    start_write(run);
+}
+
+void rule_runs_close(struct rule_runs *r)
+{
+    while (r->first != NULL) {
+        interrupt(r->first);
+        remove_run(&r->first);
+    }
+    mem_free(r);
+}

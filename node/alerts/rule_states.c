@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The leader's state of each rule: its alerts, its recorded series and its last error. */
+#include <stdlib.h>
+
+#include "base/text/quote.h"
+#include "node/alerts/alerting_parts.h"
+
+static const struct sightings nothing;
+
+static int compare_id(const void *id, const void *state)
+{
+    uint64_t a = *(const uint64_t *)id;
+    uint64_t b = ((const struct rule_state *)state)->rule->id;
+    return (a > b) - (a < b);
+}
+
+static int compare_states(const void *a, const void *b)
+{
+    return compare_id(&((const struct rule_state *)a)->rule->id, b);
+}
+
+struct rule_state *rule_states_find(const struct rule_states *s, uint64_t id)
+{
+    return s->count == 0 ? NULL : bsearch(&id, s->states, s->count, sizeof *s->states, compare_id);
+}
+
+/* --- results --- */
+
+/* The samples of the metric ALERTS for one run. */
+struct history {
+    struct buf *samples;
+    int64_t run_ms, sample_ms;
+};
+
+static void put_history(const struct history *h, const struct alert *a, double value)
+{
+    struct buf labels = {0};
+    buf_put_bytes(&labels, a->labels);
+    labels_set(&labels, LABEL_DATABASE, bytes_str(""));
+    labels_set(&labels, PROMQL_NAME, bytes_str("ALERTS"));
+    labels_set(&labels, bytes_str("alertstate"), bytes_str(alert_phase_name(a->phase)));
+    sighting_put_sample(h->samples, (struct sighting){.labels = buf_bytes(&labels), .value = value},
+                        h->sample_ms);
+    buf_deinit(&labels);
+}
+
+static void end_history(void *history, const struct alert *a, enum alert_phase to)
+{
+    const struct history *h = history;
+    if (to != ALERT_FIRING || a->since_ms != h->run_ms) {
+        put_history(h, a, metric_value_of(METRIC_STALE_BITS));
+    }
+}
+
+/* With NULL for 'seen', the rule has ended, and KEEP FIRING FOR does not apply. */
+void rule_state_update(struct alerting *a, struct rule_state *s, const struct sightings *seen,
+                       int64_t time_ms, struct buf *samples)
+{
+    const struct rule *r = s->rule;
+    struct history h = {samples, time_ms, time_ms - r->offset_ms};
+    const struct alert_source source = {.id = r->id,
+                                        .every_ms = r->every_ms,
+                                        .for_ms = r->for_ms,
+                                        .keep_ms = seen != NULL ? r->keep_ms : 0,
+                                        .receivers = r->receivers,
+                                        .moves = r->is_promql ? end_history : NULL,
+                                        .owner = &h};
+    alert_ledger_update(&a->rules.ledger, &s->alerts, &source, seen != NULL ? seen : &nothing,
+                        time_ms);
+    for (size_t i = 0; r->is_promql && i < s->alerts.count; i++) {
+        put_history(&h, s->alerts.items[i], 1);
+    }
+}
+
+static void describe_failure(const struct rule *r, const char *error, struct sightings *out)
+{
+    struct buf labels = {0};
+    struct buf annotations = {0};
+    labels_set(&labels, LABEL_ALERT_NAME, bytes_str("TidemarkRuleFailing"));
+    labels_set(&labels, LABEL_DATABASE, bytes_str(r->database));
+    labels_set(&labels, bytes_str("rule"), bytes_str(r->name));
+    labels_set(&labels, bytes_str("severity"), bytes_str("warning"));
+    if (r->file[0] != '\0') {
+        char *place = mem_format("%s:%u", r->file, (unsigned)r->position + 1);
+        labels_set(&labels, bytes_str("rule_position"), bytes_str(place));
+        mem_free(place);
+    }
+    labels_set(&annotations, bytes_str("summary"), bytes_str(error));
+    sightings_add(out, (struct sighting){buf_bytes(&labels), buf_bytes(&annotations), 1});
+    buf_deinit(&labels);
+    buf_deinit(&annotations);
+}
+
+/* The error may quote stored values, so the log leaves it out. */
+static void log_failure(const struct alerting *a, const struct rule *r)
+{
+    struct buf name = {0};
+    quote_put_logged(&name, bytes_str(r->name));
+    log_warn(a->service->log, "alerts", "rule-failed",
+             "database=\"%s\" rule=\"%.*s\" remedy=\"see SHOW RULES\"", r->database, (int)name.size,
+             (const char *)name.data);
+    buf_deinit(&name);
+}
+
+void rule_state_conclude(struct alerting *a, struct rule_state *s, const char *error)
+{
+    const struct rule *r = s->rule;
+    struct sightings seen = {0};
+    bool fails = error[0] != '\0';
+    if (fails) {
+        describe_failure(r, error, &seen);
+    }
+    if (fails && s->error == NULL) {
+        log_failure(a, r);
+    }
+    mem_free(s->error);
+    s->error = fails ? mem_strdup(error) : NULL;
+    /* A frequent rule must fail twice, because a failover may cause one error. */
+    char *receivers = mem_format("%s,%s", r->receivers, a->receivers->health);
+    const struct alert_source source = {.id = ~r->id,
+                                        .every_ms = r->every_ms,
+                                        .for_ms = r->every_ms <= 5L * RULE_EVERY_MS ? 1 : 0,
+                                        .receivers = receivers};
+    alert_ledger_update(&a->rules.ledger, &s->failure, &source, &seen, a->now_ms);
+    mem_free(receivers);
+    sightings_deinit(&seen);
+}
+
+/* --- loading --- */
+
+static void free_states(struct rule_states *s)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        mem_free((void *)s->states[i].alerts.items);
+        mem_free((void *)s->states[i].failure.items);
+        mem_free(s->states[i].error);
+        sightings_deinit(&s->states[i].recorded);
+    }
+    mem_free(s->states);
+    s->states = NULL;
+    s->count = 0;
+    rule_list_deinit(&s->rules);
+}
+
+static void retire(struct alerting *a, struct rule_state *s)
+{
+    struct buf samples = {0};
+    rule_state_update(a, s, NULL, a->now_ms, &samples);
+    rule_state_conclude(a, s, "");
+    sightings_put_stale(&samples, &s->recorded, &nothing, a->now_ms - s->rule->offset_ms);
+    if (samples.size > 0) {
+        rule_runs_write(a->runs, s->rule, &samples);
+    }
+}
+
+static void schedule(struct scheduler *s, const struct rule_list *rules)
+{
+    struct scheduled_job *jobs = mem_array(rules->count + 1, sizeof *jobs);
+    size_t count = 0;
+    for (size_t i = 0; i < rules->count; i++) {
+        uint64_t key = rule_group_key(rules->items[i]);
+        if (count == 0 || jobs[count - 1].key != key) {
+            jobs[count++] = (struct scheduled_job){
+                .key = key, .every_ms = rules->items[i]->every_ms, .first = i};
+        }
+        jobs[count - 1].count++;
+    }
+    scheduler_set(s, jobs, count);
+}
+
+void rule_states_replace(struct alerting *a, struct rule_list *rules)
+{
+    struct rule_states *s = &a->rules;
+    struct rule_state *states = mem_array(rules->count + 1, sizeof *states);
+    size_t count = 0;
+    schedule(&s->scheduler, rules);
+    for (size_t i = 0; i < rules->count; i++) {
+        struct rule *r = rules->items[i];
+        struct rule_state *old = rule_states_find(s, r->id);
+        if (r->is_paused) {
+            continue;
+        }
+        if (old == NULL || !bytes_equal(old->rule->encoded, r->encoded)) {
+            scheduler_find(&s->scheduler, rule_group_key(r))->due_ms = 0;
+        }
+        if (old != NULL) {
+            states[count] = *old;
+            *old = (struct rule_state){.rule = old->rule};
+        }
+        states[count++].rule = r;
+    }
+    for (size_t i = 0; i < s->count; i++) {
+        retire(a, &s->states[i]);
+    }
+    free_states(s);
+    qsort(states, count, sizeof *states, compare_states);
+    s->states = states;
+    s->count = count;
+    s->rules = *rules;
+    *rules = (struct rule_list){0};
+}
+
+static struct alert_set *find_set(void *states, uint64_t source)
+{
+    bool is_failure = source > INT64_MAX;
+    struct rule_state *s = rule_states_find(states, is_failure ? ~source : source);
+    if (s == NULL) {
+        return NULL;
+    }
+    return is_failure ? &s->failure : &s->alerts;
+}
+
+void rule_states_load_alerts(struct alerting *a, struct bytes stored)
+{
+    CHECK(!a->rules.is_loaded);
+    if (!alert_ledger_load(&a->rules.ledger, stored, a->now_ms, find_set, &a->rules)) {
+        log_warn(a->service->log, "alerts", "rule-store-failed",
+                 "reason=\"a stored alert has an unknown format\"");
+    }
+    a->rules.is_loaded = true;
+}
+
+void rule_states_forget(struct rule_states *s)
+{
+    free_states(s);
+    scheduler_set(&s->scheduler, NULL, 0);
+    alert_ledger_clear(&s->ledger);
+    s->is_loaded = false;
+    s->generation++;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs the query of a rule, and turns its rows into alerts or recorded series. */
+#ifndef TIDEMARK_NODE_RULES_RULE_QUERY_H
+#define TIDEMARK_NODE_RULES_RULE_QUERY_H
+
+#include "node/rules/rule.h"
+#include "sql/session/sql_statement_kind.h"
+
+/* The caller sets the first fields, and zeroes the rest. */
+struct rule_query {
+    const struct rule *rule;
+    int64_t time_ms;  /* at which PromQL is evaluated */
+    bool only_checks; /* the query is parsed and bound, but does not run */
+    /* For a recording rule: computes what its last run before 'time_ms' has recorded instead. */
+    bool repeats_last;
+
+    struct sightings seen;  /* sorted */
+    struct sql_error error; /* if it is set, 'seen' is incomplete */
+    struct bytes labels;    /* an example of the labels that the query gives */
+    struct bytes relations; /* as in struct rule */
+};
+
+/* Reads 'view' with the rights and limits of 'settings'. Returns false if q->error is set. */
+bool rule_query_run(struct rule_query *q, const struct sql_settings *settings,
+                    struct tsdb_view *view);
+void rule_query_deinit(struct rule_query *q);
+
+#endif

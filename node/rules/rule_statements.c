@@ -1,0 +1,516 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* CREATE, ALTER and DROP ALERT, and CREATE and DROP RULES. */
+#include "node/rules/rule_statements.h"
+
+#include "base/hash.h"
+#include "base/text/quote.h"
+#include "node/rules/alert_template.h"
+#include "node/rules/rule_query.h"
+#include "node/rules/rule_store.h"
+#include "node/rules/rule_syntax.h"
+#include "proto/cluster_version.h"
+#include "sql/access/sql_rights.h"
+#include "sql/core/sql_strings.h"
+#include "sql/session/sql_rule_hooks.h"
+#include "sql/statements/definitions.h"
+#include "tsdb/catalog/temporary_catalog.h"
+
+#define WARN(x, ...) sql_session_notice((x)->session, "WARNING", SQLSTATE_WARNING, __VA_ARGS__)
+#define NOTE(x, ...)                                                                               \
+    sql_session_notice((x)->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION, __VA_ARGS__)
+
+enum { ATTEMPTS_MAX = 5, QUOTED_SIZE_MAX = 100, READERS_NAMED_MAX = 10 };
+
+/* The rules that ALTER or DROP names. */
+struct target {
+    const char *name;
+    bool is_file, if_exists, pauses;
+};
+
+/* One transaction on the rules of a database. */
+struct edit {
+    struct sql_execution *x;
+    const char *database;
+    void (*apply)(struct edit *e);
+    struct rule_list added;
+    struct rule_store store;
+    struct rule_list stored;
+};
+
+const struct receivers *rule_receivers_of(const struct sql_context *c)
+{
+    static const struct receivers none;
+    const struct sql_node_backend *b = c->settings->backend->self;
+    return b->receivers != NULL ? b->receivers : &none;
+}
+
+bool rule_fail_receiver(struct sql_context *c, struct bytes name)
+{
+    const struct receivers *all = rule_receivers_of(c);
+    struct buf names = {0};
+    for (size_t i = 0; i < all->count; i++) {
+        if (i == 0 || strcmp(all->urls[i - 1].name, all->urls[i].name) != 0) {
+            buf_printf(&names, "%s%s", i > 0 ? ", " : "", all->urls[i].name);
+        }
+    }
+    buf_printf(&names, "%s", all->count == 0 ? "none" : "");
+    sql_fail(c, SQLSTATE_UNDEFINED_OBJECT, "receiver \"%.*s\" does not exist; this node has %.*s",
+             (int)name.size, (const char *)name.data, (int)names.size, (const char *)names.data);
+    sql_hint(c, "Start every node with --webhook NAME=URL or --alertmanager NAME=URL.");
+    buf_deinit(&names);
+    return false;
+}
+
+static bool may_edit(struct sql_execution *x)
+{
+    struct sql_context *c = x->context;
+    if (sql_transaction_status(x->transaction) != 'I') {
+        sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION, "%s cannot run inside a transaction block",
+                 x->tag);
+        sql_hint(c, "It commits by itself. Commit first, or turn on the driver's autocommit.");
+    } else if (sql_execution_newest_catalog(x, false) != NULL &&
+               catalog_cluster_version(c->catalog) < CLUSTER_VERSION_5) {
+        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "rules need cluster version 5");
+        sql_hint(c, "Run 'tidemark upgrade finalize'.");
+    }
+    return !sql_failed(c) && sql_need_database(x, c->settings->database) &&
+           sql_transaction_forbid_rerun(x->transaction, c);
+}
+
+static void attempt(struct edit *e)
+{
+    bool exists = rule_store_exists(e->x->context->catalog);
+    bool writes = exists || e->added.count > 0;
+    rule_store_open(&e->store, e->x->backend);
+    if (writes && !exists) {
+        rule_store_create(&e->store);
+    }
+    if (writes) {
+        (void)rule_store_begin(&e->store, STORE_RULES);
+        rule_store_read_rules(&e->store, e->database, &e->stored);
+    }
+    if (rule_store_is_ok(&e->store)) {
+        e->apply(e);
+    }
+    if (writes && !sql_failed(e->x->context)) {
+        rule_store_commit(&e->store);
+    }
+    rule_store_close(&e->store);
+    rule_list_deinit(&e->stored);
+}
+
+/* A change of the leader ends the transaction with 40001, so it is tried again. */
+static bool commit(struct edit *e)
+{
+    const struct sql_error *error = &e->store.error;
+    unsigned count = 0;
+    do {
+        attempt(e);
+    } while (++count < ATTEMPTS_MAX && sqlstate_is(error->state, SQLSTATE_SERIALIZATION_FAILURE));
+    if (!rule_store_is_ok(&e->store)) {
+        sql_fail(e->x->context, error->state, "cannot store the rules: %s", error->message);
+    }
+    return !sql_failed(e->x->context);
+}
+
+static void log_change(struct sql_execution *x, const char *name)
+{
+    const struct sql_settings *s = x->context->settings;
+    struct buf text = {0};
+    quote_put_logged(&text, bytes_str(sql_printf(x->arena, "%s %s.%s by %s", x->tag, s->database,
+                                                 name, s->user)));
+    log_info(x->backend->log, "alerts", "rules-changed", "change=\"%s\"",
+             sql_keep_buf(x->arena, &text));
+}
+
+static const struct rule *find(const struct rule_list *rules, uint64_t id)
+{
+    for (size_t i = 0; i < rules->count; i++) {
+        if (rules->items[i]->id == id) {
+            return rules->items[i];
+        }
+    }
+    return NULL;
+}
+
+/* --- CREATE --- */
+
+/* An import keeps a rule that cannot work yet, and warns of it. */
+static bool is_imported(struct sql_execution *x)
+{
+    return strncmp(sql_execution_words(x), "import", strlen("import")) == 0;
+}
+
+static int quoted_size(struct bytes text)
+{
+    return text.size < QUOTED_SIZE_MAX ? (int)text.size : QUOTED_SIZE_MAX;
+}
+
+static void check_templates(struct sql_execution *x, const struct rule_query *q)
+{
+    const struct rule *r = q->rule;
+    struct template_data data = {.labels = q->labels, .value = 1};
+    struct buf expanded[2] = {{0}, {0}};
+    alert_template_expand_all(r->labels, &data, &expanded[0]);
+    data.value = 2;
+    alert_template_expand_all(r->labels, &data, &expanded[1]);
+    if (!bytes_equal(buf_bytes(&expanded[0]), buf_bytes(&expanded[1]))) {
+        WARN(x,
+             "alert \"%s\": a label uses $value, so each new value starts a new alert; use an "
+             "annotation",
+             r->name);
+    }
+    alert_template_expand_all(r->annotations, &data, &expanded[0]);
+    buf_deinit(&expanded[0]);
+    buf_deinit(&expanded[1]);
+    if (data.unsupported.size > 0) {
+        WARN(x, "alert \"%s\": the template action %.*s is not supported, and stays as text",
+             r->name, quoted_size(data.unsupported), (const char *)data.unsupported.data);
+    }
+    if (data.missing.size > 0 && (!r->is_promql || q->seen.count > 0)) {
+        WARN(x, "alert \"%s\": a template uses the label \"%.*s\", which the query does not give",
+             r->name, quoted_size(data.missing), (const char *)data.missing.data);
+    }
+}
+
+static void check_receivers(struct sql_execution *x, const struct rule *r)
+{
+    struct bytes unknown;
+    (void)receivers_select(rule_receivers_of(x->context), r->receivers, &unknown);
+    if (unknown.size > 0 && is_imported(x)) {
+        WARN(x,
+             "alert \"%s\" names the receiver \"%.*s\", which this node lacks; add it with "
+             "--webhook or --alertmanager",
+             r->name, (int)unknown.size, (const char *)unknown.data);
+    } else if (unknown.size > 0) {
+        rule_fail_receiver(x->context, unknown);
+    }
+}
+
+/* Names may repeat in a group. Such rules mostly differ in their labels, and so keep their ids when
+ * the file changes their order. */
+static uint64_t choose_id(const struct rule *r, const struct rule_list *earlier)
+{
+    struct hash128 h =
+        hash128_chain((struct hash128){rule_group_key(r), r->records}, bytes_str(r->name));
+    do {
+        h = hash128_chain(h, r->file[0] != '\0' ? r->labels : bytes_str(""));
+    } while (find(earlier, h.low >> 1) != NULL);
+    return h.low >> 1;
+}
+
+static void add_encoded(struct edit *e, const struct rule *r)
+{
+    struct buf data = {0};
+    rule_encode(r, &data);
+    struct rule *copy = rule_decode(buf_bytes(&data));
+    CHECK(copy != NULL);
+    rule_list_add(&e->added, copy);
+    if (data.size > RULE_SIZE_MAX) {
+        sql_fail(e->x->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                 "rule \"%s\" has %zu bytes, but at most %d are allowed", r->name, data.size,
+                 RULE_SIZE_MAX);
+    }
+    buf_deinit(&data);
+}
+
+/* Completes and checks a parsed rule, and adds it to e->added. Returns how many rows match. */
+static size_t prepare_rule(struct edit *e, const struct rule *parsed, struct tsdb_view *view)
+{
+    struct sql_execution *x = e->x;
+    const struct sql_settings *s = x->context->settings;
+    struct rule r = *parsed;
+    r.database = e->database;
+    r.author = s->actor.user;
+    r.id = choose_id(&r, &e->added);
+    struct rule_query q = {.rule = &r,
+                           .time_ms = (s->now / 1000000) - r.offset_ms,
+                           .only_checks = r.file[0] != '\0' || is_imported(x)};
+    bool ok = rule_query_run(&q, s, view);
+    if (!ok && is_imported(x)) {
+        WARN(x, "rule \"%s\" will fail: %s", r.name, q.error.message);
+    } else if (!ok) {
+        sql_fail(x->context, q.error.state, "rule \"%s\": %s", r.name, q.error.message);
+        sql_hint(x->context, "%s", q.error.hint);
+    }
+    r.relations = q.relations;
+    add_encoded(e, &r);
+    check_receivers(x, &r);
+    if (ok && !r.records && !sql_failed(x->context)) {
+        check_templates(x, &q);
+    }
+    size_t count = q.seen.count;
+    rule_query_deinit(&q);
+    return count;
+}
+
+static void store_added(struct edit *e, struct rule *r)
+{
+    const struct rule *old = find(&e->stored, r->id);
+    if (old != NULL && old->is_paused && !r->is_paused) {
+        r->is_paused = true;
+        NOTE(e->x, "rule \"%s\" stays paused until ALTER ALERT ... RESUME", r->name);
+    }
+    if (old == NULL || !bytes_equal(old->encoded, r->encoded)) {
+        rule_store_put_rule(&e->store, r);
+    }
+}
+
+static void apply_create(struct edit *e)
+{
+    const struct rule_script *s = e->x->tree;
+    struct sql_context *c = e->x->context;
+    bool is_file = s->file[0] != '\0';
+    size_t count = e->added.count;
+    for (size_t i = 0; i < e->stored.count; i++) {
+        const struct rule *old = e->stored.items[i];
+        bool has_successor = find(&e->added, old->id) != NULL;
+        if (is_file ? strcmp(old->file, s->file) != 0 : !has_successor) {
+            count++;
+        } else if (!s->replaces) {
+            sql_fail(c, SQLSTATE_DUPLICATE_OBJECT, "%s \"%s\" already exists",
+                     is_file ? "rule file" : "alert", is_file ? old->file : old->name);
+            sql_hint(c, "Use CREATE OR REPLACE.");
+            return;
+        } else if (!has_successor) {
+            rule_store_delete_rule(&e->store, old->id);
+        }
+    }
+    for (size_t i = 0; i < e->added.count; i++) {
+        store_added(e, e->added.items[i]);
+    }
+    if (count > RULES_OF_DATABASE_MAX ||
+        (count > 0 && rule_store_count_rules(&e->store) > RULES_MAX)) {
+        sql_fail(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                 "a database can have at most %d rules, and a cluster %d", RULES_OF_DATABASE_MAX,
+                 RULES_MAX);
+        sql_hint(c, "One rule can watch many devices: each row of its query is an alert.");
+    }
+}
+
+static void run_create(struct sql_execution *x)
+{
+    const struct rule_script *s = x->tree;
+    struct edit e = {.x = x, .database = x->context->settings->database, .apply = apply_create};
+    struct tsdb_view *view =
+        may_edit(x) ? sql_transaction_view(x->transaction, x->context, false) : NULL;
+    if (view == NULL) {
+        return;
+    }
+    size_t count = 0;
+    for (uint32_t i = 0; i < s->rules.count && sql_continue(x->context); i++) {
+        count = prepare_rule(&e, s->rules.items[i], view);
+    }
+    sql_transaction_release(x->transaction, view);
+    if (!sql_failed(x->context) && !s->is_dry_run && commit(&e)) {
+        const struct rule *alert = s->file[0] == '\0' ? s->rules.items[0] : NULL;
+        log_change(x, alert != NULL ? alert->name : s->file);
+        if (alert != NULL && !is_imported(x)) {
+            NOTE(x, "%zu %s now%s", count, count == 1 ? "row matches" : "rows match",
+                 alert->receivers[0] == '\0' ? "; without NOTIFY, this alert sends no messages"
+                                             : "");
+        }
+    }
+    rule_list_deinit(&e.added);
+}
+
+static void *parse_alert(struct sql_parser *p)
+{
+    return rule_parse_alert(p);
+}
+
+static void *parse_file(struct sql_parser *p)
+{
+    return rule_parse_file(p);
+}
+
+static void *parse_replacing_alert(struct sql_parser *p)
+{
+    struct rule_script *s = rule_parse_alert(p);
+    s->replaces = true;
+    return s;
+}
+
+static void *parse_replacing_file(struct sql_parser *p)
+{
+    struct rule_script *s = rule_parse_file(p);
+    s->replaces = true;
+    return s;
+}
+
+/* --- ALTER and DROP --- */
+
+static void *parse_target(struct sql_parser *p)
+{
+    struct target *t = sql_new(p->arena, 1, sizeof *t);
+    t->if_exists = sql_accept(p, "if exists");
+    t->name = rule_parse_name(p);
+    return t;
+}
+
+static void *parse_file_target(struct sql_parser *p)
+{
+    struct target *t = parse_target(p);
+    t->is_file = true;
+    return t;
+}
+
+static void *parse_alter(struct sql_parser *p)
+{
+    struct target *t = parse_target(p);
+    t->pauses = sql_accept(p, "pause");
+    if (!t->pauses && !sql_accept(p, "resume")) {
+        sql_syntax_error(p);
+        sql_hint(p->arena->context,
+                 "Write PAUSE or RESUME. CREATE OR REPLACE ALERT changes the rest.");
+    }
+    return t;
+}
+
+static void report_missing(struct sql_execution *x)
+{
+    const struct target *t = x->tree;
+    const char *noun = t->is_file ? "rule file" : "alert";
+    if (t->if_exists) {
+        NOTE(x, "%s \"%s\" does not exist, skipping", noun, t->name);
+    } else {
+        sql_fail(x->context, SQLSTATE_UNDEFINED_OBJECT, "%s \"%s\" does not exist", noun, t->name);
+        sql_hint(x->context,
+                 "SHOW RULES lists the rules of this database. Quote a name with capitals.");
+    }
+}
+
+static void apply_alter(struct edit *e)
+{
+    const struct target *t = e->x->tree;
+    bool is_found = false;
+    for (size_t i = 0; i < e->stored.count; i++) {
+        struct rule r = *e->stored.items[i];
+        if (strcmp(r.name, t->name) == 0) {
+            is_found = true;
+            r.is_paused = t->pauses;
+            rule_store_put_rule(&e->store, &r);
+        }
+    }
+    if (!is_found) {
+        report_missing(e->x);
+    }
+}
+
+static void apply_drop(struct edit *e)
+{
+    const struct target *t = e->x->tree;
+    const char *file = NULL;
+    bool is_found = false;
+    for (size_t i = 0; i < e->stored.count; i++) {
+        const struct rule *r = e->stored.items[i];
+        if (strcmp(t->is_file ? r->file : r->name, t->name) != 0) {
+            continue;
+        }
+        file = r->file;
+        if (t->is_file || file[0] == '\0') {
+            is_found = true;
+            rule_store_delete_rule(&e->store, r->id);
+        }
+    }
+    if (file == NULL) {
+        report_missing(e->x);
+    } else if (!is_found) {
+        sql_fail(e->x->context, SQLSTATE_WRONG_OBJECT_TYPE,
+                 "rule \"%s\" belongs to the rule file \"%s\"", t->name, file);
+        sql_hint(e->x->context,
+                 "Load the file without it, or use ALTER ALERT ... PAUSE or DROP RULES.");
+    }
+}
+
+static void edit_target(struct sql_execution *x, void (*apply)(struct edit *e))
+{
+    struct edit e = {.x = x, .database = x->context->settings->database, .apply = apply};
+    if (may_edit(x) && commit(&e)) {
+        log_change(x, ((const struct target *)x->tree)->name);
+    }
+}
+
+static void run_alter(struct sql_execution *x)
+{
+    edit_target(x, apply_alter);
+}
+
+static void run_drop(struct sql_execution *x)
+{
+    edit_target(x, apply_drop);
+}
+
+static const struct sql_statement_kind kinds[] = {
+    {"create alert", "CREATE ALERT", SQL_STATEMENT_WRITES, parse_alert, NULL, run_create},
+    {"create or replace alert", "CREATE ALERT", SQL_STATEMENT_WRITES, parse_replacing_alert, NULL,
+     run_create},
+    {"create rules", "CREATE RULES", SQL_STATEMENT_WRITES, parse_file, NULL, run_create},
+    {"create or replace rules", "CREATE RULES", SQL_STATEMENT_WRITES, parse_replacing_file, NULL,
+     run_create},
+    {"alter alert", "ALTER ALERT", SQL_STATEMENT_WRITES, parse_alter, NULL, run_alter},
+    {"drop alert", "DROP ALERT", SQL_STATEMENT_WRITES, parse_target, NULL, run_drop},
+    {"drop rules", "DROP RULES", SQL_STATEMENT_WRITES, parse_file_target, NULL, run_drop},
+};
+const struct sql_statement_set rule_statements = {kinds, SQL_COUNT(kinds)};
+
+/* --- for other statements --- */
+
+static bool may_list(struct sql_execution *x, const char *database)
+{
+    return (sql_rights_on(x->context->settings, database, "") & ACCESS_SELECT) != 0;
+}
+
+void rule_export(struct sql_execution *x, const char *database, struct buf *out)
+{
+    struct rule_list rules = {0};
+    if (rule_store_list(x->context, database, &rules) && may_list(x, database)) {
+        rule_print_all(&rules, out);
+    } else if (rules.count > 0) {
+        WARN(x, "the export lacks the rules of \"%s\", which need SELECT on the whole database",
+             database);
+    }
+    rule_list_deinit(&rules);
+}
+
+void rule_warn_of_readers(struct sql_execution *x, const struct table *t)
+{
+    struct rule_list rules = {0};
+    size_t count = 0;
+    if (!table_is_temporary(t) && may_list(x, t->database)) {
+        /* The change may have taken effect, so an error here must not fail its statement. */
+        struct sql_context c;
+        sql_context_init(&c, x->context->settings, x->context->catalog);
+        (void)rule_store_list(&c, t->database, &rules);
+        sql_context_deinit(&c);
+    }
+    for (size_t i = 0; i < rules.count; i++) {
+        const struct rule *r = rules.items[i];
+        if (promql_labels_get(r->relations, bytes_str(t->name)).size > 0 &&
+            ++count <= READERS_NAMED_MAX) {
+            WARN(x,
+                 "rule \"%s\" reads \"%s\", and cannot work without it; replace or drop the rule",
+                 r->name, t->name);
+        }
+    }
+    if (count > READERS_NAMED_MAX) {
+        WARN(x, "further rules that read \"%s\": %zu", t->name, count - READERS_NAMED_MAX);
+    }
+    rule_list_deinit(&rules);
+}
+
+static void apply_clear(struct edit *e)
+{
+    for (size_t i = 0; i < e->stored.count; i++) {
+        rule_store_delete_rule(&e->store, e->stored.items[i]->id);
+    }
+}
+
+void rule_clear_database(struct sql_execution *x, const char *database)
+{
+    struct rule_list rules = {0};
+    if (rule_store_list(x->context, database, &rules) && rules.count > 0) {
+        (void)commit(&(struct edit){.x = x, .database = database, .apply = apply_clear});
+    }
+    rule_list_deinit(&rules);
+}
