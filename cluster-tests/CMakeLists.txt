@@ -46,6 +46,16 @@ if(NOT TIDEMARK_SANITIZE)
     cluster_python_test(clocks.Repair operations/clocks.py BUSY SKIP_TEXT ARGS Repair)
 endif()
 
+# Alerts.
+cluster_python_test(alerts alerts/test_rules.py CLASSES Statements Failures)
+cluster_python_test(alerts alerts/test_faults.py CLASSES Failover)
+cluster_python_test(alerts alerts/test_peers.py CLASSES Alertmanager)
+cluster_python_test(alerts alerts/test_faults.py LABELS nightly CLASSES Nodes)
+cluster_python_test(alerts alerts/test_peers.py LABELS nightly CLASSES RuleFile)
+if(NOT TIDEMARK_SANITIZE)
+    cluster_python_test(alerts alerts/test_faults.py LABELS nightly CLASSES Clocks)
+endif()
+
 # Upgrades. Each test builds its release first, which takes minutes, so the gate runs only one.
 cluster_python_test(upgrade.0_4 upgrade/upgrade_0_4.py BUSY LONG SKIP_TEXT)
 cluster_c_test(upgrade upgrade/upgrade.c BUSY LONG SKIP_TEXT LABELS cluster nightly)
@@ -156,6 +166,8 @@ cluster_test(tls.failover BUSY ENVIRONMENT TIDEMARK_WITH_TLS=1 COMMAND cluster_c
 # The web console. Chromium aborts its requests when a network interface comes or goes, so no test
 # may create a container network meanwhile.
 cluster_python_test(console console/console.py BUSY LONG SKIP_CODE LOCK host_network)
+cluster_python_test(console_alerts console/console_alerts.py BUSY SKIP_CODE LOCK host_network
+    LABELS nightly)
 cluster_python_test(console_data console/console_data.py BUSY LONG SKIP_CODE LOCK host_network)
 cluster_python_test(console_large console/console_data.py BUSY SKIP_CODE LOCK host_network
     LABELS nightly TIMEOUT 3600 ENVIRONMENT TIDEMARK_LARGE_TABLE=1 ARGS -k large_table)

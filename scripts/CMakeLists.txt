@@ -3,6 +3,7 @@
 if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
     add_test(NAME check.performance_page COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test-performance-page")
     set_tests_properties(check.performance_page PROPERTIES LABELS check TIMEOUT 120)
+    tidemark_add_ctest(check.health check 60 "${CMAKE_CURRENT_SOURCE_DIR}/health-checks" --check)
     tidemark_add_ctest(check.self check 300 "${CMAKE_CURRENT_SOURCE_DIR}/test-check")
     tidemark_add_ctest(check.test check 300 "${CMAKE_CURRENT_SOURCE_DIR}/test-test")
 endif()

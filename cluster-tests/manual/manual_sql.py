@@ -15,6 +15,7 @@ import textwrap
 import unittest
 
 from harness import ROOT, WAIT_SECONDS, SqlCluster, take_programs
+from harness.receiver import Receiver
 
 PROGRAMS = take_programs()
 PAGES = {path.stem: path.read_text() for path in sorted((ROOT / "docs").glob("*.md"))}
@@ -35,7 +36,8 @@ class Manual(unittest.TestCase):
             examples = examples_of(PAGES["sql"]) + examples
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         node = self.enterContext(SqlCluster(
-            PROGRAMS, flags=[f"--archive-dir={folder / 'archive'}", "--allow-archive-command"]))
+            PROGRAMS, flags=[f"--archive-dir={folder / 'archive'}", "--allow-archive-command",
+                             f"--webhook=chat={self.enterContext(Receiver()).url}"]))
         node.run("settings", "set", "archive_mode", "on")
         for example in examples:
             done = subprocess.run(

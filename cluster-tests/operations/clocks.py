@@ -4,16 +4,14 @@
 libfaketime moves the wall clock of a node, and leaves its monotonic clock alone.
 """
 
-import glob
 import json
 import os
-import pathlib
 import signal
 import subprocess
 import time
 import unittest
 
-from harness import WAIT_SECONDS, Failure, SqlCluster, take_programs, web
+from harness import WAIT_SECONDS, Failure, SqlCluster, clock_cluster, take_programs, web
 from harness.upgrade_cluster import released
 
 PROGRAMS = take_programs()
@@ -28,34 +26,7 @@ CHECKPOINT;
 SUMS = "SELECT (SELECT sum(v) FROM b), (SELECT sum(v) FROM m)"
 
 
-class ClockCluster(SqlCluster):
-    def __init__(self, programs, count):
-        super().__init__(programs, count)
-        libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
-        if not libraries:
-            self.__exit__()
-            raise Failure("libfaketime is missing: run scripts/setup")
-        self.flags.append(f"--archive-dir={self.folder}/archive")
-        self.set_clocks("+0")
-        for i in range(count):
-            self.variables[i] = {
-                "LD_PRELOAD": libraries[0], "FAKETIME_TIMESTAMP_FILE": f"{self.folder}/clock{i}",
-                "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-                "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
-
-    def end(self):
-        """A node that is killed leaves the shared memory of libfaketime behind."""
-        pids = [process.pid for process in self.processes if process is not None]
-        super().end()
-        for pid in pids:
-            for name in (f"faketime_shm_{pid}", f"sem.faketime_sem_{pid}"):
-                pathlib.Path("/dev/shm", name).unlink(missing_ok=True)
-
-    def set_clocks(self, offset, *nodes):
-        for i in nodes or range(self.count):
-            pathlib.Path(self.folder, "clock").write_text(offset)
-            os.replace(f"{self.folder}/clock", f"{self.folder}/clock{i}")
-
+class ClockCluster(clock_cluster.ClockCluster):
     def restart(self):
         for i in range(self.count):
             self.stop(i, signal.SIGTERM)

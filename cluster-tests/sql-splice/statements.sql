@@ -260,3 +260,10 @@ DISCARD TEMP; CREATE TEMP TABLE mixed AS SELECT * FROM public.mixed; COPY mixed 
 DROP TABLE IF EXISTS samples CASCADE; CREATE TABLE samples (time timestamptz(3) NOT NULL, value float8) TAGS (__name__ text NOT NULL, job text NULL, instance text NULL, labels text) PRIMARY TAGS (__name__, job, instance, labels); INSERT INTO samples (time, value, __name__, instance, labels) SELECT ts, load, 'up', host, '{"le":"1"}' FROM metrics; SELECT * FROM promql('up[1d]', timestamptz '2025-03-30')
 SELECT p.labels->>'instance', sum(p.value) FROM promql('topk(2, rate(up{instance=~"a.*"}[1h]))', timestamptz '2025-03-29 20:00', timestamptz '2025-03-30 03:00', interval '10 minutes') p JOIN metrics m ON m.host = p.labels->>'instance' GROUP BY 1
 SELECT k, (SELECT max(value) FROM promql('sum(up) or vector(time())', t.ts)) FROM t, promql('pi()') p
+
+-- Alerts
+CREATE ALERT busy EVERY 1h FOR 5m KEEP FIRING FOR 1m LABELS (a = 'b') ANNOTATIONS (summary = '{{ $labels.host }} {{ $value | humanize }}') AS SELECT host, max(load) AS value FROM metrics GROUP BY host; DROP ALERT IF EXISTS busy
+CREATE OR REPLACE ALERT down OFFSET 1m LIMIT 5 PAUSED AS PROMQL 'up == 0'; ALTER ALERT down RESUME
+CREATE RULES f (GROUP g EVERY 1h (RECORD r LABELS (a = 'b') AS PROMQL 'sum(up)', ALERT a AS PROMQL 'r > 1')); DROP RULES f
+CREATE OR REPLACE RULES f (GROUP g (ALERT a AS PROMQL 'up')) DRY RUN
+SHOW RULES; SHOW ALERTS; SHOW HEALTH ALERTS; SHOW RECEIVERS

@@ -14,7 +14,7 @@ static void put_row(struct buf *out, struct report_row r)
         out->data[0] = 0;
         return;
     }
-    while (!utf8_is_valid(r.remark)) {
+    while (r.remark.size > 0 && !utf8_is_valid(r.remark)) {
         r.remark.size--; /* an error was truncated inside a character */
     }
     buf_put_u64(out, r.id);

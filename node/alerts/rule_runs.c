@@ -36,6 +36,7 @@ struct run {
     struct rule_query query;
     struct sightings recorded;
     bool knows_recorded;
+    bool is_result_taken;
     struct buf samples;
     struct sql_error error;
     struct ingest_caller caller;
@@ -212,6 +213,7 @@ static void take_result(struct run *run)
     if (s == NULL || run->error.message[0] != '\0') {
         return;
     }
+    run->is_result_taken = true;
     if (!s->rule->records && a->monotonic_ms >= s->held_until_ms && !has_jumped) {
         if (alert_ledger_fits(&a->rules.ledger, &s->alerts, &run->query.seen)) {
             rule_state_update(a, s, &run->query.seen, run->time_ms, &run->samples);
@@ -229,7 +231,7 @@ static void clear_rule(struct run *run)
     rule_query_deinit(&run->query);
     sightings_deinit(&run->recorded);
     buf_deinit(&run->samples);
-    run->knows_recorded = false;
+    run->is_result_taken = run->knows_recorded = false;
     run->error = (struct sql_error){0};
     run->caller.error.code = ERR_OK;
 }
@@ -241,14 +243,6 @@ static void conclude(struct run *run, struct rule_state *s)
     if (run->caller.error.code != ERR_OK) {
         fail(run, "cannot store the rule's samples: ", run->caller.error.text);
     }
-    bool ok = run->error.message[0] == '\0';
-    if (s->rule->records && (ok || run->knows_recorded)) {
-        struct sightings *kept = ok ? &run->query.seen : &run->recorded;
-        sightings_deinit(&s->recorded);
-        s->recorded = *kept;
-        s->knows_recorded = true;
-        *kept = (struct sightings){0};
-    }
     (void)receivers_select(a->receivers, s->rule->receivers, &unknown);
     if (unknown.size > 0) {
         fail(run, "the options of the leader lack a receiver of NOTIFY ", s->rule->receivers);
@@ -259,8 +253,38 @@ static void conclude(struct run *run, struct rule_state *s)
     rule_state_conclude(a, s, run->error.message);
 }
 
+/* Gives the recorded series back to the rule's state. If the rule has ended during this run, it
+ * starts to write their stale markers instead, and returns false. */
+static bool return_recorded(struct run *run)
+{
+    const struct alerting *a = run->alerting;
+    const struct rule *r = rule_of(run);
+    bool is_new = run->is_result_taken && run->caller.error.code == ERR_OK;
+    struct sightings *kept = is_new ? &run->query.seen : &run->recorded;
+    if (!r->records || run->generation != a->rules.generation ||
+        (!is_new && !run->knows_recorded)) {
+        return true;
+    }
+    struct rule_state *s = rule_states_find(&a->rules, r->id);
+    run->is_result_taken = run->knows_recorded = false;
+    if (s == NULL) {
+        buf_reset(&run->samples);
+        sightings_put_stale(&run->samples, kept, &(struct sightings){0}, a->now_ms - r->offset_ms);
+        start_write(run);
+        return false;
+    }
+    sightings_deinit(&s->recorded);
+    s->recorded = *kept;
+    s->knows_recorded = true;
+    *kept = (struct sightings){0};
+    return true;
+}
+
 static void end_rule(struct run *run)
 {
+    if (!return_recorded(run)) {
+        return;
+    }
     struct rule_state *s = state_of(run);
     if (s != NULL) {
         conclude(run, s);

@@ -147,7 +147,8 @@ static void retire(struct alerting *a, struct rule_state *s)
     struct buf samples = {0};
     rule_state_update(a, s, NULL, a->now_ms, &samples);
     rule_state_conclude(a, s, "");
-    sightings_put_stale(&samples, &s->recorded, &nothing, a->now_ms - s->rule->offset_ms);
+    /* The markers precede the first samples of a rule that takes over these series. */
+    sightings_put_stale(&samples, &s->recorded, &nothing, a->now_ms - s->rule->offset_ms - 1);
     if (samples.size > 0) {
         rule_runs_write(a->runs, s->rule, &samples);
     }

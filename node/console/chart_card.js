@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A chart with its time picker, refresh and search. It only shows a state (address.js), and tells its page what the user wants changed.
+import { AlertForm } from './alert_form.js';
 import { byId, fill, setOptions } from './dom.js';
 import { DAY, MINUTE, count } from './format.js';
 import { LINES_MAX } from './lines.js';
@@ -39,6 +40,7 @@ export class ChartCard {
       onZoom: range => this.moveTo(range),
       onHide: hide => onChange({ hide }),
     });
+    this.alertForm = new AlertForm(this.parts);
     this.listen();
   }
 
@@ -88,8 +90,8 @@ export class ChartCard {
 
   // 'spans' are the picker's choices, of which the first is the default; null: there is no time.
   // 'range' is null if it is not known. 'start' is where the axis begins, if that is earlier.
-  // 'lines' is null if there is no chart. They are the highest of 'total'.
-  show(state, { title, spans, range, start, zone, lines, total = 0 }) {
+  // 'lines' is null if there is no chart. They are the highest of 'total'. 'alert' is a subject of alert_form.js.
+  show(state, { title, spans, range, start, zone, lines, total = 0, alert = null }) {
     const { parts } = this;
     const subject = JSON.stringify([title, range, zone]);
     if (subject !== this.subject && !(state.has('refresh') && parts.ends.contains(document.activeElement))) {
@@ -97,6 +99,7 @@ export class ChartCard {
     }
     Object.assign(this, { range, zone, subject });
     this.card.hidden = false;
+    this.alertForm.show(alert);
     fill(parts.title, title);
     fill(parts.range, range && rangeText(range, zone));
     parts.range.hidden = parts.moves.hidden = !range;

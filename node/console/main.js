@@ -2,6 +2,7 @@
 // Starts the console, and shows the page that the URL's fragment names.
 import * as activity from './activity_page.js';
 import { readAddress } from './address.js';
+import * as alerts from './alerts_page.js';
 import { getNodes, getStatus, session } from './api.js';
 import * as cluster from './cluster_page.js';
 import { byId, failure, fill, loading, on, setOptions } from './dom.js';
@@ -15,7 +16,7 @@ import * as writes from './writes_page.js';
 import { chooseZone, currentZone, zoneNames } from './zone.js';
 
 // A page has show(signal, state, isResumed), and perhaps changeZone(). The signal aborts when the user leaves the page.
-const PAGES = new Map(Object.entries({ query, metrics, upload, cluster, tables, writes, activity }));
+const PAGES = new Map(Object.entries({ query, metrics, alerts, upload, cluster, tables, writes, activity }));
 
 let visit = null; // the AbortController of the page on display; null: none is
 let hasEntered = performance.getEntriesByType('navigation').some(entry => entry.type === 'reload');

@@ -3,7 +3,7 @@
 // PromQL cannot change anything, so a link runs at once.
 import { changed, stateOf, writeAddress } from './address.js';
 import { isAbort, request } from './api.js';
-import { loadDatabaseNames } from './catalog.js';
+import { loadDatabaseNames, quoteText } from './catalog.js';
 import { ChartCard } from './chart_card.js';
 import { button, byId, codeBlock, element, failure, fill, loading, notice, on, setOptions } from './dom.js';
 import { CsvFile } from './download.js';
@@ -67,7 +67,9 @@ function draw() {
   }
   const { series, range, step } = result;
   const lines = shortLabels(series).map((label, i) => lineOf(label, series[i].values, step)).filter(hasValues);
-  card.show(state, { title: 'Chart', spans: SPANS, range, zone: currentZone(), ...highestLines(lines, state.get('search') || '') });
+  const queryOf = comparison => `PROMQL ${quoteText(`(${state.get('query')}\n) ${comparison}`)}`;
+  const alert = { database: state.get('database'), name: '', queryOf };
+  card.show(state, { title: 'Chart', spans: SPANS, range, alert, zone: currentZone(), ...highestLines(lines, state.get('search') || '') });
   const rows = { columns: ['series', 'last', 'min', 'max'], types: ['text', NUMBER, NUMBER, NUMBER], rows: series.map(summaryOf) };
   const order = orderOf(state, rows.columns);
   fill(byId('series-summary'), `${counted(series.length, 'series', 'series')}, in steps of ${duration(step)}`);

@@ -12,6 +12,7 @@ import { MINUTE, count, counted, duration, hasZone, isTimeType } from './format.
 import { orderOf, showGrid, sorted } from './grid.js';
 import { highestLines, linesOf } from './lines.js';
 import { planOf, showPlan } from './plan_tree.js';
+import { alertOf } from './table_query.js';
 import { rangeOf } from './time_range.js';
 import { currentZone } from './zone.js';
 
@@ -71,7 +72,8 @@ export class ResultView {
     byId('plan-card').hidden = !plan;
     byId('grid-card').hidden = !response || response.columns.length === 0 || Boolean(plan);
     if (view) {
-      this.card.show(state, { range: null, ...result, title: view.table.name, spans: spansOf(view.table), zone: view.zone });
+      this.card.show(state,
+        { range: null, ...result, title: view.table.name, spans: spansOf(view.table), zone: view.zone, alert: alertOf(view) });
     } else if (response) {
       this.showOwnChart(state, response);
     }

@@ -120,3 +120,19 @@ export function valuesQuery(view, tag, text) {
   return `SELECT DISTINCT ${quoteName(tag)}::text FROM ${tableName(view.table)}
 ${whereClause([...conditions, `${quoteName(tag)} IS NOT NULL`])} ORDER BY 1 LIMIT 50`;
 }
+
+// The subject of alert_form.js, or null. The alert watches the newest value of each series.
+export function alertOf(view) {
+  const { table, value } = view;
+  if (view.show !== 'chart' || value === undefined) {
+    return null;
+  }
+  const tags = table.isSeries && table.keys.length > 0 ? table.keys : view.tags;
+  const last = `last(${quoteName(value)}, ${quoteName(table.time.name)})`;
+  const queryOf = comparison => [
+    `SELECT ${[...tags.map(tag => `${quoteName(tag)}::text`), `${last} AS value`].join(', ')} FROM ${tableName(table)}`,
+    whereClause([...tagConditions(view), `${quoteName(value)} IS NOT NULL`]),
+    `${tags.length > 0 ? `GROUP BY ${nameList(tags)} ` : ''}HAVING ${last} ${comparison}`,
+  ].join('\n');
+  return { database: table.database, name: `${table.name}_${value}`, queryOf };
+}

@@ -181,7 +181,7 @@ struct rule_script *rule_parse_alert(struct sql_parser *p)
     if (p->token.kind != SQL_TOKEN_END && !sql_at(p, ";")) {
         sql_syntax_error(p);
     }
-    if (sqlstate_is(error->state, SQLSTATE_SYNTAX_ERROR) && error->hint[0] == '\0') {
+    if (sqlstate_is(error->state, SQLSTATE_SYNTAX_ERROR)) {
         error->sealed = false;
         sql_hint(p->arena->context,
                  "The query comes last: CREATE ALERT name [EVERY 1m] [FOR 5m] [NOTIFY receiver] "

@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Alerts through killed and paused leaders, a lost majority, full disks and wrong clocks.
+
+    test_faults.py PROGRAMS [unittest arguments]
+"""
+
+import os
+import pathlib
+import signal
+import tempfile
+import time
+import unittest
+
+from alert_case import HOT, PROGRAMS, AlertCase, seconds_of
+from harness import FULL, SqlCluster
+from harness.clock_cluster import ClockCluster
+
+DEVICES = 50
+
+
+class Failover(AlertCase):
+    def depose(self, number):
+        """Kills or pauses the leader. Returns it once another node runs the rules."""
+        old = self.nodes.await_leader()
+        if number == signal.SIGKILL:
+            self.nodes.stop(old, number)
+        else:
+            self.nodes.processes[old].send_signal(number)
+        self.node = self.wait("a new leader", lambda: [
+            i for i in range(3) if i != old and self.metric("tidemark_rules", i)])[0]
+        return old
+
+    def test_a_failover_keeps_timers_and_messages_and_a_minority_reports(self):
+        self.start(3, "--notify-health=chat")
+        self.other.status = 503
+        self.put("a", 90)
+        self.sql(f"CREATE ALERT slow EVERY 100ms FOR 2500ms NOTIFY chat {HOT}")
+        self.sql(f"CREATE ALERT unsent EVERY 100ms NOTIFY other {HOT}")
+        self.wait("a committed alert", lambda: self.other.refused)
+        since = self.shown("SHOW ALERTS", name="slow")["since"]
+        self.wait("four fifths", lambda: time.time() > seconds_of(since) + 2)
+        old = self.depose(signal.SIGKILL)
+        self.other.recover()
+        self.assertEqual(self.message("unsent", receiver=self.other),
+                         self.other.refused[0]["alerts"][0])
+        self.wait("a run at the end of FOR", lambda: seconds_of(
+            self.shown("SHOW RULES", name="slow", state="ok")["last_run"]) > seconds_of(since) + 2.5)
+        row = self.shown("SHOW ALERTS", name="slow")
+        self.assertEqual((row["state"], row["since"]), ("firing", since))
+        self.assertGreater(seconds_of(self.message("slow")["startsAt"]), seconds_of(since) + 2.499)
+
+        self.message("TidemarkDown", instance=f"n{old + 1}")
+        self.nodes.stop(self.node, signal.SIGKILL)
+        self.message("TidemarkNoLeader", instance=f"n{4 - old - self.node}")
+        self.message("TidemarkDown", instance=f"n{self.node + 1}")
+
+    def test_each_transition_is_delivered_and_no_other(self):
+        """The leader goes before it has seen a change, or between its commit and the delivery."""
+        self.start(3)
+        self.sql(f"INSERT INTO t SELECT n::text, 0 FROM generate_series(1, {DEVICES}) n")
+        self.sql(f"CREATE ALERT hot EVERY 100ms NOTIFY chat {HOT}")
+        rounds = 20 if FULL else 2
+        for i in range(rounds):
+            self.chat.refused.clear()
+            self.chat.status = 503 if i % 3 == 1 else 200
+            self.sql(f"UPDATE t SET value = {0 if i % 2 else 90}")
+            self.wait("an attempt", lambda: self.chat.status == 200 or self.chat.refused)
+            pauses = i % 4 in (1, 2)
+            old = self.depose(signal.SIGSTOP if pauses else signal.SIGKILL)
+            self.chat.recover()
+            self.wait("the messages", lambda: len(self.chat.alerts("hot")) >= (i + 1) * DEVICES)
+            if pauses:
+                self.nodes.processes[old].send_signal(signal.SIGCONT)
+            else:
+                self.nodes.start(old)
+            self.wait("a healthy cluster", self.nodes.healthy)
+        self.wait("no alert", lambda: not self.sql("SHOW ALERTS"))
+        for device in range(1, DEVICES + 1):
+            self.assertEqual([a["status"] for a in self.chat.alerts("hot", device=str(device))],
+                             ["firing", "resolved"] * (rounds // 2))
+
+
+class Nodes(AlertCase):
+    def test_full_disks_silence_nothing(self):
+        programs = self.enterContext(tempfile.TemporaryDirectory())
+        os.symlink(f"{PROGRAMS}/tidemarkd-faulty", f"{programs}/tidemarkd")
+        os.symlink(f"{PROGRAMS}/tidemark", f"{programs}/tidemark")
+        self.start(3, "--notify-health=chat", "--test-small-segments", "--wal-segment-size=64KiB",
+                   nodes=SqlCluster(programs, 3))
+        self.sql("CREATE ALERT busy EVERY 100ms NOTIFY chat AS SELECT DISTINCT 1 AS value "
+                 "FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(600)'")
+        faults = [pathlib.Path(f"{self.nodes.data(i)}.fault") for i in range(3)]
+        for fault in faults:
+            fault.write_text("room 0")
+        self.wait("a refused write", lambda: self.nodes.http_sql(
+            f"INSERT INTO t VALUES ('{os.urandom(400).hex()}')")[0] != 200)
+        self.message("TidemarkDiskFull")
+        sleeper = self.nodes.http_post("/api/v1/sql", '{"sql": "SELECT pg_sleep(600)"}',
+                                       self.nodes.await_leader())
+        self.addCleanup(sleeper.close)
+        self.message("busy")
+        self.message("TidemarkRuleStoreFailing")
+        for fault in faults:
+            fault.unlink()
+        self.message("TidemarkRuleStoreFailing", "resolved")
+        sleeper.close()
+        self.message("busy", "resolved")
+
+    def test_the_status_warns_of_different_receivers(self):
+        nodes = SqlCluster(PROGRAMS, 3, ["--test-alert-speed=100"])
+        nodes.variables[0] = {"TIDEMARK_WEBHOOK": f"lone=http://{nodes.https[0]}/"}
+        with nodes:
+            nodes.wait("a warning", lambda: "different receivers" in nodes.run("status").stdout)
+
+
+class Clocks(AlertCase):
+    def restart(self, offset):
+        self.assertEqual(self.nodes.stop(0, signal.SIGTERM), 0)
+        self.nodes.set_clocks(offset)
+        self.nodes.start_all()
+
+    def test_a_jump_of_the_clock_neither_ends_nor_stops_a_timer(self):
+        self.start(nodes=ClockCluster(PROGRAMS, 1))
+        self.put("a", 90)
+        self.sql(f"CREATE ALERT hot EVERY 100ms FOR 30m {HOT}")
+        self.shown("SHOW ALERTS", state="pending")
+        for offset, seconds in (("+2d", 2 * 86400), ("-1d", -86400)):
+            self.nodes.set_clocks(offset)
+            self.await_runs()
+            (row,) = self.sql("SHOW ALERTS")
+            self.assertEqual(row["state"], "pending")
+            self.assertAlmostEqual(seconds_of(row["since"]), time.time() + seconds, delta=600)
+
+    def test_a_short_outage_holds_the_states_and_a_long_one_restarts_the_timers(self):
+        self.start(nodes=ClockCluster(PROGRAMS, 1))
+        self.put("a", 90)
+        for name, duration in (("long", "1h"), ("short", "5m"), ("now", "0")):
+            self.sql(f"CREATE ALERT {name} EVERY 100ms FOR {duration} NOTIFY chat {HOT}")
+        self.wait("three alerts", lambda: len(self.sql("SHOW ALERTS")) == 3)
+        self.put("b", 90)
+        self.message("now", device="b")
+        begin = time.time() + 600
+        self.restart("+10m")
+        self.assertGreater(seconds_of(self.message("short")["startsAt"]), begin + 1)
+        self.restart("+3h")
+        self.shown("SHOW RULES", name="long", state="ok")
+        self.await_runs(6)
+        self.assertEqual(self.shown("SHOW ALERTS", name="long")["state"], "pending")
+
+    def test_a_series_that_vanishes_between_two_leaders_gets_a_stale_marker(self):
+        self.start(nodes=ClockCluster(PROGRAMS, 1))
+        self.sql("CREATE RULES f (GROUP g EVERY 100ms (RECORD r OFFSET 0 "
+                 f"AS PROMQL 'vector(time()) < {time.time() + 100}'))")
+        self.wait("a sample", lambda: self.sql("SELECT * FROM promql('r')"))
+        self.restart("+2m")
+        self.wait("a stale marker", lambda: not self.sql("SELECT * FROM promql('r')"))
+
+
+unittest.main()

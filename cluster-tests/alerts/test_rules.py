@@ -1,0 +1,228 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The statements of alerts, their rights and their delivery, on one node.
+
+    test_rules.py PROGRAMS [unittest arguments]
+"""
+
+import json
+import pathlib
+import signal
+import subprocess
+import unittest
+
+from alert_case import HOT, PROGRAMS, AlertCase, seconds_of
+from harness import SqlCluster, web
+
+RULES = str(pathlib.Path(__file__).with_name("rules.yml"))
+
+
+class Statements(AlertCase):
+    def test_an_alert_fires_follows_its_rule_and_resolves(self):
+        self.start()
+        device = "a'\"\\ é {{ $value }} <!channel>\nx"
+        rule = ("CREATE OR REPLACE ALERT hot NOTIFY chat FOR 300ms EVERY 100ms LABELS (a = 'b') "
+                "ANNOTATIONS (summary = '{{ $labels.device }} has {{ $value }}{{ $labels.x }}') ")
+        self.put(device, 90)
+        self.sql(rule + HOT)
+        self.assertRegex(self.notices, 'label "x", which the query does not give\n1 row matches')
+        alert = self.message("hot", device=device, a="b", tidemark_database="defaultdb")
+        self.assertEqual(alert["annotations"], {"summary": f"{device} has 90"})
+        self.assertNotRegex(self.chat.bodies[0]["text"], "[<\n]")
+        self.put(device, 95.5)
+        row = self.shown("SHOW ALERTS", value="95.5", delivery="chat: sent")
+        self.assertIn("has 95.5", row["annotations"])
+        self.assertGreater(seconds_of(alert["startsAt"]) - seconds_of(row["since"]), 0.299)
+        self.sql(rule + "KEEP FIRING FOR 1h AS SELECT device, 7 AS value FROM t")
+        self.shown("SHOW ALERTS", value="7", since=row["since"])
+        self.sql("DELETE FROM t")
+        self.await_runs()
+        api = web.get(self.nodes.https[0], "/prometheus/defaultdb/api/v1/rules").check().json()
+        self.assertEqual([(r["name"], r["state"], r["health"], len(r["alerts"]))
+                          for r in api["data"]["groups"][0]["rules"]], [("hot", "firing", "ok", 1)])
+        self.sql("ALTER ALERT hot PAUSE")
+        self.assertEqual(self.message("hot", "resolved")["startsAt"], alert["startsAt"])
+        self.put("b", 1)
+        self.sql("ALTER ALERT hot RESUME")
+        self.message("hot", device="b")
+        self.sql("DROP ALERT hot")
+        self.message("hot", "resolved", device="b")
+        self.assertEqual(self.sql("SHOW RULES"), [])
+        self.assertEqual(self.nodes.stop(0, signal.SIGTERM), 0)
+
+    def test_wrong_statements_are_refused_and_log_nothing(self):
+        self.start()
+        self.sql("CREATE DATABASE d; CREATE TABLE d.u (n int)")
+        index = self.metric("tidemark_last_index")
+        for text, part in (
+                (f"NOTIFY chta {HOT}", '"chta" does not exist; this node has chat, other'),
+                (f"NOTIFY '{self.chat.url}' {HOT}", "takes the name of a receiver"),
+                (f"{HOT} NOTIFY chat", "The query comes last"),
+                (f"{HOT} FOR 5m", "The query comes last"),
+                (f"EVERY 1ms {HOT}", "at most every 100ms"),
+                (f"LABELS (tidemark_database = 'd') {HOT}", "cannot set"),
+                ("AS SELECT 'd' AS tidemark_database", "reserved"),
+                ("AS SELECT now()", "cannot be a label"),
+                ("AS SELECT value AS v FROM t", "cannot be a label"),
+                ("AS SELECT 'x' AS value", "must be a number"),
+                ("AS SELECT n FROM d.u", "only its own database"),
+                ("AS SELECT test_receiver('chat')", "changes something"),
+                ("AS SELECT generate_series(1, 2) AS value", "same labels"),
+                ("AS SELECT generate_series(1, 1001) AS n", "more than 1000 alerts"),
+                ("AS SELECT repeat('x', 20000) AS n", "shorten them"),
+                ("AS PROMQL 'up[5m]'", "instant vector")):
+            self.refused(f"CREATE ALERT a {text}", part)
+        self.refused(f"BEGIN; CREATE ALERT a {HOT}", "transaction block")
+        self.refused("DROP ALERT a", "does not exist")
+        many = ", ".join(["ALERT a AS PROMQL '1'"] * 2001)
+        self.refused(f"CREATE RULES f (GROUP g ({many}))", "at most 2000 rules")
+        self.nodes.run("rules", "load", "d", RULES, "--dry-run")
+        self.assertEqual(self.sql("SHOW RULES", database="d") + self.sql("SHOW ALERTS"), [])
+        self.assertEqual(self.metric("tidemark_last_index"), index)
+
+    def test_rules_need_cluster_version_5(self):
+        self.start(1, "--test-cluster-version=4")
+        self.refused(f"CREATE ALERT a {HOT}", "cluster version 5")
+        self.nodes.run("upgrade", "finalize", "--yes")
+        self.sql(f"CREATE ALERT a {HOT}")
+        self.refused(f"CREATE ALERT a {HOT}", "already exists")
+
+    def test_no_client_reaches_the_store(self):
+        self.start()
+        self.refused('CREATE DATABASE "/rules"', "slash")
+        self.sql("ALTER SYSTEM SET wal_level = 'logical'")
+        self.nodes.run("slot", "create", "s")
+        self.sql(f"CREATE ALERT a {HOT}")
+        for text in ('TABLE "/rules".rules', 'DELETE FROM "/rules".rules', 'USE "/rules"',
+                     'DROP TABLE "/rules".marks', 'TRUNCATE "/rules".rules',
+                     "INSERT INTO \"/rules\".rules VALUES (1, '', '')",
+                     'ALTER TABLE "/rules".marks ADD x int', 'DROP DATABASE "/rules" CASCADE'):
+            self.refused(text, "")
+        self.assertNotEqual(self.nodes.run("scan", "/rules.rules", check=False).returncode, 0)
+        self.assertGreater(web.post(self.nodes.https[0], "/write?db=/rules", "m v=1").status, 299)
+        listings = [self.sql("SHOW DATABASES"), self.sql("TABLE pg_database"),
+                    self.sql("SELECT * FROM pg_logical_slot_peek_changes('s', NULL, NULL)"),
+                    self.nodes.run("db", "list").stdout, self.nodes.run("table", "list").stdout,
+                    web.get(self.nodes.https[0], "/metrics").text]
+        for listing in listings:
+            self.assertNotIn("/rules", str(listing))
+        self.sql("VACUUM FULL")
+        self.shown("SHOW RULES", name="a", state="ok")
+
+    def test_rules_read_every_kind_of_table_and_end_with_their_database(self):
+        self.start()
+        columns = "ts timestamptz NOT NULL, k text NOT NULL, v float8"
+        self.sql("CREATE DATABASE d")
+        for text in (f"CREATE TABLE r ({columns}, PRIMARY KEY (ts, k))",
+                     f"CREATE TABLE h ({columns}) WITH (tsdb.hypertable)",
+                     "CREATE VIEW w AS TABLE h",
+                     "CREATE MATERIALIZED VIEW m AS SELECT time_bucket('1h', ts), k, max(v) AS v "
+                     "FROM r GROUP BY 1, 2",
+                     *(f"INSERT INTO {t} VALUES (now(), 'a', 1)" for t in "rh"),
+                     *(f"CREATE ALERT {t} NOTIFY chat AS SELECT k, v AS value FROM {t}"
+                       for t in "rhwm")):
+            self.sql(text, database="d")
+        for name in "rhwm":
+            self.message(name, k="a", tidemark_database="d")
+        self.assertEqual(self.sql("SHOW ALERTS"), [])
+        self.nodes.run("db", "drop", "d", "--cascade", "--yes")
+        for name in "rhwm":
+            self.message(name, "resolved")
+        self.sql("CREATE DATABASE d")
+        self.sql("CREATE ALERT a AS PROMQL 'up'", database="d")
+        self.nodes.psql("DROP DATABASE d; CREATE DATABASE d")
+        self.assertEqual(self.sql("SHOW RULES", database="d"), [])
+
+    def test_rules_survive_a_backup_and_an_export(self):
+        self.start()
+        self.put("a", 90)
+        self.sql(f"CREATE ALERT \"It's\" EVERY 1h30m NOTIFY chat {HOT} -- comment")
+        self.nodes.run("rules", "load", "defaultdb", RULES, "--notify=chat,other")
+        self.sql('ALTER ALERT "TargetDown" PAUSE')
+        self.message("It's")
+        since = self.shown("SHOW ALERTS", name="It's")["since"]
+
+        def rules(**options):
+            return [[row[key] for key in ("file", "group_name", "every", "definition")]
+                    for row in self.sql("SHOW RULES", **options)]
+
+        before, folder = rules(), self.nodes.folder
+        self.nodes.run("export", "defaultdb", f"{folder}/export")
+        self.nodes.run("backup", f"{folder}/backup")
+        self.nodes = SqlCluster(PROGRAMS)
+        subprocess.run([f"{PROGRAMS}/tidemarkd", "restore", f"{folder}/backup", self.nodes.data(0)],
+                       check=True, capture_output=True)
+        self.enterContext(self.nodes)
+        self.assertEqual(rules(), before)
+        self.shown("SHOW ALERTS", name="It's", since=since, delivery="unknown receiver")
+        done = self.nodes.run("import", f"{folder}/export", "--database=copy")
+        self.assertIn('names the receiver "chat", which this node lacks', done.stderr)
+        self.assertEqual(rules(database="copy"), before)
+
+
+class Failures(AlertCase):
+    def test_a_failing_rule_says_so_and_resolves_nothing(self):
+        self.start()
+        self.put("a", 90)
+        self.sql(f"CREATE ALERT early EVERY 100ms NOTIFY chat {HOT}")
+        self.sql("CREATE USER admin PASSWORD 'secret'")
+        self.nodes.password = "secret"
+        self.sql("CREATE USER ann PASSWORD 'ann'")
+        ann, rule = {"login": ("ann", "ann")}, f"CREATE ALERT hot EVERY 100ms NOTIFY chat {HOT}"
+        for text in (rule, "DROP ALERT early", "SHOW RULES", "SHOW ALERTS", "SHOW HEALTH ALERTS",
+                     "SELECT test_receiver('chat')"):
+            self.refused(text, "permission denied", **ann)
+        self.sql("GRANT ALL ON DATABASE defaultdb TO ann")
+        self.sql(rule, **ann)
+        self.message("hot")
+        self.sql("REVOKE ALL ON DATABASE defaultdb FROM ann")
+        failure = self.message("TidemarkRuleFailing", rule="hot")
+        self.assertIn("permission denied", failure["annotations"]["summary"])
+        self.put("a", 0)
+        self.message("early", "resolved")
+        self.await_runs()
+        self.assertEqual(self.shown("SHOW RULES", name="hot", state="failing")["alerts"], "1")
+        self.sql("GRANT ALL ON DATABASE defaultdb TO ann")
+        self.message("hot", "resolved")
+        self.message("TidemarkRuleFailing", "resolved", rule="hot")
+        for text in ("ALTER TABLE t RENAME TO u", "ALTER TABLE u RENAME TO t; DROP TABLE t"):
+            self.sql(text)
+            self.assertIn('rule "early" reads "t"', self.notices)
+        self.message("TidemarkRuleFailing", rule="early")
+
+    def test_a_hanging_receiver_delays_no_other_and_misses_nothing(self):
+        self.start()
+        self.other.status = None
+        self.sql(f"CREATE ALERT hot EVERY 100ms NOTIFY other, chat {HOT}")
+        for count, value in enumerate([90, 0, 90, 0], 1):
+            self.put("a", value)
+            self.wait("a message", lambda: len(self.chat.alerts("hot")) == count)
+        self.other.recover()
+        self.wait("the same messages", lambda: self.other.alerts("hot") == self.chat.alerts("hot"))
+
+    def test_a_failing_receiver_is_reported_without_its_url(self):
+        self.start(1, "--notify-health=chat", "--test-alert-speed=500")
+        self.sql("SELECT test_receiver('chat')")
+        self.message("TidemarkTest")
+        self.other.status = 307
+        self.refused("SELECT test_receiver('other')", "HTTP status 307")
+        self.assertEqual(len(self.other.refused), 1)
+        self.sql("CREATE ALERT a NOTIFY other AS SELECT 1 AS value")
+        self.message("TidemarkReceiverFailing")
+        rows = json.dumps(self.sql("SHOW RECEIVERS") + self.sql("SHOW ALERTS"))
+        self.assertIn("HTTP status 307", rows)
+        options = subprocess.check_output(
+            [f"{PROGRAMS}/tidemarkd", "--print-config", *self.nodes.flags], text=True)
+        self.assertNotIn("/secret", rows + options + pathlib.Path(self.nodes.log(0)).read_text())
+
+    def test_a_restarted_node_resolves_its_health_alerts(self):
+        self.start(1, "--notify-health=chat")
+        web.post(self.nodes.https[0], "/write?db=d", "m v=1\nno line")
+        fired = self.message("TidemarkRecordsLost", instance="n1")
+        self.shown("SHOW HEALTH ALERTS", name="TidemarkRecordsLost", delivery="chat: sent")
+        self.assertEqual(self.nodes.stop(0, signal.SIGTERM), 0)
+        self.nodes.start(0)
+        self.assertEqual(self.message("TidemarkRecordsLost", "resolved")["startsAt"],
+                         fired["startsAt"])
+
+
+unittest.main()
