@@ -72,6 +72,7 @@ class Statements(AlertCase):
                 ("AS PROMQL 'up[5m]'", "instant vector")):
             self.refused(f"CREATE ALERT a {text}", part)
         self.refused(f"BEGIN; CREATE ALERT a {HOT}", "transaction block")
+        self.refused('CREATE DATABASE "/rules"', "slash")
         self.refused("DROP ALERT a", "does not exist")
         many = ", ".join(["ALERT a AS PROMQL '1'"] * 2001)
         self.refused(f"CREATE RULES f (GROUP g ({many}))", "at most 2000 rules")
@@ -88,10 +89,18 @@ class Statements(AlertCase):
 
     def test_no_client_reaches_the_store(self):
         self.start()
-        self.refused('CREATE DATABASE "/rules"', "slash")
         self.sql("ALTER SYSTEM SET wal_level = 'logical'")
         self.nodes.run("slot", "create", "s")
         self.sql(f"CREATE ALERT a {HOT}")
+        listings = [self.sql("SHOW DATABASES"), self.sql("TABLE pg_database"),
+                    self.sql("SELECT * FROM pg_logical_slot_peek_changes('s', NULL, NULL)"),
+                    self.nodes.run("db", "list").stdout, self.nodes.run("table", "list").stdout,
+                    web.get(self.nodes.https[0], "/metrics").text]
+        views = self.sql("SELECT relname FROM pg_class WHERE relname ~ '^(pg_stat|tidemark_)'")
+        listings += [self.sql(f"TABLE {view['relname']}") for view in views]
+        listings.append(self.sql("SHOW CARDINALITY"))
+        for listing in listings:
+            self.assertNotIn("/rules", str(listing))
         for text in ('TABLE "/rules".rules', 'DELETE FROM "/rules".rules', 'USE "/rules"',
                      'DROP TABLE "/rules".marks', 'TRUNCATE "/rules".rules',
                      "INSERT INTO \"/rules\".rules VALUES (1, '', '')",
@@ -99,12 +108,6 @@ class Statements(AlertCase):
             self.refused(text, "")
         self.assertNotEqual(self.nodes.run("scan", "/rules.rules", check=False).returncode, 0)
         self.assertGreater(web.post(self.nodes.https[0], "/write?db=/rules", "m v=1").status, 299)
-        listings = [self.sql("SHOW DATABASES"), self.sql("TABLE pg_database"),
-                    self.sql("SELECT * FROM pg_logical_slot_peek_changes('s', NULL, NULL)"),
-                    self.nodes.run("db", "list").stdout, self.nodes.run("table", "list").stdout,
-                    web.get(self.nodes.https[0], "/metrics").text]
-        for listing in listings:
-            self.assertNotIn("/rules", str(listing))
         self.sql("VACUUM FULL")
         self.shown("SHOW RULES", name="a", state="ok")
 
