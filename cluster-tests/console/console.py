@@ -267,6 +267,22 @@ class Standalone(Journey, Console):
         self.assertRegex("|".join(page.texts("#databases td")),
                          r"hourly\|1\|\d+ B\|[^a-z]*36500d\|0 ms")
 
+    def test_the_tables_page_shows_quotas_and_series_by_metric_and_label(self):
+        self.addCleanup(self.sql, "DROP DATABASE pods CASCADE")
+        self.sql("CREATE DATABASE pods")
+        self.sql("ALTER DATABASE pods SET max_series = 1000")
+        self.sql("CREATE TABLE samples (time timestamptz, __name__ text, labels text, value float8,"
+                 " PRIMARY KEY (time, __name__, labels)); INSERT INTO samples SELECT now(), "
+                 "'it''s', json_build_object('pod', i::text)::text FROM generate_series(1, 7) i",
+                 database="pods")
+        go_to("Tables")
+        page.find("#databases .quotas", "7 of 1,000 series")
+        page.click(".cardinality .expander", "Series by metric")
+        page.click(".cardinality td .expander", "it's")
+        page.find(".cardinality td td", "pod")
+        self.assertEqual(page.texts(".cardinality td td"), ["pod", "7", "7", "__name__", "1", "7"])
+        shoot("cardinality")
+
     def test_the_tables_page_shows_sizes_and_definitions_and_leads_to_the_chart(self):
         go_to("Tables")
         page.click("#databases .expander", "cpu")

@@ -86,8 +86,8 @@ class Promql(unittest.TestCase):
     def test_what_clients_send_besides_queries(self):
         self.assertEqual(self.ask("labels", start="-292273086-05-16T16:47:06Z",
                                   end="292277025-08-18T07:12:54.999999999Z")["data"], ["__name__"])
-        self.assertIn("DELETE FROM samples",
-                      self.ask("admin/tsdb/delete_series", status=404)["error"])
+        self.assertIn("POST or PUT",
+                      self.ask("admin/tsdb/delete_series", "GET", status=404)["error"])
         self.database = "unwritten"
         self.ask("status/buildinfo", "GET")
         body = self.ask("query", query="1+1", time=4)
@@ -254,6 +254,75 @@ class Promql(unittest.TestCase):
         for name, want in ("count", 481), ("sum", 485), ("max", 5):
             self.assertEqual(self.values(f"{name}_over_time(m[9h])", START + 8 * HOUR)[0],
                              {None: want})
+
+    def delete(self, *selectors, method="POST", status=204, headers=None, **times):
+        query = urllib.parse.urlencode({"match[]": selectors, **times}, doseq=True)
+        response = web.request(
+            self.nodes.https[0], method,
+            f"/prometheus/{self.database}/api/v1/admin/tsdb/delete_series?{query}", b"",
+            self.login | (headers or {}))
+        self.assertEqual(response.status, status, response.body)
+        return response
+
+    def listed(self, selector='{__name__=~".+"}'):
+        return {json.dumps(s) for s in self.ask("series", **{"match[]": selector})["data"]}
+
+    def test_delete_series_removes_what_its_selectors_list(self):
+        labels = [{"__name__": name, "job": job, "pod": pod} for name in "mn"
+                  for job in ("", "a", "it's\\") for pod in ("", "p1", "p2", 'ü"')]
+        for selectors in (["m"], ['{job="a"}'], ['m{job=""}', '{pod=~"p.*",job!="a"}'], ["absent"],
+                          ['n{pod!~"p1|"}'], ['{job=~"a|i.*",pod!="p1"}'], ['{__name__=~".+"}']):
+            self.write(*(Series(each, [(START * 1000, 1)]) for each in labels),
+                       Series({"__name__": "m", "pod": "ph"},
+                              histograms=[messages.histogram(START * 1000, [1, 2], 3.0)]))
+            self.sql("INSERT INTO samples (time, value, __name__, labels) "
+                     """VALUES (now(), 1, 'o', '{"job": "a"}')""")
+            kept = self.listed().difference(*map(self.listed, selectors))
+            self.delete(*selectors)
+            self.assertEqual(self.listed(), kept, selectors)
+
+    def test_delete_series_takes_several_statements_for_many_series(self):
+        self.write(*(Series({"__name__": "m", "pod": f"{i:0100}"}, [(START * 1000, 1)])
+                     for i in range(5000)))
+        self.delete('{pod=~".*[1-9]"}')
+        self.assertEqual(len(self.listed("m")), 500)
+
+    def test_delete_series_includes_both_ends(self):
+        self.write(Series({"__name__": "m"}, [(START * 1000 + i, i) for i in range(5)]))
+        self.delete("m", method="PUT", start=f"{START}.001", end=f"{START}.003")
+        self.assertEqual(self.sql("SELECT value FROM samples WHERE __name__ = 'm'"), "0\n4")
+        self.delete("m", start="0001-01-01T00:00:00Z", end="9999-12-31T23:59:59Z")
+        self.assertEqual(self.listed("m"), set())
+
+    def test_delete_series_refuses_bad_requests_other_sites_and_readers(self):
+        for selectors in [], ["{}"], ["up", "rate(up[1m])"]:
+            self.delete(*selectors, status=400)
+        self.delete("up", start=2, end=1, status=400)
+        self.delete("up", method="GET", status=404)
+        for method in "POST", "PUT":
+            self.delete("up", method=method, headers={"Origin": "http://other.test"}, status=403)
+        self.log_in_as_new_user("cleaner", "SELECT ON samples")
+        self.delete("up", status=403)
+        self.assertEqual(len(self.listed()), 1)
+        self.sql("GRANT DELETE ON samples TO cleaner")
+        self.delete("up")
+        self.assertEqual(self.listed(), set())
+
+    def test_delete_series_warns_of_frozen_buckets(self):
+        self.freeze_four_hours()
+        self.assertIn("frozen buckets", self.delete("m", status=200).json()["warnings"][0])
+        self.assertEqual(self.sql("SELECT count(*) FROM samples"), "0")
+
+    def test_the_status_ranks_metrics_and_labels(self):
+        self.write(*(Series({"__name__": "m", "pod": pod}, [(START * 1000, 1)]) for pod in "abc"))
+        self.assertEqual(self.ask("status/tsdb", "GET", limit=1)["data"], {
+            "headStats": {"numSeries": 4, "numLabelPairs": 5},
+            "seriesCountByMetricName": [{"name": "m", "value": 3}],
+            "labelValueCountByLabelName": [{"name": "pod", "value": 3}],
+            "memoryInBytesByLabelName": [{"name": "__name__", "value": 37}],
+            "seriesCountByLabelValuePair": [{"name": "__name__=m", "value": 3}]})
+        self.log_in_as_new_user("counter", "INSERT ON samples")
+        self.ask("status/tsdb", "GET", status=403)
 
 
 if __name__ == "__main__":

@@ -57,6 +57,7 @@ def widen(h, shape):
             f"ALTER TABLE {shape.name} ALTER {column.name} TYPE {shape.oracle_type(column)};")
 
 
+WIDE_COLUMNS = 40
 ACTIONS = [(3, add), (2, drop), (2, rename), (3, widen)]
 
 
@@ -71,6 +72,18 @@ def alter(h, shape):
     return [Define(f"ALTER TABLE {shape.name} {', '.join(own for own, _ in group)}",
                    " ".join(oracle for _, oracle in group), shape.name)
             for group in ([[action] for action in actions] if needs_sql else [actions])]
+
+
+def make_wide(h, shape):
+    """Adds so many columns that a write of a few goes into a sparse chunk of the memtable."""
+    columns = [new_column(h, COLUMN, TYPES, not_null=False)
+               for _ in range(WIDE_COLUMNS - len(shape.having(COLUMN)))]
+    if not columns:
+        return []
+    shape.columns += columns
+    actions = ", ".join(f"ADD {column.name} {shape.own_type(h, column)}" for column in columns)
+    return [Define(f"ALTER TABLE {shape.name} {actions}", shape.added_in_oracle(columns),
+                   shape.name)]
 
 
 def on_both(h, shape, action):

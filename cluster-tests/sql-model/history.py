@@ -155,7 +155,7 @@ IN_TRANSACTIONS = [*ANYWHERE, (8, lambda h, shape: [Verify(shape.name)]), (2, al
 OUTSIDE_TRANSACTIONS = [
     (4, writes.import_file),
     (8, write_by_grpc),
-    (4, delete_by_influxql),
+    (4, delete_by_influxql), (1, alters.make_wide),
     *ANYWHERE, (14, transaction), (8, write_lines), (8, alters.alter), (1, replace_table),
     (2, setting), (8, in_batches), (6, lambda h, _: [Connect(h.node())]),
 ]

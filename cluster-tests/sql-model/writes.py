@@ -17,7 +17,8 @@ def target(h, shape):
     if h.chance(0.35):
         columns = shape.in_order()
         return columns, f"{shape.name}«¦ ({names(columns)})»"
-    columns = h.shuffled([c for c in shape.columns if c.not_null or h.chance(0.8)])
+    share = 0.8 if len(shape.columns) < 32 else 0.1  # see alters.make_wide()
+    columns = h.shuffled([c for c in shape.columns if c.not_null or h.chance(share)])
     return columns, f"{shape.name} ({names(columns)})"
 
 

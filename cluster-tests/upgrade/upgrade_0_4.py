@@ -30,6 +30,7 @@ CREATE DATABASE plant RETENTIONS 30d;
 BUCKETS = "SELECT * FROM daily ORDER BY 1; SELECT * FROM spreads ORDER BY 1"
 FEATURES = ["SET CLUSTER SETTING ts.scrub.period = '1d'",
             "SET CLUSTER SETTING ts.manifest.page_size = '1KiB'",
+            "ALTER DATABASE plant SET max_series = 1000000",
             "ALTER DATABASE plant SET separate_policies = on"]
 
 

@@ -230,7 +230,8 @@ static enum err_code store_row(struct line_batch *b, const struct line_series *s
     /* The request has only this row, so it may exceed the usual size. */
     if (goes_on && d->row_count == 1) {
         code = check_row_size(size, e);
-    } else if (d->row_count > 0 && (size > b->options.size_max || row_draft_is_full(d))) {
+    } else if (d->row_count > 0 &&
+               (size > b->options.size_max || row_draft_is_full(d, b->fields.count))) {
         code = goes_on ? carry_row(b, d, s->draft, e) : ERR_OK;
         if (code == ERR_OK) {
             put_write(b, t);
@@ -393,15 +394,42 @@ static void put_database(struct line_batch *b)
     }
 }
 
-static void put_defined_table(struct line_batch *b)
+/* Reserves a table with the columns and tags of an encoded TableDefinition. */
+static enum err_code reserve_table(struct line_limits *limits, struct bytes definition,
+                                   struct err *e)
 {
-    put_database(b);
-    struct buf *out = add_command(&b->changes, COMMAND_CREATE_TABLE);
-    size_t mark = wire_begin(out, PB_CREATE_TABLE_REQUEST_DEFINITION);
-    wire_put_bytes(out, PB_TABLE_DEFINITION_DATABASE, b->options.database);
-    wire_put_bytes(out, PB_TABLE_DEFINITION_TABLE, b->source->table);
-    b->source->define(b->source->self, out);
-    wire_end(out, mark);
+    struct cursor c = cursor_of(definition);
+    struct wire_field f;
+    enum err_code code = ERR_OK;
+    line_limits_begin(limits);
+    while (code == ERR_OK && wire_next(&c, &f)) {
+        if (f.number == PB_TABLE_DEFINITION_COLUMNS || f.number == PB_TABLE_DEFINITION_TAGS) {
+            code = limits->taken.tables == 0 ? line_limits_take_table(limits, e)
+                                             : line_limits_take_column(limits, e);
+        }
+    }
+    if (code == ERR_OK) {
+        line_limits_keep(limits);
+    }
+    return code;
+}
+
+/* Returns false if a quota forbids the table. A limit of the cluster is not the sender's fault, so
+ * it is left to the log, and the sender retries. */
+static bool put_defined_table(struct line_batch *b, struct err *e)
+{
+    struct buf definition = {0};
+    wire_put_bytes(&definition, PB_TABLE_DEFINITION_DATABASE, b->options.database);
+    wire_put_bytes(&definition, PB_TABLE_DEFINITION_TABLE, b->source->table);
+    b->source->define(b->source->self, &definition);
+    bool is_allowed = reserve_table(&b->tables.limits, buf_bytes(&definition), e) != ERR_RANGE;
+    if (is_allowed) {
+        put_database(b);
+        wire_put_bytes(add_command(&b->changes, COMMAND_CREATE_TABLE),
+                       PB_CREATE_TABLE_REQUEST_DEFINITION, buf_bytes(&definition));
+    }
+    buf_deinit(&definition);
+    return is_allowed;
 }
 
 static void put_changes(struct line_batch *b, const struct row_draft *d)
@@ -557,18 +585,23 @@ static bool take_whole(struct line_batch *b, struct line_table *t, size_t start)
     return true;
 }
 
+static void refuse_points(struct line_batch *b, const struct err *why)
+{
+    struct line_point point;
+    struct err own;
+    while (b->source->next(b->source->self, &point, &own) != LINE_DONE) {
+        refuse_lines(b, point.number, 1, why);
+    }
+}
+
 static void refuse_for_version(struct line_batch *b, size_t start)
 {
     const struct line_source *source = b->source;
-    struct line_point point;
     struct err why;
+    (void)cluster_version_refuse(&why, ERR_STATE, source->cluster_version, "the table \"%.*s\"",
+                                 line_table_shown(source->table), (const char *)source->table.data);
     source->start(source->self, NULL, start);
-    while (source->next(source->self, &point, &why) != LINE_DONE) {
-        (void)cluster_version_refuse(&why, ERR_STATE, source->cluster_version, "the table \"%.*s\"",
-                                     line_table_shown(source->table),
-                                     (const char *)source->table.data);
-        refuse_lines(b, point.number, 1, &why);
-    }
+    refuse_points(b, &why);
 }
 
 static enum err_code read_source(struct line_batch *b, size_t start, size_t end, struct err *e)
@@ -597,7 +630,9 @@ static enum err_code read_source(struct line_batch *b, size_t start, size_t end,
     b->table = t;
     source->start(source->self, t->draft.table, start);
     if (t->draft.table == NULL && source->define != NULL) {
-        put_defined_table(b);
+        if (!put_defined_table(b, &why)) {
+            refuse_points(b, &why);
+        }
     } else if (!take_whole(b, t, start)) {
         line_series_expect(&b->series, b->counts.size - start);
         take_points(b, t);
@@ -656,10 +691,7 @@ enum err_code line_batch_read(struct line_batch *b, const struct catalog *catalo
     b->options.now_ns -= options->now_ns % options->unit_ns;
     b->counts = options->before;
     line_tables_begin(&b->tables, catalog, options->database, options->create,
-                      text.size - options->before.size);
-    if (options->series_limits.count_max > 0) {
-        line_limits_set_series(&b->tables.limits, &options->series_limits, text.size);
-    }
+                      &options->series_limits, text.size);
     enum err_code code = check_database(b, e);
     if (code == ERR_OK && options->source != NULL) {
         code = read_points(b, text.size, e);

@@ -17,32 +17,41 @@ static size_t rest(size_t limit, size_t used)
     return used < limit ? limit - used : 0;
 }
 
-void line_limits_init(struct line_limits *r, const struct catalog *c, size_t text_size)
+static bool may_reach_quota(struct line_limits *r, size_t line_count)
 {
-    size_t columns = 0;
-    for (size_t i = 0; i < catalog_table_count(c); i++) {
-        const struct table *t = catalog_table(c, i);
-        columns += t->column_count + t->tag_count;
+    struct quota_meter *m = &r->quotas[QUOTA_SERIES];
+    if (m->max == 0 || r->series.count + line_count <= m->max) {
+        return false;
     }
-    r->left = (struct line_limits_share){
-        .tables = rest(LIMIT_TABLES_MAX, catalog_table_count(c)),
-        .columns = rest(LIMIT_CATALOG_COLUMNS_MAX, columns),
-    };
-    r->catalog = c;
-    r->series = series_usage_of(c);
-    line_limits_begin(r);
-    struct series_limits limits = series_limits_of(c, NULL);
-    line_limits_set_series(r, &limits, text_size);
+    /* Looking up the series of a few lines is faster than counting those of many tables. */
+    return quota_meter_used(&r->quotas[QUOTA_TABLES]) > line_count ||
+           quota_meter_used(m) + line_count > m->max;
 }
 
-void line_limits_set_series(struct line_limits *r, const struct series_limits *limits,
-                            size_t text_size)
+void line_limits_init(struct line_limits *r, const struct catalog *c, struct bytes database,
+                      const struct series_limits *limits, size_t text_size)
 {
-    r->series_limits = *limits;
+    struct catalog_share max = catalog_limits(c);
+    struct catalog_share used = catalog_totals(c);
+    r->left =
+        (struct catalog_share){rest(max.tables, used.tables), rest(max.columns, used.columns)};
+    r->kept = (struct catalog_share){0};
+    r->series_kept = 0;
+    r->catalog = c;
+    for (enum quota q = 0; q < QUOTA_COUNT; q++) {
+        r->quotas[q] = quota_meter_of(c, database, q);
+    }
+    r->series_limits =
+        limits != NULL && limits->count_max > 0 ? *limits : series_limits_of(c, NULL);
+    limits = &r->series_limits;
+    r->series = series_limits_usage(limits, c);
+    /* A source of points may have one series for each unit of 'text_size'. */
     r->series_counted = limits->budget_reached > 0 || limits->table_count_max > 0 ||
                         rest(limits->count_max, r->series.count) < text_size / LINE_SIZE_MIN ||
-                        rest(limits->size_max, r->series.size) / STORED_MAX < text_size;
+                        rest(limits->size_max, r->series.size) / STORED_MAX < text_size ||
+                        may_reach_quota(r, text_size);
     extents_deinit(&r->table_series);
+    line_limits_begin(r);
 }
 
 void line_limits_deinit(struct line_limits *r)
@@ -53,7 +62,7 @@ void line_limits_deinit(struct line_limits *r)
 
 void line_limits_begin(struct line_limits *r)
 {
-    r->taken = (struct line_limits_share){0};
+    r->taken = (struct catalog_share){0};
     r->series_taken = (struct series_usage){0};
     r->table_taken = 0;
 }
@@ -64,6 +73,9 @@ void line_limits_keep(struct line_limits *r)
     CHECK(r->taken.columns <= r->left.columns);
     r->left.tables -= r->taken.tables;
     r->left.columns -= r->taken.columns;
+    r->kept.tables += r->taken.tables;
+    r->kept.columns += r->taken.columns;
+    r->series_kept += r->series_taken.count;
     r->series.count += r->series_taken.count;
     r->series.size += r->series_taken.size;
     if (r->table_taken != 0) {
@@ -75,7 +87,12 @@ void line_limits_keep(struct line_limits *r)
 enum err_code line_limits_take_table(struct line_limits *r, struct err *e)
 {
     if (r->taken.tables == r->left.tables) {
-        return err_set(e, ERR_FULL, "the limit on tables is reached (%d)", LIMIT_TABLES_MAX);
+        return err_set(e, ERR_FULL, "the limit on tables is reached (%zu)",
+                       catalog_limits(r->catalog).tables);
+    }
+    if (quota_meter_check(&r->quotas[QUOTA_TABLES], r->kept.tables + r->taken.tables + 1, e) !=
+        ERR_OK) {
+        return ERR_RANGE;
     }
     r->taken.tables++;
     return line_limits_take_column(r, e);
@@ -85,8 +102,18 @@ enum err_code line_limits_take_column(struct line_limits *r, struct err *e)
 {
     if (r->taken.columns == r->left.columns) {
         return err_set(e, ERR_FULL,
-                       "the limit on the columns and tags of all tables is reached (%d)",
-                       LIMIT_CATALOG_COLUMNS_MAX);
+                       "the limit on the columns and tags of all tables is reached (%zu)",
+                       catalog_limits(r->catalog).columns);
+    }
+    size_t more = r->kept.columns + r->taken.columns + 1;
+    if (quota_meter_check(&r->quotas[QUOTA_COLUMNS], more, e) != ERR_OK) {
+        return ERR_RANGE;
+    }
+    struct catalog_share totals = catalog_totals(r->catalog);
+    totals.tables += r->kept.tables + r->taken.tables;
+    totals.columns += more;
+    if (catalog_check_memory(totals, r->series_limits.budget, e) != ERR_OK) {
+        return ERR_FULL;
     }
     r->taken.columns++;
     return ERR_OK;
@@ -134,7 +161,13 @@ enum err_code line_limits_take_series(struct line_limits *r, const struct row_dr
         size += tags[i].data == NULL ? 0 : 2 * (tags[i].size + TAG_SIZE);
     }
     struct series_usage more = {r->series_taken.count + 1, r->series_taken.size + size};
+    if (quota_meter_check(&r->quotas[QUOTA_SERIES], r->series_kept + more.count, e) != ERR_OK) {
+        return ERR_RANGE;
+    }
     if (series_limits_check(&r->series_limits, r->catalog, r->series, more, e) != ERR_OK) {
+        if (r->series_limits.largest == NULL) {
+            r->series_limits.largest = series_largest_table(r->catalog);
+        }
         return catalog_cluster_version(r->catalog) >= CLUSTER_VERSION_2
                    ? ERR_FULL
                    : err_set(e, ERR_FULL, "cannot add a series: the limit on series is reached");

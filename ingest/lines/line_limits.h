@@ -13,18 +13,17 @@
 #include "base/err.h"
 #include "ingest/lines/row_draft.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/quota.h"
 #include "tsdb/series/series_limits.h"
 #include "tsdb/store/extent.h"
 
-struct line_limits_share {
-    size_t tables;
-    size_t columns; /* includes tags */
-};
-
 struct line_limits {
-    struct line_limits_share left;
-    struct line_limits_share taken; /* reserved by the current line */
+    struct catalog_share left;
+    struct catalog_share taken; /* reserved by the current line */
+    struct catalog_share kept;  /* added by the accepted lines */
+    uint64_t series_kept;
     const struct catalog *catalog;
+    struct quota_meter quotas[QUOTA_COUNT];
     struct series_limits series_limits;
     struct series_usage series;       /* used by the catalog and the accepted lines */
     struct series_usage series_taken; /* reserved by the current line */
@@ -36,11 +35,9 @@ struct line_limits {
 };
 
 /* Initializes the limits for a text of 'text_size' bytes. 'r' may be zeroed, or reused with its
- * memory. */
-void line_limits_init(struct line_limits *r, const struct catalog *c, size_t text_size);
-/* Replaces the default limits on series, right after line_limits_init(). */
-void line_limits_set_series(struct line_limits *r, const struct series_limits *limits,
-                            size_t text_size);
+ * memory. If 'limits' is NULL or zeroed, the default limits on series apply. */
+void line_limits_init(struct line_limits *r, const struct catalog *c, struct bytes database,
+                      const struct series_limits *limits, size_t text_size);
 void line_limits_deinit(struct line_limits *r);
 
 /* Starts a line, and releases reservations that were not kept. */
@@ -48,7 +45,7 @@ void line_limits_begin(struct line_limits *r);
 void line_limits_keep(struct line_limits *r); /* keeps the reservations of an accepted line */
 
 /* Reserves a new table and its timestamp column. ERR_FULL: a limit is reached, and the line must be
- * refused. */
+ * refused. ERR_RANGE: the same for a quota. */
 MUST_CHECK enum err_code line_limits_take_table(struct line_limits *r, struct err *e);
 /* Also used for a tag. */
 MUST_CHECK enum err_code line_limits_take_column(struct line_limits *r, struct err *e);

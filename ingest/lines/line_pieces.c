@@ -38,10 +38,7 @@ static bool counts_series(const struct catalog *catalog, const struct line_optio
                           size_t text_size)
 {
     struct line_limits limits = {0};
-    line_limits_init(&limits, catalog, text_size);
-    if (options->series_limits.count_max > 0) {
-        line_limits_set_series(&limits, &options->series_limits, text_size);
-    }
+    line_limits_init(&limits, catalog, options->database, &options->series_limits, text_size);
     bool counted = limits.series_counted;
     line_limits_deinit(&limits);
     return counted;

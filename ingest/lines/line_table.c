@@ -14,14 +14,15 @@
 enum { SHOWN_SIZE_MAX = 100 }; /* so that an error message fits two names and the reason */
 
 void line_tables_begin(struct line_tables *set, const struct catalog *catalog,
-                       struct bytes database, bool create, size_t text_size)
+                       struct bytes database, bool create, const struct series_limits *limits,
+                       size_t text_size)
 {
     set->catalog = catalog;
     set->cluster_version = catalog_cluster_version(catalog);
     set->database = database;
     set->create = create;
     set->is_literal = false;
-    line_limits_init(&set->limits, catalog, text_size);
+    line_limits_init(&set->limits, catalog, database, limits, text_size);
 }
 
 void line_tables_end(struct line_tables *set)
@@ -120,6 +121,7 @@ static enum err_code add_table(struct line_tables *set, struct bytes name, struc
     struct line_table *t = arena_array(&set->arena, 1, sizeof *t);
     t->unit_ns = line_value_unit(table == NULL ? ROW_DRAFT_PRECISION : table->precision);
     row_draft_init(&t->draft, &set->arena, set->database, name, table);
+    t->draft.cluster_version = set->cluster_version;
     for (size_t i = 1; table != NULL && i < table->column_count; i++) {
         t->not_null_count += table->columns[i].not_null ? 1 : 0;
     }

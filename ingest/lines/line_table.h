@@ -75,7 +75,8 @@ struct line_tables {
 };
 
 void line_tables_begin(struct line_tables *set, const struct catalog *catalog,
-                       struct bytes database, bool create, size_t text_size);
+                       struct bytes database, bool create, const struct series_limits *limits,
+                       size_t text_size);
 void line_tables_end(struct line_tables *set); /* frees the tables and the arena */
 void line_tables_deinit(struct line_tables *set);
 

@@ -180,9 +180,10 @@ size_t row_draft_size(const struct row_draft *d)
     return d->values_size + d->row_count * d->row_size + d->other_size;
 }
 
-bool row_draft_is_full(const struct row_draft *d)
+bool row_draft_is_full(const struct row_draft *d, size_t value_count)
 {
-    size_t columns = row_draft_column_count(d);
+    size_t columns = memtable_charged_columns(d->cluster_version, row_draft_column_count(d),
+                                              1 + d->column_count + value_count);
     uint64_t memory = memtable_write_size(columns, d->series_count + 1, d->row_count + 1);
     return memory > LIMIT_WRITE_MEMORY_SIZE_MAX / 2 || d->row_count == LIMIT_WRITE_ROWS_MAX;
 }

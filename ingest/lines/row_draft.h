@@ -77,7 +77,8 @@ struct row_draft {
     size_t column_count;
     struct draft_tag *tags;
     size_t tag_count;
-    uint64_t row_total; /* rows in all requests so far */
+    uint64_t row_total;       /* rows in all requests so far */
+    uint32_t cluster_version; /* the caller may set it, which allows larger requests */
 
     /* Private to row_draft.c. */
     struct arena *arena; /* borrowed */
@@ -129,9 +130,9 @@ size_t row_draft_size_with(const struct row_draft *d, const struct draft_series 
                            size_t text_size);
 /* Returns the approximate bytes of the buffered rows plus their encoded size. */
 size_t row_draft_size(const struct row_draft *d);
-/* Returns whether one more row would exceed the row limit of a write, or half of its memory limit.
- * The other half is left for columns that are added later. */
-bool row_draft_is_full(const struct row_draft *d);
+/* Returns whether one more row of 'value_count' values would exceed the row limit of a write, or
+ * half of its memory limit. The other half is left for columns that are added later. */
+bool row_draft_is_full(const struct row_draft *d, size_t value_count);
 /* Returns the row for a series and time. If the series' last row has that time, it is reused, so
  * that the values of one row may arrive separately. Otherwise a row is added. */
 size_t row_draft_row(struct row_draft *d, struct draft_series *s, int64_t time);

@@ -4,6 +4,7 @@
  * again when the rows are written. */
 #include "ingest/records/record_parts.h"
 #include "sql/core/sql_check.h"
+#include "tsdb/catalog/quota.h"
 #include "tsdb/series/series_limits.h"
 #include "tsdb/store/write_batch.h"
 
@@ -23,6 +24,7 @@ struct record_series {
     struct sql_execution *x;
     const struct series_limits *limits;
     struct series_usage stored, added;
+    struct quota_meter quota;
     struct sql_list tables;  /* struct growing_table */
     struct index_map by_key; /* struct new_series */
 };
@@ -34,9 +36,10 @@ bool sql_record_series_may_reach_limit(const struct sql_records *records,
     if (limits == NULL) {
         return false;
     }
-    const struct table *largest = series_largest_table(catalog);
+    const struct table *largest =
+        limits->table_count_max > 0 ? series_largest_table(catalog) : NULL;
     struct err e;
-    return series_limits_check(limits, catalog, series_usage_of(catalog),
+    return series_limits_check(limits, catalog, series_limits_usage(limits, catalog),
                                (struct series_usage){records->count, 0}, &e) != ERR_OK ||
            (largest != NULL &&
             series_limits_check_table(limits, largest, records->count, &e) != ERR_OK);
@@ -46,8 +49,12 @@ struct record_series *sql_record_series_open(struct sql_execution *x,
                                              const struct series_limits *limits)
 {
     struct record_series *s = sql_new(x->arena, 1, sizeof *s);
-    *s = (struct record_series){
-        .x = x, .limits = limits, .stored = series_usage_of(x->context->catalog)};
+    *s = (struct record_series){.x = x,
+                                .limits = limits,
+                                .stored = series_usage_of(x->context->catalog),
+                                .quota = quota_meter_of(x->context->catalog,
+                                                        bytes_str(x->context->settings->database),
+                                                        QUOTA_SERIES)};
     return s;
 }
 
@@ -119,7 +126,8 @@ bool sql_record_series_admit(struct record_series *s, const struct record_entry 
     struct growing_table *t = series->of;
     struct series_usage more = {s->added.count + 1, s->added.size + series->size};
     struct err e;
-    if (series_limits_check(s->limits, c->catalog, s->stored, more, &e) != ERR_OK ||
+    if (quota_meter_check(&s->quota, more.count, &e) != ERR_OK ||
+        series_limits_check(s->limits, c->catalog, s->stored, more, &e) != ERR_OK ||
         series_limits_check_table(s->limits, t->table, t->added_count + 1, &e) != ERR_OK) {
         return sql_fail_with(c, &e);
     }

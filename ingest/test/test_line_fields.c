@@ -16,7 +16,7 @@ static enum err_code read_line(const char *line, struct line_fields *fields)
     *fields = (struct line_fields){0};
     line_reader_init(&r, bytes_str(line));
     REQUIRE(line_next(&r));
-    line_tables_begin(&set, c, bytes_str("plant"), true, 100);
+    line_tables_begin(&set, c, bytes_str("plant"), true, NULL, 100);
     REQUIRE_OK(line_tables_find(&set, bytes_str("strict"), &t, &err));
     enum err_code code = line_fields_read(fields, &set, t, &r, &err);
     line_fields_deinit(fields);

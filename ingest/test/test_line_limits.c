@@ -19,7 +19,7 @@ static void begin(struct fixture *f, size_t text_size)
     REQUIRE_OK(
         catalog_find(f->catalog, bytes_str("plant"), bytes_str("strict"), &f->table, &f->err));
     row_draft_init(&f->draft, &f->arena, bytes_str("plant"), bytes_str("strict"), f->table);
-    line_limits_init(&f->room, f->catalog, text_size);
+    line_limits_init(&f->room, f->catalog, bytes_str("plant"), NULL, text_size);
 }
 
 static void end(struct fixture *f)
@@ -44,7 +44,7 @@ TEST(line_limits, what_a_refused_line_took_is_free_again)
 {
     struct fixture f;
     begin(&f, 100);
-    f.room.left = (struct line_limits_share){.tables = 1, .columns = 2};
+    f.room.left = (struct catalog_share){.tables = 1, .columns = 2};
     for (int i = 0; i < 2; i++) {
         line_limits_begin(&f.room);
         EXPECT_OK(line_limits_take_table(&f.room, &f.err));

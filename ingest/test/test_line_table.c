@@ -13,7 +13,7 @@ TEST(line_table, a_table_knows_the_names_of_its_definition)
     struct line_tables set = {0};
     struct line_table *t = NULL;
     struct line_table *again = NULL;
-    line_tables_begin(&set, c, bytes_str("plant"), false, 100);
+    line_tables_begin(&set, c, bytes_str("plant"), false, NULL, 100);
     REQUIRE_OK(line_tables_find(&set, bytes_str("strict"), &t, &err));
     REQUIRE_OK(line_tables_find(&set, bytes_str("strict"), &again, &err));
     EXPECT(t == again);
@@ -34,7 +34,7 @@ TEST(line_table, a_field_name_is_no_column_before_a_row_uses_it)
     struct catalog *c = line_catalog();
     struct line_tables set = {0};
     struct line_table *t = NULL;
-    line_tables_begin(&set, c, bytes_str("plant"), true, 100);
+    line_tables_begin(&set, c, bytes_str("plant"), true, NULL, 100);
     REQUIRE_OK(line_tables_find(&set, bytes_str("fresh"), &t, &err));
     struct line_column *k = line_table_column(&set, t, bytes_str("a\\ b"));
     EXPECT(bytes_equal(k->column->name, bytes_str("a b")));
@@ -54,7 +54,7 @@ TEST(line_table, a_table_that_needs_sql_is_left_to_sql)
     REQUIRE_OK(catalog_exchange(plain, NULL, ordinary, &c, &err));
     struct line_tables set = {0};
     struct line_table *t = NULL;
-    line_tables_begin(&set, c, bytes_str("plant"), true, 100);
+    line_tables_begin(&set, c, bytes_str("plant"), true, NULL, 100);
     EXPECT_ERR(line_tables_find(&set, bytes_str("o"), &t, &err), ERR_UNSUPPORTED);
     line_tables_deinit(&set);
     catalog_unref(c);

@@ -44,7 +44,7 @@ export function expander(classes, label, target, load) {
     target.hidden = !target.hidden;
     node.setAttribute('aria-expanded', !target.hidden);
     if (!target.hidden) {
-      const content = target.querySelector('td') || target;
+      const content = target.querySelector(':scope > td') || target;
       fill(content, loading('Loading…'));
       fill(content, await load().catch(error => failure('The table could not be read', error)));
     }

@@ -2,6 +2,7 @@
 // The Tables page: sizes, retention, series and definitions, and what uses the node's disk.
 import { stateOf } from './address.js';
 import { isAbort, readRecords } from './api.js';
+import { metricCardinality, quotaNote } from './cardinality.js';
 import { loadDatabases, showTable } from './catalog.js';
 import { button, byId, codeBlock, element, expander, failure, fill, loading, table, tableRow } from './dom.js';
 import { count, counted, DAY, duration, size } from './format.js';
@@ -58,16 +59,18 @@ function rowsOf(subject, sizes, series) {
   ]), details];
 }
 
-async function databaseCard({ name, tables }, cardinality, signal) {
+async function databaseCard({ name, tables }, cardinality, quotas, signal) {
   const read = query => readRecords(query, { database: name, signal });
   const sizes = new Map([...await read(SIZES), ...await read(BUCKETS)].map(row => [row.relname, row]));
   const retentions = new Map((await read('SHOW TABLES')).map(row => [row.table_name, row.retention]));
   const series = new Map(cardinality.filter(row => row.database_name === name).map(row => [row.table_name, row]));
   const bytes = [...sizes.values()].reduce((total, row) => total + Number(row.bytes), 0);
   return element('div.card',
-    element('div.row.head', element('h2', name), element('span.muted', `${counted(tables.length, 'table')} · ${size(bytes)}`)),
+    element('div.row.head', element('h2', name), element('span.muted', `${counted(tables.length, 'table')} · ${size(bytes)}`),
+      quotaNote(quotas.find(row => row.database_name === name))),
     table('Tables', COLUMNS, tables.flatMap(each =>
-      rowsOf({ ...each, retention: retentions.get(each.name) }, sizes.get(each.name), series.get(each.name)))));
+      rowsOf({ ...each, retention: retentions.get(each.name) }, sizes.get(each.name), series.get(each.name)))),
+    metricCardinality({ name, tables }));
 }
 
 async function showDisk(signal) {
@@ -92,9 +95,10 @@ export async function show(signal) {
   try {
     const databases = await loadDatabases(signal);
     const cardinality = await readRecords('SHOW CARDINALITY', { signal });
+    const quotas = await readRecords('SHOW QUOTAS', { signal });
     const cards = [];
     for (const database of databases.filter(each => each.tables.length > 0)) {
-      cards.push(await databaseCard(database, cardinality, signal));
+      cards.push(await databaseCard(database, cardinality, quotas, signal));
     }
     fill(byId('databases'), cards.length > 0 ? cards : firstRowsGuide());
   } catch (error) {

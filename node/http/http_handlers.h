@@ -19,6 +19,7 @@ void http_influx_list_orgs(struct http_request *r, struct bytes body, void *cont
 void http_influx_refuse_flux(struct http_request *r, struct bytes body, void *context);
 
 void http_prometheus_read(struct http_request *r, struct bytes body, void *context);
+void http_prometheus_delete(struct http_request *r, struct bytes body, void *context);
 
 void http_remote_read(struct http_request *r, struct bytes body, void *context);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The query routes under /prometheus/DATABASE/api/v1/. promql/promql_api.h serves them. */
+/* The routes for queries and deletes under /prometheus/DATABASE/api/v1/. promql/promql_api.h serves them. */
 #include <strings.h>
 
 #include "node/http/http_handlers.h"
@@ -39,9 +39,8 @@ static void finish(void *query, const struct sql_language_call *call)
     mem_free(q);
 }
 
-void http_prometheus_read(struct http_request *r, struct bytes body, void *context)
+static void serve(struct service *s, struct http_request *r, struct bytes body, bool deletes)
 {
-    struct service *s = context;
     if (!service_http_is_ready(s, r)) {
         return;
     }
@@ -56,7 +55,7 @@ void http_prometheus_read(struct http_request *r, struct bytes body, void *conte
         *q = (struct query){r, endpoint};
         http_language_run(s, r,
                           &(struct http_language_options){
-                              .language = language_of(endpoint),
+                              .language = deletes ? &promql_delete_language : language_of(endpoint),
                               .database = database,
                               .body = body,
                               .body_is_form = is_form(http_request_header(r, "content-type")),
@@ -67,4 +66,14 @@ void http_prometheus_read(struct http_request *r, struct bytes body, void *conte
                           });
     }
     mem_free(database);
+}
+
+void http_prometheus_read(struct http_request *r, struct bytes body, void *context)
+{
+    serve(context, r, body, false);
+}
+
+void http_prometheus_delete(struct http_request *r, struct bytes body, void *context)
+{
+    serve(context, r, body, true);
 }

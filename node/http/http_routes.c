@@ -43,6 +43,12 @@ static const struct route routes[] = {
     {ROUTE("POST", "/api/v2/query", http_influx_refuse_flux, NEED_LOGIN),
      .body_size_max = FORM_SIZE_MAX},
     {ROUTE("GET", "/api/v2/orgs", http_influx_list_orgs, NEED_LOGIN)},
+    {ROUTE("POST", "/prometheus/*/api/v1/admin/tsdb/delete_series", http_prometheus_delete,
+           NEED_HANDLER, .changes = true),
+     .body_size_max = SQL_LIMIT_HTTP_BODY_SIZE},
+    {ROUTE("PUT", "/prometheus/*/api/v1/admin/tsdb/delete_series", http_prometheus_delete,
+           NEED_HANDLER, .changes = true),
+     .body_size_max = SQL_LIMIT_HTTP_BODY_SIZE},
 
     /* The Prometheus read routes must follow the write routes, which their wildcards also match. */
     {ROUTE("POST", "/prometheus/*/api/v1/read", http_remote_read, NEED_HANDLER),

@@ -29,8 +29,7 @@ void service_series_metrics(const struct service *s, struct buf *out)
     }
     struct catalog *c = tsdb_catalog(db);
     struct series_limits limits = tsdb_series_limits(db);
-    put_value(out, "tidemark_series", METRICS_GAUGE, "Series of all tables.",
-              series_usage_of(c).count);
+    put_value(out, "tidemark_series", METRICS_GAUGE, "Series of all tables.", limits.used.count);
     put_value(out, "tidemark_series_limit", METRICS_GAUGE, "The limit on the series of all tables.",
               limits.count_max);
     put_value(out, "tidemark_series_largest_table", METRICS_GAUGE,

@@ -12,6 +12,7 @@
 #include "sql/core/sql_guard.h"
 #include "sql/functions/text/sql_regex.h"
 #include "sql/types/sql_time.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/time_unit.h"
 
@@ -267,11 +268,14 @@ static void add_measurements(struct influxql_run *run, const struct influxql_sou
         return;
     }
     struct sql_regex *regex = source->pattern != NULL ? influxql_compile(c, source->pattern) : NULL;
-    sql_charge(catalog_table_count(c->catalog));
-    for (size_t i = 0; i < catalog_table_count(c->catalog); i++) {
+    struct table_range range =
+        source->name != NULL
+            ? catalog_tables_named(c->catalog, bytes_str(database), bytes_str(source->name))
+            : catalog_tables_of(c->catalog, bytes_str(database));
+    sql_charge(1 + range.end - range.first);
+    for (size_t i = range.first; i < range.end; i++) {
         const struct table *t = catalog_table(c->catalog, i);
-        if ((source->name == NULL || strcmp(t->name, source->name) == 0) &&
-            strcmp(t->database, database) == 0 && (table_is_base_table(t) || table_is_view(t)) &&
+        if ((table_is_base_table(t) || table_is_view(t)) &&
             (source->pattern == NULL || influxql_matches(regex, t->name)) &&
             (sql_rights_on(c->settings, database, t->name) & rights) != 0) {
             sql_list_add(run->arena, out, describe(run->arena, t));

@@ -10,11 +10,14 @@
 #include "promql/promql_endpoints.h"
 #include "sql/core/sql_strings.h"
 #include "sql/session/sql_session.h"
+#include "sql/session/sql_single_statement.h"
+#include "tsdb/apply/write_losses.h"
 
 /* The Prometheus release whose language and API are implemented. */
 #define PROMETHEUS_VERSION "3.16.0"
 
 enum {
+    NO_CONTENT = 204,
     BAD_REQUEST = 400,
     FORBIDDEN = 403,
     NOT_FOUND = 404,
@@ -36,6 +39,7 @@ static const struct endpoint endpoints[] = {
     {"labels", promql_serve_labels, NULL},
     {"label/*/values", promql_serve_label_values, NULL},
     {"metadata", promql_serve_metadata, NULL},
+    {"status/tsdb", promql_serve_tsdb_status, NULL},
     {"status/buildinfo", NULL,
      "{\"application\":\"Tidemark\",\"version\":\"" PROMETHEUS_VERSION
      "\",\"revision\":\"" TIDEMARK_VERSION "\"}"},
@@ -168,9 +172,10 @@ bool promql_is_health_check(const struct sql_language_call *call)
 static const char *advice_for(const char *unknown_path)
 {
     if (strcmp(unknown_path, "admin/tsdb/delete_series") == 0) {
-        return "series are deleted with SQL, as in DELETE FROM samples WHERE labels::jsonb->>'pod' "
-               "= 'api-1'; "
-               "do the same on the table histograms, and then on each materialized view of samples";
+        return "delete_series takes POST or PUT";
+    }
+    if (strcmp(unknown_path, "admin/tsdb/clean_tombstones") == 0) {
+        return "deleted samples are removed in the background, or at once by VACUUM in SQL";
     }
     return "there is no such endpoint; use query, query_range, series, labels, "
            "label/NAME/values or metadata";
@@ -201,3 +206,79 @@ static void respond(struct sql_language_call *call)
 }
 
 const struct sql_language promql_language = {"promql", respond, refuse};
+
+/* --- delete_series --- */
+
+struct deletion {
+    struct promql_exchange exchange;
+    struct promql_deletes plan;
+    struct write_losses losses;
+};
+
+static void plan_deletion(struct sql_execution *execution, void *deletion)
+{
+    struct deletion *d = deletion;
+    d->exchange.arena = execution->arena;
+    promql_plan_deletes(&d->exchange, &d->plan);
+}
+
+/* Each statement is a transaction of its own. */
+static bool run_deletes(struct deletion *d, struct sql_error *error)
+{
+    struct sql_arena arena = {.context = d->plan.arena->context};
+    bool ok = true;
+    for (uint32_t i = 0; ok && i < d->plan.statements.count; i++) {
+        struct sql_list parsed = {0};
+        ok = sql_parse_statements(&arena, bytes_str(d->plan.statements.items[i]), &parsed);
+        *error = arena.context->error;
+        ok = ok &&
+             sql_session_run_parsed(d->exchange.call->session, parsed.items[0], &d->losses, error);
+        if (!ok && i > 0) {
+            (void)snprintf(error->hint, sizeof error->hint,
+                           "Only some of the series were deleted: repeat the request.");
+        }
+        sql_arena_reset(&arena);
+    }
+    sql_arena_deinit(&arena);
+    return ok;
+}
+
+static void confirm_deletion(const struct deletion *d)
+{
+    bool leaves_buckets = d->plan.leaves_buckets && d->plan.statements.count > 0;
+    if (!leaves_buckets && !write_losses_any(&d->losses)) {
+        d->exchange.call->status = NO_CONTENT;
+        return;
+    }
+    struct json_writer j = {.out = &d->exchange.call->body};
+    json_begin_object(&j);
+    json_put_str(&j, "status", "success");
+    json_key(&j, "warnings");
+    json_begin_array(&j);
+    json_str(&j, leaves_buckets ? "the samples are deleted, but materialized views keep their "
+                                  "frozen buckets: run DELETE on each view in SQL"
+                                : "old buckets of a materialized view are affected");
+    json_end(&j);
+    json_end(&j);
+    json_finish(&j);
+}
+
+static void delete_series(struct sql_language_call *call)
+{
+    struct sql_context context;
+    sql_context_init(&context, sql_session_settings(call->session), NULL);
+    struct sql_arena arena = {.context = &context};
+    struct deletion d = {.exchange.call = call, .plan.arena = &arena};
+    const struct sql_language_work work = {bytes_str("delete_series"), true, plan_deletion, &d};
+    struct sql_error error;
+    if (sql_language_run(call, &work, &error) && run_deletes(&d, &error)) {
+        confirm_deletion(&d);
+    } else {
+        report(call, &error, d.exchange.parameter);
+    }
+    sql_arena_deinit(&arena);
+    sql_context_deinit(&context);
+}
+
+const struct sql_language promql_delete_language = {
+    .name = "promql", .respond = delete_series, .refuse = refuse};

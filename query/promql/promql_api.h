@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Prometheus's HTTP API for reading, as a query language (sql_language.h).
+/* Prometheus's HTTP API, as a query language (sql_language.h).
  *
  *   query, query_range                            promql_queries.c
  *   series, labels, label/NAME/values, metadata   promql_listings.c
  *   status/buildinfo, query_exemplars
+ *   status/tsdb                                   promql_status.c
  *
  * A request is one statement. The argument of the call is its path after /api/v1/, unescaped. */
 #ifndef TIDEMARK_SQL_PROMQL_PROMQL_API_H
@@ -12,6 +13,8 @@
 #include "sql/session/sql_language.h"
 
 extern const struct sql_language promql_language;
+/* admin/tsdb/delete_series. It is a language of its own, so that no route for reading reaches it. */
+extern const struct sql_language promql_delete_language;
 
 /* Whether the request only tests the connection, as Grafana's query 1+1 does. It is answered even
  * before the first write has created the database. */

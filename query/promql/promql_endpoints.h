@@ -45,5 +45,18 @@ void promql_serve_series(struct promql_exchange *x);
 void promql_serve_labels(struct promql_exchange *x);
 void promql_serve_label_values(struct promql_exchange *x);
 void promql_serve_metadata(struct promql_exchange *x);
+void promql_serve_tsdb_status(struct promql_exchange *x);
+
+/* Parses the match[] parameters. Returns one list of matchers for each. */
+struct sql_list promql_read_selectors(struct promql_exchange *x, bool is_required);
+
+struct promql_deletes {
+    struct sql_arena *arena; /* holds the statements; it outlives the statement that plans them */
+    struct sql_list statements; /* texts of SQL */
+    bool leaves_buckets;        /* a materialized view may have frozen buckets in the period */
+};
+
+/* Checks the parameters and the rights of delete_series, and changes nothing. */
+void promql_plan_deletes(struct promql_exchange *x, struct promql_deletes *out);
 
 #endif

@@ -117,8 +117,7 @@ static bool lacks(void *lister, struct bytes item)
     return l->items.entries.count <= l->limit && promql_map_get(&l->items, item) == NULL;
 }
 
-/* Parses the match[] parameters. Returns one list of matchers for each. */
-static struct sql_list read_selectors(struct promql_exchange *x, bool is_required)
+struct sql_list promql_read_selectors(struct promql_exchange *x, bool is_required)
 {
     struct sql_list selectors = {0};
     x->parameter = "match[]";
@@ -173,7 +172,7 @@ static void serve_list(struct promql_exchange *x, enum listed listed, struct byt
         /* Every series is a separate item and must be read, so use the largest batch. */
         l.pending_max = PENDING_MAX;
     }
-    struct sql_list selectors = read_selectors(x, listed == LABEL_SETS);
+    struct sql_list selectors = promql_read_selectors(x, listed == LABEL_SETS);
     x->parameter = NULL;
     l.history.views = promql_find_views(x->arena, l.period);
     sql_list_extend(x->arena, &x->notes[PROMQL_WARNING], l.history.views.warnings);

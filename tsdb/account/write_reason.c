@@ -24,6 +24,12 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
          "CARDINALITY, or raise the cluster setting ts.series.max_count or "
          "ts.series.max_per_table."},
 
+    [WRITE_REASON_QUOTA] =
+        {"quota", WRITE_OUTCOME_LOST,
+         "The records would add tables, columns or series beyond a quota of their database. See "
+         "SHOW QUOTAS and SHOW CARDINALITY. Correct the writer, or raise the quota with ALTER "
+         "DATABASE ... SET max_tables, max_columns or max_series."},
+
     [WRITE_REASON_EXPIRED] = {"expired", WRITE_OUTCOME_LOST,
                               "The records are older than the table's retention. Check the "
                               "writer's clock and precision, or extend the retention with ALTER "

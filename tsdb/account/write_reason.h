@@ -22,6 +22,7 @@ enum write_reason {
     WRITE_REASON_REFUSED, /* the record is invalid, and no other reason says more */
     WRITE_REASON_TYPE_CONFLICT,
     WRITE_REASON_SERIES_LIMIT,
+    WRITE_REASON_QUOTA,
     WRITE_REASON_EXPIRED,
     WRITE_REASON_REPLACED, /* replaced by a different record of the same request */
     /* Replaced by a record of the same request that differs in a non-key tag. */

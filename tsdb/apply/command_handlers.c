@@ -19,6 +19,7 @@
 #include "tsdb/apply/tag_change.h"
 #include "tsdb/changes/change_capture.h"
 #include "tsdb/changes/change_log.h"
+#include "tsdb/core/index_map.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_policy.h"
@@ -71,8 +72,36 @@ static size_t find_runs(struct write_batch *w)
     return at;
 }
 
+static bool has_same_key(const void *a, const void *b)
+{
+    return bytes_equal(((const struct write_series *)a)->key,
+                       ((const struct write_series *)b)->key);
+}
+
+/* 'count' is an upper bound on the new series, because a batch may list a series twice. */
+static enum err_code check_quota(const struct tsdb *db, const struct write_batch *w, uint64_t count,
+                                 uint64_t index, struct err *e)
+{
+    const struct catalog *c = db->versions.current->catalog;
+    struct bytes database = bytes_str(w->table->database);
+    if (db_check_series_quota(db, c, database, count, index, NULL) == ERR_OK) {
+        return ERR_OK;
+    }
+    struct index_map distinct = {0};
+    for (struct write_series *s = w->series; s < w->series + w->series_count; s++) {
+        if (s->used && s->series == NULL &&
+            index_map_find(&distinct, s->hash, has_same_key, s) == NULL) {
+            index_map_put(&distinct, s->hash, s);
+        }
+    }
+    count = distinct.count;
+    index_map_deinit(&distinct);
+    return db_check_series_quota(db, c, database, count, index, e);
+}
+
 /* Looks up the batch's series, and checks that the new ones fit within the limits on series. */
-static enum err_code find_series(struct tsdb *db, struct write_batch *w, struct err *e)
+static enum err_code find_series(struct tsdb *db, struct write_batch *w, uint64_t index,
+                                 struct err *e)
 {
     uint64_t count = 0;
     uint64_t size = 0;
@@ -89,7 +118,8 @@ static enum err_code find_series(struct tsdb *db, struct write_batch *w, struct 
             size += s->key.size + s->tags.size;
         }
     }
-    return count == 0 ? ERR_OK : row_insert_check_room(db, count, size, e);
+    enum err_code code = count == 0 ? ERR_OK : row_insert_check_room(db, count, size, e);
+    return count == 0 || code != ERR_OK ? code : check_quota(db, w, count, index, e);
 }
 
 /* Checks that the table accepts this command from outside SQL. Any client may delete from a
@@ -132,7 +162,7 @@ static enum err_code apply_write(struct command_run *r, struct err *e)
         code = future_rows_check(db, w, e);
     }
     if (code == ERR_OK) {
-        code = find_series(db, w, e);
+        code = find_series(db, w, r->result->index, e);
     }
     if (code == ERR_OK && db_refuses_cold_writes(db)) {
         code = cold_overlap_check(db->versions.current, w, NULL, e);
@@ -404,6 +434,11 @@ static enum err_code apply_rollup(struct command_run *r, struct err *e)
         rollup_check_change(r->db->versions.current->catalog, r->command->body, &count, &size, e);
     if (code == ERR_OK && count > 0) {
         code = row_insert_check_room(r->db, count, size, e);
+    }
+    if (code == ERR_OK && count > 0) {
+        code =
+            db_check_series_quota(r->db, r->db->versions.current->catalog,
+                                  command_object(r->command).database, count, r->result->index, e);
     }
     if (code == ERR_OK) {
         code = rollup_check_freeze(r->db->versions.current->rollups, r->command->body, e);

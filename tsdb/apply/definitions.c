@@ -5,10 +5,12 @@
 
 #include "base/check.h"
 #include "tsdb/access/access_change.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/references.h"
 #include "tsdb/catalog/table_exchange.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/series/series_limits.h"
 #include "tsdb/state/loss_recovery.h"
 #include "tsdb/state/sections.h"
 #include "tsdb/transaction/step_walk.h"
@@ -56,6 +58,22 @@ enum err_code definitions_apply(struct tsdb *db, const struct command *command, 
     return code == ERR_OK ? definitions_install(db, changed, index, e) : code;
 }
 
+static void recount_series(struct tsdb *db, const struct catalog *before,
+                           const struct catalog *after)
+{
+    enum { VERIFIED_TABLES_MAX = 256 };
+    struct series_usage removed = series_usage_of_changed(before, after);
+    struct series_usage added = series_usage_of_changed(after, before);
+    uint64_t count = db->series_count + added.count - removed.count;
+    uint64_t size = db->series_size + added.size - removed.size;
+    if (catalog_table_count(after) <= VERIFIED_TABLES_MAX) {
+        VERIFY(count == series_usage_of(after).count);
+        VERIFY(size == series_usage_of(after).size);
+    }
+    db->series_count = count;
+    db->series_size = size;
+}
+
 enum err_code definitions_install(struct tsdb *db, struct catalog *catalog, uint64_t index,
                                   struct err *e)
 {
@@ -73,6 +91,7 @@ enum err_code definitions_install(struct tsdb *db, struct catalog *catalog, uint
         tombstones_unref(v.tombstones);
         v.tombstones = expired;
     }
+    recount_series(db, v.catalog, catalog);
     catalog_unref(v.catalog);
     v.catalog = catalog;
     counters_keep_existing(&v.counters, catalog);
@@ -84,7 +103,6 @@ enum err_code definitions_install(struct tsdb *db, struct catalog *catalog, uint
     }
     struct access *remaining = access_without_dropped(v.access, catalog);
     versions_put(&db->versions, v);
-    db_count_series(db);
     if (remaining != NULL) {
         db_put_access(db, remaining);
         sections_update(db);
@@ -173,9 +191,9 @@ void definitions_end_lease(struct tsdb *db, uint64_t lease, uint64_t index)
 {
     struct catalog *before = db->versions.current->catalog;
     struct catalog *after = catalog_ref(before);
-    for (size_t i = 0; i < catalog_table_count(before); i++) {
-        const struct table *t = catalog_table(before, i);
-        if (t->declared.closed_index != 0 && (lease == 0 || t->declared.closed_lease == lease) &&
+    for (size_t i = 0; i < catalog_list_count(before, CATALOG_CLOSED); i++) {
+        const struct table *t = catalog_list_at(before, CATALOG_CLOSED, i);
+        if ((lease == 0 || t->declared.closed_lease == lease) &&
             catalog_table_of_id(after, t->id) != NULL) {
             table_exchange_reopen(&after, t);
         }

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "tsdb/access/access.h"
+#include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/series/series_limits.h"
 #include "tsdb/state/db.h"
@@ -156,6 +157,9 @@ enum write_reason loss_account_reason_of_refusal(const char *text, bool is_type_
 {
     if (is_type_conflict) {
         return WRITE_REASON_TYPE_CONFLICT;
+    }
+    if (quota_is_refusal(text)) {
+        return WRITE_REASON_QUOTA;
     }
     return series_limits_is_refusal(text) ? WRITE_REASON_SERIES_LIMIT : WRITE_REASON_REFUSED;
 }

@@ -142,12 +142,7 @@ bool write_losses_any(const struct write_losses *l)
 
 const struct table *write_loss_table(const struct write_loss *loss, const struct catalog *catalog)
 {
-    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
-        if (catalog_table(catalog, i)->id == loss->table_id) {
-            return catalog_table(catalog, i);
-        }
-    }
-    return NULL;
+    return catalog_table_of_id(catalog, loss->table_id);
 }
 
 static void put_example(const struct write_loss *loss, bool of_tag, const struct catalog *catalog,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Looks up databases and tables in the catalog's sorted arrays, and builds modified copies of a
+/* Looks up databases and tables in the catalog's sorted lists, and builds modified copies of a
  * catalog. */
 #include "tsdb/catalog/catalog.h"
 
@@ -8,34 +8,43 @@
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/catalog_state.h"
 
+static __attribute__((unused)) size_t count_in_databases(const struct catalog *c)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < c->database_count; i++) {
+        count += catalog_count_tables(c, bytes_str(c->databases[i].name));
+    }
+    return count;
+}
+
 void catalog_check_invariants(const struct catalog *c)
 {
+    size_t count = catalog_table_count(c);
     CHECK(c->database_count <= LIMIT_DATABASES_MAX);
-    CHECK(c->table_count <= LIMIT_TABLES_MAX);
+    CHECK(count <= catalog_limits(c).tables);
+    CHECK(count == catalog_list_count(c, CATALOG_BY_ID));
+    VERIFY(count == 0 || catalog_list_at(c, CATALOG_BY_ID, count - 1)->id < c->table_id_next);
     for (size_t i = 1; i < c->database_count; i++) {
         VERIFY(strcmp(c->databases[i - 1].name, c->databases[i].name) < 0);
     }
-    for (size_t i = 0; i < c->table_count; i++) {
-        VERIFY(c->tables[i]->id < c->table_id_next);
-        VERIFY(catalog_has_database(c, bytes_str(c->tables[i]->database)));
-    }
+    VERIFY(count_in_databases(c) == count);
 }
 
-/* Returns an empty catalog with capacity for the given numbers of databases and tables. */
-struct catalog *catalog_with_room(size_t databases, size_t tables)
+/* Returns an empty catalog with capacity for the given number of databases. */
+struct catalog *catalog_with_room(size_t databases)
 {
     struct catalog *c = mem_zalloc(sizeof *c);
     atomic_init(&c->references, 1);
     c->cluster_version = CLUSTER_VERSION_1;
     c->table_id_next = 1;
     c->databases = mem_array(databases + 1, sizeof *c->databases);
-    c->tables = mem_array(tables + 1, sizeof *c->tables);
+    c->shares = mem_array(databases + 1, sizeof *c->shares);
     return c;
 }
 
 struct catalog *catalog_new(void)
 {
-    return catalog_with_room(0, 0);
+    return catalog_with_room(0);
 }
 
 struct catalog *catalog_ref(struct catalog *c)
@@ -55,12 +64,12 @@ void catalog_unref(struct catalog *c)
     if (before > 1) {
         return;
     }
-    for (size_t i = 0; i < c->table_count; i++) {
-        table_unref(c->tables[i]);
+    for (size_t i = 0; i < CATALOG_LIST_COUNT; i++) {
+        table_list_deinit(&c->lists[i]);
     }
     table_unref(c->internal);
     mem_free(c->databases);
-    mem_free(c->tables);
+    mem_free(c->shares);
     mem_free(c);
 }
 
@@ -82,13 +91,12 @@ const char *catalog_database(const struct catalog *c, size_t i)
 
 size_t catalog_table_count(const struct catalog *c)
 {
-    return c->table_count;
+    return c->lists[CATALOG_BY_NAME].count;
 }
 
 struct table *catalog_table(const struct catalog *c, size_t i)
 {
-    CHECK(i < c->table_count);
-    return c->tables[i];
+    return table_list_at(&c->lists[CATALOG_BY_NAME], i);
 }
 
 struct table *catalog_internal_table(const struct catalog *c)
@@ -98,13 +106,13 @@ struct table *catalog_internal_table(const struct catalog *c)
 
 size_t catalog_stored_count(const struct catalog *c)
 {
-    return c->table_count + (c->internal != NULL ? 1 : 0);
+    return catalog_table_count(c) + (c->internal != NULL ? 1 : 0);
 }
 
 struct table *catalog_stored_table(const struct catalog *c, size_t i)
 {
     CHECK(i < catalog_stored_count(c));
-    struct table *t = i < c->table_count ? c->tables[i] : c->internal;
+    struct table *t = i < catalog_table_count(c) ? catalog_table(c, i) : c->internal;
     return t->store != NULL ? t->store : t;
 }
 
@@ -116,33 +124,6 @@ bool catalog_place_of_database(const struct catalog *c, struct bytes name, size_
     while (low < high) {
         size_t middle = low + (high - low) / 2;
         int order = bytes_compare(bytes_str(c->databases[middle].name), name);
-        if (order == 0) {
-            *place = middle;
-            return true;
-        }
-        if (order < 0) {
-            low = middle + 1;
-        }
-        high = order < 0 ? high : middle;
-    }
-    *place = low;
-    return false;
-}
-
-static int compare_table(const struct table *t, struct bytes database, struct bytes name)
-{
-    int order = bytes_compare(bytes_str(t->database), database);
-    return order != 0 ? order : bytes_compare(bytes_str(t->name), name);
-}
-
-bool catalog_place_of_table(const struct catalog *c, struct bytes database, struct bytes name,
-                            size_t *place)
-{
-    size_t low = 0;
-    size_t high = c->table_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        int order = compare_table(c->tables[middle], database, name);
         if (order == 0) {
             *place = middle;
             return true;
@@ -181,7 +162,7 @@ enum err_code catalog_find(const struct catalog *c, struct bytes database, struc
     *out = NULL;
     size_t place = 0;
     if (catalog_place_of_table(c, database, table, &place)) {
-        *out = c->tables[place];
+        *out = catalog_table(c, place);
         return ERR_OK;
     }
     if (!catalog_has_database(c, database)) {
@@ -205,46 +186,29 @@ struct table *catalog_version(const struct catalog *c, const struct table *t)
     }
     size_t place = 0;
     bool found = catalog_place_of_table(c, bytes_str(t->database), bytes_str(t->name), &place);
-    struct table *version = found && c->tables[place]->id == t->id ? c->tables[place] : NULL;
+    struct table *version =
+        found && catalog_table(c, place)->id == t->id ? catalog_table(c, place) : NULL;
     if (version == NULL && c->cluster_version >= CLUSTER_VERSION_3) {
         version = catalog_table_of_id(c, t->id);
     }
     return version != NULL && t->is_store ? version->store : version;
 }
 
-struct table *catalog_table_of_id(const struct catalog *c, uint64_t id)
-{
-    for (size_t i = 0; i < c->table_count; i++) {
-        if (c->tables[i]->id == id) {
-            return c->tables[i];
-        }
-    }
-    return NULL;
-}
-
-struct table *catalog_relation(const struct catalog *c, uint64_t relation_id)
-{
-    for (size_t i = 0; i < c->table_count; i++) {
-        if (table_relation_id(c->tables[i]) == relation_id) {
-            return c->tables[i];
-        }
-    }
-    return NULL;
-}
-
 /* --- making the next catalog --- */
 
-/* Copies the catalog, with capacity for one more database and one more table. */
+/* Copies the catalog, with capacity for one more database. */
 struct catalog *catalog_copy(const struct catalog *c)
 {
-    struct catalog *n = catalog_with_room(c->database_count + 1, c->table_count + 1);
+    struct catalog *n = catalog_with_room(c->database_count + 1);
     n->cluster_version = c->cluster_version;
     n->table_id_next = c->table_id_next;
     n->database_count = c->database_count;
     memcpy(n->databases, c->databases, c->database_count * sizeof *c->databases);
-    n->table_count = c->table_count;
-    for (size_t i = 0; i < c->table_count; i++) {
-        n->tables[i] = table_ref(c->tables[i]);
+    memcpy(n->shares, c->shares, c->database_count * sizeof *c->shares);
+    n->column_count = c->column_count;
+    n->declared_size = c->declared_size;
+    for (size_t i = 0; i < CATALOG_LIST_COUNT; i++) {
+        n->lists[i] = table_list_copy(&c->lists[i]);
     }
     n->internal = c->internal != NULL ? table_ref(c->internal) : NULL;
     return n;
@@ -275,10 +239,10 @@ struct catalog *catalog_with_table(const struct catalog *c, struct table *t)
     size_t place = 0;
     bool found = catalog_place_of_table(c, bytes_str(t->database), bytes_str(t->name), &place);
     CHECK(found);
-    CHECK(c->tables[place]->id == t->id);
+    CHECK(catalog_table(c, place)->id == t->id);
     struct catalog *n = catalog_copy(c);
-    table_unref(n->tables[place]);
-    n->tables[place] = t;
+    catalog_remove_table(n, place);
+    catalog_insert_table(n, t);
     return n;
 }
 
@@ -286,57 +250,17 @@ void catalog_insert_database(struct catalog *c, size_t place, const struct datab
 {
     memmove(c->databases + place + 1, c->databases + place,
             (c->database_count - place) * sizeof *c->databases);
+    memmove(c->shares + place + 1, c->shares + place,
+            (c->database_count - place) * sizeof *c->shares);
     c->databases[place] = *database;
+    c->shares[place] = (struct catalog_share){0};
     c->database_count++;
-}
-
-/* Takes over the reference to 'table'. */
-void catalog_insert_table(struct catalog *c, size_t place, struct table *table)
-{
-    memmove(c->tables + place + 1, c->tables + place,
-            (c->table_count - place) * sizeof(struct table *));
-    c->tables[place] = table;
-    c->table_count++;
-}
-
-void catalog_remove_table(struct catalog *c, size_t place)
-{
-    CHECK(place < c->table_count);
-    table_unref(c->tables[place]);
-    c->table_count--;
-    memmove(c->tables + place, c->tables + place + 1,
-            (c->table_count - place) * sizeof(struct table *));
 }
 
 size_t catalog_count_tables(const struct catalog *c, struct bytes database)
 {
-    size_t count = 0;
-    for (size_t i = 0; i < c->table_count; i++) {
-        count += bytes_equal(bytes_str(c->tables[i]->database), database) ? 1 : 0;
-    }
-    return count;
-}
-
-static enum err_code check_totals(const struct catalog *c, const struct table *added, struct err *e)
-{
-    size_t columns = added->column_count + added->tag_count;
-    size_t size = added->declared.size;
-    for (size_t i = 0; i < c->table_count; i++) {
-        columns += c->tables[i]->column_count + c->tables[i]->tag_count;
-        size += c->tables[i]->declared.size;
-    }
-    if (columns > LIMIT_CATALOG_COLUMNS_MAX) {
-        return err_set(e, ERR_FULL,
-                       "all tables together would have %zu columns and tags, at most %d are "
-                       "allowed",
-                       columns, LIMIT_CATALOG_COLUMNS_MAX);
-    }
-    return size <= CATALOG_DECLARATIONS_SIZE_MAX
-               ? ERR_OK
-               : err_set(e, ERR_FULL,
-                         "the defaults, constraints, comments and views of all tables may take at "
-                         "most %d MiB",
-                         CATALOG_DECLARATIONS_SIZE_MAX / LIMIT_MIB);
+    struct table_range range = catalog_tables_of(c, database);
+    return range.end - range.first;
 }
 
 /* Checks that 'table' may be added. Sets *exists if its name is already taken. */
@@ -352,10 +276,7 @@ enum err_code catalog_check_new_table(const struct catalog *c, const struct tabl
         return err_set(e, ERR_EXISTS, "table \"%s\" exists in database \"%s\"", table->name,
                        table->database);
     }
-    if (c->table_count == LIMIT_TABLES_MAX) {
-        return err_set(e, ERR_FULL, "there are %d tables, no more are allowed", LIMIT_TABLES_MAX);
-    }
-    return check_totals(c, table, e);
+    return catalog_check_totals(c, table, e);
 }
 
 struct catalog *catalog_with_id_next(const struct catalog *c, uint64_t id)
@@ -380,13 +301,16 @@ enum err_code catalog_exchange(const struct catalog *c, const struct table *remo
     }
     enum err_code code =
         added != NULL ? catalog_check_new_table(n, added, &place, &exists, e) : ERR_OK;
+    if (code == ERR_OK && added != NULL) {
+        code = quota_check_exchange(c, removed, added, e);
+    }
     if (code != ERR_OK) {
         table_unref(added);
         catalog_unref(n);
         n = NULL;
     } else if (added != NULL) {
         n->table_id_next = added->id < n->table_id_next ? n->table_id_next : added->id + 1;
-        catalog_insert_table(n, place, added);
+        catalog_insert_table(n, added);
     }
     *out = n;
     return code;
@@ -405,10 +329,13 @@ struct catalog *catalog_with_floors(struct catalog *c, catalog_floor *floor_of, 
             catalog_unref(n);
             n = catalog_copy(c);
         }
-        struct table **place = t->internal ? &n->internal : &n->tables[i];
-        struct table *before = *place;
-        *place = table_with_floor(before, floor);
-        table_unref(before);
+        if (t->internal) {
+            table_unref(n->internal);
+            n->internal = table_with_floor(t, floor);
+        } else {
+            catalog_remove_table(n, i);
+            catalog_insert_table(n, table_with_floor(catalog_table(c, i), floor));
+        }
     }
     return n;
 }

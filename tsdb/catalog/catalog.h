@@ -48,7 +48,7 @@ uint64_t catalog_table_id_next(const struct catalog *c); /* the id that the next
  * dropped. */
 struct table *catalog_version(const struct catalog *c, const struct table *t);
 struct table *catalog_table(const struct catalog *c, size_t i); /* sorted by database and name */
-/* These find a table by table id or relation id with a linear search. The result is borrowed, or
+/* These find a table by table id or relation id with a binary search. The result is borrowed, or
  * NULL. */
 struct table *catalog_table_of_id(const struct catalog *c, uint64_t id);
 struct table *catalog_relation(const struct catalog *c, uint64_t relation_id);
@@ -96,7 +96,7 @@ struct catalog *catalog_with_table(const struct catalog *c, struct table *t);
 
 /* Builds a copy of the catalog without table 'removed' and with table 'added'. Either may be NULL.
  * Takes over the reference to 'added', even on failure. ERR_NOT_FOUND: its database is missing.
- * ERR_EXISTS: its name is taken. ERR_FULL: a catalog limit is reached. */
+ * ERR_EXISTS: its name is taken. ERR_FULL: a catalog limit is reached. ERR_RANGE: a quota is. */
 MUST_CHECK enum err_code catalog_exchange(const struct catalog *c, const struct table *removed,
                                           struct table *added, struct catalog **out, struct err *e);
 /* Returns a copy of the catalog that assigns no table id below 'id'. The caller owns it. */

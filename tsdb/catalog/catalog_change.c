@@ -42,6 +42,9 @@ static enum err_code name_database(const struct catalog *c, struct bytes name, s
         const struct database *parent = catalog_find_database(c, link.parent);
         if (parent != NULL && policy_is_separating(parent)) {
             enum err_code code = policy_name_database(link, d, e);
+            if (code == ERR_OK) {
+                code = quota_inherit(parent, d, e);
+            }
             return code == ERR_OK ? policy_check_database(c, d, e) : code;
         }
     }
@@ -105,6 +108,9 @@ static enum err_code edit_database(struct catalog *c, struct bytes name, struct 
             policy_keep_former(&database, policy_before);
         }
         code = policy_check_database(c, &database, e);
+        if (code == ERR_OK) {
+            code = quota_check_settings(&database, e);
+        }
     }
     if (code == ERR_OK) {
         *out = catalog_copy(c);
@@ -127,15 +133,14 @@ enum err_code catalog_alter_database(struct catalog *c, struct bytes request, st
 
 static void remove_database(struct catalog *c, size_t place)
 {
-    struct bytes name = bytes_str(c->databases[place].name);
-    for (size_t i = c->table_count; i-- > 0;) {
-        if (bytes_equal(bytes_str(c->tables[i]->database), name)) {
-            catalog_remove_table(c, i);
-        }
+    struct table_range range = catalog_tables_of(c, bytes_str(c->databases[place].name));
+    for (size_t i = range.end; i-- > range.first;) {
+        catalog_remove_table(c, i);
     }
-    c->database_count--;
-    memmove(c->databases + place, c->databases + place + 1,
-            (c->database_count - place) * sizeof *c->databases);
+    CHECK(c->shares[place].columns == 0);
+    size_t after = --c->database_count - place;
+    memmove(c->databases + place, c->databases + place + 1, after * sizeof *c->databases);
+    memmove(c->shares + place, c->shares + place + 1, after * sizeof *c->shares);
 }
 
 /* Returns whether dropping database 'name' drops the database at 'place'. A drop includes the
@@ -188,6 +193,9 @@ static enum err_code add_table(struct catalog *c, struct table *table, bool if_n
     size_t place = 0;
     bool exists = false;
     enum err_code code = catalog_check_new_table(c, table, &place, &exists, e);
+    if (code == ERR_OK) {
+        code = quota_check_exchange(c, NULL, table, e);
+    }
     if (code != ERR_OK) {
         table_unref(table);
         if (exists && if_not_exists) {
@@ -198,7 +206,7 @@ static enum err_code add_table(struct catalog *c, struct table *table, bool if_n
     }
     *out = catalog_copy(c);
     table->id = (*out)->table_id_next++;
-    catalog_insert_table(*out, place, table);
+    catalog_insert_table(*out, table);
     catalog_check_invariants(*out);
     return ERR_OK;
 }

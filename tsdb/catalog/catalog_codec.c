@@ -52,7 +52,7 @@ enum err_code catalog_find_listed(const struct catalog *c, struct bytes request,
         return catalog_no_database(database, e);
     }
     *first = 0;
-    *end = c->table_count;
+    *end = catalog_table_count(c);
     if (database.size > 0) {
         /* An empty name sorts before all tables of the database. */
         bool found = catalog_place_of_table(c, database, table, first);
@@ -74,7 +74,7 @@ void catalog_encode(const struct catalog *c, struct buf *out)
     }
     buf_put_varint(out, catalog_stored_count(c));
     for (size_t i = 0; i < catalog_stored_count(c); i++) {
-        table_encode(i < c->table_count ? c->tables[i] : c->internal, out);
+        table_encode(i < catalog_table_count(c) ? catalog_table(c, i) : c->internal, out);
     }
 }
 
@@ -114,7 +114,7 @@ static enum err_code decode_tables(struct cursor *in, struct catalog *c, uint64_
             table_unref(t);
             return err_set(e, ERR_CORRUPT, "a table of the catalog stands where it can't");
         }
-        catalog_insert_table(c, place, t);
+        catalog_insert_table(c, t);
     }
     return ERR_OK;
 }
@@ -134,14 +134,14 @@ enum err_code catalog_decode(struct cursor *in, struct catalog **out, struct err
                        "it has cluster version %" PRIu64 ", this program supports up to %d",
                        version, CLUSTER_VERSION_MAX);
     }
-    struct catalog *c = catalog_with_room(LIMIT_DATABASES_MAX, LIMIT_TABLES_MAX);
+    struct catalog *c = catalog_with_room(LIMIT_DATABASES_MAX);
     c->cluster_version = (uint32_t)version;
     c->table_id_next = table_id_next;
     uint64_t databases = cursor_varint(in);
     in->bad = in->bad || databases > LIMIT_DATABASES_MAX;
     decode_databases(in, c, databases);
     uint64_t tables = cursor_varint(in);
-    in->bad = in->bad || tables > LIMIT_TABLES_MAX + 1;
+    in->bad = in->bad || tables > catalog_limits(c).tables + 1;
     enum err_code code = ERR_OK;
     if (in->bad) {
         code = err_set(e, ERR_CORRUPT, "the catalog is cut short or malformed");

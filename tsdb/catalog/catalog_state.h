@@ -4,21 +4,25 @@
 #ifndef TIDEMARK_TSDB_CATALOG_CATALOG_STATE_H
 #define TIDEMARK_TSDB_CATALOG_CATALOG_STATE_H
 
-#include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/catalog_lists.h"
+#include "tsdb/catalog/quota.h"
+#include "tsdb/catalog/table_list.h"
 
 struct catalog {
     atomic_uint references;
     uint32_t cluster_version;
     uint64_t table_id_next;
     size_t database_count;
-    struct database *databases; /* sorted */
-    size_t table_count;
-    struct table **tables;  /* one reference each; sorted by database, then name */
+    struct database *databases;   /* sorted */
+    struct catalog_share *shares; /* what counts toward the quotas of each database */
+    struct table_list lists[CATALOG_LIST_COUNT];
+    size_t column_count;    /* columns and tags of the listed tables */
+    size_t declared_size;   /* bytes of their declarations */
     struct table *internal; /* one reference, or NULL */
 };
 
-struct catalog *catalog_with_room(size_t databases, size_t tables);
-/* Has capacity for one more database and table. */
+struct catalog *catalog_with_room(size_t databases);
+/* Has capacity for one more database. */
 struct catalog *catalog_copy(const struct catalog *c);
 void catalog_check_invariants(const struct catalog *c);
 
@@ -34,7 +38,7 @@ MUST_CHECK enum err_code catalog_check_new_table(const struct catalog *c, const 
 
 void catalog_insert_database(struct catalog *c, size_t place, const struct database *database);
 /* Takes over the reference to 'table'. */
-void catalog_insert_table(struct catalog *c, size_t place, struct table *table);
+void catalog_insert_table(struct catalog *c, struct table *table);
 void catalog_remove_table(struct catalog *c, size_t place);
 
 #endif

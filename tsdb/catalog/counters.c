@@ -90,19 +90,12 @@ void counters_keep_existing(struct counters **c, const struct catalog *catalog)
     if (*c == NULL) {
         return;
     }
-    bool *exists = mem_array((*c)->count + 1, sizeof *exists);
-    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
-        bool found = false;
-        size_t place = place_of(*c, catalog_table(catalog, i)->id, &found);
-        exists[place] |= found;
-    }
     struct counters *n = with_room((*c)->count);
     for (size_t i = 0; i < (*c)->count; i++) {
-        if (exists[i]) {
+        if (catalog_table_of_id(catalog, (*c)->items[i].table_id) != NULL) {
             n->items[n->count++] = (*c)->items[i];
         }
     }
-    mem_free(exists);
     counters_unref(*c);
     *c = n;
 }

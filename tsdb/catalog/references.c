@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "tsdb/catalog/catalog_lists.h"
+#include "tsdb/catalog/catalog_state.h"
 #include "tsdb/catalog/table_field.h"
 
 /* An entry of a sorted lookup array: a relation keyed by id, or a relation or index keyed by
@@ -29,49 +31,50 @@ static void add_entry(struct entries *l, struct entry entry)
     l->items[l->count++] = entry;
 }
 
-static int compare_ids(const void *a, const void *b)
+static int compare_entries(const void *a, const void *b)
 {
     const struct entry *x = a;
     const struct entry *y = b;
-    return (x->id > y->id) - (x->id < y->id);
-}
-
-static int compare_names(const void *a, const void *b)
-{
-    const struct entry *x = a;
-    const struct entry *y = b;
+    if (x->id != y->id) {
+        return x->id < y->id ? -1 : 1;
+    }
     int order = strcmp(x->table->database, y->table->database);
     return order != 0 ? order : strcmp(x->name, y->name);
 }
 
-/* NULL: the database of 'from' has no such relation. */
-static const struct table *find(const struct entries *ids, const struct table *from, uint64_t id)
+static void sort_entries(struct entries *l)
 {
-    const struct entry *found =
-        bsearch(&(struct entry){.id = id}, ids->items, ids->count, sizeof *ids->items, compare_ids);
-    return found != NULL && strcmp(found->table->database, from->database) == 0 ? found->table
-                                                                                : NULL;
+    if (l->count > 1) {
+        qsort(l->items, l->count, sizeof *l->items, compare_entries);
+    }
 }
 
-static bool has_parent(const struct entries *ids, const struct table *t, const struct constraint *k)
+/* NULL: the database of 'from' has no such relation. */
+static const struct table *find(const struct catalog *c, const struct table *from, uint64_t id)
 {
-    const struct table *parent = find(ids, t, k->parent_id);
+    const struct table *t = catalog_relation(c, id);
+    return t != NULL && strcmp(t->database, from->database) == 0 ? t : NULL;
+}
+
+static bool has_parent(const struct catalog *c, const struct table *t, const struct constraint *k)
+{
+    const struct table *parent = find(c, t, k->parent_id);
     const struct constraint *key = parent != NULL && table_traits(parent)->can_be_referenced
                                        ? declarations_constraint(parent, k->parent_key)
                                        : NULL;
     return key != NULL && constraint_identifies_rows(key) && key->field_count == k->field_count;
 }
 
-static bool has_all(const struct entries *ids, const struct table *t)
+static bool has_all(const struct catalog *c, const struct table *t)
 {
     const struct declarations *d = &t->declared;
     bool good = true;
     for (size_t i = 0; good && i < d->constraint_count; i++) {
         const struct constraint *k = &d->constraints[i];
-        good = k->kind != CONSTRAINT_FOREIGN_KEY || has_parent(ids, t, k);
+        good = k->kind != CONSTRAINT_FOREIGN_KEY || has_parent(c, t, k);
     }
     for (size_t i = 0; good && i < d->dependency_count; i++) {
-        const struct table *other = find(ids, t, d->dependencies[i].relation_id);
+        const struct table *other = find(c, t, d->dependencies[i].relation_id);
         const char *field = d->dependencies[i].field;
         struct stored_index index;
         good =
@@ -79,7 +82,7 @@ static bool has_all(const struct entries *ids, const struct table *t)
     }
     for (size_t i = 0; good && i < table_field_count(t); i++) {
         uint64_t id = table_field(t, (struct stored_index){i}).declared->sequence_id;
-        const struct table *sequence = id != 0 ? find(ids, t, id) : NULL;
+        const struct table *sequence = id != 0 ? find(c, t, id) : NULL;
         good = id == 0 || (sequence != NULL && table_is_sequence(sequence));
     }
     return good;
@@ -93,7 +96,7 @@ static enum err_code check_targets(const struct catalog *c, const struct entries
         if (i > 0 && ids->items[i - 1].id == ids->items[i].id) {
             return err_set(e, ERR_STATE, "\"%s\" has the id of another relation", t->name);
         }
-        if (t->declared.size > 0 && !has_all(ids, t)) {
+        if (t->declared.size > 0 && !has_all(c, t)) {
             return err_set(e, ERR_STATE,
                            "\"%s\" depends on a table, column or key that would be gone: drop "
                            "both through SQL, with CASCADE",
@@ -109,7 +112,7 @@ static enum err_code check_targets(const struct catalog *c, const struct entries
 static enum err_code check_names(const struct entries *names, struct err *e)
 {
     for (size_t i = 1; i < names->count; i++) {
-        if (compare_names(&names->items[i - 1], &names->items[i]) == 0) {
+        if (compare_entries(&names->items[i - 1], &names->items[i]) == 0) {
             return err_set(e, ERR_STATE, "an index and another relation have the name \"%s\"",
                            names->items[i].name);
         }
@@ -117,30 +120,38 @@ static enum err_code check_names(const struct entries *names, struct err *e)
     return ERR_OK;
 }
 
+/* Lists the relation id and the index names of 't', and the other tables that have one of them. */
+static void add_claims(const struct catalog *c, const struct table *t, struct entries *ids,
+                       struct entries *names)
+{
+    add_entry(ids, (struct entry){table_relation_id(t), t->name, t});
+    struct table *other =
+        t->declared.origin_id != 0 ? catalog_table_of_id(c, t->declared.origin_id) : NULL;
+    if (other != NULL && !catalog_list_takes(CATALOG_LINKED, other)) {
+        add_entry(ids, (struct entry){other->id, other->name, other});
+    }
+    for (size_t i = 0; i < t->declared.constraint_count; i++) {
+        const struct constraint *k = &t->declared.constraints[i];
+        size_t place = 0;
+        if (!constraint_has_index(k)) {
+            continue;
+        }
+        add_entry(names, (struct entry){0, k->name, t});
+        if (catalog_place_of_table(c, bytes_str(t->database), bytes_str(k->name), &place)) {
+            add_entry(names, (struct entry){0, k->name, catalog_table(c, place)});
+        }
+    }
+}
+
 enum err_code references_check(const struct catalog *c, struct err *e)
 {
     struct entries ids = {0};
     struct entries names = {0};
-    size_t table_count = catalog_table_count(c);
-    bool any = false;
-    for (size_t i = 0; i < table_count; i++) {
-        any |= catalog_table(c, i)->declared.size > 0;
+    for (size_t i = 0; i < catalog_list_count(c, CATALOG_LINKED); i++) {
+        add_claims(c, catalog_list_at(c, CATALOG_LINKED, i), &ids, &names);
     }
-    if (!any) {
-        return ERR_OK;
-    }
-    for (size_t i = 0; i < table_count; i++) {
-        const struct table *t = catalog_table(c, i);
-        add_entry(&ids, (struct entry){table_relation_id(t), t->name, t});
-        add_entry(&names, (struct entry){0, t->name, t});
-        for (size_t k = 0; k < t->declared.constraint_count; k++) {
-            if (constraint_has_index(&t->declared.constraints[k])) {
-                add_entry(&names, (struct entry){0, t->declared.constraints[k].name, t});
-            }
-        }
-    }
-    qsort(ids.items, ids.count, sizeof *ids.items, compare_ids);
-    qsort(names.items, names.count, sizeof *names.items, compare_names);
+    sort_entries(&ids);
+    sort_entries(&names);
     enum err_code code = check_targets(c, &ids, e);
     if (code == ERR_OK) {
         code = check_names(&names, e);
@@ -187,8 +198,8 @@ enum err_code references_check_alteration(const struct catalog *c, const struct 
                                           const struct table *after, struct err *e)
 {
     enum err_code code = ERR_OK;
-    for (size_t i = 0; code == ERR_OK && i < catalog_table_count(c); i++) {
-        const struct table *t = catalog_table(c, i);
+    for (size_t i = 0; code == ERR_OK && i < catalog_list_count(c, CATALOG_LINKED); i++) {
+        const struct table *t = catalog_list_at(c, CATALOG_LINKED, i);
         for (size_t k = 0; code == ERR_OK && k < t->declared.dependency_count; k++) {
             const struct dependency *d = &t->declared.dependencies[k];
             if (d->relation_id == table_relation_id(before) && d->field != NULL) {
@@ -201,8 +212,9 @@ enum err_code references_check_alteration(const struct catalog *c, const struct 
 
 bool references_next_referrer(const struct catalog *c, uint64_t relation_id, struct referrer *at)
 {
-    for (; at->table_place < catalog_table_count(c); at->table_place++, at->constraint_place = 0) {
-        at->table = catalog_table(c, at->table_place);
+    for (; at->table_place < catalog_list_count(c, CATALOG_CHILDREN);
+         at->table_place++, at->constraint_place = 0) {
+        at->table = catalog_list_at(c, CATALOG_CHILDREN, at->table_place);
         while (at->constraint_place < at->table->declared.constraint_count) {
             at->key = &at->table->declared.constraints[at->constraint_place++];
             if (at->key->kind == CONSTRAINT_FOREIGN_KEY && at->key->parent_id == relation_id) {
@@ -227,8 +239,8 @@ const struct constraint *references_index_of(const struct table *t, const char *
 const struct constraint *references_find_index(const struct catalog *c, const char *database,
                                                const char *name, const struct table **table)
 {
-    for (size_t i = 0; i < catalog_table_count(c); i++) {
-        *table = catalog_table(c, i);
+    for (size_t i = 0; i < catalog_list_count(c, CATALOG_LINKED); i++) {
+        *table = catalog_list_at(c, CATALOG_LINKED, i);
         const struct constraint *k =
             strcmp((*table)->database, database) == 0 ? references_index_of(*table, name) : NULL;
         if (k != NULL) {

@@ -3,13 +3,12 @@
 #include "tsdb/catalog/temporary_catalog.h"
 
 #include "base/check.h"
-#include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/catalog_state.h"
 
 struct catalog *temporary_catalog_new(void)
 {
-    struct catalog *c = catalog_with_room(1, 0);
+    struct catalog *c = catalog_with_room(1);
     c->cluster_version = CLUSTER_VERSION_MAX;
     c->table_id_next = TEMPORARY_ID_FIRST;
     catalog_insert_database(c, 0, &(struct database){.name = TEMPORARY_DATABASE});
@@ -27,7 +26,7 @@ static size_t first_place(const struct catalog *c)
 bool temporary_catalog_is_in(const struct catalog *c)
 {
     size_t place = first_place(c);
-    return place < c->table_count && table_is_temporary(c->tables[place]);
+    return place < catalog_table_count(c) && table_is_temporary(catalog_table(c, place));
 }
 
 struct catalog *temporary_catalog_join(const struct catalog *shared,
@@ -35,12 +34,8 @@ struct catalog *temporary_catalog_join(const struct catalog *shared,
 {
     CHECK(!temporary_catalog_is_in(shared));
     struct catalog *c = catalog_copy(shared);
-    size_t capacity = c->table_count;
-    c->tables = mem_grow(c->tables, &capacity, c->table_count + temporary->table_count,
-                         sizeof(struct table *));
-    size_t place = first_place(c);
-    for (size_t i = 0; i < temporary->table_count; i++) {
-        catalog_insert_table(c, place + i, table_ref(temporary->tables[i]));
+    for (size_t i = 0; i < catalog_table_count(temporary); i++) {
+        catalog_insert_table(c, table_ref(catalog_table(temporary, i)));
     }
     return c;
 }

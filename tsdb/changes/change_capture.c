@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/hidden_database.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/query/scan_protobuf.h"
@@ -343,6 +344,9 @@ static const struct table *counterpart(const struct catalog *c, const struct tab
     if (same != NULL && !same->declared.is_filling) {
         return same;
     }
+    if (catalog_relation(c, table_relation_id(t)) == NULL) {
+        return NULL;
+    }
     for (size_t i = 0; i < catalog_table_count(c); i++) {
         const struct table *other = catalog_table(c, i);
         if (table_relation_id(other) == table_relation_id(t) && !other->declared.is_filling) {
@@ -408,7 +412,8 @@ void change_capture_catalog(struct tsdb *db, const struct catalog *before,
     if (before == after) {
         return;
     }
-    for (size_t i = 0; i < catalog_table_count(before); i++) {
+    struct table_range removed = catalog_changed_tables(before, after);
+    for (size_t i = removed.first; i < removed.end; i++) {
         const struct table *t = catalog_table(before, i);
         if (!t->declared.is_filling && counterpart(after, t) == NULL) {
             add_table(db, CHANGE_DROP_TABLE, NULL, t);
@@ -428,7 +433,8 @@ void change_capture_catalog(struct tsdb *db, const struct catalog *before,
             add_database(db, CHANGE_ALTER_DATABASE, d);
         }
     }
-    for (size_t i = 0; i < catalog_table_count(after); i++) {
+    struct table_range added = catalog_changed_tables(after, before);
+    for (size_t i = added.first; i < added.end; i++) {
         const struct table *t = catalog_table(after, i);
         if (!t->declared.is_filling) {
             compare_table(db, before, t);

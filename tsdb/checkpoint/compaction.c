@@ -33,12 +33,12 @@ static bool was_there(const void *index, uint64_t table_id, const struct hidden 
 static int64_t floor_then(const void *context, const struct table *t)
 {
     const struct compaction_task *task = context;
-    for (size_t i = 0; i < task->table_count; i++) {
-        if (task->tables[i].id == t->id) {
-            return task->tables[i].time_floor;
-        }
+    size_t low = 0;
+    for (size_t count = task->table_count; count > 0; count /= 2) {
+        low += task->tables[low + (count / 2)].id < t->id ? count - (count / 2) : 0;
     }
-    return t->time_floor;
+    return low < task->table_count && task->tables[low].id == t->id ? task->tables[low].time_floor
+                                                                    : t->time_floor;
 }
 
 struct merge *compaction_open(struct io *io, const char *dir, const struct compaction_task *task,

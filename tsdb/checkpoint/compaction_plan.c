@@ -8,16 +8,10 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/time_unit.h"
 
 enum { MERGE_GROWTH = 2, ALL = 1000 };
-
-static int compare_ids(const void *a, const void *b)
-{
-    const struct table *x = *(const struct table *const *)a;
-    const struct table *y = *(const struct table *const *)b;
-    return x->id < y->id ? -1 : x->id > y->id;
-}
 
 void compaction_rules_init(struct compaction_rules *r, const struct catalog *catalog,
                            int64_t partition_ms)
@@ -26,10 +20,16 @@ void compaction_rules_init(struct compaction_rules *r, const struct catalog *cat
     r->partition_ms = partition_ms;
     r->table_count = catalog_stored_count(catalog);
     r->tables = mem_array(r->table_count + 1, sizeof(struct table *));
-    for (size_t i = 0; i < r->table_count; i++) {
-        r->tables[i] = catalog_stored_table(catalog, i);
+    size_t place = 0;
+    for (; place < catalog_table_count(catalog); place++) {
+        struct table *t = catalog_list_at(catalog, CATALOG_BY_ID, place);
+        r->tables[place] = t->store != NULL ? t->store : t;
     }
-    qsort(r->tables, r->table_count, sizeof(struct table *), compare_ids);
+    struct table *internal = catalog_internal_table(catalog);
+    for (; internal != NULL && place > 0 && r->tables[place - 1]->id > internal->id; place--) {
+        r->tables[place] = r->tables[place - 1];
+    }
+    r->tables[place] = internal;
 }
 
 void compaction_rules_deinit(struct compaction_rules *r)

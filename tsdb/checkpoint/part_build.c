@@ -13,6 +13,7 @@
 #include "tsdb/query/series_span.h"
 #include "tsdb/store/part_writer.h"
 #include "tsdb/store/row_merge.h"
+#include "tsdb/store/written_columns.h"
 
 static const uint16_t part_versions[] = {
     [CLUSTER_VERSION_1] = PART_VERSION,
@@ -43,6 +44,7 @@ struct part_build {
     /* borrowed; the older parts whose times may overlap the rows in memory. */
     struct part **beneath;
     size_t beneath_count;
+    struct written_columns written;
     size_t at;       /* position of the item being written */
     bool begun;      /* the row merge for item 'at' has started */
     bool has_blocks; /* the current series has already written a block of its own */
@@ -168,13 +170,17 @@ static struct series_span times_of(const struct part_build *x, const struct item
     return span;
 }
 
+static bool overlaps(const struct part *p, const struct extent *t)
+{
+    const struct extent *x = extents_find(part_extents(p), t->table_id);
+    return x != NULL && x->time_last >= t->time_first && x->time_first <= t->time_last;
+}
+
 /* Returns whether the part overlaps any of the per-table time ranges in 'times'. */
 static bool has_times(const struct part *p, const struct extents *times)
 {
     for (size_t i = 0; i < times->count; i++) {
-        const struct extent *t = &times->items[i];
-        const struct extent *x = extents_find(part_extents(p), t->table_id);
-        if (x != NULL && x->time_last >= t->time_first && x->time_first <= t->time_last) {
+        if (overlaps(p, &times->items[i])) {
             return true;
         }
     }
@@ -184,6 +190,27 @@ static bool has_times(const struct part *p, const struct extents *times)
 static bool needs_older_rows(const struct item *item)
 {
     return item->memory->rule == DEDUP_MERGE || item->memory->rule == DEDUP_DISCARD;
+}
+
+/* Finds the columns that wide tables do not use. Leaving them out changes no byte of the part. A
+ * table whose rows may merge with older ones needs all its columns. */
+static void find_written(struct part_build *x, const struct extents *times)
+{
+    enum { WIDE_COLUMNS_MIN = 32 };
+    for (size_t i = 0; i < x->count; i++) {
+        const struct table *t = x->items[i].table;
+        if (t->column_count < WIDE_COLUMNS_MIN || table_has_row_ids(t)) {
+            continue;
+        }
+        const struct extent *own = extents_find(times, t->id);
+        bool merges = false;
+        for (size_t j = 0; own != NULL && !merges && j < x->beneath_count; j++) {
+            merges = overlaps(x->beneath[j], own);
+        }
+        if (!merges) {
+            written_columns_add(&x->written, t, x->items[i].memory);
+        }
+    }
 }
 
 /* Selects the older parts that deduplication must read. Usually there are none, because new rows
@@ -213,6 +240,7 @@ static void choose_beneath(struct part_build *x)
             x->beneath[x->beneath_count++] = c->parts[i];
         }
     }
+    find_written(x, &times);
     extents_deinit(&times);
 }
 
@@ -236,11 +264,8 @@ static void enter_table(struct part_build *x, const struct table *t)
     }
     leave_table(x);
     x->table = t;
-    size_t count = t->column_count - 1;
-    x->places = mem_array(count + 1, sizeof *x->places);
-    for (size_t i = 0; i < count; i++) {
-        x->places[i] = (uint32_t)i + 1;
-    }
+    x->places = mem_array(t->column_count, sizeof *x->places);
+    size_t count = written_columns_list(&x->written, t, x->places);
     struct row_range all = {t, x->places, count, INT64_MIN, INT64_MAX};
     x->merge = row_merge_new(&all);
     rows_init(&x->rows, t, x->places, count);
@@ -478,6 +503,7 @@ void part_build_close(struct part_build *b)
     }
     part_writer_close(b->writer);
     leave_table(b);
+    written_columns_deinit(&b->written);
     mem_free(b->beneath);
     mem_free(b->items);
     mem_free(b);

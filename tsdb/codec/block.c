@@ -58,6 +58,9 @@ static void put_entry(struct encoder *x, uint32_t id, enum value_type type, size
 static size_t collect(struct encoder *x, const struct rows *rows, const struct rows_column *c,
                       size_t from, size_t to, uint8_t *nulls)
 {
+    if (memchr(c->nulls + from, 0, to - from) == NULL) {
+        return 0;
+    }
     memset(nulls, 0, LIMIT_BLOCK_ROWS_MAX / 8);
     size_t n = 0;
     for (size_t row = from; row < to; row++) {

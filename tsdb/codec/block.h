@@ -54,7 +54,7 @@ struct block_column {
     struct block_statistics statistics; /* the timestamp column has no sum */
 };
 
-/* Appends rows [from, to) of 'rows', which hold all columns of their table. 'small_steps' is as in
+/* Appends rows [from, to) of 'rows', which hold all columns with a value. 'small_steps' is as in
  * encoding.h. */
 void block_encode(uint64_t series_id, const struct rows *rows, size_t from, size_t to,
                   bool small_steps, struct buf *out);

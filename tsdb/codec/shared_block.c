@@ -26,7 +26,7 @@ void shared_rows_deinit(struct shared_rows *s)
 bool shared_rows_accept(const struct rows *rows)
 {
     if (rows->count > SHARED_SERIES_ROWS_MAX ||
-        rows->count * rows->column_count > SERIES_VALUES_MAX) {
+        rows->count * (rows->table->column_count - 1) > SERIES_VALUES_MAX) {
         return false;
     }
     size_t size = 0;
@@ -54,7 +54,7 @@ bool shared_rows_are_full(const struct shared_rows *s)
         (s->rows.count >= rows_block_max(t) || s->rows.heap.size >= rows_block_heap_max(t))) {
         return true;
     }
-    return s->rows.count >= ROWS_FULL || s->rows.count * s->rows.column_count >= VALUES_FULL ||
+    return s->rows.count >= ROWS_FULL || s->rows.count * (t->column_count - 1) >= VALUES_FULL ||
            s->rows.heap.size >= STRINGS_SIZE_FULL;
 }
 

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/text/calendar.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/buckets.h"
 
@@ -165,18 +166,15 @@ static struct rollup_state *first_state(const struct catalog *c, const struct ta
 
 void rollups_follow(struct rollups **r, const struct catalog *c)
 {
-    size_t count = 0;
-    for (size_t i = 0; i < catalog_table_count(c); i++) {
-        count += table_is_rollup(catalog_table(c, i)) ? 1 : 0;
-    }
+    size_t count = catalog_list_count(c, CATALOG_ROLLUPS);
     struct rollups *before = *r;
     *r = count > 0 ? new_set(count, before != NULL ? before->time_ms : 0) : NULL;
-    for (size_t i = 0; count > 0 && i < catalog_table_count(c); i++) {
-        const struct table *t = catalog_table(c, i);
-        struct rollup_state **place = table_is_rollup(t) ? place_of(before, t->id) : NULL;
+    for (size_t i = 0; i < count; i++) {
+        const struct table *t = catalog_list_at(c, CATALOG_ROLLUPS, i);
+        struct rollup_state **place = place_of(before, t->id);
         if (place != NULL) {
             share(*r, *place);
-        } else if (table_is_rollup(t)) {
+        } else {
             (*r)->items[(*r)->count++] = first_state(c, t);
         }
     }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/series.h"
 
 enum {
@@ -40,10 +41,10 @@ struct series_limits series_limits_of(const struct catalog *c, const struct sett
     return l;
 }
 
-struct series_usage series_usage_of(const struct catalog *c)
+static struct series_usage usage_in(const struct catalog *c, struct table_range range)
 {
     struct series_usage usage = {0};
-    for (size_t i = 0; i < catalog_table_count(c); i++) {
+    for (size_t i = range.first; i < range.end; i++) {
         const struct table *t = catalog_table(c, i);
         if (table_counts_series(t)) {
             usage.count += series_set_count(t->series);
@@ -53,7 +54,23 @@ struct series_usage series_usage_of(const struct catalog *c)
     return usage;
 }
 
-/* usage.size counts the primary tags twice, although memory holds them once. */
+struct series_usage series_usage_of(const struct catalog *c)
+{
+    return usage_in(c, (struct table_range){0, catalog_table_count(c)});
+}
+
+struct series_usage series_limits_usage(const struct series_limits *l, const struct catalog *c)
+{
+    return l->has_used ? l->used : series_usage_of(c);
+}
+
+struct series_usage series_usage_of_changed(const struct catalog *c, const struct catalog *other)
+{
+    return usage_in(c, catalog_changed_tables(c, other));
+}
+
+/* usage.size counts the primary tags twice, although memory holds them once. The second count
+ * stands for the label index that PromQL builds on first use. */
 uint64_t series_usage_memory(struct series_usage usage)
 {
     return usage.count * MEMORY_PER_SERIES + usage.size;
@@ -147,6 +164,11 @@ static enum err_code refuse_version_1(bool by_count, struct series_usage now, st
                    now.size, LIMIT_SERIES_SIZE_MAX);
 }
 
+static const struct table *largest_of(const struct series_limits *l, const struct catalog *c)
+{
+    return l->largest != NULL ? l->largest : series_largest_table(c);
+}
+
 enum err_code series_limits_check(const struct series_limits *l, const struct catalog *c,
                                   struct series_usage now, struct series_usage more, struct err *e)
 {
@@ -155,7 +177,7 @@ enum err_code series_limits_check(const struct series_limits *l, const struct ca
         (void)snprintf(limit, sizeof limit,
                        "they fill the %" PRIu64 " MiB that a voter has for them",
                        l->budget_reached / LIMIT_MIB);
-        return refuse(series_largest_table(c), limit, "add memory", e);
+        return refuse(largest_of(l, c), limit, "add memory", e);
     }
     bool by_count = more.count > 0 && now.count + more.count > l->count_max;
     if (!by_count && (more.size == 0 || now.size + more.size <= l->size_max)) {
@@ -166,7 +188,7 @@ enum err_code series_limits_check(const struct series_limits *l, const struct ca
     }
     (void)snprintf(limit, sizeof limit, "the limit is %" PRIu64 "%s",
                    by_count ? l->count_max : l->size_max, by_count ? "" : " bytes of tags");
-    return refuse(series_largest_table(c), limit, "raise ts.series.max_count", e);
+    return refuse(largest_of(l, c), limit, "raise ts.series.max_count", e);
 }
 
 enum err_code series_limits_check_table(const struct series_limits *l, const struct table *t,

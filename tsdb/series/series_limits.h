@@ -10,21 +10,31 @@
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/settings/settings.h"
 
-struct series_limits {
-    uint64_t count_max;       /* series in all tables */
-    uint64_t table_count_max; /* series in one table; 0: no limit */
-    uint64_t size_max;        /* bytes of the keys and tags of all tables */
-    uint64_t budget_reached;  /* the memory budget in bytes if the series have reached it, or 0 */
-};
-
 struct series_usage {
     uint64_t count;
     uint64_t size; /* bytes of keys and tags, as in series_set_size() */
 };
 
+struct series_limits {
+    uint64_t count_max;       /* series in all tables */
+    uint64_t table_count_max; /* series in one table; 0: no limit */
+    uint64_t size_max;        /* bytes of the keys and tags of all tables */
+    uint64_t budget_reached;  /* the memory budget in bytes if the series have reached it, or 0 */
+    /* tsdb_series_limits() sets these three for writers. */
+    uint64_t budget;
+    struct series_usage used;
+    bool has_used;
+    /* series_largest_table(), for a caller that expects many refusals; NULL: each one searches. */
+    const struct table *largest;
+};
+
 /* Returns the limits in force. If 'settings' is NULL, uses the default settings. */
 struct series_limits series_limits_of(const struct catalog *c, const struct settings *settings);
 struct series_usage series_usage_of(const struct catalog *c);
+/* Returns l->used if it is known, and otherwise counts. */
+struct series_usage series_limits_usage(const struct series_limits *l, const struct catalog *c);
+/* Counts only catalog_changed_tables(). */
+struct series_usage series_usage_of_changed(const struct catalog *c, const struct catalog *other);
 /* The time-series table with the most series. NULL: there is none. */
 const struct table *series_largest_table(const struct catalog *c);
 /* Estimates the bytes of memory that the series take, including their indexes. */

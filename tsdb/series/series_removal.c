@@ -81,16 +81,6 @@ static void read_runs(struct removal *r, const struct table *t, struct cursor *i
     }
 }
 
-static const struct table *find_table(const struct catalog *c, uint64_t id)
-{
-    for (size_t i = 0; i < catalog_table_count(c); i++) {
-        if (catalog_table(c, i)->id == id) {
-            return catalog_table(c, i);
-        }
-    }
-    return NULL;
-}
-
 struct catalog *series_removal_apply(const struct version *v, uint64_t checkpoint_index,
                                      struct bytes list)
 {
@@ -103,7 +93,7 @@ struct catalog *series_removal_apply(const struct version *v, uint64_t checkpoin
     struct catalog *changed = NULL;
     while (!in.bad && in.size > 0) {
         const struct catalog *now = changed != NULL ? changed : catalog;
-        const struct table *t = find_table(now, cursor_varint(&in));
+        const struct table *t = catalog_table_of_id(now, cursor_varint(&in));
         read_runs(&r, t, &in);
         if (t != NULL && !in.bad && r.count > 0) {
             struct series_set *rest = series_set_without(t->series, r.positions, r.count);

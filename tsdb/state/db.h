@@ -64,8 +64,8 @@ struct tsdb {
     /* NULL except while a standalone node replays a log with lost entries. */
     struct gap_recall *gap_recall;
     uint64_t series_id_next;
-    uint64_t series_count; /* series in all tables */
-    uint64_t series_size;  /* bytes of the tags of all series */
+    _Atomic uint64_t series_count; /* series in all tables */
+    _Atomic uint64_t series_size;  /* bytes of the tags of all series */
     /* Bytes of the last manifest, plus an estimate for the series added since. */
     _Atomic uint64_t manifest_size;
     _Atomic uint64_t series_memory; /* see tsdb_series.h */
@@ -134,12 +134,16 @@ void db_put_access(struct tsdb *db, struct access *access);
 void db_put_counter(struct tsdb *db, uint64_t table_id, struct counter counter);
 /* The index of the last CHECKPOINT entry, whether or not its files are written. */
 uint64_t db_last_checkpoint(const struct tsdb *db);
-/* Recounts the series of all tables, as is needed after a table was dropped. */
+/* Recounts the series of all tables, as is needed after series were removed. */
 void db_count_series(struct tsdb *db);
 /* Call this before a command is applied. ERR_FULL: the command would exceed the limit on the series
  * of a table. */
 MUST_CHECK enum err_code db_check_table_series(const struct tsdb *db, const struct command *command,
                                                struct err *e);
+/* Returns ERR_RANGE if entry 'index' may not add 'count' series to the database in catalog 'c'. */
+MUST_CHECK enum err_code db_check_series_quota(const struct tsdb *db, const struct catalog *c,
+                                               struct bytes database, uint64_t count,
+                                               uint64_t index, struct err *e);
 /* Returns ERR_FULL if the command adds series while the series memory budget is used up. Any thread
  * may call it. */
 MUST_CHECK enum err_code db_check_series_budget(const struct tsdb *db, const struct version *v,

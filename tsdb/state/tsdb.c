@@ -12,6 +12,7 @@
 #include "tsdb/access/access.h"
 #include "tsdb/apply/definitions.h"
 #include "tsdb/apply/gap_recall.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/checkpoint/compaction.h"
@@ -448,9 +449,10 @@ void db_update_nodes_hash(struct tsdb *db)
 static uint64_t count_twins(const struct version *v)
 {
     uint64_t count = 0;
-    for (size_t i = 0; v->rollups != NULL && i < catalog_table_count(v->catalog); i++) {
-        const struct table *t = catalog_table(v->catalog, i);
-        count += table_is_rollup(t) ? series_set_count(t->series) : 0;
+    for (size_t i = 0; v->rollups != NULL && i < catalog_list_count(v->catalog, CATALOG_ROLLUPS);
+         i++) {
+        const struct table *t = catalog_list_at(v->catalog, CATALOG_ROLLUPS, i);
+        count += series_set_count(t->series);
     }
     return count;
 }

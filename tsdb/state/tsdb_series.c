@@ -3,6 +3,7 @@
  * memory budget. */
 #include "tsdb/tsdb_series.h"
 
+#include "tsdb/catalog/quota.h"
 #include "tsdb/series/series_growth.h"
 #include "tsdb/state/db.h"
 
@@ -33,6 +34,9 @@ struct series_limits tsdb_series_limits(struct tsdb *db)
     struct series_limits limits = series_limits_of(v->catalog, v->settings);
     version_unpin(v);
     limits.budget_reached = budget_reached(db);
+    limits.budget = tsdb_series_budget(db);
+    limits.used = (struct series_usage){db->series_count, db->series_size};
+    limits.has_used = true;
     return limits;
 }
 
@@ -60,6 +64,17 @@ enum err_code db_check_table_series(const struct tsdb *db, const struct command 
     return series_growth_check(&limits, v->catalog, command, e);
 }
 
+enum err_code db_check_series_quota(const struct tsdb *db, const struct catalog *c,
+                                    struct bytes database, uint64_t count, uint64_t index,
+                                    struct err *e)
+{
+    struct quota_meter m = quota_meter_of(c, database, QUOTA_SERIES);
+    /* A lost entry may have raised the quota. */
+    return index <= db->gaps_until || db->series_count + count <= m.max
+               ? ERR_OK
+               : quota_meter_check(&m, count, e);
+}
+
 static bool is_near(uint64_t value, uint64_t limit)
 {
     return limit > 0 && value >= limit - limit / 8;
@@ -69,11 +84,17 @@ bool tsdb_series_are_near_limit(struct tsdb *db)
 {
     struct version *v = versions_pin(&db->versions);
     struct series_limits limits = series_limits_of(v->catalog, v->settings);
-    struct series_usage usage = series_usage_of(v->catalog);
+    struct series_usage usage = {db->series_count, db->series_size};
     bool near = is_near(usage.count, limits.count_max) || is_near(usage.size, limits.size_max) ||
                 is_near(tsdb_series_memory(db), tsdb_series_budget(db));
-    const struct table *largest = series_largest_table(v->catalog);
+    const struct table *largest =
+        is_near(usage.count, limits.table_count_max) ? series_largest_table(v->catalog) : NULL;
     near |= largest != NULL && is_near(series_set_count(largest->series), limits.table_count_max);
+    for (size_t i = 0; !near && i < catalog_database_count(v->catalog); i++) {
+        struct quota_meter m =
+            quota_meter_of(v->catalog, bytes_str(catalog_database(v->catalog, i)), QUOTA_SERIES);
+        near = is_near(usage.count, m.max) && is_near(quota_meter_used(&m), m.max);
+    }
     version_unpin(v);
     return near;
 }

@@ -296,13 +296,19 @@ static bool may_have_nulls(const struct memory_chunk *c, size_t place, size_t fr
     return any != 0;
 }
 
-/* A column that does not exist in the chunk's version of the table is null. */
+/* A column that the chunk does not hold is null. */
 static void put_column(struct rows *rows, struct rows_column *column, const struct memory_chunk *c,
                        size_t from, size_t to)
 {
     size_t place = place_in(c, rows, column);
+    if (place == SIZE_MAX || !memory_chunk_holds(c, place)) {
+        memset(column->words + rows->count, 0, (to - from) * sizeof *column->words);
+        memset(column->nulls + rows->count, 1, to - from);
+        column->any_null = true;
+        return;
+    }
     bool simple = !value_is_long(column->type) && column->type != VALUE_BOOL;
-    if (!simple || place == SIZE_MAX || c->table->columns[place].type != column->type) {
+    if (!simple || c->table->columns[place].type != column->type) {
         for (size_t row = from; row < to; row++) {
             put_value(rows, column, c, place, row, rows->count + row - from);
         }

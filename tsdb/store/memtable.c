@@ -3,8 +3,11 @@
  * memtable.h describes the layout. */
 #include "tsdb/store/memtable.h"
 
+#include <stdlib.h>
+
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/core/arena.h"
 #include "tsdb/core/id_array.h"
 #include "tsdb/core/index_map.h"
@@ -21,6 +24,8 @@ enum {
     CHUNK_SHARE = 4, /* a new chunk holds a quarter as many rows as the series' earlier chunks */
     /* Byte limit for wide tables; a chunk still has CHUNK_ROWS_FIRST rows. */
     CHUNK_SIZE_MAX = 1024 * 1024,
+    SPARSE_ABSENT_MIN = 32,
+    HEAD_WORDS_MAX = (1 << 15) - 1,
 };
 
 _Static_assert((CHUNK_SHARE + 1) * CHUNK_ROWS_MAX <= UINT16_MAX, "capacities have 16 bits");
@@ -174,20 +179,96 @@ static void hold_table(struct memtable *m, struct table *t)
     }
 }
 
-static size_t nulls_size(const struct table *t, size_t capacity)
+/* Decides refusals too, like memtable_write_size(). */
+static bool is_sparse(size_t column_count, size_t written_count)
 {
-    return (capacity + 7) / 8 * t->column_count;
+    return column_count >= written_count + SPARSE_ABSENT_MIN && column_count >= 2 * written_count;
 }
 
-static size_t head_words(const struct table *t, size_t capacity)
+static bool is_sparse_write(const struct write_batch *w)
 {
-    size_t size = offsetof(struct memory_chunk, nulls) + nulls_size(t, capacity);
+    return is_sparse(w->table->column_count, w->column_count);
+}
+
+/* Returns the bytes of the list of columns and of the null bits in a chunk for the batch. */
+static size_t head_size(const struct write_batch *w, size_t capacity)
+{
+    size_t bitmap = (capacity + 7) / 8;
+    return is_sparse_write(w) ? sizeof(uint16_t) + (sizeof(uint16_t) + bitmap) * w->column_count
+                              : bitmap * w->table->column_count;
+}
+
+static size_t head_words(const struct write_batch *w, size_t capacity)
+{
+    size_t size = offsetof(struct memory_chunk, head) + head_size(w, capacity);
     return (size + capacity * sizeof(uint32_t) + 7) / 8;
 }
 
-static size_t chunk_size(const struct table *t, size_t capacity)
+static size_t chunk_size(const struct write_batch *w, size_t capacity)
 {
-    return head_words(t, capacity) * 8 + capacity * t->row_size;
+    size_t row_size = is_sparse_write(w) ? w->column_count * sizeof(uint64_t) : w->table->row_size;
+    return head_words(w, capacity) * 8 + capacity * row_size;
+}
+
+/* Returns the number of a sparse chunk's columns that precede table position 'place'. */
+static size_t slot_of(const struct memory_chunk *c, size_t place)
+{
+    size_t low = 0;
+    for (size_t count = c->head[0]; count > 0; count /= 2) {
+        low += c->head[1 + low + count / 2] < place ? count - count / 2 : 0;
+    }
+    return low;
+}
+
+bool memory_chunk_holds(const struct memory_chunk *c, size_t place)
+{
+    if (!c->is_sparse) {
+        return true;
+    }
+    size_t slot = slot_of(c, place);
+    return slot < c->head[0] && c->head[1 + slot] == place;
+}
+
+uint8_t *memory_chunk_nulls(const struct memory_chunk *c, size_t place)
+{
+    const uint16_t *first = c->is_sparse ? c->head + 1 + c->head[0] : c->head;
+    size_t slot = c->is_sparse ? slot_of(c, place) : place;
+    return (uint8_t *)(uintptr_t)first + (((size_t)c->capacity + 7) / 8 * slot);
+}
+
+/* Returns whether the chunk has the columns that a new chunk for the batch would have. */
+static bool suits(const struct memory_chunk *c, const struct write_batch *w)
+{
+    if (c->table != w->table || !c->is_sparse) {
+        return c->table == w->table && !is_sparse_write(w);
+    }
+    bool same = c->head[0] == w->column_count;
+    for (size_t i = 0; same && i < w->column_count; i++) {
+        same = memory_chunk_holds(c, w->columns[i].place);
+    }
+    return same;
+}
+
+static int compare_places(const void *a, const void *b)
+{
+    return *(const uint16_t *)a - *(const uint16_t *)b;
+}
+
+static void list_columns(struct memory_chunk *c, const struct write_batch *w)
+{
+    c->head[0] = (uint16_t)w->column_count;
+    for (size_t i = 0; i < w->column_count; i++) {
+        c->head[1 + i] = (uint16_t)w->columns[i].place;
+    }
+    qsort(c->head + 1, w->column_count, sizeof *c->head, compare_places);
+    CHECK(c->head[1] == 0); /* the times come first */
+}
+
+size_t memtable_charged_columns(uint32_t cluster_version, size_t column_count, size_t written_count)
+{
+    return cluster_version >= CLUSTER_VERSION_5 && is_sparse(column_count, written_count)
+               ? written_count
+               : column_count;
 }
 
 /* Every node refuses a committed write whose estimate is too large, so all releases must compute
@@ -201,37 +282,49 @@ uint64_t memtable_write_size(size_t column_count, size_t series_count, size_t ro
 
 /* Returns the row capacity of a series' next chunk. Chunks grow slowly, because thousands of series
  * that report together need new chunks at once, and all may stay nearly empty. */
-static size_t next_capacity(const struct memtable *m, const struct table *t,
+static size_t next_capacity(const struct memtable *m, const struct write_batch *w,
                             const struct memory_series *s)
 {
+    const struct table *t = w->table;
     if (s->capacity < CHUNK_ROWS_FIRST && !s->has_directory &&
         t->row_size == t->column_count * sizeof(uint64_t)) {
         return m->first_capacity;
     }
     size_t capacity = s->capacity / CHUNK_SHARE;
     capacity = capacity < CHUNK_ROWS_MAX ? capacity : CHUNK_ROWS_MAX;
-    while (capacity > CHUNK_ROWS_FIRST && chunk_size(t, capacity) > CHUNK_SIZE_MAX) {
+    while (capacity > CHUNK_ROWS_FIRST && chunk_size(w, capacity) > CHUNK_SIZE_MAX) {
         capacity /= 2;
     }
     capacity -= capacity % CHUNK_ROWS_FIRST;
     return capacity > 0 ? capacity : CHUNK_ROWS_FIRST;
 }
 
-/* Appends an empty chunk to the series' list. */
-static struct memory_chunk *add_chunk(struct memtable *m, struct memory_series *s, struct table *t,
-                                      uint64_t index)
+/* Appends an empty chunk to the series' list, for the next 'row_count' rows of the batch. */
+static struct memory_chunk *add_chunk(struct memtable *m, struct memory_series *s,
+                                      const struct write_batch *w, uint64_t index, size_t row_count)
 {
-    size_t capacity = next_capacity(m, t, s);
-    size_t words = head_words(t, capacity);
+    struct table *t = w->table;
+    size_t capacity = next_capacity(m, w, s);
+    s->has_sparse = s->has_sparse || is_sparse_write(w);
+    if (s->has_sparse && s->last != NULL) {
+        /* The next write may have other columns, so chunks grow only while the columns stay. */
+        size_t expected = row_count + (suits(s->last, w) ? (size_t)2 * s->last->capacity : 0);
+        capacity = expected < capacity ? expected : capacity;
+    }
+    size_t words = head_words(w, capacity);
     size_t front = s->has_directory && s->last == NULL ? sizeof(struct row_directory) : 0;
-    CHECK(words <= UINT16_MAX);
-    void *memory = (uint8_t *)arena_take(&m->arena, front + chunk_size(t, capacity)) + front;
+    CHECK(words <= HEAD_WORDS_MAX);
+    void *memory = (uint8_t *)arena_take(&m->arena, front + chunk_size(w, capacity)) + front;
     struct memory_chunk *c = memory;
     *c = (struct memory_chunk){.table = t,
                                .index_base = index,
                                .capacity = (uint16_t)capacity,
-                               .head_words = (uint16_t)words};
-    memset(c->nulls, 0, nulls_size(t, capacity));
+                               .head_words = words & HEAD_WORDS_MAX,
+                               .is_sparse = is_sparse_write(w)};
+    memset(c->head, 0, head_size(w, capacity));
+    if (c->is_sparse) {
+        list_columns(c, w);
+    }
     hold_table(m, t);
     if (s->last == NULL) {
         s->first = c;
@@ -252,7 +345,7 @@ static struct memory_series *add_series(struct memtable *m, struct series *serie
     struct memory_series s = {.series_id = series->id,
                               .rule = memtable_rule_for(w->table, m->rule),
                               .has_directory = table_has_row_ids(w->table)};
-    (void)add_chunk(m, &s, w->table, index);
+    (void)add_chunk(m, &s, w, index, 1);
     if (s.has_directory) {
         memset(directory_of(&s), 0, sizeof(struct row_directory));
         row_directory_init(directory_of(&s), &m->journals, w->table->id, write_batch_time(w, row));
@@ -268,13 +361,15 @@ static struct memory_series *add_series(struct memtable *m, struct series *serie
 static uint8_t *column_values(const struct memory_chunk *c, size_t place)
 {
     uint8_t *times = (uint8_t *)(uintptr_t)memory_chunk_times(c);
-    return times + (size_t)c->capacity * c->table->row_offsets[place];
+    size_t offset =
+        c->is_sparse ? slot_of(c, place) * sizeof(uint64_t) : c->table->row_offsets[place];
+    return times + c->capacity * offset;
 }
 
 static void prefetch_slots(const struct memory_chunk *c)
 {
     size_t row = atomic_load_explicit(&c->count, memory_order_relaxed);
-    size_t count = c->table->column_count;
+    size_t count = c->is_sparse ? 1 : c->table->column_count;
     __builtin_prefetch(memory_chunk_index_deltas(c) + row, 1);
     for (size_t place = 0; place < count && place < PREFETCHED_COLUMNS_MAX; place++) {
         size_t size = c->table->columns[place].type == VALUE_BOOL ? 1 : 8;
@@ -421,7 +516,7 @@ static void append_rows(struct memtable *m, struct memory_chunk *c, uint64_t ind
     for (size_t i = 0; i < w->column_count; i++) {
         append_column(m, c, &w->columns[i], from, count);
     }
-    for (size_t i = 0; i < w->absent_count; i++) {
+    for (size_t i = 0; !c->is_sparse && i < w->absent_count; i++) {
         for (size_t j = 0; j < count; j++) {
             set_null(c, w->absent[i], row + j);
         }
@@ -447,8 +542,8 @@ void memtable_append(struct memtable *m, struct series *series, uint64_t index,
     while (from < to) {
         struct memory_chunk *c = s->last;
         size_t used = atomic_load_explicit(&c->count, memory_order_relaxed);
-        if (used == c->capacity || c->table != w->table || index - c->index_base > UINT32_MAX) {
-            c = add_chunk(m, s, w->table, index);
+        if (used == c->capacity || !suits(c, w) || index - c->index_base > UINT32_MAX) {
+            c = add_chunk(m, s, w, index, to - from);
             used = 0;
         }
         CHECK(index >= c->index_base);
@@ -463,8 +558,8 @@ void memtable_append(struct memtable *m, struct series *series, uint64_t index,
 
 static void clear_nulls(struct memory_chunk *c, size_t row)
 {
-    for (size_t place = 0; place < c->table->column_count; place++) {
-        memory_chunk_nulls(c, place)[row / 8] &= (uint8_t)~(1U << (row % 8));
+    for (size_t slot = 0; slot < memory_chunk_column_count(c); slot++) {
+        memory_chunk_nulls(c, memory_chunk_column(c, slot))[row / 8] &= (uint8_t)~(1U << (row % 8));
     }
 }
 
@@ -474,7 +569,7 @@ bool memtable_replace(struct memtable *m, struct series *series, uint64_t index,
     CHECK(at < w->row_count);
     struct memory_series *s = known_rows(m, series);
     int64_t time = (int64_t)bytes_get_u64(w->columns[0].values.data + at * 8);
-    if (s == NULL || s->rule != DEDUP_OVERRIDE || s->last->table != w->table) {
+    if (s == NULL || s->rule != DEDUP_OVERRIDE || !suits(s->last, w)) {
         return false;
     }
     struct memory_chunk *c = s->last;
@@ -544,6 +639,9 @@ size_t memory_chunk_rows(const struct memory_chunk *c, uint64_t index)
 
 bool memory_chunk_is_null(const struct memory_chunk *c, size_t place, size_t row)
 {
+    if (!memory_chunk_holds(c, place)) {
+        return true;
+    }
     const uint8_t *byte = memory_chunk_nulls(c, place) + row / 8;
     return (__atomic_load_n(byte, __ATOMIC_RELAXED) >> (row % 8) & 1) != 0;
 }

@@ -9,6 +9,9 @@
  *
  *   chunk:  struct | null bits per column | padding | index deltas | times and columns
  *
+ * A write that omits most columns of a wide table goes into a sparse chunk, which holds only the
+ * written columns. Its struct is followed by their count and ascending positions, each a u16.
+ *
  * The rows of ordinary tables are also listed in a journal (row_journal.h).
  *
  * A row is written before the chunk's count includes it. The memory is freed all at once, when
@@ -32,10 +35,11 @@ struct memory_chunk {
     _Atomic(struct memory_chunk *) next;
     struct table *table;    /* table version of the chunk's rows; the memtable holds a reference */
     uint64_t index_base;    /* log index of the first row */
-    uint16_t capacity;      /* rows; a multiple of 8 if a column is BOOL */
+    uint16_t capacity;      /* rows */
     _Atomic uint16_t count; /* fully written rows */
-    uint16_t head_words;    /* offset of the times from the chunk's start, in 8-byte words */
-    uint8_t nulls[];        /* see memory_chunk_nulls() */
+    unsigned head_words : 15; /* offset of the times from the chunk's start, in 8-byte words */
+    unsigned is_sparse : 1;
+    uint16_t head[]; /* the columns of a sparse chunk, and then the null bits */
 };
 
 /* The rows of one series in one memory table. */
@@ -53,6 +57,7 @@ struct memory_series {
      * 'last'. */
     uint16_t capacity;
     bool has_directory; /* see memory_series_directory() */
+    bool has_sparse;    /* some chunk is sparse; same access rule as 'last' */
 };
 
 struct memtable;
@@ -75,8 +80,11 @@ enum memtable_stage { MEMTABLE_SERIES, MEMTABLE_CHUNK, MEMTABLE_SLOTS };
 /* Apply lane only. Prefetches the memory of that stage for an append to the series. */
 void memtable_prefetch(const struct memtable *m, const struct series *series,
                        enum memtable_stage stage);
-/* Returns an upper bound on a write's memory, excluding strings. It does not depend on which
- * columns the write supplies. */
+/* Returns for how many columns memtable_write_size() charges a write that supplies 'written_count'
+ * of the table's columns. It never falls when 'written_count' rises. */
+size_t memtable_charged_columns(uint32_t cluster_version, size_t column_count,
+                                size_t written_count);
+/* Returns an upper bound on a write's memory, excluding strings. */
 uint64_t memtable_write_size(size_t column_count, size_t series_count, size_t row_count);
 /* Overwrites the series' newest row with row 'at' of the batch if both have the same time. This
  * keeps a repeatedly written row from being stored many times. Returns false if the caller must
@@ -126,11 +134,20 @@ static inline uint32_t *memory_chunk_index_deltas(const struct memory_chunk *c)
     return (uint32_t *)(uintptr_t)memory_chunk_times(c) - c->capacity;
 }
 
-/* Returns the null bitmap of a column, with one bit per row. */
-static inline uint8_t *memory_chunk_nulls(const struct memory_chunk *c, size_t place)
+/* These list the table positions of the columns that the chunk holds. All others are null. */
+static inline size_t memory_chunk_column_count(const struct memory_chunk *c)
 {
-    return (uint8_t *)(uintptr_t)c->nulls + (((size_t)c->capacity + 7) / 8 * place);
+    return c->is_sparse ? c->head[0] : c->table->column_count;
 }
+
+static inline size_t memory_chunk_column(const struct memory_chunk *c, size_t slot)
+{
+    return c->is_sparse ? c->head[1 + slot] : slot;
+}
+
+bool memory_chunk_holds(const struct memory_chunk *c, size_t place);
+/* Returns the null bitmap of a column that the chunk holds, with one bit per row. */
+uint8_t *memory_chunk_nulls(const struct memory_chunk *c, size_t place);
 
 /* Returns the log index that wrote a row. These indexes never decrease within a series. */
 static inline uint64_t memory_chunk_index(const struct memory_chunk *c, size_t row)

@@ -259,7 +259,7 @@ enum err_code part_writer_add_block(struct part_writer *w, uint64_t table_id,
 
 static size_t count_values(const struct rows *rows)
 {
-    return rows->count * (rows->column_count + 2) + rows->heap.size / sizeof(uint64_t);
+    return rows->count * (rows->table->column_count + 1) + rows->heap.size / sizeof(uint64_t);
 }
 
 static void note_kept(struct part_writer *w, struct waiting *x)
@@ -356,7 +356,9 @@ static bool needs_bundle(struct part_writer *w, const struct rows *rows)
 enum err_code part_writer_share(struct part_writer *w, uint64_t series_id, const struct rows *rows,
                                 bool *taken, struct err *e)
 {
-    bool has_bundles = w->version >= PART_VERSION_BUNDLES && bundle_suits(rows);
+    /* The rows of a wide table may lack its unused columns, which must not change the part. */
+    bool has_bundles = w->version >= PART_VERSION_BUNDLES && bundle_suits(rows) &&
+                       rows->column_count + 1 == rows->table->column_count;
     bool is_bundled = has_bundles && needs_bundle(w, rows);
     *taken = w->version >= PART_VERSION_SHARED && rows->count > 0 &&
              (is_bundled || shared_rows_accept(rows));

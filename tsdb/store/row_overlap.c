@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/command.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/store/memtable.h"
 #include "tsdb/store/write_batch.h"
 
@@ -226,9 +227,9 @@ uint64_t row_overlap_count(const struct write_batch *w, enum dedup_rule dedup, i
 int64_t row_overlap_floor(const struct catalog *c, const struct table *t, uint64_t now_ms)
 {
     int64_t floor = now_ms > 0 ? table_floor_at(t, now_ms) : t->time_floor;
-    for (size_t i = 0; floor > t->time_floor && i < catalog_table_count(c); i++) {
-        const struct table *view = catalog_table(c, i);
-        if (table_is_rollup(view) && view->declared.rollup.source_id == t->id) {
+    for (size_t i = 0; floor > t->time_floor && i < catalog_list_count(c, CATALOG_ROLLUPS); i++) {
+        const struct table *view = catalog_list_at(c, CATALOG_ROLLUPS, i);
+        if (view->declared.rollup.source_id == t->id) {
             return t->time_floor; /* the view still counts rows beyond the retention */
         }
     }

@@ -602,11 +602,13 @@ static size_t count_used(const struct write_batch *w)
 
 uint64_t write_batch_memory(const struct write_batch *w)
 {
-    return memtable_write_size(w->table->column_count, count_used(w), w->row_count);
+    size_t columns =
+        memtable_charged_columns(w->cluster_version, w->table->column_count, w->column_count);
+    return memtable_write_size(columns, count_used(w), w->row_count);
 }
 
 /* Limits a write's memory. A request of a few kilobytes can have thousands of rows and series, and
- * each takes space for all columns of the table, even omitted ones. */
+ * each may take space for all columns of the table, even omitted ones. */
 static enum err_code check_memory(const struct write_batch *w, struct err *e)
 {
     uint64_t size = write_batch_memory(w);
@@ -650,7 +652,8 @@ enum err_code write_batch_read_next(struct write_batch *w, const struct catalog 
                                     struct bytes request, struct err *e)
 {
     struct outline o;
-    enum err_code code = read_outline(request, catalog_cluster_version(catalog), &o, e);
+    w->cluster_version = catalog_cluster_version(catalog);
+    enum err_code code = read_outline(request, w->cluster_version, &o, e);
     if (code == ERR_OK) {
         code = catalog_find(catalog, o.database, o.table, &w->table, e);
     }

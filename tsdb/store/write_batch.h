@@ -37,7 +37,8 @@ struct write_series {
 };
 
 struct write_batch {
-    bool after_gaps; /* the log may have lost entries; see table_need_id() */
+    bool after_gaps;          /* the log may have lost entries; see table_need_id() */
+    uint32_t cluster_version; /* of the catalog that the request was read with */
     struct table *table;
     size_t row_count;
     size_t column_count;

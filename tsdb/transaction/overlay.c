@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/rollup_change.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/core/index_map.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -133,7 +134,8 @@ struct overlay *overlay_open(struct tsdb_view *snapshot, struct catalog *catalog
 static bool lacks_series(const struct overlay *o, const struct tsdb_view *snapshot)
 {
     const struct catalog *own = o->version.catalog;
-    for (size_t i = 0; own != o->shared && i < catalog_table_count(own); i++) {
+    struct table_range changed = catalog_changed_tables(own, o->shared);
+    for (size_t i = changed.first; i < changed.end; i++) {
         const struct table *t = catalog_table(own, i);
         const struct table *shared = catalog_version(o->shared, t);
         if (shared != NULL && shared->series != t->series &&

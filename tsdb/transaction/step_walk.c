@@ -8,6 +8,7 @@
 #include "proto/cluster_version.h"
 #include "proto/command.h"
 #include "tsdb/access/access_change.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/table_exchange.h"
 
 struct step_walk step_walk_begin(const struct catalog *catalog, const struct access *access,
@@ -27,7 +28,8 @@ void step_walk_end(struct step_walk *w)
 
 const struct table *step_walk_lost_floor(const struct catalog *before, const struct catalog *after)
 {
-    for (size_t i = 0; i < catalog_table_count(before); i++) {
+    struct table_range changed = catalog_changed_tables(before, after);
+    for (size_t i = changed.first; i < changed.end; i++) {
         const struct table *t = catalog_table(before, i);
         const struct table *n = t->time_floor == INT64_MIN ? NULL : catalog_version(after, t);
         if (n != NULL && n->time_floor < t->time_floor) {

@@ -30,6 +30,7 @@ struct estimate {
 };
 
 struct outline {
+    size_t column_count;
     struct bytes database;
     struct bytes table;
     size_t row_count;
@@ -62,7 +63,7 @@ static struct outline outline_of(struct bytes request)
             o.database = f.bytes;
         } else if (f.number == PB_WRITE_REQUEST_TABLE) {
             o.table = f.bytes;
-        } else if (f.number == PB_WRITE_REQUEST_COLUMNS && o.row_count == 0) {
+        } else if (f.number == PB_WRITE_REQUEST_COLUMNS && o.column_count++ == 0) {
             o.row_count = count_times(f.bytes);
         }
     }
@@ -85,10 +86,12 @@ static size_t count_unseen_series(struct estimate *x, const struct table *t, str
     return count;
 }
 
-static void add_rows(struct estimate *x, const struct table *t, size_t series_count,
-                     size_t row_count)
+static void add_rows(struct estimate *x, const struct table *t, size_t written_count,
+                     size_t series_count, size_t row_count)
 {
-    x->size.rows += memtable_write_size(t->column_count, series_count, row_count);
+    size_t columns = memtable_charged_columns(catalog_cluster_version(x->catalog), t->column_count,
+                                              written_count);
+    x->size.rows += memtable_write_size(columns, series_count, row_count);
     x->size.row_count += row_count;
     if (table_has_row_ids(t)) {
         x->size.rows += row_journal_write_size(series_count, row_count);
@@ -104,7 +107,7 @@ static void add_write(struct estimate *x, struct bytes request)
         return;
     }
     size_t unseen = count_unseen_series(x, t, request);
-    add_rows(x, t, unseen, o.row_count);
+    add_rows(x, t, o.column_count, unseen, o.row_count);
     x->series_count += unseen;
     /* Any series beyond the table's current series count must be new. */
     size_t stored = series_set_count(t->series);
@@ -129,7 +132,7 @@ static void add_update(struct estimate *x, const struct row_change *change)
     size_t left = stored > x->updated_count ? stored - x->updated_count : 0;
     size_t series = rows < left ? rows : left;
     x->updated_count += series;
-    add_rows(x, t, series, rows);
+    add_rows(x, t, t->column_count, series, rows);
 }
 
 struct transaction_size transaction_size_of(const struct catalog *catalog, struct bytes steps)

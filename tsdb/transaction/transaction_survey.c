@@ -22,6 +22,12 @@ struct new_series {
     uint64_t id;
 };
 
+struct database_growth {
+    struct bytes database;
+    uint64_t series_count;
+    struct database_growth *next;
+};
+
 void transaction_survey_deinit(struct transaction_survey *s)
 {
     step_walk_end(&s->walk);
@@ -82,16 +88,47 @@ static void survey_series(struct transaction_survey *s, const struct table *t,
     }
 }
 
+/* The series that a rewrite copies do not count, because they replace those of the old table. */
+static void add_growth(struct transaction_survey *s, struct bytes database, uint64_t count)
+{
+    if (count == 0 || s->walk.basis.copies) {
+        return;
+    }
+    struct database_growth *g = s->growth;
+    while (g != NULL && !bytes_equal(g->database, database)) {
+        g = g->next;
+    }
+    if (g == NULL) {
+        g = arena_take(&s->arena, sizeof *g);
+        *g = (struct database_growth){arena_copy(&s->arena, database), 0, s->growth};
+        s->growth = g;
+    }
+    g->series_count += count;
+}
+
+static enum err_code check_quotas(const struct transaction_survey *s, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    for (const struct database_growth *g = s->growth; s->db != NULL && code == ERR_OK && g != NULL;
+         g = g->next) {
+        code = db_check_series_quota(s->db, s->walk.catalog, g->database, g->series_count,
+                                     s->walk.index, e);
+    }
+    return code;
+}
+
 /* --- steps --- */
 
 static enum err_code survey_batch(struct transaction_survey *s, const struct write_batch *w,
                                   struct err *e)
 {
+    uint64_t before = s->series_count;
     for (size_t i = 0; i < w->series_count; i++) {
         if (w->series[i].used) {
             survey_series(s, w->table, &w->series[i]);
         }
     }
+    add_growth(s, bytes_str(w->table->database), s->series_count - before);
     s->load.memory_size += write_batch_memory(w);
     if (s->load.memory_size > TRANSACTION_MEMORY_SIZE_MAX) {
         return err_set(e, ERR_RANGE,
@@ -270,7 +307,9 @@ static enum err_code survey_definition(struct transaction_survey *s, const struc
     if (code != ERR_OK || d.command != COMMAND_ROLLUP) {
         return code;
     }
+    uint64_t before = s->series_count;
     code = rollup_check_change(s->walk.catalog, d.body, &s->series_count, &s->series_size, e);
+    add_growth(s, d.database, s->series_count - before);
     return code == ERR_OK && s->db != NULL
                ? rollup_check_freeze(s->db->versions.current->rollups, d.body, e)
                : code;
@@ -313,6 +352,9 @@ enum err_code transaction_survey_run(struct transaction_survey *s, struct bytes 
     }
     if (code == ERR_OK && s->walk.has_definitions) {
         code = references_check(s->walk.catalog, e);
+    }
+    if (code == ERR_OK) {
+        code = check_quotas(s, e);
     }
     return code == ERR_OK ? tombstones_check_rows(s->tombstones, s->tombstone_count, e) : code;
 }

@@ -54,6 +54,7 @@ struct transaction_survey {
     struct row_step changed;
     struct arena arena;
     struct index_map new_series;
+    struct database_growth *growth; /* the new series of each database */
     /* The deletes that follow the first step that stores rows. Their index fields hold step
      * numbers, from 1. */
     struct row_tombstones *later_tombstones;

@@ -112,6 +112,9 @@ static const struct sql_rule statements[] = {
     {"show tags from", ANY_RIGHT},
     {"show cardinality", LOGIN},
     {"show cardinality from", ANY_RIGHT},
+    {"show cardinality by metric", LOGIN}, /* these two check SELECT on the tables of metrics */
+    {"show cardinality by label", LOGIN},
+    {"show quotas", LOGIN},
     {"show create", ANY_RIGHT},
     {"show create table", ANY_RIGHT},
     {"show create view", ANY_RIGHT},

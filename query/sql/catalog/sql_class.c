@@ -331,7 +331,8 @@ static void add_memory(const struct memory *memory, const struct series *s, uint
     for (; chunk != NULL; chunk = memory_chunk_next(chunk)) {
         size_t count = memory_chunk_rows(chunk, index);
         sum->row_count += count;
-        sum->size += count * chunk->table->row_size;
+        sum->size += count * (chunk->is_sparse ? memory_chunk_column_count(chunk) * sizeof(uint64_t)
+                                               : chunk->table->row_size);
     }
 }
 

@@ -24,7 +24,14 @@ static const struct constraint undeclared_key = {.kind = CONSTRAINT_PRIMARY_KEY}
 
 static bool has_older_twin(const struct catalog *catalog, uint64_t id, uint64_t modulus)
 {
-    for (size_t i = 0; id >= modulus && i < catalog_table_count(catalog); i++) {
+    if (id < modulus || id / modulus <= catalog_table_count(catalog)) {
+        bool has = false;
+        for (uint64_t other = id % modulus; !has && other < id; other += modulus) {
+            has = catalog_relation(catalog, other) != NULL;
+        }
+        return has;
+    }
+    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
         uint64_t other = table_relation_id(catalog_table(catalog, i));
         if (other < id && other % modulus == id % modulus) {
             return true;

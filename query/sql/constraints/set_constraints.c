@@ -8,6 +8,7 @@
  * of one session to the commit, so no row without its parent is ever stored. */
 #include "sql/access/sql_rights.h"
 #include "sql/constraints/key_checks.h"
+#include "tsdb/catalog/catalog_lists.h"
 
 enum { DEFERRALS_SIZE_MAX = 1024 * 1024 };
 
@@ -149,8 +150,8 @@ static void choose_named(struct sql_execution *x, const struct catalog *catalog,
     const struct set_constraints *s = x->tree;
     struct sql_context *c = x->context;
     bool found = false;
-    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
-        const struct table *table = catalog_table(catalog, i);
+    for (size_t i = 0; i < catalog_list_count(catalog, CATALOG_LINKED); i++) {
+        const struct table *table = catalog_list_at(catalog, CATALOG_LINKED, i);
         const struct constraint *k = declarations_constraint_named(table, name->name);
         if (k == NULL ||
             (strcmp(table->database, c->settings->database) != 0 && !table_is_temporary(table)) ||

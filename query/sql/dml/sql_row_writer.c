@@ -13,6 +13,7 @@
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/row_writer_state.h"
 #include "sql/session/sql_transaction.h"
+#include "tsdb/catalog/catalog.h"
 #include "tsdb/store/memtable.h"
 
 enum {
@@ -184,6 +185,7 @@ struct sql_row_writer *sql_row_writer_open(struct sql_context *c, struct sql_tra
     w->transaction = t;
     w->targets = targets;
     w->table = table;
+    w->cluster_version = c->catalog != NULL ? catalog_cluster_version(c->catalog) : 0;
     w->time_unit = table->precision == 3 ? 1000000 : (table->precision == 6 ? 1000 : 1);
     w->scratch.context = c;
     write_builder_init(&w->request, targets->count);
@@ -242,8 +244,11 @@ bool sql_row_writer_fail_null(struct sql_row_writer *w, const char *column)
 
 static uint64_t memory_size(const struct sql_row_writer *w)
 {
-    return memtable_write_size(w->table->column_count, w->request.series_count,
-                               w->request.row_count);
+    size_t columns = w->table->column_count;
+    if (w->taker == NULL) { /* a taker may add the other columns */
+        columns = memtable_charged_columns(w->cluster_version, columns, w->request.column_count);
+    }
+    return memtable_write_size(columns, w->request.series_count, w->request.row_count);
 }
 
 static void encode_buckets(struct sql_row_writer *w, struct buf *body)
@@ -293,8 +298,8 @@ bool sql_row_writer_finish(struct sql_row_writer *w)
            sql_continue(w->context);
 }
 
-/* Whether the request must end. Memory is checked too, because each row and series takes memory for
- * all columns of the table, however few are given. */
+/* Whether the request must end. Memory is checked too, because each row and series may take memory
+ * for columns that are not given. */
 static bool is_full(const struct sql_row_writer *w)
 {
     return write_builder_size(&w->request) + (w->request.row_count * w->pending_row_size) >=

@@ -6,11 +6,13 @@
 #include <strings.h>
 
 #include "proto/cluster_version.h"
+#include "sql/access/sql_rights.h"
 #include "sql/session/session_state.h"
 #include "sql/session/variable_definitions.h"
 #include "tsdb/access/access_limits.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/policy_links.h"
+#include "tsdb/catalog/quota.h"
 
 static const char keys_name[] = "ordinary_keys";
 
@@ -68,7 +70,9 @@ bool sql_database_may_reset_all(struct sql_context *c, const char *database)
     const struct database *d = catalog_find_database(c->catalog, bytes_str(database));
     struct database_setting setting;
     for (size_t offset = 0; d != NULL && database_next_setting(d, &offset, &setting);) {
-        if (!sql_session_may_change(c, setting.name)) {
+        bool is_quota = quota_setting_named(bytes_str(setting.name)) != NULL;
+        if (is_quota ? !sql_need_admin(c, "change quotas")
+                     : !sql_session_may_change(c, setting.name)) {
             sql_hint(c, "Reset the other settings by their names.");
             return false;
         }
@@ -104,6 +108,7 @@ static void take_database_settings(struct sql_session *s)
     struct database_setting setting;
     for (size_t offset = 0; d != NULL && database_next_setting(d, &offset, &setting);) {
         if (strcmp(setting.name, keys_name) != 0 &&
+            quota_setting_named(bytes_str(setting.name)) == NULL &&
             policy_setting_named(bytes_str(setting.name)) == NULL) {
             take_setting(s, setting.name, setting.value, SQL_VARIABLE_DATABASE);
         }

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* SHOW CARDINALITY: the number of series in each table, and the tags that cause them. */
+/* SHOW CARDINALITY: the number of series in each table or metric, and the tags or labels that
+ * cause them. SHOW QUOTAS: what each database has and may have. */
 #include <stdlib.h>
 
+#include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/statements/definitions.h"
+#include "sql/statements/label_counts.h"
+#include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/series/series_limits.h"
 
@@ -36,6 +40,7 @@ static void bind_tables(struct sql_binding *b)
 struct counted_table {
     const struct table *table;
     uint64_t count;
+    uint64_t quota_left; /* series that its database may add */
 };
 
 static int compare_counts(const void *a, const void *b)
@@ -54,6 +59,7 @@ static void add_table(struct sql_execution *x, struct counted_table t,
                       const struct series_limits *limits, uint64_t total)
 {
     uint64_t limit = t.count + (total < limits->count_max ? limits->count_max - total : 0);
+    limit = limit - t.count > t.quota_left ? t.count + t.quota_left : limit;
     if (limits->table_count_max > 0 && limits->table_count_max < limit) {
         limit = limits->table_count_max;
     }
@@ -70,6 +76,16 @@ static void add_table(struct sql_execution *x, struct counted_table t,
     sql_execution_add_row(x, row);
 }
 
+static uint64_t count_quota_left(const struct catalog *catalog, const char *database)
+{
+    struct quota_meter m = quota_meter_of(catalog, bytes_str(database), QUOTA_SERIES);
+    if (m.max == 0) {
+        return UINT64_MAX;
+    }
+    uint64_t used = quota_meter_used(&m);
+    return used < m.max ? m.max - used : 0;
+}
+
 static void run_tables(struct sql_execution *x)
 {
     const struct catalog *catalog = sql_execution_newest_catalog(x, true);
@@ -82,9 +98,13 @@ static void run_tables(struct sql_execution *x)
     size_t count = catalog_table_count(catalog);
     struct counted_table *tables = sql_new(x->arena, count + 1, sizeof *tables);
     uint64_t total = 0;
+    uint64_t left = 0;
     for (size_t i = 0; i < count; i++) {
         const struct table *t = catalog_table(catalog, i);
-        tables[i] = (struct counted_table){t, series_set_count(t->series)};
+        if (i == 0 || strcmp(t->database, tables[i - 1].table->database) != 0) {
+            left = count_quota_left(catalog, t->database);
+        }
+        tables[i] = (struct counted_table){t, series_set_count(t->series), left};
         total += table_counts_series(t) ? tables[i].count : 0;
     }
     qsort(tables, count, sizeof *tables, compare_counts);
@@ -115,8 +135,96 @@ static void run_tags(struct sql_execution *x)
     }
 }
 
+static void bind_metrics(struct sql_binding *b)
+{
+    static const struct sql_column columns[] = {{"metric_name", SQL_TEXT, -1},
+                                                {"series", SQL_INT8, -1}};
+    b->columns = columns;
+    b->column_count = SQL_COUNT(columns);
+}
+
+static void run_metrics(struct sql_execution *x)
+{
+    if (sql_execution_newest_catalog(x, true) == NULL) {
+        return;
+    }
+    struct sql_list metrics =
+        sql_count_labels(x->arena, (struct label_selection){.only_metrics = true}).metrics;
+    sql_sort_label_counts(metrics, LABEL_SERIES);
+    for (uint32_t i = 0; i < metrics.count && sql_continue(x->context); i++) {
+        const struct label_count *k = metrics.items[i];
+        const struct sql_datum row[] = {{.value.text = &k->value}, number_of(k->series_count)};
+        sql_execution_add_row(x, row);
+    }
+}
+
+static void *parse_labels(struct sql_parser *p)
+{
+    struct label_selection *s = sql_new(p->arena, 1, sizeof *s);
+    s->metric = sql_accept(p, "for") ? sql_parse_string(p) : NULL;
+    return s;
+}
+
+static void bind_labels(struct sql_binding *b)
+{
+    static const struct sql_column columns[] = {
+        {"label_name", SQL_TEXT, -1}, {"label_values", SQL_INT8, -1}, {"series", SQL_INT8, -1}};
+    b->columns = columns;
+    b->column_count = SQL_COUNT(columns);
+}
+
+static void run_labels(struct sql_execution *x)
+{
+    if (sql_execution_newest_catalog(x, true) == NULL) {
+        return;
+    }
+    struct sql_list names =
+        sql_count_labels(x->arena, *(const struct label_selection *)x->tree).names;
+    sql_sort_label_counts(names, LABEL_VALUES);
+    for (uint32_t i = 0; i < names.count && sql_continue(x->context); i++) {
+        const struct label_count *k = names.items[i];
+        const struct sql_datum row[] = {
+            {.value.text = &k->name}, number_of(k->value_count), number_of(k->series_count)};
+        sql_execution_add_row(x, row);
+    }
+}
+
+static void bind_quotas(struct sql_binding *b)
+{
+    static const struct sql_column columns[1 + (2 * QUOTA_COUNT)] = {
+        {"database_name", SQL_TEXT, -1}, {"tables", SQL_INT8, -1},
+        {"max_tables", SQL_INT8, -1},    {"columns", SQL_INT8, -1},
+        {"max_columns", SQL_INT8, -1},   {"series", SQL_INT8, -1},
+        {"max_series", SQL_INT8, -1}};
+    b->columns = columns;
+    b->column_count = SQL_COUNT(columns);
+}
+
+/* The counts cover all tables, so a right on single tables does not show them. */
+static void run_quotas(struct sql_execution *x)
+{
+    const struct catalog *catalog = sql_execution_newest_catalog(x, true);
+    for (size_t i = 0; catalog != NULL && i < catalog_database_count(catalog); i++) {
+        const char *name = catalog_database(catalog, i);
+        if (!sql_may_see(x->context->settings, name, "") ||
+            sql_rights_on(x->context->settings, name, "") == 0) {
+            continue;
+        }
+        struct sql_datum row[1 + (2 * QUOTA_COUNT)] = {text_of(x, name)};
+        for (size_t q = 0; q < QUOTA_COUNT; q++) {
+            struct quota_meter m = quota_meter_of(catalog, bytes_str(name), (enum quota)q);
+            row[1 + (2 * q)] = number_of(quota_meter_used(&m));
+            row[2 + (2 * q)] = m.max > 0 ? number_of(m.max) : (struct sql_datum){.null = true};
+        }
+        sql_execution_add_row(x, row);
+    }
+}
+
 static const struct sql_statement_kind kinds[] = {
     {"show cardinality", "SHOW", 0, NULL, bind_tables, run_tables},
     {"show cardinality from", "SHOW", 0, sql_parse_shown_table, bind_tags, run_tags},
+    {"show cardinality by metric", "SHOW", 0, NULL, bind_metrics, run_metrics},
+    {"show cardinality by label", "SHOW", 0, parse_labels, bind_labels, run_labels},
+    {"show quotas", "SHOW", 0, NULL, bind_quotas, run_quotas},
 };
 const struct sql_statement_set sql_cardinality_statements = {kinds, SQL_COUNT(kinds)};

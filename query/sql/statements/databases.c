@@ -13,6 +13,7 @@
 #include "sql/statements/definitions.h"
 #include "sql/types/sql_encoding.h"
 #include "tsdb/catalog/policy_links.h"
+#include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/schema_rules.h"
 
 enum locale_option { LOCALE, LOCALE_COLLATE, LOCALE_PROVIDER, ICU_LOCALE, LOCALE_OPTION_COUNT = 8 };
@@ -329,8 +330,8 @@ void sql_create_database_as(struct sql_execution *x, const void *tree, const cha
     create_database(x, &d);
 }
 
-/* The catalog checks the value when the command is applied. */
-static bool check_policy_setting(struct sql_execution *x, const struct sql_assignment *a)
+/* Checks a setting that the catalog reads, and no session. The catalog checks the value when the command is applied. */
+static bool check_catalog_setting(struct sql_execution *x, const struct sql_assignment *a)
 {
     struct sql_context *c = x->context;
     if (a->is_from_current) {
@@ -376,12 +377,19 @@ static bool check_assignment(struct sql_execution *x, const char *database,
     if (a->name == NULL) {
         return sql_database_may_reset_all(x->context, database);
     }
+    const char *quota = quota_setting_named(bytes_str(a->name));
+    if (quota != NULL) {
+        struct err e;
+        a->name = quota;
+        return sql_need_admin(x->context, "change quotas") && check_catalog_setting(x, a) &&
+               (quota_check_value(quota, a->value, &e) == ERR_OK || sql_fail_with(x->context, &e));
+    }
     const char *policy_setting = policy_setting_named(bytes_str(a->name));
     if (policy_setting == NULL) {
         return sql_database_setting_check(x, a);
     }
     a->name = policy_setting;
-    return check_policy_setting(x, a);
+    return check_catalog_setting(x, a);
 }
 
 void sql_set_database_setting(struct sql_execution *x, const char *database,

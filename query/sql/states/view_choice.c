@@ -10,6 +10,7 @@
 #include "sql/core/sql_strings.h"
 #include "sql/executor/scan/scans.h"
 #include "sql/states/state_views.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/rollup/rollup.h"
 
 enum { CONDITIONS_MAX = 32 }; /* few enough that both scans can push down every time bound */
@@ -321,11 +322,11 @@ static struct sql_list views_of(const struct sql_program *p, const struct table 
     const struct catalog *catalog = p->arena->context->catalog;
     struct sql_list views = {0};
     bool matters = p->explain;
-    for (size_t i = 0; !table_has_row_ids(t) && i < catalog_table_count(catalog); i++) {
-        struct table *view = catalog_table(catalog, i);
+    for (size_t i = 0; !table_has_row_ids(t) && i < catalog_list_count(catalog, CATALOG_ROLLUPS);
+         i++) {
+        struct table *view = catalog_list_at(catalog, CATALOG_ROLLUPS, i);
         const struct rollup_definition *d = &view->declared.rollup;
-        if (table_is_rollup(view) && d->source_id == t->id && d->parent_id == 0 &&
-            !view->declared.is_filling) {
+        if (d->source_id == t->id && d->parent_id == 0 && !view->declared.is_filling) {
             sql_list_add(p->arena, &views, view);
             matters |= rollup_has_states(d);
         }

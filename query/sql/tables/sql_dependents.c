@@ -7,6 +7,7 @@
 #include "proto/wire.h"
 #include "sql/normal/grouping_views.h"
 #include "sql/tables/table_changes.h"
+#include "tsdb/catalog/catalog_lists.h"
 
 enum object_kind { OBJECT_RELATION, OBJECT_COLUMN, OBJECT_DEFAULT, OBJECT_CONSTRAINT };
 
@@ -26,8 +27,8 @@ bool sql_parse_cascade(struct sql_parser *p)
 const struct table *sql_next_dependent(const struct catalog *catalog, uint64_t relation_id,
                                        const char *field, size_t *place)
 {
-    while (*place < catalog_table_count(catalog)) {
-        const struct table *t = catalog_table(catalog, (*place)++);
+    while (*place < catalog_list_count(catalog, CATALOG_LINKED)) {
+        const struct table *t = catalog_list_at(catalog, CATALOG_LINKED, (*place)++);
         for (size_t i = 0; i < t->declared.dependency_count; i++) {
             const struct dependency *d = &t->declared.dependencies[i];
             if (d->relation_id == relation_id &&

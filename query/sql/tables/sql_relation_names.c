@@ -7,6 +7,7 @@
 #include "sql/catalog/sql_temporary_names.h"
 #include "sql/core/sql_hints.h"
 #include "sql/tables/table_changes.h"
+#include "tsdb/catalog/catalog_lists.h"
 
 enum { CHOSEN_NAME_SIZE_MAX = 63 };
 
@@ -218,8 +219,8 @@ void sql_name_compare_retention(struct sql_execution *x, const char *database, c
 static bool is_constraint_name(const struct catalog *catalog, const char *database,
                                const char *name)
 {
-    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
-        const struct table *t = catalog_table(catalog, i);
+    for (size_t i = 0; i < catalog_list_count(catalog, CATALOG_LINKED); i++) {
+        const struct table *t = catalog_list_at(catalog, CATALOG_LINKED, i);
         if (declarations_constraint_named(t, name) != NULL && strcmp(t->database, database) == 0) {
             return true;
         }

@@ -10,6 +10,7 @@
 #include "sql/catalog/sql_catalog.h"
 #include "sql/constraints/key_checks.h"
 #include "sql/session/sql_account.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/transaction/conflicts.h"
 #include "tsdb/transaction/single_command.h"
 #include "tsdb/transaction/transaction_apply.h"
@@ -261,9 +262,9 @@ static bool creates_materialized_view(struct sql_transaction *t)
 {
     struct catalog *catalog = sql_transaction_definitions(t);
     bool found = false;
-    for (size_t i = 0; !found && i < catalog_table_count(catalog); i++) {
-        const struct table *view = catalog_table(catalog, i);
-        found = table_is_rollup(view) && sql_transaction_has_created(t, table_relation_id(view));
+    for (size_t i = 0; !found && i < catalog_list_count(catalog, CATALOG_ROLLUPS); i++) {
+        const struct table *view = catalog_list_at(catalog, CATALOG_ROLLUPS, i);
+        found = sql_transaction_has_created(t, table_relation_id(view));
     }
     catalog_unref(catalog);
     return found;

@@ -11,15 +11,16 @@
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/transaction/transaction_state.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_state.h"
 
 const struct table *sql_next_view_of(const struct catalog *catalog, const struct table *t,
                                      size_t *place)
 {
-    while (*place < catalog_table_count(catalog)) {
-        const struct table *view = catalog_table(catalog, (*place)++);
-        if (table_is_rollup(view) && view->declared.rollup.source_id == t->id) {
+    while (*place < catalog_list_count(catalog, CATALOG_ROLLUPS)) {
+        const struct table *view = catalog_list_at(catalog, CATALOG_ROLLUPS, (*place)++);
+        if (view->declared.rollup.source_id == t->id) {
             return view;
         }
     }

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Checks the totals of a catalog against the limits of its cluster version, and against memory. */
+#include "tsdb/catalog/catalog_limits.h"
+
+#include <inttypes.h>
+
+#include "proto/cluster_version.h"
+#include "tsdb/catalog/catalog_state.h"
+
+/* Bytes of memory. Those of a table include the smallest indexes of its series. */
+enum { TABLE_SIZE = 6144, COLUMN_SIZE = 384 };
+
+struct catalog_share catalog_limits(const struct catalog *c)
+{
+    return c->cluster_version >= CLUSTER_VERSION_5
+               ? (struct catalog_share){CATALOG_TABLES_MAX, CATALOG_COLUMNS_MAX}
+               : (struct catalog_share){LIMIT_TABLES_MAX, LIMIT_CATALOG_COLUMNS_MAX};
+}
+
+struct catalog_share catalog_totals(const struct catalog *c)
+{
+    return (struct catalog_share){catalog_table_count(c), c->column_count};
+}
+
+enum err_code catalog_check_totals(const struct catalog *c, const struct table *added,
+                                   struct err *e)
+{
+    struct catalog_share max = catalog_limits(c);
+    if (catalog_table_count(c) >= max.tables) {
+        return err_set(e, ERR_FULL, "there are %zu tables, no more are allowed", max.tables);
+    }
+    size_t columns = c->column_count + added->column_count + added->tag_count;
+    if (columns > max.columns) {
+        return err_set(e, ERR_FULL,
+                       "all tables together would have %zu columns and tags, at most %zu are "
+                       "allowed",
+                       columns, max.columns);
+    }
+    return c->declared_size + added->declared.size <= CATALOG_DECLARATIONS_SIZE_MAX
+               ? ERR_OK
+               : err_set(e, ERR_FULL,
+                         "the defaults, constraints, comments and views of all tables may take at "
+                         "most %d MiB",
+                         CATALOG_DECLARATIONS_SIZE_MAX / LIMIT_MIB);
+}
+
+enum err_code catalog_check_memory(struct catalog_share totals, uint64_t series_budget,
+                                   struct err *e)
+{
+    uint64_t size_max = series_budget / 2;
+    if (size_max == 0 ||
+        (totals.tables <= LIMIT_TABLES_MAX && totals.columns <= LIMIT_CATALOG_COLUMNS_MAX) ||
+        (totals.tables * TABLE_SIZE) + (totals.columns * COLUMN_SIZE) <= size_max) {
+        return ERR_OK;
+    }
+    return err_set(e, ERR_FULL,
+                   "cannot add tables or columns: they fill the %" PRIu64
+                   " MiB that a voter has for them: drop some, or add memory",
+                   size_max / LIMIT_MIB);
+}
