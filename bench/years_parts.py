@@ -199,7 +199,7 @@ def measure_trickle(b: Bench) -> None:
         write_slowly(sides, seconds)
         daily = [(written(side) - size) / seconds * DAY_S / 1e6
                  for side, size in zip(sides, before)]
-    against = () if missing else (daily[-1], InfluxDB.name, 1)
+    theirs, name, target = (None, "", None) if missing else (daily[-1], InfluxDB.name, 1)
     for days, ours in zip(b.ages, daily):
         b.report.add(f"trickle: written {where} for one line a second, {days:,} days", "MB/day",
-                     ours, *against, at_most=True)
+                     ours, theirs, name, target, at_most=True)
