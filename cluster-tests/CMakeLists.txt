@@ -59,7 +59,7 @@ endif()
 # Upgrades. Each test builds its release first, which takes minutes, so the gate runs only one.
 cluster_python_test(upgrade.0_4 upgrade/upgrade_0_4.py BUSY LONG SKIP_TEXT)
 cluster_c_test(upgrade upgrade/upgrade.c BUSY LONG SKIP_TEXT LABELS cluster nightly)
-foreach(name 0_1 0_2 0_3 features tiering)
+foreach(name 0_1 0_2 0_3 features tiering years)
     cluster_python_test(upgrade.${name} upgrade/upgrade_${name}.py BUSY LONG SKIP_TEXT
         LABELS cluster nightly)
 endforeach()
