@@ -282,6 +282,11 @@ void lock_server_close(struct lock_server *s)
     mem_free(s);
 }
 
+void lock_server_committed(struct lock_server *s, uint64_t index)
+{
+    lock_table_raise_floor(s->table, index);
+}
+
 void lock_server_receive(struct lock_server *s, uint64_t node, const struct lock_message *message,
                          uint64_t now_ms)
 {

@@ -36,6 +36,8 @@ struct lock_server_host {
 struct lock_server *lock_server_open(const struct lock_server_host *host, uint64_t seed);
 void lock_server_close(struct lock_server *s); /* sends nothing; NULL is fine */
 
+/* Later grants carry at least this log index (safety-rules.md L7). */
+void lock_server_committed(struct lock_server *s, uint64_t index);
 /* Handles a CALL, PING or LEAVE message. */
 void lock_server_receive(struct lock_server *s, uint64_t node, const struct lock_message *message,
                          uint64_t now_ms);

@@ -33,6 +33,7 @@ enum member_weaken {
     WEAKEN_ERAS = 1U << 16,     /* F2: the control file does not record a new era */
     /* E4: a node counts as diverged if it differs from any peer, not from a majority. */
     WEAKEN_MAJORITY = 1U << 17,
+    WEAKEN_GRANTS = 1U << 19,    /* L7: a grant does not carry the commit index */
     WEAKEN_ROOM = 1U << 20,      /* H1: a full disk is noticed only when a write fails */
     WEAKEN_DOUBT = 1U << 21,     /* A11: a node votes as usual after a power failure */
     WEAKEN_LOST_ACKS = 1U << 22, /* A13: a leader trusts what a restarted peer acknowledged */

@@ -545,12 +545,23 @@ static enum err_code list_locks(void *self, struct buf *out, struct err *e)
     return repeat(self, &r, e);
 }
 
+/* Below version 5, the leader may run a program whose grants lack the commit index. */
+static bool grants_are_barriers(void *self)
+{
+    struct sql_node_backend *b = self;
+    struct catalog *catalog = b->ops->catalog(b->node);
+    bool is_supported = catalog_cluster_version(catalog) >= CLUSTER_VERSION_5;
+    catalog_unref(catalog);
+    return is_supported && !b->ops->is_standalone(b->node);
+}
+
 static const struct sql_lock_backend lock_calls = {
     .acquire = acquire_locks,
     .release = release_locks,
     .use_lease = use_lease,
     .has_lease = has_lease,
     .give_up_lease = give_up_lease,
+    .grants_are_barriers = grants_are_barriers,
     .list = list_locks,
 };
 

@@ -100,6 +100,9 @@ enum err_code sql_protocol_read(struct sql_protocol *p, struct pg_message *out)
 
 bool sql_protocol_flush(struct sql_protocol *p)
 {
+    if (p->is_holding) {
+        return !p->output_closed;
+    }
     p->stalled_ms = 0;
     p->output_closed = p->output_closed || !pg_stream_flush(&p->stream);
     buf_reset(&p->stream.out);
@@ -121,6 +124,10 @@ void sql_protocol_refuse(struct sql_protocol *p, const struct sql_ending *why)
 {
     if (p->output_closed) {
         return;
+    }
+    if (p->is_holding) {
+        p->is_holding = false;
+        p->stream.out.size = p->held_offset;
     }
     const struct pg_report report = {
         .severity = "FATAL", .state = why->state, .message = why->message, .hint = why->hint};
@@ -303,6 +310,17 @@ static const struct request {
     {NULL, PG_COPY_FAIL, false},
 };
 
+/* Whether held responses may wait beyond this message. It must leave nothing behind that outlasts a
+ * failed transaction. */
+static bool continues_pipeline(const struct sql_protocol *p, struct pg_message message)
+{
+    bool parses_unnamed =
+        message.type == PG_PARSE && message.body.size > 0 && message.body.data[0] == 0;
+    return p->stream.out.size < PG_STREAM_BUFFER_SIZE &&
+           (parses_unnamed || message.type == PG_BIND || message.type == PG_DESCRIBE ||
+            message.type == PG_EXECUTE);
+}
+
 /* Dispatches one message. 'skipped': it was too large to be read. */
 static void handle(struct sql_protocol *p, struct pg_message message, bool skipped)
 {
@@ -313,6 +331,10 @@ static void handle(struct sql_protocol *p, struct pg_message message, bool skipp
     if (r == requests + SQL_COUNT(requests)) {
         sql_protocol_refuse(p, &invalid_message);
         return;
+    }
+    if (p->is_holding && (skipped || !continues_pipeline(p, message)) &&
+        !sql_session_settle(p->session)) {
+        set_state(p, PROTOCOL_SKIPPING);
     }
     if (r->handle == NULL || (p->state == PROTOCOL_SKIPPING && r->type != PG_SYNC)) {
         return;

@@ -26,7 +26,9 @@ struct sql_protocol {
     uint64_t stalled_ms;  /* how long the client has not read during the current flush */
     bool output_closed;   /* the client is gone, or has been sent a FATAL error */
     bool login_confirmed; /* AuthenticationOk was sent */
-    struct buf scratch;   /* arrays that a request is decoded into */
+    bool is_holding;      /* the output from 'held_offset' on may still be withdrawn (rule L9) */
+    size_t held_offset;
+    struct buf scratch; /* arrays that a request is decoded into */
     /* Why a callback has failed the statement. It replaces the session's error. */
     struct sql_error failure;
 

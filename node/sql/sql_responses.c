@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Encodes a session's results, reports and COPY data (struct sql_client) as messages of the
  * PostgreSQL protocol. */
+#include <poll.h>
 #include <stdio.h>
 
 #include "base/check.h"
@@ -341,6 +342,36 @@ static void copy_end(void *self)
     pg_put_message(&((struct sql_protocol *)self)->stream.out, PG_COPY_DONE, bytes_str(""));
 }
 
+/* --- pipelines --- */
+
+static bool is_pipelining(void *self)
+{
+    const struct pg_stream *s = &((struct sql_protocol *)self)->stream;
+    if (!pg_stream_has_input(s)) { /* some drivers send each statement in a packet of its own */
+        return poll(&(struct pollfd){.fd = s->fd, .events = POLLIN}, 1, 0) > 0;
+    }
+    return s->in.data[s->in_used] == PG_BIND || s->in.data[s->in_used] == PG_PARSE;
+}
+
+static size_t hold(void *self)
+{
+    struct sql_protocol *p = self;
+    if (!p->is_holding) {
+        p->is_holding = true;
+        p->held_offset = p->stream.out.size;
+    }
+    return p->stream.out.size;
+}
+
+static void release(void *self, size_t size)
+{
+    struct sql_protocol *p = self;
+    p->is_holding = false;
+    if (size < p->stream.out.size) {
+        p->stream.out.size = size;
+    }
+}
+
 struct sql_client sql_responses_client(struct sql_protocol *p)
 {
     return (struct sql_client){
@@ -351,6 +382,9 @@ struct sql_client sql_responses_client(struct sql_protocol *p)
         .complete = complete,
         .report = report,
         .parameter = parameter,
+        .is_pipelining = is_pipelining,
+        .hold = hold,
+        .release = release,
         .copy_begin = copy_begin,
         .copy_read = copy_read,
         .copy_write = copy_write,

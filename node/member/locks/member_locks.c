@@ -251,6 +251,16 @@ void member_list_locks(struct member *m, struct member_request *r)
 
 /* --- messages --- */
 
+static void serve_call(struct member *m, uint64_t node, const struct lock_message *message)
+{
+    if (!is_weakened(m->options.weaken, WEAKEN_GRANTS)) {
+        lock_server_committed(m->locks.server, m->replica != NULL
+                                                   ? replica_status(m->replica).commit_index
+                                                   : m->applied_index);
+    }
+    lock_server_receive(m->locks.server, node, message, m->now_ms);
+}
+
 /* Dispatches a lock message. A removed node gets no reply, so its lease expires. */
 static void take_message(struct member *m, uint64_t node, const struct lock_message *message)
 {
@@ -265,7 +275,7 @@ static void take_message(struct member *m, uint64_t node, const struct lock_mess
                 &(struct lock_message){.kind = LOCK_MESSAGE_ENDED, .token = message->token});
         } else if (l->server != NULL &&
                    (node == own_id(m) || configuration_find(&m->configuration, node) != NULL)) {
-            lock_server_receive(l->server, node, message, m->now_ms);
+            serve_call(m, node, message);
         }
         break;
     case LOCK_MESSAGE_LIST:

@@ -55,6 +55,7 @@ const struct sql_edit_plan *sql_bind_edit(const struct sql_changed_table *t, str
         join_others(t, select, &plan->edit);
     }
     plan->query = sql_binding_query(t->binding, select, assigned->columns, assigned->count);
+    t->binding->changes_one_row = sql_edits_one_row(t, where, values, plan->query);
     if (plan->query != NULL && assignments != NULL &&
         !table_traits(t->table)->replaces_duplicates) {
         sql_check_single_values(t->binding, select->from, assignments->values, "UPDATE");

@@ -77,4 +77,11 @@ const struct sql_edit_plan *sql_bind_edit(const struct sql_changed_table *t, str
                                           const struct sql_assignments *assignments);
 uint64_t sql_run_edit(struct sql_execution *x, const struct sql_edit_plan *plan);
 
+/* --- single_row.c --- */
+
+/* Whether a statement reads at most one row, by a unique key, and has no result or effect but the
+ * change of that row. 'query' computes 'values'. It and 'where' may be NULL. */
+bool sql_edits_one_row(const struct sql_changed_table *t, const struct sql_node *where,
+                       struct sql_list values, const struct sql_query *query);
+
 #endif

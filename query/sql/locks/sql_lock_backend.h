@@ -31,6 +31,8 @@ struct sql_lock_backend {
     bool (*has_lease)(void *self, uint64_t lease);
     /* Abandons 'lease' if the node still holds it, and the leader then ends it. Does not wait. */
     void (*give_up_lease)(void *self, uint64_t lease);
+    /* Whether a grant can replace a read barrier and save time (safety-rules.md L7). May be NULL. */
+    bool (*grants_are_barriers)(void *self);
     /* Appends the locks of the whole cluster, as in locks/lock_list.h. */
     enum err_code (*list)(void *self, struct buf *out, struct err *e);
 };

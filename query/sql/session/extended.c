@@ -259,6 +259,10 @@ static void execute(struct sql_request *r, struct sql_portal *portal, uint64_t r
     struct sql_session *s = r->session;
     r->text = portal->prepared->script->text;
     sql_request_announce(r);
+    if (!portal->bound->binding.only_inserts &&
+        !sql_transaction_settle_postponed(s->transaction, &r->context)) {
+        return;
+    }
     if (portal->state == SQL_PORTAL_DONE && !portal->shape.returns_rows &&
         portal->prepared->parsed != NULL) {
         sql_fail(&r->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
@@ -323,6 +327,14 @@ void sql_session_close_portal(struct sql_session *s, const char *name)
         portal->closed = true;
         sql_portal_sweep(s);
     }
+}
+
+bool sql_session_settle(struct sql_session *s)
+{
+    struct sql_request r;
+    sql_request_begin(&r, s);
+    (void)sql_transaction_settle_postponed(s->transaction, &r.context);
+    return sql_request_end(&r);
 }
 
 bool sql_session_sync(struct sql_session *s)

@@ -165,13 +165,22 @@ static bool prepare(struct sql_portal *portal)
     }
     if (portal->prepared->bound->binding.needs_view) {
         bool writes = (portal->prepared->parsed->kind->flags & SQL_STATEMENT_WRITES) != 0;
-        x->view = sql_transaction_view(x->transaction, x->context, s->stale_reads && !writes);
+        bool skips = writes && portal->prepared->bound->binding.changes_one_row &&
+                     sql_transaction_skip_barrier(x->transaction);
+        x->view =
+            sql_transaction_view(x->transaction, x->context, skips || (s->stale_reads && !writes));
         if (x->view == NULL || !sql_prepared_bind(s, x->context, portal->prepared, x->view)) {
             return false;
+        }
+        if (skips && !portal->prepared->bound->binding.changes_one_row) {
+            return sql_transaction_ask_rerun(x->transaction, x->context, "the table was altered");
         }
         if (portal->prepared->bound->binding.reads_replacing) {
             sql_transaction_fix_snapshot(x->transaction);
         }
+    }
+    if (portal->prepared->bound->binding.only_inserts && portal->name != NULL) {
+        sql_transaction_allow_postponing(x->transaction);
     }
     adopt_plan(portal);
     portal->checked_epoch = portal->bound->epoch;

@@ -257,12 +257,25 @@ static void report_error(struct sql_request *r)
     sql_session_terminate(s);
 }
 
+/* The client gets the first error of a pipeline, which may be that of a postponed statement. */
+static void prefer_earlier_error(struct sql_request *r)
+{
+    const struct sql_error later = r->context.error;
+    r->context.error = (struct sql_error){0};
+    if (sql_transaction_settle_postponed(r->session->transaction, &r->context)) {
+        r->context.error = later;
+    } else {
+        r->where = NULL;
+    }
+}
+
 bool sql_request_end(struct sql_request *r)
 {
     struct sql_session *s = r->session;
     bool ok = !sql_failed(&r->context);
     sql_transaction_warn_of_losses(s->transaction);
     if (!ok) {
+        prefer_earlier_error(r);
         sql_account_failure(s, r->parsed, &r->context.error);
         sql_session_release_lone(s);
         sql_slot_advances_clear(&s->slot_advances);

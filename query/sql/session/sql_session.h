@@ -69,6 +69,13 @@ struct sql_client {
     /* ParameterStatus: for all reported settings in sql_session_open(), later for changed ones. */
     void (*parameter)(void *self, const char *name, const char *value);
 
+    /* These three are for pipelines (safety-rules.md L9), and may all be NULL. is_pipelining()
+     * returns whether the next statement has begun to arrive. hold() stops sending responses, and
+     * returns the size of those that wait. release() keeps at most 'size' bytes, and sends again. */
+    bool (*is_pipelining)(void *self);
+    size_t (*hold)(void *self);
+    void (*release)(void *self, size_t size);
+
     /* CopyInResponse or CopyOutResponse. */
     bool (*copy_begin)(void *self, bool in, bool binary, size_t column_count);
     /* Waits for the next CopyData, CopyDone or CopyFail. '*data' is valid until the next call.
@@ -144,6 +151,9 @@ void sql_session_close_statement(struct sql_session *s, const char *name);
 void sql_session_close_portal(struct sql_session *s, const char *name);
 /* Outside a transaction block, commits what was executed since the last Sync. */
 bool sql_session_sync(struct sql_session *s);
+/* Completes the statements whose responses are on hold. While there are any, call it before each
+ * message other than Bind, Describe, Execute and the Parse of the unnamed statement. */
+bool sql_session_settle(struct sql_session *s);
 /* Sends a command tag that was held back for Sync because its statement might be retried after a
  * write conflict. Call it before any message other than Sync. */
 void sql_session_flush(struct sql_session *s);

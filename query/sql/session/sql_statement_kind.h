@@ -38,6 +38,8 @@ struct sql_binding {
     size_t column_count;
     bool needs_view; /* execution needs a read view, and the plan is bound to that view's catalog */
     bool reads_replacing; /* the statement reads a replacing table */
+    bool changes_one_row; /* it reads only the row that it changes, by a unique key (rule L7) */
+    bool only_inserts; /* it adds rows to an ordinary table, and reads and returns none (rule L9) */
     bool has_nanoseconds; /* a query of the statement does not round its times to microseconds */
     const struct sql_query *first_query; /* the first query bound for the statement; may be NULL */
     const void *plan;

@@ -51,6 +51,14 @@ void sql_transaction_begin_statement(struct sql_transaction *t, struct sql_execu
  * the changes undone. */
 bool sql_transaction_end_attempt(struct sql_transaction *t);
 void sql_transaction_end_statement(struct sql_transaction *t);
+/* Call it before a statement that changes one row by its key takes its view. True: the view may be
+ * stale, because the grant of the row's lock will serve as the read barrier (safety-rules.md L7). */
+bool sql_transaction_skip_barrier(struct sql_transaction *t);
+/* Lets the running INSERT share one lock request with its neighbours in a pipeline (L9). */
+void sql_transaction_allow_postponing(struct sql_transaction *t);
+/* Takes the locks and checks the keys of the postponed INSERTs, and releases their responses. Call
+ * it before any other statement and before a commit. After an error the transaction must fail. */
+bool sql_transaction_settle_postponed(struct sql_transaction *t, struct sql_context *c);
 /* Call it before each WITH item and before the main statement. They all share one read view. */
 void sql_transaction_begin_part(struct sql_transaction *t, bool has_several_changes);
 /* Blocks even those writers of the table that take no lock, until the transaction ends. The

@@ -11,6 +11,8 @@ enum sql_weaken {
     SQL_WEAKEN_RECHECKS = 1 << 0, /* T3: a refused commit is proposed again without its checks */
     /* T5: a validation or rewrite does not block other writers of its tables. */
     SQL_WEAKEN_CLOSURES = 1 << 1,
+    SQL_WEAKEN_GRANTS = 1 << 2, /* L7: a statement's row is not compared at the grant's index */
+    SQL_WEAKEN_CONFIRMATION = 1 << 3, /* L8: a statement without a change gets no read barrier */
 };
 
 struct sql_trial {

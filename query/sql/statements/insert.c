@@ -8,9 +8,11 @@
  * written one at a time. */
 #include "sql/dml/change_batches.h"
 #include "sql/dml/sql_row_writer.h"
+#include "sql/planner/sql_plan.h"
 #include "sql/session/sql_account.h"
 #include "sql/session/sql_statement_kind.h"
 #include "sql/statements/sql_literal_rows.h"
+#include "tsdb/catalog/temporary_catalog.h"
 
 struct insert {
     struct sql_table_name table;
@@ -235,6 +237,9 @@ static void bind_insert(struct sql_binding *b)
     }
     plan->parameter_types = b->parameter_types;
     plan->goes_by_row = !sql_failed(c) && must_go_by_row(b->arena, plan);
+    b->only_inserts = table_has_row_ids(targets->table) && !table_is_temporary(targets->table) &&
+                      insert->conflict == NULL && insert->returning.count == 0 && !b->needs_view &&
+                      (plan->query == NULL || (width > 0 && !plan->query->program->has_effects));
 }
 
 static void run_insert(struct sql_execution *x)

@@ -91,6 +91,8 @@ static void discard(struct sql_transaction *t)
     sql_transaction_keep_closures(t, 0);
     sql_transaction_end_attempts(t);
     sql_locks_end_transaction(t->locks);
+    mem_free(t->postponed);
+    t->postponed = NULL;
     sql_transaction_keep_savepoints(t, 0);
     sql_transaction_keep_deferred(t, 0);
     sql_transaction_forget_defined(t);
@@ -432,8 +434,9 @@ bool sql_transaction_commit(struct sql_transaction *t, struct sql_context *c,
 {
     CHECK(t->state != SQL_FAILED);
     t->conflicted = false;
-    bool is_settled = t->statement == NULL ||
-                      (sql_transaction_forbid_rerun(t, c) && sql_transaction_settle(t, c));
+    bool is_settled = sql_transaction_settle_postponed(t, c) &&
+                      (t->statement == NULL ||
+                       (sql_transaction_forbid_rerun(t, c) && sql_transaction_settle(t, c)));
     bool committed = is_settled && sql_locks_check(t->locks, c) &&
                      (sql_transaction_propose(t, c) || (rerun != NULL && retry(t, c, rerun)));
     if (committed) {

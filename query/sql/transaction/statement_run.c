@@ -6,8 +6,10 @@
  * and definitions are then compared with a newer view, and its keys are checked on that view. */
 #include <stdlib.h>
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "sql/constraints/key_checks.h"
+#include "sql/locks/sql_lock_backend.h"
 #include "sql/session/sql_trial.h"
 #include "sql/session/sql_variables.h"
 #include "sql/sql.h"
@@ -224,6 +226,53 @@ void sql_transaction_want_table(struct sql_transaction *t, const struct table *t
     sql_list_add(s->execution->arena, &s->wanted.tables, relied);
 }
 
+/* --- the grant as a read barrier --- */
+
+bool sql_transaction_skip_barrier(struct sql_transaction *t)
+{
+    struct sql_statement_run *s = t->statement;
+    const struct sql_lock_backend *locks = t->backend->locks;
+    if (locks == NULL || locks->grants_are_barriers == NULL || s->attempt > 0 || s->outer != NULL ||
+        t->attempts.is_retrying || t->now.deferred_count > 0 || !sql_transaction_may_move(t) ||
+        !locks->grants_are_barriers(t->backend->self) ||
+        strcmp(sql_transaction_isolation(t), "repeatable read") == 0 ||
+        strcmp(sql_session_setting(t->session, "atomic_changes"), "off") == 0) {
+        return false;
+    }
+    s->barrier = SQL_BARRIER_AWAITED;
+    s->lock_savepoint = sql_locks_savepoint(t->locks);
+    return true;
+}
+
+/* Checks that the statement's plan and rights hold in 'now', a view that covers its grant. */
+static bool pass_barrier(struct sql_transaction *t, struct sql_context *c,
+                         const struct tsdb_view *now)
+{
+    struct sql_statement_run *s = t->statement;
+    if (s->barrier != SQL_BARRIER_AWAITED) {
+        return true;
+    }
+    if (sql_view_catalog(now) != sql_view_catalog(t->reads.snapshot->view)) {
+        return sql_transaction_ask_rerun(t, c, "a definition has changed");
+    }
+    s->barrier = SQL_BARRIER_GRANTED;
+    return sql_execution_check_rights(s->execution);
+}
+
+/* Whether the attempt has an outcome that neither a read barrier nor a commit confirms. */
+static bool needs_confirmation(const struct sql_transaction *t, const struct sql_context *c)
+{
+    const struct sql_statement_run *s = t->statement;
+    if (s->barrier == SQL_BARRIER_USUAL || sql_is_weakened(t->backend, SQL_WEAKEN_CONFIRMATION) ||
+        sqlstate_is(c->error.state, SQLSTATE_QUERY_CANCELED)) {
+        return false;
+    }
+    if (s->barrier == SQL_BARRIER_AWAITED) {
+        return sql_failed(c) || s->wanted.row_count == 0; /* no grant is to come */
+    }
+    return sql_failed(c) ? !s->wants_rerun : !s->changes_rows;
+}
+
 /* --- acquiring the locks --- */
 
 /* Defines one global lock order, which rules out deadlocks between single statements. A stronger
@@ -244,19 +293,29 @@ static int compare_locks(const void *a, const void *b)
     return (int)y->mode - (int)x->mode;
 }
 
+static void sort_locks(struct sql_wanted_locks *wanted)
+{
+    if (wanted->count > 1) {
+        qsort(wanted->locks, wanted->count, sizeof *wanted->locks, compare_locks);
+    }
+}
+
 static bool acquire(struct sql_transaction *t, struct sql_context *c, uint64_t *index)
 {
     struct sql_statement_run *s = t->statement;
     if (s->wanted.count == 0) {
         return true;
     }
-    qsort(s->wanted.locks, s->wanted.count, sizeof *s->wanted.locks, compare_locks);
+    sort_locks(&s->wanted);
     const struct lock_request request = {s->wanted.locks, s->wanted.count, LOCK_WAIT, NULL};
     const struct sql_table_version *first =
         s->wanted.tables.count > 0 ? s->wanted.tables.items[0] : NULL;
     bool ok = sql_locks_acquire(t->locks, c, &request, first != NULL ? first->name : NULL, index);
     s->wanted.count = s->wanted.row_count = s->wanted.key_count = 0;
     s->wanted.escalated_id = 0;
+    if (!ok) { /* a failed wait says nothing about rows, and must not be repeated */
+        (s->is_action ? s->outer : s)->barrier = SQL_BARRIER_USUAL;
+    }
     return ok;
 }
 
@@ -284,6 +343,7 @@ static bool check_rows(struct sql_transaction *t, struct sql_context *c,
     struct sql_statement_run *s = t->statement;
     bool defines = t->now.definitions_size > s->start.definitions_size;
     if (t->reads.snapshot == NULL || defines || !s->changes_rows ||
+        sql_is_weakened(t->backend, SQL_WEAKEN_GRANTS) ||
         sql_transaction_check_conflicts(t, c, view, s->start.steps_size)) {
         return true;
     }
@@ -297,7 +357,8 @@ static bool check_granted(struct sql_transaction *t, struct sql_context *c, uint
 {
     if (t->reads.snapshot != NULL && tsdb_view_index(t->reads.snapshot->view) >= index) {
         struct catalog *applied = t->backend->catalog(t->backend->self);
-        bool is_current = check_definitions(t, c, applied);
+        bool is_current =
+            pass_barrier(t, c, t->reads.snapshot->view) && check_definitions(t, c, applied);
         catalog_unref(applied);
         return is_current;
     }
@@ -307,8 +368,8 @@ static bool check_granted(struct sql_transaction *t, struct sql_context *c, uint
     if (now == NULL) {
         return false;
     }
-    bool ok = check_definitions(t, c, sql_view_catalog(now)) && check_rows(t, c, now) &&
-              sql_row_locks_check(t, c, now);
+    bool ok = pass_barrier(t, c, now) && check_definitions(t, c, sql_view_catalog(now)) &&
+              check_rows(t, c, now) && sql_row_locks_check(t, c, now);
     if (ok && sql_transaction_may_move(t)) {
         return sql_transaction_move_snapshot(t, c, now, false);
     }
@@ -367,7 +428,8 @@ bool sql_transaction_settle(struct sql_transaction *t, struct sql_context *c)
     return s->is_action || sql_key_checks_run_new(t, c);
 }
 
-static bool prepare_rerun(struct sql_transaction *t, struct sql_context *c)
+/* The next attempt reads a view that includes the log entry 'index'. */
+static bool prepare_rerun(struct sql_transaction *t, struct sql_context *c, uint64_t index)
 {
     struct sql_statement_run *s = t->statement;
     struct sql_trial *trial = sql_trial_of(t->backend);
@@ -388,6 +450,8 @@ static bool prepare_rerun(struct sql_transaction *t, struct sql_context *c)
                                     .execution = s->execution,
                                     .start = start,
                                     .attempt = s->attempt + 1,
+                                    .barrier = s->barrier,
+                                    .lock_savepoint = s->lock_savepoint,
                                     .has_new_snapshot = s->has_new_snapshot,
                                     .is_action = s->is_action,
                                     .parent = s->is_action ? s->parent : NULL,
@@ -397,21 +461,44 @@ static bool prepare_rerun(struct sql_transaction *t, struct sql_context *c)
     if (t->reads.snapshot == NULL || !sql_transaction_may_move(t)) {
         return true;
     }
-    struct tsdb_view *now = sql_transaction_pin_newer(t, c, 0);
+    struct tsdb_view *now = sql_transaction_pin_newer(t, c, index);
     return now != NULL && sql_transaction_move_snapshot(t, c, now, false);
+}
+
+static bool settle_or_postpone(struct sql_transaction *t, struct sql_context *c)
+{
+    if (t->statement->may_postpone) {
+        sort_locks(&t->statement->wanted);
+    }
+    return sql_transaction_postpone(t, c)
+               ? !sql_failed(c)
+               : sql_transaction_settle_postponed(t, c) && sql_transaction_settle(t, c);
+}
+
+/* The locks of the unconfirmed attempts may be on a row that the statement no longer selects. */
+static bool prepare_confirmed_rerun(struct sql_transaction *t, struct sql_context *c)
+{
+    struct sql_statement_run *s = t->statement;
+    CHECK(!s->is_final);
+    s->barrier = SQL_BARRIER_USUAL;
+    sql_locks_release_to(t->locks, s->lock_savepoint);
+    return prepare_rerun(t, c, SQL_ALL_COMMITS);
 }
 
 bool sql_transaction_end_attempt(struct sql_transaction *t)
 {
     struct sql_statement_run *s = t->statement;
     struct sql_context *c = s->execution->context;
-    if (!sql_failed(c) && sql_transaction_settle(t, c)) {
+    if (!sql_failed(c) && !needs_confirmation(t, c) && settle_or_postpone(t, c)) {
         sql_transaction_check_invariants(t, c);
         return false;
     }
-    if (!s->wants_rerun || s->is_final || s->attempt == ATTEMPTS_MAX) {
+    if (needs_confirmation(t, c)) {
+        return prepare_confirmed_rerun(t, c);
+    }
+    if (!s->wants_rerun || s->is_final || s->attempt >= ATTEMPTS_MAX) {
         return false;
     }
     s->reads_replacing = false; /* everything that this attempt has read is discarded */
-    return (s->only_skips || sql_transaction_may_move(t)) && prepare_rerun(t, c);
+    return (s->only_skips || sql_transaction_may_move(t)) && prepare_rerun(t, c, 0);
 }

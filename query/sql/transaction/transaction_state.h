@@ -62,12 +62,21 @@ struct sql_wanted_locks {
     struct sql_list tables; /* struct sql_table_version, in the execution's arena */
 };
 
+/* What makes a statement's view current (safety-rules.md L7 and L8).
+ *
+ *   USUAL ── the barrier is skipped ──► AWAITED ── its row is locked ──► GRANTED
+ *     ▲────────────────────────────────────┴── no change, or an error ─────┘ */
+enum sql_barrier { SQL_BARRIER_USUAL, SQL_BARRIER_AWAITED, SQL_BARRIER_GRANTED };
+
 /* A running statement. It may run nested statements. */
 struct sql_statement_run {
     struct sql_statement_run *outer;
     struct sql_execution *execution;
     struct sql_progress start;
     unsigned attempt;
+    enum sql_barrier barrier;
+    size_t lock_savepoint; /* the transaction's locks when the barrier was skipped */
+    bool may_postpone;
     bool has_new_snapshot; /* the statement has renewed the snapshot, or was given a current one */
     /* The statement has advanced the snapshot at least to this node's applied index. */
     bool has_moved;
@@ -143,6 +152,7 @@ struct sql_transaction {
     struct sql_savepoints savepoints;
     struct sql_statement_run *statement; /* the innermost; NULL: none is running */
     struct sql_attempts attempts;
+    struct sql_postponed *postponed; /* one allocation; NULL: no INSERT awaits its locks */
 
     struct sql_reads reads;
     struct sql_definition_steps definitions;
@@ -312,6 +322,11 @@ bool sql_transaction_revisits(const struct sql_transaction *t, const struct tabl
 void sql_transaction_note_table(struct sql_transaction *t, const struct table *table);
 /* Takes the locks, runs the referential actions and checks the keys of the running statement. */
 bool sql_transaction_settle(struct sql_transaction *t, struct sql_context *c);
+
+/* --- postponed_inserts.c --- */
+
+/* Takes over the locks and key checks of the running statement, if it can. It may set an error. */
+bool sql_transaction_postpone(struct sql_transaction *t, struct sql_context *c);
 
 /* --- row_locks.c --- */
 
