@@ -153,6 +153,7 @@ void raft_lead_end(struct replica *r)
     for (size_t i = 0; i < r->peer_count; i++) {
         r->peers[i].match_before_link = 0;
         r->peers[i].announce_ms = 0;
+        raft_send_lost(&r->peers[i]);
         r->peers[i].feed = (struct raft_feed){0};
         r->peers[i].transfer = (struct raft_guard_transfer){0};
     }
@@ -378,6 +379,9 @@ void raft_lead_settle(struct replica *r)
     CHECK(r->core.state == RAFT_LEADER);
     settle_reads(r);
     for (size_t i = 0; i < r->peer_count; i++) {
+        if (r->now_ms >= raft_send_feed_deadline(&r->peers[i])) {
+            raft_send_feed(r, &r->peers[i]);
+        }
         raft_send_announce(r, &r->peers[i]);
     }
     settle_transfer(r);
@@ -409,6 +413,7 @@ uint64_t raft_lead_deadline(const struct replica *r)
         due = earlier(due, r->transfer.deadline_ms);
     }
     for (size_t i = 0; i < r->peer_count; i++) {
+        due = earlier(due, raft_send_feed_deadline(&r->peers[i]));
         if (r->peers[i].announce_ms != 0) {
             due = earlier(due, r->peers[i].announce_ms);
         }

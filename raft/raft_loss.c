@@ -60,6 +60,7 @@ enum err_code raft_loss_peer_linked(struct replica *r, uint64_t id, struct err *
     }
     struct raft_peer *peer = raft_peer_find(r, id);
     if (peer != NULL && r->leading) {
+        raft_send_lost(peer);
         peer->match_before_link = raft_lead_match(r, id);
         CHECK(peer->match_before_link <= r->log.last);
     }

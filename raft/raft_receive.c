@@ -196,6 +196,53 @@ static void skip_checkpoint(const struct replica *r, struct raft_packet *p)
     append->prev_log_term = r->snapshot.term;
 }
 
+static void note_contact(struct replica *r, uint64_t id)
+{
+    CHECK(raft_current_term(&r->core) > 0);
+    struct raft_peer *peer = raft_peer_get(r, id);
+    if (peer != NULL) {
+        peer->contact = (struct raft_contact){.term = raft_current_term(&r->core), .ms = r->now_ms};
+    }
+}
+
+/* On a slow link, heartbeats and their responses wait behind long messages. The bytes of such a
+ * message therefore stand in for a neutral heartbeat or its response, which state nothing about a
+ * log and confirm no read. That ends once the peer's own clock shows that it has sent neither for an
+ * election timeout, so a former leader that serves a snapshot prevents no election. */
+void raft_receive_arriving(struct replica *r, const struct event *event)
+{
+    CHECK(event->type == EVENT_ARRIVING);
+    struct raft_peer *peer = raft_peer_find(r, event->id);
+    uint64_t term = raft_current_term(&r->core);
+    if (peer == NULL || term == 0 || peer->contact.term != term ||
+        r->now_ms - peer->contact.ms < r->options.heartbeat_ms) {
+        return;
+    }
+    struct raft_contact *contact = &peer->contact;
+    CHECK(contact->ms <= r->now_ms);
+    contact->ms = r->now_ms;
+    if (contact->peer_clock_ms == 0) {
+        contact->peer_clock_ms = event->peer_clock_ms;
+    }
+    if (event->peer_clock_ms - contact->peer_clock_ms > r->options.election_ms) {
+        return;
+    }
+    if (r->leading) {
+        CHECK(r->lead_term == term);
+        struct raft_message m = {.type = RAFT_APPEND_ENTRIES_RESULT, .server_id = peer->id};
+        m.append_entries_result =
+            (struct raft_append_entries_result){.version = RAFT_MESSAGE_RESULT_VERSION,
+                                                .term = term,
+                                                .features = RAFT_MESSAGE_FEATURES};
+        step_message(r, &m);
+    } else if (r->core.state == RAFT_FOLLOWER && r->leader_id == peer->id && !r->succession.dead) {
+        struct raft_packet p;
+        raft_guard_neutral(&p, peer->id, term);
+        raft_succession_heard(r);
+        step_message(r, &p.core);
+    }
+}
+
 static void receive_append(struct replica *r, struct raft_packet *p,
                            const struct replica_room *room)
 {
@@ -222,6 +269,7 @@ static void receive_append(struct replica *r, struct raft_packet *p,
     if (!r->stopped && raft_current_term(&r->core) == term) {
         raft_follow_heard(r, p->core.server_id);
         raft_follow_committed(r, term, committed);
+        note_contact(r, p->core.server_id);
     }
 }
 
@@ -236,6 +284,10 @@ static void receive_append_result(struct replica *r, struct raft_packet *p)
         (raft_loss_peer_lost(r, p->core.server_id, result->rejected) ||
          !raft_guard_rejection(&r->guards, result, match))) {
         return;
+    }
+    if (leader && result->term == raft_current_term(&r->core)) {
+        note_contact(r, p->core.server_id);
+        raft_send_result(r, p->core.server_id, result);
     }
     step_message(r, &p->core);
     CHECK(!r->stopped || r->actions->count > 0);

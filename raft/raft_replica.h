@@ -20,6 +20,7 @@
 
 #include "base/random.h"
 #include "raft/raft_core.h"
+#include "raft/raft_flight.h"
 #include "raft/raft_guard.h"
 #include "raft/raft_history.h"
 #include "raft/raft_log.h"
@@ -33,7 +34,8 @@ enum {
     RAFT_FEED_ENTRIES = 256,          /* entries per catch-up batch */
     RAFT_FEED_SIZE = 256 * LIMIT_KIB, /* bytes per catch-up batch, unless one entry is larger */
     RAFT_FEED_GROWTH_MAX = 4,         /* maximum factor by which batches grow for a fast peer */
-    RAFT_APPLY_ENTRIES = 512,         /* entries per ACTION_APPLY */
+    RAFT_WINDOW_SIZE_MAX = 16 * LIMIT_MIB, /* unacknowledged bytes at which new entries wait */
+    RAFT_APPLY_ENTRIES = 512,              /* entries per ACTION_APPLY */
     /* How far a server may lag when it is promoted. A leader may have this many uncommitted
      * entries. */
     RAFT_CATCH_UP_DISTANCE = LIMIT_UNCOMMITTED_ENTRIES,
@@ -45,10 +47,9 @@ enum {
     RAFT_ANNOUNCE_MS = 2,   /* how long a commit index waits for an append that carries it */
 };
 
-/* A "feed" sends a lagging peer its missing committed entries, from memory or disk. The next
- * batch is sent when the peer has stored the previous one, so that new writes continue in
- * between. Batches grow while the peer stores them quickly. With one small batch per disk sync,
- * it would never catch up. */
+/* A "feed" sends a lagging peer its missing entries, from memory or disk. It sends one batch at a
+ * time, so that new writes continue in between. While the peer stores each batch within a heartbeat
+ * interval, first the batches grow, and then the window of unacknowledged bytes. */
 struct raft_feed {
     bool active;
     uint64_t begin;    /* first index of the feed */
@@ -56,7 +57,13 @@ struct raft_feed {
     uint64_t end;      /* last entry that libraft wanted to send */
     uint64_t token;    /* token of the pending disk read, or 0 */
     uint64_t moved_ms; /* when the last batch was sent or requested from disk */
-    unsigned growth;   /* batch size factor, 1 to RAFT_FEED_GROWTH_MAX */
+};
+
+/* The last append or response of a peer, or the bytes that stood in for it. */
+struct raft_contact {
+    uint64_t term;
+    uint64_t ms;
+    uint64_t peer_clock_ms; /* the peer's clock when bytes first stood in, or 0 */
 };
 
 struct raft_peer {
@@ -70,6 +77,9 @@ struct raft_peer {
     uint64_t neutral_ms;  /* last neutral heartbeat, which the peer answers without disk I/O */
     uint64_t match_before_link; /* the peer's match index when its current connection came up */
     struct raft_feed feed;
+    struct raft_flight flight;
+    unsigned pace; /* quickly stored batches less slow ones; sets a feed's batch size and window */
+    struct raft_contact contact;
     struct raft_guard_transfer transfer; /* the transfer of our snapshot to the peer */
 };
 
@@ -220,6 +230,7 @@ void raft_settle(struct replica *r);
 
 /* --- raft_receive.c --- */
 enum err_code raft_receive(struct replica *r, const struct event *event, struct err *e);
+void raft_receive_arriving(struct replica *r, const struct event *event);
 
 /* --- raft_send.c --- */
 void raft_send_packet(struct replica *r, uint64_t peer, const struct raft_packet *p);
@@ -230,6 +241,13 @@ void raft_send_commit(struct replica *r, struct raft_peer *peer, uint64_t index)
 void raft_send_announce(struct replica *r, struct raft_peer *peer);
 /* Sends the next catch-up batch if the peer has an active feed. */
 void raft_send_feed(struct replica *r, struct raft_peer *peer);
+/* When raft_send_feed() can send without a further acknowledgement; UINT64_MAX: never. */
+uint64_t raft_send_feed_deadline(const struct raft_peer *peer);
+/* Call it for a response of our term, before libraft sees it. */
+void raft_send_result(struct replica *r, uint64_t id,
+                      const struct raft_append_entries_result *result);
+/* Counts the unacknowledged appends as lost. */
+void raft_send_lost(struct raft_peer *peer);
 enum err_code raft_send_log_read(struct replica *r, const struct event *event, struct err *e);
 
 /* --- raft_lead.c --- */

@@ -9,6 +9,13 @@
 #include "raft/raft_actions.h"
 #include "raft/raft_replica.h"
 
+/* Each of the first steps of a peer's pace doubles its batches. Each later one adds a batch to its
+ * window. */
+enum { PACE_DOUBLINGS = 2, PACE_MAX = PACE_DOUBLINGS + 8 };
+
+_Static_assert(1 << PACE_DOUBLINGS == RAFT_FEED_GROWTH_MAX,
+               "the doublings reach the largest batch");
+
 void raft_send_packet(struct replica *r, uint64_t peer, const struct raft_packet *p)
 {
     CHECK(peer != r->options.id);
@@ -60,6 +67,8 @@ static void send_entries(struct replica *r, struct raft_peer *peer, struct entry
             p.core.append_entries.prev_log_term = term;
         }
         raft_send_packet(r, peer->id, &p);
+        raft_flight_add(&peer->flight, entries[from]->index,
+                        (struct raft_batch){entries[from + n - 1]->index, size, r->now_ms});
         from += n;
         note_append(r, peer, entries[from - 1]->index, commit);
     }
@@ -165,6 +174,12 @@ static void ask_for_life(struct replica *r, struct raft_peer *peer)
     }
 }
 
+static unsigned growth_of(const struct raft_peer *peer)
+{
+    CHECK(peer->pace <= PACE_MAX);
+    return peer->pace < PACE_DOUBLINGS ? 1U << peer->pace : RAFT_FEED_GROWTH_MAX;
+}
+
 static size_t piece_size(const struct replica *r, unsigned growth)
 {
     CHECK(growth > 0);
@@ -195,28 +210,56 @@ static void read_piece(struct replica *r, struct raft_peer *peer)
     struct raft_feed *feed = &peer->feed;
     uint64_t last = feed->end < r->log.cache_first ? feed->end : r->log.cache_first - 1;
     uint64_t count = last - feed->next + 1;
-    uint64_t count_max = (uint64_t)RAFT_FEED_ENTRIES * feed->growth;
+    uint64_t count_max = (uint64_t)RAFT_FEED_ENTRIES * growth_of(peer);
     r->token++;
     feed->token = r->token;
     struct action *a = raft_actions_put(r->actions, ACTION_READ_LOG);
     a->index = feed->next;
     a->count = (size_t)(count < count_max ? count : count_max);
-    a->size = piece_size(r, feed->growth);
+    a->size = piece_size(r, growth_of(peer));
     a->token = feed->token;
     a->id = peer->id;
 }
 
-/* Doubles the batch size if the peer stored the last batch within a heartbeat interval, and
- * resets it otherwise. */
-static void grow(const struct replica *r, struct raft_feed *feed)
+void raft_send_lost(struct raft_peer *peer)
 {
-    CHECK(feed->growth > 0);
-    CHECK(r->now_ms >= feed->moved_ms);
-    if (r->now_ms - feed->moved_ms > r->options.heartbeat_ms) {
-        feed->growth = 1;
-    } else if (feed->growth < RAFT_FEED_GROWTH_MAX) {
-        feed->growth *= 2;
+    CHECK(peer != NULL);
+    if (raft_flight_is_large(&peer->flight)) {
+        peer->feed = (struct raft_feed){0};
     }
+    peer->flight = (struct raft_flight){0};
+    peer->pace = 0;
+}
+
+void raft_send_result(struct replica *r, uint64_t id,
+                      const struct raft_append_entries_result *result)
+{
+    CHECK(result->term == raft_current_term(&r->core));
+    struct raft_peer *peer = raft_peer_find(r, id);
+    uint64_t sent_ms = 0;
+    if (peer == NULL) {
+        return;
+    }
+    if (result->rejected != 0) {
+        raft_send_lost(peer);
+    } else if (raft_flight_acknowledge(&peer->flight, result->last_log_index, &sent_ms)) {
+        CHECK(r->now_ms >= sent_ms);
+        if (r->now_ms - sent_ms > r->options.heartbeat_ms) {
+            peer->pace -= peer->pace > 0 ? 1 : 0;
+        } else if (peer->feed.active && peer->pace < PACE_MAX) {
+            peer->pace++;
+        }
+    }
+}
+
+uint64_t raft_send_feed_deadline(const struct raft_peer *peer)
+{
+    CHECK(peer->pace <= PACE_MAX);
+    CHECK(peer->feed.begin <= peer->feed.next);
+    bool has_space = peer->pace > PACE_DOUBLINGS &&
+                     peer->flight.size <= (size_t)(peer->pace - PACE_DOUBLINGS) * RAFT_APPEND_SIZE;
+    return peer->feed.active && peer->feed.token == 0 && has_space ? peer->feed.moved_ms + 1
+                                                                   : UINT64_MAX;
 }
 
 void raft_send_feed(struct replica *r, struct raft_peer *peer)
@@ -229,16 +272,15 @@ void raft_send_feed(struct replica *r, struct raft_peer *peer)
             return;
         }
         CHECK(feed->end <= r->log.last);
-        if (feed->next > feed->begin && raft_lead_match(r, peer->id) + 1 < feed->next) {
-            return; /* goes on when the peer acknowledges */
-        }
-        if (feed->next > feed->begin) {
-            grow(r, feed);
+        bool awaits_peer = feed->next > feed->begin ? raft_lead_match(r, peer->id) + 1 < feed->next
+                                                    : raft_flight_is_large(&peer->flight);
+        if (awaits_peer && r->now_ms < raft_send_feed_deadline(peer)) {
+            return;
         }
         feed->moved_ms = r->now_ms;
         if (is_cached(r, feed->next, feed->end)) {
             uint64_t first = feed->next;
-            uint64_t last = piece_end(r, first, feed->end, feed->growth);
+            uint64_t last = piece_end(r, first, feed->end, growth_of(peer));
             feed->next = last + 1;
             send_cached(r, peer, first, last);
         } else {
@@ -267,8 +309,7 @@ static void feed_request(struct replica *r, struct raft_peer *peer, uint64_t fir
         return;
     }
     if (!feed->active || first < feed->next) {
-        *feed = (struct raft_feed){
-            .active = true, .begin = first, .next = first, .end = last, .growth = 1};
+        *feed = (struct raft_feed){.active = true, .begin = first, .next = first, .end = last};
     }
     feed->end = last > feed->end ? last : feed->end;
     CHECK(feed->next <= feed->end);
@@ -329,10 +370,46 @@ static bool is_burst(const struct replica *r, uint64_t first, uint64_t last)
 static bool is_fed(const struct replica *r, const struct raft_peer *peer, uint64_t first,
                    uint64_t last)
 {
-    if (peer->feed.active || !is_cached(r, first, last) || is_burst(r, first, last)) {
+    const struct raft_flight *flight = &peer->flight;
+    CHECK(flight->count == 0 || flight->batches[0].sent_ms <= r->now_ms);
+    bool is_congested = flight->size >= RAFT_WINDOW_SIZE_MAX ||
+                        (flight->size >= RAFT_APPEND_SIZE &&
+                         r->now_ms - flight->batches[0].sent_ms >= r->options.election_ms);
+    if (is_congested || peer->feed.active || !is_cached(r, first, last) ||
+        is_burst(r, first, last)) {
         return true;
     }
     return first <= r->commit && piece_end(r, first, last, 1) < last;
+}
+
+/* Sends the entries up to 'last' that follow a large flight. Its heartbeat is an empty append behind
+ * the flight, which the peer rejects if a part was lost. */
+static void continue_flight(struct replica *r, struct raft_peer *peer, uint64_t last)
+{
+    const struct raft_flight *flight = &peer->flight;
+    CHECK(raft_flight_is_large(flight));
+    CHECK(flight->last <= r->log.last);
+    CHECK(last <= r->log.last);
+    if (last > flight->last && is_fed(r, peer, flight->last + 1, last)) {
+        feed_request(r, peer, flight->last + 1, last);
+    } else if (last > flight->last) {
+        send_cached(r, peer, flight->last + 1, last);
+    }
+    uint64_t term = 0;
+    if (is_surplus(r, peer)) {
+        ask_for_life(r, peer);
+    } else if (raft_term_at(r, flight->last, &term)) {
+        struct raft_packet p;
+        raft_guard_neutral(&p, peer->id, raft_current_term(&r->core));
+        p.core.append_entries.prev_log_index = flight->last;
+        p.core.append_entries.prev_log_term = term;
+        p.core.append_entries.leader_commit = r->commit;
+        raft_send_packet(r, peer->id, &p);
+        note_append(r, peer, flight->last, r->commit);
+    } else {
+        raft_send_lost(peer); /* truncated meanwhile; libraft will send a snapshot */
+        send_neutral(r, peer);
+    }
 }
 
 static void send_append(struct replica *r, const struct raft_message *m)
@@ -344,6 +421,10 @@ static void send_append(struct replica *r, const struct raft_message *m)
         return;
     }
     CHECK(raft_state(&r->core) == RAFT_LEADER);
+    if (raft_flight_is_large(&peer->flight)) {
+        continue_flight(r, peer, append->prev_log_index + append->n_entries);
+        return;
+    }
     if (peer->feed.active && peer->feed.token == 0 && has_waited(r, &peer->feed)) {
         /* A batch was lost. The peer will reject the next append, which tells libraft where to
          * resume. */
@@ -386,6 +467,7 @@ static void send_install(struct replica *r, const struct raft_message *m)
         return;
     }
     peer->feed = (struct raft_feed){0};
+    raft_send_lost(peer);
     bool covered =
         raft_guard_snapshot(&r->guards, &peer->transfer, r->now_ms, r->options.election_ms);
     if (!covered) {

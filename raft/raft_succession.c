@@ -86,7 +86,7 @@ void raft_succession_heard(struct replica *r)
     struct raft_succession *s = &r->succession;
     CHECK(r->leader_id != 0);
     CHECK(r->leader_id != r->options.id);
-    CHECK(r->leader_heard_ms == r->now_ms);
+    CHECK(r->leader_heard_ms <= r->now_ms);
     s->leader = r->leader_id;
     s->heard_ms = r->now_ms;
     s->dead = false;
@@ -99,7 +99,7 @@ bool raft_succession_hears_leader(const struct replica *r)
     CHECK(r->now_ms >= r->leader_heard_ms);
     CHECK(r->leader_id == 0 || r->leader_id == r->succession.leader);
     return r->leader_id != 0 && !r->succession.dead &&
-           r->now_ms - r->leader_heard_ms < r->election_ms;
+           r->now_ms - r->succession.heard_ms < r->election_ms;
 }
 
 uint64_t replica_overdue_leader(const struct replica *r, uint64_t now_ms)

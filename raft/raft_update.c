@@ -352,7 +352,7 @@ static enum replica_role role_of(const struct replica *r)
 static bool has_lost_leader(const struct replica *r)
 {
     CHECK(r->now_ms >= r->leader_heard_ms);
-    return r->now_ms - r->leader_heard_ms > 2 * (uint64_t)r->options.election_ms &&
+    return r->now_ms - r->succession.heard_ms > 2 * (uint64_t)r->options.election_ms &&
            configuration_is_read_replica(raft_history_last(&r->history), r->options.id);
 }
 

@@ -152,6 +152,8 @@ static enum err_code check_term(const struct replica_state *s, uint64_t index, u
 static enum err_code check_entries(const struct replica_state *s, struct err *e)
 {
     uint64_t term = 1;
+    CHECK(s->count == 0 || s->entries != NULL);
+    CHECK(s->older_count == 0 || s->older != NULL);
     CHECK(s->count == 0 || s->log_first > 0);
     CHECK(s->older_count == 0 || s->log_first > s->older[s->older_count - 1].index);
     for (size_t i = 0; i < s->older_count; i++) {
@@ -466,6 +468,9 @@ static enum err_code dispatch(struct replica *r, struct event *event, struct err
         return ERR_OK;
     case EVENT_PEER_LINKED:
         return raft_loss_peer_linked(r, event->id, e);
+    case EVENT_ARRIVING:
+        raft_receive_arriving(r, event);
+        return ERR_OK;
     case EVENT_COMMIT_WANTED:
         return raft_lead_commit_wanted(r, event, e);
     }

@@ -94,6 +94,7 @@ enum event_type {
     EVENT_FLOOR,          /* 'floor' is in force from now on */
     EVENT_PEER_LINKED,    /* a new link to peer 'id' is up: its process may have restarted */
     EVENT_COMMIT_WANTED,  /* leader: peer 'id' waits to hear that 'index' is committed */
+    EVENT_ARRIVING,       /* a part of a long message from peer 'id' has arrived */
 };
 
 /* The log's free space in bytes (safety-rules.md H1). Received entries that do not fit are
@@ -114,10 +115,11 @@ struct event {
     struct bytes message;   /* MESSAGE: payload of PeerMessage.raft, not yet trusted */
     struct entry **entries; /* borrowed; SUBMIT (the replica sets index and term), LOG_READ */
     size_t count;
-    uint64_t index; /* APPLIED, CHECKPOINT, INSTALLED, APPEND_DURABLE (last of the append),
+    uint64_t index;         /* APPLIED, CHECKPOINT, INSTALLED, APPEND_DURABLE (last of the append),
                              LOG_READ (first) */
-    uint64_t term;  /* APPEND_DURABLE, CHECKPOINT, INSTALLED */
-    uint64_t cut;   /* CHECKPOINT */
+    uint64_t term;          /* APPEND_DURABLE, CHECKPOINT, INSTALLED */
+    uint64_t peer_clock_ms; /* ARRIVING: the time that the peer has last sent on this link */
+    uint64_t cut;           /* CHECKPOINT */
     const struct replica_room *room; /* MESSAGE: borrowed; NULL for unlimited space */
     /* READ, LOG_READ: identifies the read. APPEND_DURABLE: the last synced ACTION_APPEND, or 0
      * for the oldest pending one that ends at (index, term). */

@@ -380,14 +380,18 @@ static void on_read(struct net_conn *conn, struct bytes input)
         peer_link_end(link, "it uses TLS");
         return;
     }
+    const struct peer_net_options *options = &link->net->options;
     link->heard_ms = now_ms(link);
     peer_inbox_push(&link->inbox, input);
-    while (link->state != LINK_ENDED) {
+    for (bool is_first = true; link->state != LINK_ENDED; is_first = false) {
         link->inbox.size_max =
             link->state == LINK_UP ? LIMIT_FRAME_SIZE_MAX : PEER_HANDSHAKE_SIZE_MAX;
         struct bytes message;
         switch (peer_inbox_next(&link->inbox, &message)) {
         case PEER_FRAME_MORE:
+            if (is_first && link->state == LINK_UP && options->events->arriving != NULL) {
+                options->events->arriving(options->context, link->hello.directory_id);
+            }
             return;
         case PEER_FRAME_MESSAGE:
             on_frame(link, message);

@@ -57,6 +57,8 @@ struct peer_events {
     void (*dead)(void *context, uint64_t id);
     /* 'message' is valid only during the call. */
     void (*message)(void *context, uint64_t id, struct bytes message);
+    /* Called when received bytes have completed no message. May be NULL. */
+    void (*arriving)(void *context, uint64_t id);
     /* Called when a peer rejects this node's Hello. 'id' is 0 if the peer did not identify
      * itself. */
     void (*refused)(void *context, uint64_t id, const struct peer_refusal *refusal);

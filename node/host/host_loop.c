@@ -184,6 +184,13 @@ static void net_message(void *context, uint64_t id, struct bytes message)
     member_peer_message(h->member, id, message);
 }
 
+static void net_arriving(void *context, uint64_t id)
+{
+    struct host *h = context;
+    member_time(h->member, now_ms(h));
+    member_peer_arriving(h->member, id);
+}
+
 static void net_refused(void *context, uint64_t id, const struct peer_refusal *refusal)
 {
     member_refused(((struct host *)context)->member, id, refusal);
@@ -200,6 +207,7 @@ const struct peer_events host_loop_net_events = {
     .down = net_down,
     .dead = net_dead,
     .message = net_message,
+    .arriving = net_arriving,
     .refused = net_refused,
     .nonce_of = net_nonce_of,
 };

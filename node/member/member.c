@@ -349,6 +349,7 @@ void member_flush(struct member *m, uint64_t now_ms)
     member_locks_flush(m);
     member_propose_batch(m);
     member_forward_flush(m);
+    fetch_ahead_flush(m);
 }
 
 static uint64_t earliest(uint64_t a, uint64_t b)
@@ -375,8 +376,8 @@ uint64_t member_deadline_ms(const struct member *m)
         at = earliest(at, m->loader.gate_open_ms);
     }
     at = earliest(at, member_log_deadline_ms(m));
-    if (m->level != NULL || m->membership.change != NULL || member_is_installing(m) ||
-        m->requests.deadline_ms != 0) {
+    if (m->level != NULL || m->membership.change != NULL || fetch_ahead_is_active(m) ||
+        member_is_installing(m) || m->requests.deadline_ms != 0) {
         at = earliest(at, m->jobs.ticked_ms + (m->level != NULL ? 1 : 20));
     }
     at = earliest(at, member_bootstrap_deadline_ms(m));

@@ -157,6 +157,8 @@ void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusa
 /* The link to a peer is up: both sides have accepted each other. */
 void member_peer_up(struct member *m, const struct peer_hello *hello);
 void member_peer_down(struct member *m, uint64_t peer_id);
+/* Bytes have arrived from the peer, perhaps only a part of a message. */
+void member_peer_arriving(struct member *m, uint64_t peer_id);
 /* Follows member_peer_down() if the peer's address refuses connections, which means that its
  * process is dead (safety-rules.md I). */
 void member_peer_dead(struct member *m, uint64_t peer_id);

@@ -695,7 +695,7 @@ static void take_message(struct member *m, uint64_t peer_id,
         member_fetch_request(m, peer_id, p->fetch_question);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FETCH_ANSWER:
-        member_fetch_response(m, peer_id, p->fetch_answer);
+        fetch_ahead_response(m, peer_id, p->fetch_answer);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FORWARD:
         member_take_forward(m, peer_id, p->forward);

@@ -233,6 +233,7 @@ void member_close(struct member *m)
     member_intake_close(m);
     member_locks_close(m);
     member_install_close(m);
+    fetch_ahead_close(m);
     member_part_repair_close(m);
     member_manifest_repair_close(m);
     member_scrub_close(m);

@@ -8,6 +8,8 @@
  * tsdb_install_finish() moves the parts into place, makes their names durable, and only then
  * writes the manifest. A crash at any point leaves the existing checkpoints intact, and the
  * next attempt reuses what was fetched. */
+#include "tsdb/checkpoint/install.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -422,6 +424,31 @@ bool tsdb_install_next(struct tsdb_install *t, struct tsdb_file *file, uint64_t 
     file->size = p->size;
     *offset = t->offset;
     return true;
+}
+
+size_t tsdb_install_upcoming(const struct tsdb_install *t, struct tsdb_file *files,
+                             size_t count_max)
+{
+    const struct part_info *parts = t->manifest.parts;
+    size_t *order = mem_array(count_max + 1, sizeof *order);
+    size_t count = 0;
+    for (size_t i = t->manifest.part_count; i-- > 0;) {
+        if (t->here[i] || i == t->at) {
+            continue;
+        }
+        size_t place = count;
+        for (; place > 0 && parts[order[place - 1]].index_until <= parts[i].index_until; place--) {
+            order[place] = order[place - 1];
+        }
+        order[place] = i;
+        count += count < count_max ? 1 : 0;
+    }
+    for (size_t i = 0; i < count; i++) {
+        part_name(parts[order[i]].hash, files[i].name);
+        files[i].size = parts[order[i]].size;
+    }
+    mem_free(order);
+    return count;
 }
 
 /* Verifies a fully fetched file, renames it, and moves on to the next missing part. */

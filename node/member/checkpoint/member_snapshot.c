@@ -18,6 +18,7 @@
 #include "node/cluster/bootstrap.h"
 #include "node/member/member_internal.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
+#include "tsdb/checkpoint/install.h"
 #include "tsdb/checkpoint/manifest.h"
 
 enum {
@@ -50,8 +51,11 @@ struct install {
     bool waits;
     bool abandoned; /* free the install when its job ends */
     struct buf manifest;
+    uint64_t manifest_size; /* 0 until its first chunk has arrived */
     struct tsdb_install *files;
     struct tsdb_file file;
+    struct tsdb_file upcoming[FETCH_AHEAD_CHUNKS_MAX]; /* the files after 'file' */
+    size_t upcoming_count;
     struct tsdb_install_progress progress;
     unsigned bad; /* complete files from 'giver' whose hash was wrong */
     uint64_t offset;
@@ -152,7 +156,9 @@ static void ask(struct member *m, struct install *t)
     } else {
         question.offset = t->manifest.size;
     }
-    member_send_question(m, t->giver, &question);
+    const struct fetch_plan plan = {t->state == INSTALL_FILES ? t->file.size : t->manifest_size,
+                                    t->upcoming, t->upcoming_count};
+    fetch_ahead_ask(m, FETCH_FOR_SNAPSHOT, t->giver, &question, &plan);
 }
 
 /* Tells the leader periodically that the install is still running. A leader that gets no fetch
@@ -313,6 +319,9 @@ static void work_files(struct job *job)
     if (j->code == ERR_OK) {
         j->more = tsdb_install_next(t->files, &t->file, &t->offset);
     }
+    if (j->more && (t->offset == 0 || j->data.size == 0)) {
+        t->upcoming_count = tsdb_install_upcoming(t->files, t->upcoming, FETCH_AHEAD_CHUNKS_MAX);
+    }
     if (j->code == ERR_OK && !j->more) {
         j->code = tsdb_install_finish(t->files, &j->index, &j->term, &j->err);
         j->time_ms = (uint64_t)io_wall_us(storage_io(s)) / 1000;
@@ -430,6 +439,7 @@ void member_fetch_response(struct member *m, uint64_t peer_id,
     t->bytes += data.size;
     if (t->state == INSTALL_MANIFEST) {
         t->index = answer->index;
+        t->manifest_size = answer->file_size;
         buf_put_bytes(&t->manifest, data);
         if (t->manifest.size < answer->file_size) {
             ask(m, t);

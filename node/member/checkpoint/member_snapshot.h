@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "node/member/checkpoint/fetch_ahead.h"
 #include "node/member/checkpoint/member_snapshot_send.h"
 #include "node/member/member.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
@@ -18,6 +19,7 @@ struct member_snapshots {
     uint64_t install_ended_ms; /* when the last install succeeded or failed; 0: never */
     size_t views; /* open readers of the tsdb, which delay its replacement by a snapshot */
     struct member_sender sender;
+    struct fetch_ahead *ahead[FETCH_READER_COUNT]; /* NULL: that reader is idle */
 };
 
 /* Fetches checkpoint 'index', or a newer one, and installs it. */

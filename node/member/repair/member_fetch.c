@@ -41,7 +41,8 @@ static void send_request(struct member *m, struct member_fetch *f)
     question.index = f->index;
     question.offset = f->offset;
     question.size_max = (uint32_t)f->size;
-    member_send_question(m, f->peer_id, &question);
+    fetch_ahead_ask(m, f->reader, f->peer_id, &question,
+                    &(struct fetch_plan){.file_size = f->file_size});
 }
 
 void member_fetch_start(struct member *m, struct member_fetch *f)

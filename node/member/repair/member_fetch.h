@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "node/member/checkpoint/fetch_ahead.h"
 #include "node/member/member.h"
 #include "node/member/member_peer.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
@@ -19,6 +20,8 @@ struct member_fetch {
     uint64_t peer_id;
     char part[TSDB_NAME_SIZE]; /* the file name; "": the manifest of checkpoint 'index' */
     uint64_t index;
+    enum fetch_reader reader;
+    uint64_t file_size; /* how far to read ahead; 0: not at all */
     uint64_t offset;
     size_t size; /* 1 to LIMIT_CHUNK_SIZE_MAX */
 

@@ -101,7 +101,8 @@ static void done_merge(struct job *job)
 
 /* --- fetching --- */
 
-static void fetch_more(struct manifest_repair *r)
+/* 'file_size' is 0 until the peer has reported it. */
+static void fetch_more(struct manifest_repair *r, uint64_t file_size)
 {
     if (r->peer_at == r->peer_count || r->copy_count == COPY_MERGE_COPIES_MAX) {
         r->state = MANIFEST_MERGING;
@@ -113,6 +114,8 @@ static void fetch_more(struct manifest_repair *r)
     r->state = MANIFEST_FETCHING;
     r->fetch = (struct member_fetch){.peer_id = r->peer_ids[r->peer_at],
                                      .index = r->checkpoint.index,
+                                     .reader = FETCH_FOR_MANIFEST,
+                                     .file_size = file_size,
                                      .offset = r->copies[r->copy_count].size,
                                      .size = LIMIT_CHUNK_SIZE_MAX};
     memcpy(r->fetch.part, r->series.name, sizeof r->fetch.part);
@@ -124,7 +127,7 @@ static void next_peer(struct manifest_repair *r)
 {
     r->copy_count += r->copies[r->copy_count].size > 0 ? 1 : 0;
     r->peer_at++;
-    fetch_more(r);
+    fetch_more(r, 0);
 }
 
 bool member_manifest_repair_response(struct member *m, uint64_t peer_id,
@@ -144,7 +147,7 @@ bool member_manifest_repair_response(struct member *m, uint64_t peer_id,
         buf_put(copy, answer->data.data, answer->data.len);
     }
     if (usable && copy->size < answer->file_size) {
-        fetch_more(r);
+        fetch_more(r, answer->file_size);
     } else {
         next_peer(r);
     }
@@ -174,7 +177,7 @@ static void done_read(struct job *job)
     }
     r->copy_count = 1;
     r->peer_at = 0;
-    fetch_more(r);
+    fetch_more(r, 0);
 }
 
 /* A peer that has just connected shortens the wait. */

@@ -566,8 +566,11 @@ static void fetch_range(struct member *m)
     struct replica_request wanted = replica_ranges_wanted(part_rebuild_ranges(r->rebuild));
     CHECK(wanted.replica < r->peer_count);
     r->state = PART_FETCHING;
-    r->fetch = (struct member_fetch){
-        .peer_id = r->peer_ids[wanted.replica], .offset = wanted.offset, .size = wanted.size};
+    r->fetch = (struct member_fetch){.peer_id = r->peer_ids[wanted.replica],
+                                     .reader = FETCH_FOR_PART,
+                                     .file_size = r->parts[r->at].file.size,
+                                     .offset = wanted.offset,
+                                     .size = wanted.size};
     memcpy(r->fetch.part, part_of(r), sizeof r->fetch.part);
     member_fetch_start(m, &r->fetch);
 }
