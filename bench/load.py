@@ -90,10 +90,11 @@ class Etcd:
         ports = free_ports(2 * count)
         self.clients = [f"127.0.0.1:{p}" for p in ports[:count]]
         self.peers = [f"127.0.0.1:{p}" for p in ports[count:]]
+        self.advertised = self.peers  # or the addresses of a proxy
         self.processes = [None] * count
 
     def start(self, i, state="new"):
-        cluster = ",".join(f"e{k + 1}=http://{p}" for k, p in enumerate(self.peers))
+        cluster = ",".join(f"e{k + 1}=http://{p}" for k, p in enumerate(self.advertised))
         command = [
             newest_program("etcd") or "etcd",
             f"--name=e{i + 1}",
@@ -101,7 +102,7 @@ class Etcd:
             f"--listen-client-urls=http://{self.clients[i]}",
             f"--advertise-client-urls=http://{self.clients[i]}",
             f"--listen-peer-urls=http://{self.peers[i]}",
-            f"--initial-advertise-peer-urls=http://{self.peers[i]}",
+            f"--initial-advertise-peer-urls=http://{self.advertised[i]}",
             f"--initial-cluster={cluster}",
             f"--initial-cluster-state={state}",
             "--heartbeat-interval=100",

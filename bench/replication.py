@@ -62,8 +62,8 @@ def checked(count_of, requests, run):
     return figures
 
 
-def ours(cluster, folder, path, message, requests, in_flight, counter):
-    leader = cluster.leader()
+def ours(cluster, folder, path, message, requests, in_flight, counter, node=None):
+    node = cluster.leader() if node is None else node
 
     def count_of():
         return sum(n[counter] for n in cluster.nodes().values())
@@ -71,17 +71,17 @@ def ours(cluster, folder, path, message, requests, in_flight, counter):
     return checked(
         count_of,
         requests,
-        lambda: h2load(folder, cluster.clients[leader], path, message, requests, in_flight,
+        lambda: h2load(folder, cluster.clients[node], path, message, requests, in_flight,
                        cluster.ca_file is not None, cluster.login_headers()),
     )
 
 
-def theirs(etcd, folder, path, message, requests, in_flight):
-    leader = etcd.wait_leader()
+def theirs(etcd, folder, path, message, requests, in_flight, node=None):
+    node = etcd.wait_leader() if node is None else node
     method = path.rsplit("/", 1)[1]
 
     def count_of():
-        text = etcd.metrics(leader)
+        text = etcd.metrics(node)
         total = 0.0
         for line in text.splitlines():
             if line.startswith("grpc_server_handled_total") and f'"{method}"' in line:
@@ -92,7 +92,7 @@ def theirs(etcd, folder, path, message, requests, in_flight):
     return checked(
         count_of,
         requests,
-        lambda: h2load(folder, etcd.clients[leader], path, message, requests, in_flight),
+        lambda: h2load(folder, etcd.clients[node], path, message, requests, in_flight),
     )
 
 

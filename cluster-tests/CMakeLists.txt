@@ -26,6 +26,7 @@ endforeach()
 
 # Replication
 cluster_python_test(changes replication/changes.py BUSY SKIP_CODE)
+cluster_python_test(distance replication/distance.py)
 cluster_python_test(follower_waits replication/follower_waits.py)
 cluster_python_test(read_replicas replication/read_replicas.py BUSY LONG SKIP_CODE)
 

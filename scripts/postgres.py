@@ -47,7 +47,7 @@ class Postgres:
         self.dsn = (f"host=127.0.0.1 port={self.port} user={USER} password={self.password}"
                     " dbname=postgres")
         self.folder = ""
-        self.primary: "Postgres | None" = None  # of a standby
+        self.primary_dsn: str | None = None  # of a standby
         self.process: subprocess.Popen[bytes] | None = None
 
     def __enter__(self) -> "Postgres":
@@ -71,10 +71,12 @@ class Postgres:
                               capture_output=True, text=True, timeout=WAIT_SECONDS).stdout.strip()
 
     @contextlib.contextmanager
-    def synchronous_standby(self) -> Iterator["Postgres"]:
-        """While it runs, a commit waits until the standby has synced it."""
+    def synchronous_standby(self, port: int | None = None) -> Iterator["Postgres"]:
+        """While it runs, a commit waits until the standby has synced it.
+
+        The standby connects to 'port', which may be that of a proxy."""
         standby = Postgres(self.settings, self.parent)
-        standby.primary = self
+        standby.primary_dsn = f"{self.dsn} port={port or self.port}"
         with standby:
             self.query("ALTER SYSTEM SET synchronous_standby_names = '*'")
             self.query("SELECT pg_reload_conf()")
@@ -101,9 +103,9 @@ class Postgres:
             how.update(stdout=output, stderr=output)
             create = [f"{self.programs}/initdb", "--no-sync", "--locale=C.UTF-8", "--encoding=UTF8",
                       "--auth=scram-sha-256", f"--username={USER}", f"--pwfile={secret}", data]
-            if self.primary is not None:
+            if self.primary_dsn is not None:
                 create = [f"{self.programs}/pg_basebackup", "--no-sync", "--checkpoint=fast",
-                          "--write-recovery-conf", "-d", self.primary.dsn, "-D", data]
+                          "--write-recovery-conf", "-d", self.primary_dsn, "-D", data]
             if subprocess.call(create, **how) != 0:
                 raise Failure(f"{os.path.basename(create[0])} failed:\n{tail(log)}")
             self.process = subprocess.Popen(

@@ -23,6 +23,8 @@ tidemark_add_ctest(sim.rollups sim 600 simulator --rollups --share 0/40)
 # Clocks that leap by years; the same.
 tidemark_add_ctest(sim.clocks sim 600 simulator --clocks --seeds 6)
 tidemark_add_ctest(sim.clocks.alone sim 600 simulator --clocks --nodes 1 --seeds 6)
+# Long and narrow links; the same.
+tidemark_add_ctest(sim.slow-links sim 600 simulator --slow-links --seeds 5)
 # Cold parts; the same.
 tidemark_add_ctest(sim.tier sim 600 simulator --tier --seeds 12)
 # Read replicas, also with cold parts; the same.

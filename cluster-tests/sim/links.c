@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "sim/world.h"
 
+#define ARRIVAL_US (20 * WORLD_MS) /* how often a node sees a part of a long message */
 #define HELLO_US (2 * WORLD_SECOND)
 
 enum link_message { LINK_HELLO = 1, LINK_ACCEPT, LINK_ASK, LINK_REFUSE, LINK_MESSAGE };
@@ -218,7 +219,10 @@ bool links_run(struct node *n)
     struct world *w = n->world;
     for (size_t i = 0; i < w->node_count; i++) {
         struct link *l = &n->links[i];
-        if (l->announced && !l->up) { /* closed by host_disconnect() */
+        if (l->announced && l->up && fake_net_is_receiving(w->net, n->number, i, w->now_us)) {
+            member_time(n->member, w->now_us / WORLD_MS);
+            member_peer_arriving(n->member, l->hello.directory_id);
+        } else if (l->announced && !l->up) { /* closed by host_disconnect() */
             lose_link(n, i, false);
             any = true;
         } else if (l->up && !l->announced && l->retry_us <= w->now_us) {
@@ -238,6 +242,11 @@ uint64_t links_next_us(const struct node *n)
     uint64_t at = UINT64_MAX;
     for (size_t i = 0; i < n->world->node_count; i++) {
         const struct link *l = &n->links[i];
+        uint64_t bytes_us = n->world->now_us + ARRIVAL_US;
+        if (l->announced && bytes_us < at &&
+            fake_net_is_receiving(n->world->net, n->number, i, bytes_us)) {
+            at = bytes_us;
+        }
         bool dials = !l->up && n->dial[i] && i > n->number;
         if ((dials || (l->up && !l->announced)) && l->retry_us < at) {
             at = l->retry_us;

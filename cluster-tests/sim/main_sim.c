@@ -6,7 +6,7 @@
  * fail. In the environment, TIDEMARK_SIM_SEEDS and TIDEMARK_SIM_FIRST stand for a missing --seeds
  * and --first. --tables runs the SQL clients of shop.c in place of the other transactions,
  * --rollups the materialized views of downsampler.c, and --tier the cold parts of tier/. --replicas
- * adds read replicas to at least three voters. */
+ * adds read replicas to at least three voters. --slow-links delays and limits all links. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -230,6 +230,7 @@ struct arguments {
     bool tables;
     bool rollups;
     bool clocks;
+    bool slow_links;
     bool verbose;
 };
 
@@ -255,12 +256,14 @@ static bool set_flag(struct arguments *a, const char *name)
     bool is_rollups = strcmp(name, "--rollups") == 0;
     bool is_tier = strcmp(name, "--tier") == 0;
     bool is_clocks = strcmp(name, "--clocks") == 0;
+    bool is_slow = strcmp(name, "--slow-links") == 0;
+    a->slow_links |= is_slow;
     a->clocks |= is_clocks;
     a->tier |= is_tier;
     a->rollups |= is_rollups;
     a->verbose |= is_verbose;
     a->tables |= is_tables;
-    return is_verbose || is_tables || is_rollups || is_tier || is_clocks;
+    return is_verbose || is_tables || is_rollups || is_tier || is_clocks || is_slow;
 }
 
 static bool has_possible_size(const struct arguments *a)
@@ -319,6 +322,7 @@ static struct world_options options_of(const struct arguments *a, uint64_t seed)
         .seed = seed,
         .weaken = a->weaken,
         .weaken_state = a->weaken_state,
+        .slow_links = a->slow_links,
         .verbose = a->verbose,
         .weaken_sql = a->weaken_sql,
         .aging = is_general || a->clocks,
@@ -342,7 +346,7 @@ int main(int argc, char **argv)
             stderr,
             "usage: simulator [--first N] [--seeds N] [--share I/N] [--nodes N] [--replicas N] "
             "[--weaken RULE (debug builds)] [--tables | --rollups | --tier | --clocks] "
-            "[--verbose]\n");
+            "[--slow-links] [--verbose]\n");
         return 2;
     }
     struct world_counts total = {0};

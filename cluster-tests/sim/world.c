@@ -56,7 +56,7 @@ void world_fail(struct world *w, const char *format, ...)
     if (w->replica_count > 0) {
         (void)fprintf(stderr, " --replicas %zu", w->replica_count);
     }
-    (void)fputs(" --verbose\n", stderr);
+    (void)fputs(w->slow_links ? " --slow-links --verbose\n" : " --verbose\n", stderr);
     abort();
 }
 
@@ -275,6 +275,12 @@ struct world *world_create(const struct world_options *options)
         w->checkpoint_step = 0;
     }
     struct fake_net_options net = w->calm ? calm_network : draw_network(&w->random);
+    w->slow_links = options->slow_links;
+    if (w->slow_links) {
+        net.delay_min_us = random_between(&w->random, 5, 40) * WORLD_MS;
+        net.delay_max_us += net.delay_min_us;
+        net.bytes_per_second = (uint64_t)256 * LIMIT_KIB << random_between(&w->random, 0, 5);
+    }
     w->net = fake_net_create(w->node_count, random_u64(&w->random), &net);
     upgrader_open(w);
     read_replicas_open(w);

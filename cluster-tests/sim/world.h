@@ -147,6 +147,7 @@ struct world_options {
     unsigned weaken_tier;  /* rules to disable in tiering: enum tier_weaken */
     bool verbose;
     bool calm;         /* no random faults and a reliable network; the test injects its own */
+    bool slow_links;   /* links have a long round trip and little bandwidth */
     bool fixed_sizes;  /* do not randomize the sizes of logs, fragments and checkpoint steps */
     size_t cache_size; /* each member's cache of applied entries; 0: as in production */
     bool aging;        /* a table whose rows expire is written to as well */
@@ -177,6 +178,7 @@ struct world {
     uint64_t fault_end_us, end_us;
     bool verbose;
     bool calm;
+    bool slow_links;
     bool discards;    /* ts.dedup.rule is discard, from before the first write on */
     bool diverges;    /* a test makes a node whose checkpoints differ */
     bool power_fails; /* crashes may lose what is not synced */

@@ -53,6 +53,7 @@ struct side {
 /* One direction between two nodes. */
 struct lane {
     bool blocked;
+    uint64_t busy_us;   /* when the last byte sent so far has entered a limited link */
     uint64_t last_us;   /* the latest arrival time scheduled so far */
     uint64_t floor_us;  /* arrival of the last control packet, which messages cannot overtake */
     struct queue held;  /* waits until the direction is open */
@@ -221,6 +222,11 @@ static void travel(struct fake_net *net, struct item *item)
 {
     struct lane *lane = lane_of(net, item->from, item->to);
     uint64_t arrival = net->now_us + random_delay(net);
+    if (net->options.bytes_per_second > 0) {
+        lane->busy_us = (lane->busy_us > net->now_us ? lane->busy_us : net->now_us) +
+                        (uint64_t)item->size * MILLION / net->options.bytes_per_second;
+        arrival += lane->busy_us - net->now_us;
+    }
     bool ordered = net->options.fifo || item->kind != ITEM_MESSAGE;
     uint64_t earliest = ordered ? lane->last_us : lane->floor_us;
     item->time_us = arrival > earliest ? arrival : earliest;
@@ -526,6 +532,12 @@ bool fake_net_send(struct fake_net *net, size_t from, size_t to, struct bytes da
         send_message(net, from, to, data);
     }
     return true;
+}
+
+bool fake_net_is_receiving(const struct fake_net *net, size_t node, size_t peer, uint64_t now_us)
+{
+    const struct lane *lane = lane_of(net, peer, node);
+    return now_us < lane->busy_us && !lane->blocked;
 }
 
 /* --- time --- */

@@ -42,6 +42,7 @@ struct fake_net_options {
     uint32_t slow_per_million;
     uint32_t loss_per_million;
     uint32_t duplicate_per_million; /* must be 0 with 'fifo' */
+    uint64_t bytes_per_second;      /* of each direction of a link; 0: unlimited */
     uint64_t connect_timeout_us;
     uint64_t break_us; /* a link goes down after holding messages for this long */
 };
@@ -89,6 +90,8 @@ bool fake_net_is_up(const struct fake_net *net, size_t node, size_t peer); /* no
 /* Sends a copy of 'data'. Returns false and sends nothing if 'from' knows that the link is down. */
 bool fake_net_send(struct fake_net *net, size_t from, size_t to, struct bytes data,
                    uint64_t now_us);
+/* Whether a limited link is carrying bytes from 'peer' to 'node'. */
+bool fake_net_is_receiving(const struct fake_net *net, size_t node, size_t peer, uint64_t now_us);
 
 /* --- time --- */
 

@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A proxy on loopback that delays and limits TCP connections, and a cluster that uses it.
+
+    with DistantCluster(programs) as cluster:
+        cluster.links.shape(round_trip_ms=30, bytes_per_second=10_000_000)
+
+The proxy is a process of its own, so that it shares no interpreter with a load. The limit applies
+to each direction of each connection.
+"""
+
+import collections
+import contextlib
+import select
+import socket
+import subprocess
+import sys
+import time
+from collections.abc import Sequence
+
+from nodes import WAIT_SECONDS, Failure
+from sql_nodes import SqlCluster
+
+HOST = "127.0.0.1"
+READ_SIZE = 1 << 18
+HELD_SIZE_MAX = 16 << 20  # stands for TCP's window
+PACKETS_PER_SECOND = 200  # on a limited link
+
+
+class Direction:
+    """The bytes that are on their way from one socket to another."""
+
+    def __init__(self, source: socket.socket, target: socket.socket) -> None:
+        self.source, self.target = source, target
+        # Each packet has its time of arrival. An empty one ends the connection.
+        self.packets: collections.deque[tuple[float, bytes]] = collections.deque()
+        self.size = 0
+        self.busy_until = 0.0
+        self.has_ended = False
+
+    def receive(self, delay: float, rate: float) -> None:
+        try:
+            data = self.source.recv(int(rate / PACKETS_PER_SECOND) + 1 if rate else READ_SIZE)
+        except ConnectionError:
+            data = b""
+        self.busy_until = max(self.busy_until, time.monotonic()) + (len(data) / rate if rate else 0)
+        self.packets.append((self.busy_until + delay, data))
+        self.size += len(data)
+        self.has_ended = not data
+
+    def deliver(self) -> bool:
+        """Returns False once the connection has ended."""
+        while self.packets and self.packets[0][0] <= time.monotonic():
+            due, data = self.packets[0]
+            try:
+                sent = self.target.send(data)
+            except BlockingIOError:
+                break
+            except OSError:
+                return False
+            if not data:
+                return False
+            self.size -= sent
+            self.packets.popleft()
+            if sent < len(data):
+                self.packets.appendleft((due, data[sent:]))
+        return True
+
+
+def accept(listener: socket.socket, port: int) -> dict[socket.socket, Direction]:
+    near, _ = listener.accept()
+    try:
+        far = socket.create_connection((HOST, port))
+    except ConnectionError:
+        near.close()
+        return {}
+    for end in (near, far):
+        end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        end.setblocking(False)
+    return {near: Direction(near, far), far: Direction(far, near)}
+
+
+def serve(ports: list[int]) -> None:
+    """Prints its own ports, and takes a delay and a rate from each line until the input ends."""
+    listeners = {socket.create_server((HOST, 0)): port for port in ports}
+    print(*(listener.getsockname()[1] for listener in listeners), flush=True)
+    ways: dict[socket.socket, Direction] = {}
+    delay = rate = 0.0
+    while True:
+        now = time.monotonic()
+        waits = {way.target: way.packets[0][0] - now for way in ways.values() if way.packets}
+        sources = [s for s, way in ways.items() if not way.has_ended and way.size < HELD_SIZE_MAX]
+        readable, _, _ = select.select(
+            [sys.stdin, *listeners, *sources], [s for s, wait in waits.items() if wait <= 0], [],
+            min((wait for wait in waits.values() if wait > 0), default=None))
+        for source in readable:
+            if source in ways:
+                ways[source].receive(delay, rate)
+            elif source in listeners:
+                ways |= accept(source, listeners[source])
+            elif line := sys.stdin.readline():
+                delay, rate = map(float, line.split())
+                print(flush=True)
+            else:
+                return
+        for way in [way for way in ways.values() if not way.deliver()]:
+            for end in (way.source, way.target):
+                ways.pop(end, None)
+                end.close()
+
+
+class SlowLinks(contextlib.AbstractContextManager["SlowLinks"]):
+    """addresses[i] leads to the loopback address targets[i], at first without a delay."""
+
+    def __init__(self, targets: Sequence[str]) -> None:
+        ports = [target.rpartition(":")[2] for target in targets]
+        self.process = subprocess.Popen([sys.executable, "-B", __file__, *ports], text=True,
+                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.addresses = [f"{HOST}:{port}" for port in self.read_line().split()]
+
+    def read_line(self) -> str:
+        if self.process.stdout is None or not (line := self.process.stdout.readline()):
+            raise Failure("the proxy has ended")
+        return str(line)
+
+    def shape(self, round_trip_ms: float, bytes_per_second: float = 0) -> None:
+        print(round_trip_ms / 2000, bytes_per_second, file=self.process.stdin, flush=True)
+        self.read_line()
+
+    def __exit__(self, *_: object) -> None:
+        self.process.communicate(timeout=WAIT_SECONDS)
+
+
+class DistantCluster(SqlCluster):
+    """Three nodes that reach each other through 'links'. Clients reach them directly."""
+
+    def __init__(self, programs: str) -> None:
+        super().__init__(programs, 3)
+        self.links = SlowLinks(self.peers)
+
+    def peer_flags(self, i: int) -> list[str]:
+        return [f"--peers={','.join(self.links.addresses)}",
+                f"--advertise-peer={self.links.addresses[i]}"]
+
+    def __enter__(self) -> "DistantCluster":
+        super().__enter__()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        with self.links:
+            super().__exit__()
+
+
+if __name__ == "__main__":
+    serve([int(port) for port in sys.argv[1:]])
