@@ -202,6 +202,10 @@ void raft_lead_pong(struct replica *r, uint64_t sender, uint64_t term, uint64_t 
     }
     raft_round_answer(&r->reads.round, round, sender);
     raft_round_answer(&r->change.round, round, sender);
+    struct raft_peer *peer = raft_peer_find(r, sender);
+    if (peer != NULL && peer->loss_round == round) {
+        peer->loss_round = 0;
+    }
 }
 
 enum err_code raft_lead_read(struct replica *r, const struct event *event, struct err *e)

@@ -56,6 +56,27 @@ TEST(raft_flight, a_distant_peer_gets_several_batches_in_a_round_trip_and_each_o
     single_close(&s);
 }
 
+TEST(raft_flight, the_rejections_of_one_loss_cause_one_repeat)
+{
+    struct single s;
+    single_open(&s, &(struct single_options){.count = 5});
+    single_lead(&s);
+    single_acknowledge(&s, 2);
+    EXPECT_OK(single_submit(&s, 1, 10000));
+    struct replica_status now = single_status(&s);
+    for (int loss = 0; loss < 2; loss++) {
+        single_forget(&s);
+        for (int i = 0; i < 5; i++) {
+            EXPECT_OK(single_result(&s, 2, now.term, now.last_index, now.last_index - 1));
+            EXPECT_OK(single_tick(&s, 100));
+        }
+        EXPECT_UINT(last_sent(&s, now.last_index - 1), now.last_index);
+        uint64_t round = single_sent(&s, 2, SINGLE_PING, 0).packet.round;
+        EXPECT_OK(single_round(&s, 2, RAFT_MESSAGE_PONG, now.term, round));
+    }
+    single_close(&s);
+}
+
 /* For three seconds, only parts of messages come from node 2. */
 static void trickle(struct single *s, bool clock_advances)
 {

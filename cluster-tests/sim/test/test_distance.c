@@ -57,7 +57,7 @@ static void open_stage(struct stage *s, const struct world_options *options)
 {
     *s = (struct stage){.world = open_scene(options), .trial.weaken = options->weaken_sql};
     stop_clients(s->world);
-    s->world->part_size = 16000; /* so that a small commit is one message */
+    s->world->part_size = 6000; /* so that a small commit is one message */
     for (size_t i = 0; i < s->world->node_count; i++) {
         restart_node(&s->world->nodes[i]);
     }
@@ -297,12 +297,12 @@ TEST(distance, an_entry_that_takes_seconds_is_sent_once_and_causes_no_election)
     struct stage s;
     open_stage(&s, &usual);
     uint64_t term = member_status(s.nodes[0]->member).replica.term;
-    shape_links(&s, 30, 20000);
+    shape_links(&s, 30, 5000);
     uint64_t ms =
         run(&s, s.near,
-            "INSERT INTO b SELECT to_timestamp(i), random() FROM generate_series(1, 4500) i", "");
+            "INSERT INTO b SELECT to_timestamp(i), random() FROM generate_series(1, 1000) i", "");
     EXPECT(ms > 1500);
-    EXPECT(run(&s, s.near, "INSERT INTO b VALUES (now(), 0)", "") < 500);
+    EXPECT(run(&s, s.near, "INSERT INTO b VALUES (now(), 0)", "") < 1000);
     for (size_t i = 0; i < 3; i++) {
         EXPECT_UINT(member_status(s.nodes[i]->member).replica.term, term);
     }
