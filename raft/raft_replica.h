@@ -81,7 +81,6 @@ struct raft_peer {
     unsigned pace; /* quickly stored batches less slow ones; sets a feed's batch size and window */
     struct raft_contact contact;
     uint64_t loss_round;                 /* the unanswered ping that follows a lost flight, or 0 */
-    uint64_t loss_index;                 /* the peer's last index at that loss */
     struct raft_guard_transfer transfer; /* the transfer of our snapshot to the peer */
 };
 

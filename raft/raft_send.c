@@ -233,15 +233,14 @@ void raft_send_lost(struct raft_peer *peer)
 }
 
 /* The peer rejects every append behind a lost one, and only the first rejection may cause a repeat.
- * A ping marks their end, because its response follows theirs. So does a longer log. */
-static void take_rejection(struct replica *r, struct raft_peer *peer, uint64_t last_index)
+ * A ping marks their end, because its response follows theirs. */
+static void take_rejection(struct replica *r, struct raft_peer *peer)
 {
     CHECK(raft_state(&r->core) == RAFT_LEADER);
     CHECK(peer->loss_round <= r->round_number);
     if (peer->loss_round == 0) {
         bool was_large = raft_flight_is_large(&peer->flight);
         raft_send_lost(peer);
-        peer->loss_index = last_index;
         peer->loss_round = was_large ? ++r->round_number : 0;
     }
     if (peer->loss_round != 0) {
@@ -260,13 +259,8 @@ void raft_send_result(struct replica *r, uint64_t id,
         return;
     }
     if (result->rejected != 0) {
-        take_rejection(r, peer, result->last_log_index);
-        return;
-    }
-    if (result->last_log_index > peer->loss_index) {
-        peer->loss_round = 0;
-    }
-    if (raft_flight_acknowledge(&peer->flight, result->last_log_index, &sent_ms)) {
+        take_rejection(r, peer);
+    } else if (raft_flight_acknowledge(&peer->flight, result->last_log_index, &sent_ms)) {
         CHECK(r->now_ms >= sent_ms);
         if (r->now_ms - sent_ms > r->options.heartbeat_ms) {
             peer->pace -= peer->pace > 0 ? 1 : 0;

@@ -315,6 +315,14 @@ TEST(replica_sending, gives_a_lagging_peer_more_when_it_stores_that_quickly)
     EXPECT(most <= RAFT_FEED_GROWTH_MAX * RAFT_FEED_SIZE / SIZE + SMALL);
 }
 
+static void answer_ping(struct single *s, uint64_t id)
+{
+    struct single_sent ping = single_sent(s, id, SINGLE_PING, 0);
+    if (ping.found) {
+        EXPECT_OK(single_round(s, id, RAFT_MESSAGE_PONG, ping.packet.term, ping.packet.round));
+    }
+}
+
 /* Nothing else would tell libraft, which takes what it asked for as sent. */
 TEST(replica_sending, begins_again_when_a_piece_is_lost)
 {
@@ -339,6 +347,7 @@ TEST(replica_sending, begins_again_when_a_piece_is_lost)
             uint64_t before = sent.packet.core.append_entries.prev_log_index;
             if (sent.found && before > 3) { /* what it lacks: refused */
                 EXPECT_OK(single_result(&s, 2, term, before, 3));
+                answer_ping(&s, 2);
                 single_forget(&s);
                 break;
             }

@@ -258,7 +258,7 @@ TEST(distance, l8_a_deposed_leader_cannot_commit_and_says_what_to_do)
     (void)run(&s, s.near, "BEGIN; UPDATE a SET v = v + 1 WHERE id = 1", "");
     run_while_healing(&s, "COMMIT", "40001");
     EXPECT_CONTAINS(connection_result(s.near)->message, "did not reach it in time");
-    EXPECT_CONTAINS(connection_result(s.near)->message, "run the transaction again");
+    EXPECT_CONTAINS(connection_result(s.near)->message, "repeat the transaction");
     expect_sum(&s, 10);
     close_stage(&s);
 }
