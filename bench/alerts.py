@@ -13,7 +13,7 @@ import urllib.request
 from typing import Any
 
 from metrics import Ours, Side, Theirs, ask, running
-from metrics_load import HEADERS, Recording, Requests, record
+from metrics_load import HEADERS, Requests, record
 from nodes import Failure
 from peers import Peer, go_peer, processor_seconds
 from report import Report, run
@@ -35,9 +35,8 @@ class Vmalert(Peer):
 
 
 class CurrentRequests(Requests):
-    def generate(self, programs: str, recording: Recording, series: int) -> int:
-        self.start_s = int(time.time()) - HISTORY_S
-        return super().generate(programs, recording, series)
+    def choose_start_s(self) -> int:
+        return int(time.time()) - HISTORY_S
 
 
 def rules_of(n: int) -> list[dict[str, Any]]:
@@ -85,6 +84,13 @@ def ingest_rate(node: Side, load: Requests, seconds: int) -> float:
     return samples / (time.monotonic() - begin)
 
 
+def check_rules(node: Side) -> None:
+    for group in json.loads(ask(node, "rules")[1])["data"]["groups"]:
+        for rule in group["rules"]:
+            if rule["health"] != "ok":
+                raise Failure(f"{rule['name']}: {rule.get('lastError', 'it has not run')}")
+
+
 def compare_cpu(node: Side, peer: Side, rules: pathlib.Path, interval: int) -> list[float]:
     """The CPU milliseconds of each side for one run of all rules."""
     vmalert = Vmalert(os.path.join(peer.folder, "vmalert"))
@@ -105,6 +111,7 @@ def compare_cpu(node: Side, peer: Side, rules: pathlib.Path, interval: int) -> l
         before = counters()
         time.sleep(2 * interval)
         after = counters()
+        check_rules(node)
         if total(vmalert.address, "vmalert_execution_errors_total"):
             raise Failure("rules of vmalert have failed")
     for selector in (RECORDED, FIRING):
@@ -142,8 +149,9 @@ def measure_all(report: Report, programs: str, folder: str, quick: bool) -> None
             node.cluster.run("rules", "load", "bench", str(rules))
             ours, theirs = compare_cpu(node, peer, rules, interval)
         beside = ingest() + ingest()
-        if total(node.address, "tidemark_rules_failing") or time.time() > load.end_s:
-            raise Failure("rules have failed, or have run past the last samples")
+        check_rules(node)
+        if time.time() > load.end_s:
+            raise Failure("the rules have run past the last samples")
         missed = total(node.address, "tidemark_rule_runs_missed_total")
         node.cluster.run("sql", "--database=bench", "-e", "DROP RULES 'rules.yml'")
         alone += ingest()

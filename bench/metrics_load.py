@@ -148,7 +148,7 @@ class Requests(fleet.Lines):
         self.seconds = seconds
         facts = pathlib.Path(f"{self.path}.json")
         if not facts.exists():
-            self.start_s = recent_start_s(seconds)
+            self.start_s = self.choose_start_s()
             facts.write_text(json.dumps([self.start_s, self.generate(programs, recording, series)]))
         self.start_s, self.series = json.loads(facts.read_text())
         self.end_s = self.start_s + seconds
@@ -157,6 +157,9 @@ class Requests(fleet.Lines):
         with open(self.path, "rb") as file:
             while size := os.pread(file.fileno(), self.header_size, self.offsets[-1]):
                 self.offsets.append(self.offsets[-1] + len(size) + int.from_bytes(size, "little"))
+
+    def choose_start_s(self) -> int:
+        return recent_start_s(self.seconds)
 
     def generate(self, programs: str, recording: Recording, series: int) -> int:
         """Returns the exact number of series."""

@@ -43,8 +43,8 @@ class Failover(AlertCase):
         self.other.recover()
         self.assertEqual(self.message("unsent", receiver=self.other),
                          self.other.refused[0]["alerts"][0])
-        self.wait("a run at the end of FOR", lambda: seconds_of(
-            self.shown("SHOW RULES", name="slow", state="ok")["last_run"]) > seconds_of(since) + 2.5)
+        self.wait("a run at the end of FOR", lambda: seconds_of(since) + 2.5 < seconds_of(
+            self.shown("SHOW RULES", name="slow", state="ok")["last_run"]))
         row = self.shown("SHOW ALERTS", name="slow")
         self.assertEqual((row["state"], row["since"]), ("firing", since))
         self.assertGreater(seconds_of(self.message("slow")["startsAt"]), seconds_of(since) + 2.499)

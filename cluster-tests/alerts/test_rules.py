@@ -12,6 +12,7 @@ import unittest
 
 from alert_case import HOT, PROGRAMS, AlertCase, seconds_of
 from harness import SqlCluster, web
+from harness.receiver import Receiver
 
 RULES = str(pathlib.Path(__file__).with_name("rules.yml"))
 
@@ -135,6 +136,25 @@ class Statements(AlertCase):
         self.nodes.psql("DROP DATABASE d; CREATE DATABASE d")
         self.assertEqual(self.sql("SHOW RULES", database="d"), [])
 
+    def test_an_erasure_reaches_the_labels_of_resolved_alerts(self):
+        def is_on_disk():
+            return subprocess.call(["grep", "-rqs", "Qx7-customer", self.nodes.data(0)]) == 0
+
+        self.start(1, "--test-small-segments", "--wal-segment-size=64KiB")
+        self.put("Qx7-customer", 90)
+        self.sql("INSERT INTO t SELECT n::text, 90 FROM generate_series(1, 20) n")
+        self.sql(f"CREATE ALERT hot EVERY 100ms NOTIFY chat {HOT}")
+        self.message("hot")
+        self.sql("CHECKPOINT")
+        self.sql("DELETE FROM t WHERE device LIKE 'Q%'")
+        self.wait("its end", lambda: len(self.sql("SHOW ALERTS")) == 20)
+        self.put("later", 90)
+        self.message("hot", device="later")
+        self.assertTrue(is_on_disk())
+        self.sql("VACUUM (ERASE, VERBOSE) t")
+        self.assertIn("/rules.alerts", self.notices)
+        self.assertFalse(is_on_disk())
+
     def test_rules_survive_a_backup_and_an_export(self):
         self.start()
         self.put("a", 90)
@@ -216,6 +236,15 @@ class Failures(AlertCase):
         options = subprocess.check_output(
             [f"{PROGRAMS}/tidemarkd", "--print-config", *self.nodes.flags], text=True)
         self.assertNotIn("/secret", rows + options + pathlib.Path(self.nodes.log(0)).read_text())
+
+    def test_a_lone_node_without_http_reports_that_it_has_no_leader(self):
+        self.chat, self.nodes = self.enterContext(Receiver()), SqlCluster(PROGRAMS, 3)
+        self.addCleanup(self.nodes.__exit__)
+        self.nodes.flags += [f"--webhook=chat={self.chat.url}", "--notify-health=chat",
+                             "--listen-http=off", "--listen-sql=off", "--test-alert-speed=1000"]
+        self.nodes.start(0)
+        self.message("TidemarkNoLeader")
+        self.assertEqual(self.nodes.stop(0, signal.SIGTERM), 0)
 
     def test_a_restarted_node_resolves_its_health_alerts(self):
         self.start(1, "--notify-health=chat")

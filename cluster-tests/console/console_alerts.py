@@ -18,8 +18,9 @@ class Alerts(Console):
         self.nodes.write_lines("iot", f"room,device={HOSTILE} heat=90\nroom,device=b heat=20")
         messages.write(self.nodes.https[0], "iot", [messages.Series(
             {"__name__": "heat", "device": HOSTILE}, [(int(time.time() - 60) * 1000, 90)])]).check()
-        for name, card, fragment in (("it's", "#chart", "#query?database=iot&table=room"),
-                                     ("metric", "#metrics-chart", "#metrics?database=iot&query=heat")):
+        for name, card, fragment in (
+                ("it's", "#chart", "#query?database=iot&table=room"),
+                ("metric", "#metrics-chart", "#metrics?database=iot&query=heat")):
             self.open(fragment)
             page.click(f"{card}-alert")
             page.find(f"{card}-receiver", "chat")

@@ -11,7 +11,7 @@ import subprocess
 import time
 import unittest
 
-from harness import WAIT_SECONDS, Failure, SqlCluster, clock_cluster, take_programs, web
+from harness import WAIT_SECONDS, Failure, clock_cluster, take_programs, web
 from harness.upgrade_cluster import released
 
 PROGRAMS = take_programs()

@@ -105,7 +105,7 @@ static void address(const struct alert_ledger *l, struct alert *a, uint32_t urls
     a->lacks_receiver = unknown.size > 0;
 }
 
-bool alert_is_delivered(const struct alert_ledger *l, const struct alert *a)
+static bool is_known_to_all(const struct alert_ledger *l, const struct alert *a)
 {
     for (size_t i = 0; i < l->receivers->count; i++) {
         if ((a->urls & 1U << i) != 0 && a->deliveries[i].phase < a->phase) {
@@ -358,7 +358,7 @@ void alert_ledger_sweep(struct alert_ledger *l, int64_t now_ms)
         if (a->phase != ALERT_RESOLVED) {
             continue;
         }
-        bool is_delivered = alert_is_delivered(l, a);
+        bool is_delivered = is_known_to_all(l, a);
         if (is_delivered || now_ms - a->missing_ms > ALERT_RETRY_MS ||
             l->resolved_size > ALERTS_RESOLVED_SIZE_MAX) {
             l->dropped_count += is_delivered ? 0 : 1;

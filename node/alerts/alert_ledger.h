@@ -95,8 +95,6 @@ struct alert_batch {
 
 const char *alert_phase_name(enum alert_phase phase);
 void alert_encode(const struct alert_ledger *l, const struct alert *a, struct buf *out);
-/* Whether all its receivers know the alert's phase. */
-bool alert_is_delivered(const struct alert_ledger *l, const struct alert *a);
 
 /* The ledger must not move, and borrows the receivers. */
 void alert_ledger_init(struct alert_ledger *l, const struct receivers *receivers);

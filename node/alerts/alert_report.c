@@ -90,8 +90,7 @@ static void put_alerts(const struct alerting *a, const struct alert_ledger *l,
     struct buf delivery = {0};
     for (const struct alert *alert = TAILQ_FIRST(&l->alerts); alert != NULL;
          alert = TAILQ_NEXT(alert, entry)) {
-        if (!bytes_equal(database, promql_labels_get(alert->labels, LABEL_DATABASE)) ||
-            (alert->phase == ALERT_RESOLVED && alert_is_delivered(l, alert))) {
+        if (!bytes_equal(database, promql_labels_get(alert->labels, LABEL_DATABASE))) {
             continue;
         }
         buf_reset(&delivery);

@@ -400,9 +400,11 @@ static const struct metric outer_metrics[] = {
 static void put_outer(struct buf *out, const struct service *s, const struct process_stats *p)
 {
     struct grpc_server_stats grpc;
-    struct http_server_stats http;
+    struct http_server_stats http = {0};
     grpc_server_stats(s->server, &grpc);
-    http_server_stats(s->http, &http);
+    if (s->http != NULL) {
+        http_server_stats(s->http, &http);
+    }
     struct outer_values v = {
         .grpc_connections = grpc.connections,
         .grpc_open = grpc.calls_open,

@@ -142,6 +142,11 @@ static const struct sample samples[] = {
     {"test-small-segments", {"true", "false", "true"}, true},
     {"test-parallel", {"true", "false", "true"}, true},
     {"test-paged-keys", {"true", "false", "true"}, true},
+    {"test-alert-speed", {"1", "2", "3"}, true},
+    {"alertmanager", {"a=http://h", "b=http://h", "c=http://h"}, false},
+    {"webhook", {"a=http://h", "b=http://h", "c=http://h"}, false},
+    {"notify-health", {"a", "b", "a,b"}, false},
+    {"notify-ca-file", {"a", "b", "c"}, false},
     {"test-log-keep", {"1", "2", "3"}, true},
     {"test-cluster-version", {"1", "2", "1"}, true},
     {"test-sql-memory", {"1MiB", "2MiB", "3MiB"}, false},
@@ -172,6 +177,10 @@ static void check_sources(const struct sample *s, unsigned given)
         (void)snprintf(flag, sizeof flag, "--%s=%s", s->name, s->values[2]);
         arg(f, flag);
     }
+    if (strcmp(s->name, "notify-health") == 0) {
+        arg(f, "--webhook=a=http://h");
+        arg(f, "--webhook=b=http://h");
+    }
     if (strcmp(s->name, "peers") == 0) {
         arg(f, "--advertise-peer=h:1");
     }
@@ -186,7 +195,12 @@ static void check_sources(const struct sample *s, unsigned given)
     struct buf value = {0};
     config_option_format(option, &f->config, &value);
     buf_put_u8(&value, 0);
-    EXPECT_STR((const char *)value.data, s->values[highest - CONFIG_FILE]);
+    const char *wanted = s->values[highest - CONFIG_FILE];
+    if (strstr(wanted, "=http") != NULL) {
+        (void)snprintf(text, sizeof text, "%c=(hidden)", wanted[0]);
+        wanted = text;
+    }
+    EXPECT_STR((const char *)value.data, wanted);
     EXPECT_INT(source_of(f, s->name), highest);
     buf_deinit(&value);
     fixture_close(f);
@@ -621,6 +635,10 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "name = n1                         # default (from advertise-peer)\n"
                "data-dir = tidemark-data          # default\n"
                "external-dir = tidemark-data/extern # default (extern in data-dir)\n"
+               "alertmanager =                    # default (none)\n"
+               "webhook =                         # default (none)\n"
+               "notify-health =                   # default (none)\n"
+               "notify-ca-file =                  # default (the system's)\n"
                "allow-buckets =                   # default (none)\n"
                "object-credentials =              # default (as the variables AWS_* say)\n"
                "instance-role = false             # default\n"

@@ -18,7 +18,7 @@ TEST(rule_syntax, clauses_in_any_order_are_printed_in_one)
     REQUIRE(!sql_failed(&c));
     rule_print(s->rules.items[0], &text);
     EXPECT_STR(sql_keep_buf(&a, &text),
-               "ALERT \"A\" EVERY 2s FOR 5m KEEP FIRING FOR 90s OFFSET 0s LIMIT 3 NOTIFY x, y "
+               "ALERT \"A\" EVERY 2s FOR 5m KEEP FIRING FOR 90s OFFSET 0ms LIMIT 3 NOTIFY x, y "
                "LABELS (a = '', b = '''') PAUSED AS PROMQL 'up'");
     sql_arena_deinit(&a);
     sql_context_deinit(&c);

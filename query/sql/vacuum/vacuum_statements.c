@@ -15,6 +15,7 @@
 #include "sql/session/sql_figures.h"
 #include "sql/transaction/transaction_state.h"
 #include "sql/vacuum/sql_erasure.h"
+#include "tsdb/catalog/hidden_database.h"
 #include "tsdb/vacuum/vacuum.h"
 #include "tsdb/view.h"
 
@@ -234,7 +235,7 @@ static void check_version(struct sql_execution *x)
     }
 }
 
-/* Adds the tables' materialized views and the change log, which also hold values of the tables. */
+/* Adds the tables' materialized views, the alerts and the change log, which also hold values of the tables. */
 static void add_derived_visits(struct sql_execution *x, const struct tsdb_view *view,
                                struct sql_list *visits)
 {
@@ -245,6 +246,14 @@ static void add_derived_visits(struct sql_execution *x, const struct tsdb_view *
         const struct table *rollup = NULL;
         for (size_t at = 0; (rollup = sql_next_view_of(catalog, t, &at)) != NULL;) {
             add_visit(x, view, rollup->store, visits);
+        }
+    }
+    static const char *const hidden[] = {"alerts", "rules"};
+    for (size_t i = 0; i < SQL_COUNT(hidden); i++) {
+        struct table *t = NULL;
+        if (catalog_find(catalog, bytes_str(HIDDEN_DATABASE), bytes_str(hidden[i]), &t, NULL) ==
+            ERR_OK) {
+            add_visit(x, view, t, visits);
         }
     }
     if (catalog_internal_table(catalog) != NULL) {
