@@ -316,11 +316,12 @@ enum err_code catalog_exchange(const struct catalog *c, const struct table *remo
     return code;
 }
 
-struct catalog *catalog_with_floors(struct catalog *c, catalog_floor *floor_of, const void *context)
+struct catalog *catalog_with_floors_in(struct catalog *c, struct table_range range,
+                                       catalog_floor *floor_of, const void *context)
 {
     struct catalog *n = catalog_ref(c);
-    for (size_t i = 0; i < catalog_stored_count(c); i++) {
-        struct table *t = catalog_stored_table(c, i);
+    for (size_t i = range.first; i < range.end; i++) {
+        const struct table *t = catalog_stored_table(c, i);
         int64_t floor = floor_of(context, t);
         if (floor == t->time_floor) {
             continue;
@@ -329,13 +330,20 @@ struct catalog *catalog_with_floors(struct catalog *c, catalog_floor *floor_of, 
             catalog_unref(n);
             n = catalog_copy(c);
         }
-        if (t->internal) {
-            table_unref(n->internal);
-            n->internal = table_with_floor(t, floor);
-        } else {
-            catalog_remove_table(n, i);
-            catalog_insert_table(n, table_with_floor(catalog_table(c, i), floor));
-        }
+        catalog_remove_table(n, i);
+        catalog_insert_table(n, table_with_floor(catalog_table(c, i), floor));
+    }
+    int64_t floor = c->internal != NULL ? floor_of(context, c->internal) : 0;
+    if (c->internal != NULL && floor != c->internal->time_floor) {
+        struct catalog *before = n;
+        n = catalog_with_internal_table(before, table_with_floor(c->internal, floor));
+        catalog_unref(before);
     }
     return n;
+}
+
+struct catalog *catalog_with_floors(struct catalog *c, catalog_floor *floor_of, const void *context)
+{
+    return catalog_with_floors_in(c, (struct table_range){0, catalog_table_count(c)}, floor_of,
+                                  context);
 }

@@ -35,5 +35,8 @@ struct table_range catalog_tables_named(const struct catalog *c, struct bytes da
                                         struct bytes name);
 /* Returns the range of 'c' outside which both catalogs have the very same versions of tables. */
 struct table_range catalog_changed_tables(const struct catalog *c, const struct catalog *other);
+/* Like catalog_with_floors(), for only the tables of the range and the internal table. */
+struct catalog *catalog_with_floors_in(struct catalog *c, struct table_range range,
+                                       catalog_floor *floor_of, const void *context);
 
 #endif

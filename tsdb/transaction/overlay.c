@@ -117,7 +117,8 @@ struct overlay *overlay_open(struct tsdb_view *snapshot, struct catalog *catalog
 {
     const struct version *base = snapshot->version;
     struct overlay *o = mem_zalloc(sizeof *o);
-    o->shared = catalog_with_floors(catalog, floor_for_snapshot, base);
+    o->shared = catalog_with_floors_in(catalog, catalog_changed_tables(catalog, base->catalog),
+                                       floor_for_snapshot, base);
     o->version.catalog = catalog_ref(o->shared);
     o->is_movable = true;
     o->rows = memory_new(1, memtable_rule(base->active->tables[0]));
@@ -411,7 +412,8 @@ static enum err_code next_step(struct overlay *o, struct cursor *steps, struct s
     enum err_code code = step_walk_next(&walk, steps, out, e);
     struct catalog *before = o->version.catalog;
     if (code == ERR_OK && walk.catalog != before) {
-        o->version.catalog = catalog_with_floors(walk.catalog, higher_floor, before);
+        o->version.catalog = catalog_with_floors_in(
+            walk.catalog, catalog_changed_tables(walk.catalog, before), higher_floor, before);
         catalog_unref(before);
     }
     step_walk_end(&walk);

@@ -107,22 +107,31 @@ static bool may_have_offset(const struct table *t, uint64_t offset)
            id % (RANGE_SIZE >> CONSTRAINT_BITS) == (offset - FIRST_PACKED) >> CONSTRAINT_BITS;
 }
 
+static bool find_oid(const struct catalog *catalog, const struct table *t, int64_t oid,
+                     struct sql_constraint *out)
+{
+    for (size_t k = 0; t != NULL && sql_constraint_at(catalog, t, k, out); k++) {
+        if (out->oid == oid || out->index_oid == oid) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool sql_constraint_of_oid(const struct catalog *catalog, int64_t oid, struct sql_constraint *out)
 {
     if (catalog == NULL || oid < SQL_OID_FIRST_INDEX) {
         return false;
     }
     uint64_t offset = (uint64_t)oid % SQL_OID_FIRST_INDEX;
-    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
+    uint64_t likely_id =
+        offset < FIRST_PACKED ? offset : (offset - FIRST_PACKED) >> CONSTRAINT_BITS;
+    bool is_found = find_oid(catalog, catalog_relation(catalog, likely_id), oid, out);
+    for (size_t i = 0; !is_found && i < catalog_table_count(catalog); i++) {
         const struct table *t = catalog_table(catalog, i);
-        for (size_t k = 0; may_have_offset(t, offset) && sql_constraint_at(catalog, t, k, out);
-             k++) {
-            if (out->oid == oid || out->index_oid == oid) {
-                return true;
-            }
-        }
+        is_found = may_have_offset(t, offset) && find_oid(catalog, t, oid, out);
     }
-    return false;
+    return is_found;
 }
 
 bool sql_constraint_parent(const struct catalog *catalog, const struct sql_constraint *k,
